@@ -280,7 +280,7 @@ def test_idle_ones_are_asked_whether_they_are_there(start, connect):
 @pytest.mark.parametrize("name", ["nginx", "haproxy"])
 def test_it_goes_through_proxies_as_the_page_says(start, connect, tmp_path, name):
     server = start()
-    location = re.search(r"(?ms)^```nginx\n(.*?)^```$", (ROOT / "docs" / "http.md").read_text())[1]
+    location = re.search(r"(?ms)^```nginx\n(.*?)^```$", (ROOT / "docs" / "messaging.md").read_text())[1]
     proxy = start.keep(Proxy(name, server.http_port, tmp_path, location.replace(":3781", f":{server.http_port}")))
     host = f"127.0.0.1:{proxy.port}"
     socket = connect(server, port=proxy.port, Host=host, Origin=f"http://{host}").begun()
