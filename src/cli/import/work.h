@@ -1,4 +1,4 @@
-// What import.c and report.c share: an import under way.
+// The state of a running import, shared by the files of this folder.
 #pragma once
 
 #include "base/uuid.h"
@@ -85,6 +85,26 @@ void work_count(struct import_mark *mark, const struct slot *slot); // one that 
 // Asks for something about a record, unless nothing more is to be asked for.
 void work_ask(struct import *import, struct slot *slot, const char *method, const char *path, struct str tail,
               unsigned delay_ms);
+
+// import.c: the requests for one record. Each is sent after `delay_ms`, unless the import was interrupted.
+void work_begin(struct import *import, struct slot *slot); // sends the record's first request
+void work_create(struct import *import, struct slot *slot, unsigned delay_ms);
+void work_look(struct import *import, struct slot *slot, unsigned delay_ms);
+void work_change(struct import *import, struct slot *slot, unsigned delay_ms);
+// Derives the idempotency key from the record. With `anew` the key is random instead.
+void work_make_key(const struct import *import, struct slot *slot, bool anew);
+
+// import.c: the end of a record, or of the import.
+void work_finish(struct import *import, struct slot *slot, enum record_end end); // adds its groups first
+void work_refuse(struct import *import, struct slot *slot, const char *why);
+void work_rest(struct import *import, struct slot *slot); // the slot has no request in flight any more
+void work_stop(struct import *import, enum exits outcome);
+void work_say_lines(struct import *import, uint64_t from, uint64_t to, const char *why);
+void work_moved(struct import *import, uint64_t at_ms); // notes progress, which restarts the timeout
+unsigned work_timeout(const struct import *import);     // in milliseconds
+
+// responses.c: handles the end of the slot's request, with or without a response.
+void response_take(struct import *import, struct slot *slot);
 
 // groups.c. True: it goes on with a group of the record; false: there are no more.
 bool groups_begin(struct import *import, struct slot *slot); // once it was made, or found

@@ -1,0 +1,253 @@
+// Handles the server's response for one record: it finishes the record, retries, or sends the next request.
+#include "cli/import/work.h"
+
+#include "base/clock.h"
+#include "cli/plain.h"
+#include "wire/change.h"
+
+#include <stdio.h>
+
+#define PAUSE_MS   300u  // shortest pause before a retry
+#define PAUSE_MOST 5000u // longest pause before a retry, unless the server asks for more
+
+static bool is_same(struct import *import, const struct slot *slot) {
+    struct err err = {0};
+    const struct value *identity = value_read(import->api.parser, buf_str(&slot->ask.answer), &err);
+    return !slot->record.named || str_equal(value_member_text(identity, "name"), buf_str(&slot->record.name));
+}
+
+static void ask_again(struct import *import, struct slot *slot, uint64_t pause_ms) {
+    if (slot->joins)
+        groups_ask(import, slot, (unsigned)pause_ms);
+    else if (slot->looks)
+        work_look(import, slot, (unsigned)pause_ms);
+    else if (slot->changes)
+        work_change(import, slot, (unsigned)pause_ms);
+    else
+        work_create(import, slot, (unsigned)pause_ms);
+}
+
+// A limit comes to its end by itself: it is waited for however long that takes.
+static void wait_limit(struct import *import, struct slot *slot) {
+    unsigned seconds = slot->ask.retry_after_s ? slot->ask.retry_after_s : 1;
+    (void)snprintf(import->pause, sizeof import->pause, "waiting %u s, as the server asks", seconds);
+    import->note = import->pause;
+    if (!import->api.is_token && !import->limited) {
+        progress_hide(&import->progress);
+        say("the server limits how many are made from here; an admin token has no such limit");
+    }
+    import->limited = true;
+    work_moved(import, clock_monotonic_ms() + seconds * UINT64_C(1000));
+    ask_again(import, slot, seconds * UINT64_C(1000));
+}
+
+static void give_up(struct import *import, struct slot *slot) {
+    work_rest(import, slot);
+    if (slot->doubt && slot->ask.end == ASK_UNREACHED) slot->ask.end = ASK_UNKNOWN;
+    progress_hide(&import->progress);
+    work_stop(import, refusal_say(&import->api, &slot->ask));
+}
+
+// No server took it, or none answered. The longer no record has been done the longer is the pause, or the
+// hundreds that are under way would storm a server that cannot take a single one.
+static void try_again(struct import *import, struct slot *slot) {
+    uint64_t now = clock_monotonic_ms(), idle = now > import->moved_ms ? now - import->moved_ms : 0;
+    uint64_t pause = idle < PAUSE_MS ? PAUSE_MS : idle < PAUSE_MOST ? idle : PAUSE_MOST;
+    if (idle >= work_timeout(import)) {
+        give_up(import, slot);
+        return;
+    }
+    if (pause < slot->ask.retry_after_s * UINT64_C(1000)) pause = slot->ask.retry_after_s * UINT64_C(1000);
+    if (pause > work_timeout(import) - idle)
+        pause = work_timeout(import) - idle; // once more before that is over
+    bool answered = slot->ask.end == ASK_ANSWERED;
+    import->note =
+        answered ? "the server cannot take more just now; trying again" : "no server answers; trying again";
+    ask_again(import, slot, pause);
+}
+
+static struct str uuid_in(struct import *import, const struct slot *slot) {
+    struct err err;
+    return value_member_text(value_read(import->api.parser, buf_str(&slot->ask.answer), &err), "uuid");
+}
+
+// It was made before: by this import, which goes on or was not answered then, or by an earlier one. Whoever was
+// deleted or renamed since is not there any more.
+static void take_replay(struct import *import, struct slot *slot) {
+    str_copy(uuid_in(import, slot), slot->made, sizeof slot->made);
+    slot->ours = import->resumed || slot->doubt || slot->ask.doubt;
+    work_look(import, slot, 0);
+}
+
+// --dry-run: a line for whom something would be done with; in the order of the file.
+static void tell(struct import *import, struct slot *slot, const char *what, struct str more) {
+    struct buf *line = &slot->told;
+    buf_truncate(line, 0);
+    if (!import->api.args->dry_run || import->api.args->json) return;
+    if (buf_append_text(line, what) || plain_append(line, buf_str(&slot->record.login)) ||
+        plain_append_after(line, "  ", buf_str(&slot->record.name)) ||
+        (slot->record.disabled && buf_append_text(line, "  (disabled)")) ||
+        (more.len > 0 && plain_append_after(line, "  ", more)))
+        buf_truncate(line, 0);
+}
+
+// One that was there is left as it is, as identities are.
+static void take_setting(struct import *import, struct slot *slot) {
+    struct str value = buf_str(&slot->record.body);
+    if (slot->ask.status == 404 && import->api.args->dry_run) {
+        tell(import, slot, "set     ", (struct str){0});
+        work_finish(import, slot, CREATED);
+    } else if (slot->ask.status == 404) { // deleted since, or meanwhile
+        work_make_key(import, slot, true);
+        work_create(import, slot, 0);
+    } else if (str_equal(buf_str(&slot->ask.answer), value)) {
+        work_finish(import, slot, import->resumed || slot->doubt ? CREATED : PRESENT);
+    } else {
+        work_refuse(import, slot, "there is such a setting, with another value");
+    }
+}
+
+static void take_difference(struct import *import, struct slot *slot) {
+    struct err err;
+    const struct value *identity = value_read(import->api.parser, buf_str(&slot->ask.answer), &err);
+    str_copy(value_member_text(identity, "uuid"), slot->made, sizeof slot->made);
+    if (update_find(import, identity, slot)) {
+        work_refuse(import, slot, "memory is out");
+    } else if (slot->change.len == 0) {
+        work_finish(import, slot, PRESENT);
+    } else if (import->api.args->dry_run) {
+        tell(import, slot, "change  ", buf_str(&slot->change));
+        work_finish(import, slot, CHANGED);
+    } else {
+        work_change(import, slot, 0);
+    }
+}
+
+static void take_change(struct import *import, struct slot *slot) {
+    struct buf words = {0};
+    if (slot->ask.status == 200)
+        work_finish(import, slot, CHANGED);
+    else if (slot->ask.status == 404) // gone meanwhile
+        work_look(import, slot, 0);
+    else
+        work_refuse(import, slot, refusal_words(import->api.parser, &slot->ask, &words));
+    buf_free(&words);
+}
+
+static void take_look(struct import *import, struct slot *slot) {
+    struct email email;
+    struct err err;
+    if (import->api.args->dry_run && slot->record.email.len > 0 &&
+        (slot->ask.status == 404 || import->api.args->update) &&
+        email_parse(buf_str(&slot->record.email), &email, &err) != 0) {
+        work_refuse(import, slot, err.text); // as the server would
+        return;
+    }
+    if (slot->ask.status == 404 && import->api.args->dry_run) {
+        tell(import, slot, "create  ", (struct str){0});
+        work_finish(import, slot, CREATED);
+        return;
+    }
+    if (slot->ask.status == 404) { // gone meanwhile
+        if (slot->made[0]) work_make_key(import, slot, true);
+        slot->made[0] = '\0';
+        work_create(import, slot, 0);
+        return;
+    }
+    bool made = slot->made[0] && str_equal_text(uuid_in(import, slot), slot->made);
+    if (made && slot->ours)
+        work_finish(import, slot, CREATED);
+    else if (import->api.args->update)
+        take_difference(import, slot);
+    else if (made)
+        work_finish(import, slot, PRESENT);
+    else if (is_same(import, slot))
+        work_finish(import, slot, PRESENT);
+    else
+        work_refuse(import, slot, "the login is taken, by an identity with another name");
+}
+
+static bool is_uuid_taken(struct import *import, const struct slot *slot) {
+    struct err err;
+    const struct value *problem = value_read(import->api.parser, buf_str(&slot->ask.answer), &err);
+    return str_equal_text(value_member_text(problem, "code"), "uuid_taken");
+}
+
+// The first server of before tells that it is one.
+static bool is_unknown_member(struct import *import, const struct slot *slot) {
+    struct err err;
+    const struct value *problem = value_read(import->api.parser, buf_str(&slot->ask.answer), &err);
+    return slot->ask.status == 422 && (slot->record.plain > 0 || slot->changes) &&
+           str_equal_text(value_member_text(problem, "detail"),
+                          "this member is not known here; leave it out");
+}
+
+static void take_group(struct import *import, struct slot *slot) {
+    const char *why;
+    bool more = groups_take(import, slot, &why);
+    if (why) work_say_lines(import, slot->line, slot->line, why);
+    if (more) return;
+    slot->joined = true;
+    work_finish(import, slot, slot->end);
+}
+
+static void take_answer(struct import *import, struct slot *slot) {
+    struct buf words = {0};
+    switch (slot->ask.status) {
+    case 429: wait_limit(import, slot); return;
+    case 503: try_again(import, slot); return;
+    case 401:
+    case 403: give_up(import, slot); return;
+    default: break;
+    }
+    if (slot->joins) {
+        take_group(import, slot);
+        return;
+    }
+    switch (slot->ask.status) {
+    case 412:
+        if (slot->changes) break;
+        work_look(import, slot, 0);
+        return;
+    case 422:
+        if (!is_unknown_member(import, slot)) break;
+        import->plain = true;
+        if (slot->changes)
+            work_look(import, slot, 0);
+        else
+            work_begin(import, slot);
+        return;
+    case 409:
+        if (!slot->changes && !is_uuid_taken(import, slot)) {
+            work_look(import, slot, 0);
+            return;
+        }
+        break;
+    default: break;
+    }
+    if (slot->changes) {
+        take_change(import, slot);
+    } else if (slot->record.setting && slot->looks && (slot->ask.status == 200 || slot->ask.status == 404)) {
+        take_setting(import, slot);
+    } else if (slot->looks && (slot->ask.status == 200 || slot->ask.status == 404)) {
+        take_look(import, slot);
+    } else if (slot->ask.status == 201 && slot->ask.replayed && slot->record.setting) {
+        work_look(import, slot, 0);
+    } else if (slot->ask.status == 201 && slot->ask.replayed) {
+        take_replay(import, slot);
+    } else if (slot->ask.status == 201) {
+        work_finish(import, slot, CREATED);
+    } else {
+        work_refuse(import, slot, refusal_words(import->api.parser, &slot->ask, &words));
+    }
+    buf_free(&words);
+}
+
+void response_take(struct import *import, struct slot *slot) {
+    if (slot->ask.end == ASK_ANSWERED) {
+        take_answer(import, slot);
+        return;
+    }
+    if (slot->ask.end == ASK_UNKNOWN) slot->doubt = true;
+    try_again(import, slot);
+}
