@@ -1906,14 +1906,33 @@ paths:
       operationId: metrics
       tags: [health]
       description: >-
-        Metrics in the text format of Prometheus.
-      security: []
+        Metrics in the text format of Prometheus. The option `metrics` decides who may read them.
+      security: [{}, {account: []}, {session: []}, {admin: []}]
+      parameters:
+        - name: Herald-Clock
+          in: header
+          schema: {type: string}
+          description: "EPOCH.CLOCK of an answer: wait until this server has reached it."
+        - name: Herald-Consistency
+          in: header
+          schema: {enum: [local, causal, linearizable]}
+          description: "How fresh what is read must be."
       responses:
         "200":
           description: Done.
           content:
             text/plain:
               schema: {type: string}
+        "400":
+          $ref: '#/components/responses/Problem'
+        "401":
+          $ref: '#/components/responses/Problem'
+        "403":
+          $ref: '#/components/responses/Problem'
+        "429":
+          $ref: '#/components/responses/Problem'
+        "503":
+          $ref: '#/components/responses/Problem'
 components:
   headers:
     Replayed:
@@ -2186,15 +2205,16 @@ components:
     About:
       type: object
       additionalProperties: false
-      required: [name, version, registration, anonymous, max_message, accounts, connections]
+      required: [name, version, registration, anonymous, max_message, has_admin]
       properties:
         name: {type: string}
         version: {type: string}
         registration: {enum: [open, admin], description: "This and the next two: as the options of these names say."}
         anonymous: {enum: [accept, refuse]}
         max_message: {type: integer, description: Bytes.}
-        accounts: {type: integer, description: How many.}
-        connections: {type: integer, description: How many there are to this server now.}
+        has_admin: {type: boolean, description: Whether an enabled admin has a password.}
+        accounts: {type: integer, description: The number of users. Only with `metrics = public`.}
+        connections: {type: integer, description: Open connections. Only with `metrics = public`.}
     Cluster:
       type: object
       additionalProperties: false

@@ -2,6 +2,7 @@
 #include "auth/desk_private.h"
 
 #include "auth/audit.h"
+#include "auth/policy.h"
 #include "base/log.h"
 
 #include <assert.h>
@@ -303,6 +304,10 @@ static void desk_register(struct desk *desk, struct request *request) {
     }
     if (request->secret.len == 0) {
         desk_answer(request, VERDICT_TAKEN, "", "the secret is empty; choose one");
+        return;
+    }
+    if (policy_check_password(buf_str(&request->secret), desk->settings.password_min, &err) != 0) {
+        desk_answer(request, VERDICT_TAKEN, "", err.text);
         return;
     }
     desk->registering++;

@@ -20,6 +20,7 @@ struct desk_settings {
     unsigned login_failures;       // per address and name, and ten times as many per address, before delays
     uint64_t login_delay_ms;       // the first delay; doubles with each further failure
     uint64_t login_delay_max_ms;
+    unsigned password_min; // characters in a new password
 };
 
 // The servers with which names are shared.

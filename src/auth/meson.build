@@ -2,6 +2,7 @@ auth_lib = static_library('herald-auth',
   files(
     'audit.c',
     'desk.c',
+    'policy.c',
     'request.c',
     'reserve.c',
     'settle.c',

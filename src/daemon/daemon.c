@@ -295,6 +295,21 @@ static void say_few_files(const struct daemon *daemon, const struct settings *se
              L_STR("cure", "raise the hard limit (ulimit -Hn, LimitNOFILE=), or set max_connections"));
 }
 
+static void say_no_admin(const struct daemon *daemon, const struct settings *settings) {
+    char cure[CONFIG_PATH_MAX + 200];
+    struct err err;
+    struct store *store = daemon->serves_http ? store_open_reader(daemon->config->data, &err) : NULL;
+    bool missing = store != NULL && store_has_admin(store, &err) == 0;
+    store_close(store);
+    if (!missing) return;
+    bool web = settings->http.web == WEB_YES; // A password link opens the web UI.
+    (void)snprintf(cure, sizeof cure, "to become one, %s: herald admin %s --data '%s'",
+                   web ? "run this on this machine and open the link that it prints"
+                       : "create an account with a password and run this on this machine",
+                   web ? "link" : "add LOGIN", daemon->config->data);
+    log_info(L_MSG("this server has no admin yet"), L_STR("cure", cure));
+}
+
 // The last word of the start: all that is to be there is.
 static void say_listening(const struct daemon *daemon, const struct settings *settings) {
     struct address address;
@@ -306,6 +321,7 @@ static void say_listening(const struct daemon *daemon, const struct settings *se
     (void)stream_address(daemon->stream, 0, &address);
     address_format(&address, text);
     say_few_files(daemon, settings);
+    say_no_admin(daemon, settings);
     // Members of a cluster know each other by its own papers: what they have to be given is cluster.token.
     if (daemon->config->secret_made && !daemon->member)
         say_secret(daemon->config, &settings->stream, &address);

@@ -41,6 +41,19 @@ static const char *const more[OPTION_COUNT] = {
     [OPTION_addresses] =
         "With `public`, whoever may look up the account; with `admin`, who has an admin token, and the "
         "account itself. Others find `created_from` empty.",
+    [OPTION_metrics] =
+        "With `authenticated`, Prometheus can use an ordinary account (`basic_auth`). With `admin`, it needs "
+        "an "
+        "admin token or an admin's account. Both also remove the numbers of accounts and connections from "
+        "`/v1/about`. `/health/live` and `/health/ready` always stay open for load balancers.",
+    [OPTION_self_service] =
+        "With `password`, users can set a new password and end their sessions, but only an admin can change "
+        "their login, full name or e-mail address, remove their password, or delete their account.",
+    [OPTION_password_min] =
+        "It applies to everybody, including admins, wherever a password is set: over HTTP, by a password "
+        "link, "
+        "in an import and by REGISTER. Existing passwords keep working. Imported hashes and registrations at "
+        "other servers of a tree are not checked. The web UI always asks for at least 8 characters.",
     [OPTION_address] = "Links by which people set their password begin with it (`herald link`); without it, "
                        "with the address at which "
                        "the server was asked for one.",

@@ -52,6 +52,12 @@
       "who may look up accounts, settings and changes")                                                      \
     X(addresses, CHOICE, http.addresses, "public", "public|admin", NULL, NULL, RELOAD, SERVER,               \
       "who is told the address that an account was made from")                                               \
+    X(metrics, CHOICE, http.metrics, "public", "public|authenticated|admin", NULL, NULL, RELOAD, SERVER,     \
+      "who may read /metrics")                                                                               \
+    X(self_service, CHOICE, http.self_service, "all", "all|password", NULL, NULL, RELOAD, SERVER,            \
+      "what users may change in their own account")                                                          \
+    X(password_min, COUNT, desk.password_min, "1", "1", "64", NULL, RELOAD, SERVER,                          \
+      "minimum number of characters in a new password")                                                      \
     X(address, TEXT, http.address, "", "0", "255", NULL, RELOAD, SERVER,                                     \
       "where people find the server's page, such as https://herald.example.org")                             \
     X(allow_origin, TEXT, http.allow_origin, "", "0", "1000", NULL, RELOAD, SERVER,                          \

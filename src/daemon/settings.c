@@ -64,6 +64,7 @@ static void decide_http(const struct config *config, struct settings *settings) 
     http->anonymous = stream->anonymous == ANONYMOUS_ACCEPT;
     str_copy(str_of(config->name), http->name, sizeof http->name);
     http->counts_registrations = settings->desk.registers_per_minute > 0;
+    http->password_min = settings->desk.password_min;
     uint16_t port = address_port(&stream->listen);
     settings->serves_http = http->listen.len > 0 ||
                             (!address_is_off(&config->http.listen) && port < UINT16_MAX &&

@@ -216,6 +216,7 @@ static bool may(const struct call *call) {
     case WHO_SESSION: return call->credentials.kind == CREDENTIALS_COOKIE;
     case WHO_KNOWN: return call->asker != ASKER_NOBODY;
     case WHO_ADMIN: return admin;
+    case WHO_MONITOR: return admin || (call->asker == ASKER_ACCOUNT && settings->metrics != DIRECTORY_ADMIN);
     }
     return false;
 }
@@ -230,6 +231,7 @@ static const char *cure(const struct call *call) {
         [WHO_ACCOUNT] = "send an account's login and password (Basic)",
         [WHO_KNOWN] = "log in with an account's login and password (Basic), or an admin token (Bearer)",
         [WHO_SIGNS_IN] = "",
+        [WHO_MONITOR] = "the option `metrics` restricts this route; send an admin token (Bearer)",
         [WHO_SESSION] = "sign in: POST /v1/sessions",
         [WHO_ADMIN] =
             "send an admin token (Bearer); heraldd's machine makes one: herald admin token add LABEL",

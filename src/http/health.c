@@ -25,20 +25,25 @@ void about_get(struct call *call) {
     struct buf *body = &worker->body;
     struct store_meta meta;
     struct err err;
-    if (store_meta(worker_store(worker), &meta, &err) != 0) {
+    int has_admin = store_has_admin(worker_store(worker), &err);
+    if (has_admin < 0 || store_meta(worker_store(worker), &meta, &err) != 0) {
         call_broken(call, &err);
         return;
     }
     call_fresh(call);
-    if ((buf_append_text(&worker->header, "Cache-Control: no-store\r\n") |
-         buf_append_text(body, "{\"name\":") | value_write_text(body, str_of(settings->name)) |
-         buf_printf(body,
-                    ",\"version\":\"" HERALD_VERSION "\",\"registration\":\"%s\",\"anonymous\":\"%s\","
-                    "\"max_message\":%zu,\"accounts\":%" PRIu64 ",\"connections\":%u}",
-                    settings->registration == REGISTRATION_OPEN ? "open" : "admin",
-                    settings->anonymous ? "accept" : "refuse", settings->max_message, meta.accounts,
-                    visitors_now(worker->server->on.visitors))) != 0)
-        call->conn->doomed = true;
+    int rc = buf_append_text(&worker->header, "Cache-Control: no-store\r\n");
+    rc |= buf_append_text(body, "{\"name\":");
+    rc |= value_write_text(body, str_of(settings->name));
+    rc |= buf_printf(body,
+                     ",\"version\":\"" HERALD_VERSION "\",\"registration\":\"%s\",\"anonymous\":\"%s\","
+                     "\"max_message\":%zu,\"has_admin\":%s",
+                     settings->registration == REGISTRATION_OPEN ? "open" : "admin",
+                     settings->anonymous ? "accept" : "refuse", settings->max_message,
+                     has_admin ? "true" : "false");
+    if (settings->metrics == DIRECTORY_PUBLIC)
+        rc |= buf_printf(body, ",\"accounts\":%" PRIu64 ",\"connections\":%u", meta.accounts,
+                         visitors_now(worker->server->on.visitors));
+    if ((rc | buf_append_text(body, "}")) != 0) call->conn->doomed = true;
     call_json(call, 200);
 }
 

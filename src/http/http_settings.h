@@ -12,6 +12,7 @@
 enum registration { REGISTRATION_OPEN, REGISTRATION_ADMIN };
 enum directory { DIRECTORY_PUBLIC, DIRECTORY_AUTHENTICATED, DIRECTORY_ADMIN };
 enum addresses { ADDRESSES_PUBLIC, ADDRESSES_ADMIN };
+enum self_service { SELF_SERVICE_ALL, SELF_SERVICE_PASSWORD };
 enum web { WEB_NO, WEB_YES };
 
 struct http_settings {
@@ -20,6 +21,9 @@ struct http_settings {
     enum registration registration;          // who may create accounts
     enum directory directory;                // who may look up
     enum addresses addresses;                // who sees where accounts were made from
+    enum directory metrics;                  // who may read /metrics
+    enum self_service self_service;          // what users may change in their own account
+    unsigned password_min;                   // characters in a new password
     enum web web;                            // whether the page is served
     char allow_origin[CORS_ORIGINS_MAX + 1]; // web pages that may ask; empty: none
     char address[256]; // where people find the server, such as https://herald.example.org; empty: not said

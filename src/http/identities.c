@@ -1,4 +1,5 @@
 // Accounts over HTTP.
+#include "auth/policy.h"
 #include "base/carried.h"
 #include "base/clock.h"
 #include "base/password.h"
@@ -244,6 +245,11 @@ static bool take_name(struct call *call, const struct value *value, struct chang
 bool edit_password(struct call *call, struct str secret) {
     if (secret.len == 0 || secret.len > SECRET_MAX) {
         call_problem(call, PROBLEM_FIELD, "permitted: 1 to 1024 bytes, or null for none", "password");
+        return false;
+    }
+    struct err err;
+    if (policy_check_password(secret, call->worker->settings.password_min, &err) != 0) {
+        call_problem(call, PROBLEM_FIELD, err.text, "password");
         return false;
     }
     edit_secret(call->edit, secret);

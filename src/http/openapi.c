@@ -184,6 +184,7 @@ static int put_security(struct buf *out, enum who who) {
         [WHO_ANYONE] = "[]",
         [WHO_READER] = "[{}, {account: []}, {session: []}, {admin: []}]",
         [WHO_LISTENER] = "[{}, {account: []}, {session: []}, {admin: []}]",
+        [WHO_MONITOR] = "[{}, {account: []}, {session: []}, {admin: []}]",
         [WHO_CREATOR] = "[{}, {session: []}, {admin: []}]",
         [WHO_OWNER] = "[{account: []}, {session: []}, {admin: []}]",
         [WHO_ACCOUNT] = "[{account: []}, {session: []}]",

@@ -20,6 +20,7 @@ enum who {
     WHO_SIGNS_IN, // the account that the body names
     WHO_SESSION,  // any account, by its session
     WHO_ADMIN,
+    WHO_MONITOR, // depends on the option `metrics`; like WHO_ANYONE while that is `public`
 };
 
 enum takes {

@@ -210,8 +210,9 @@ static const struct route routes[] = {
      .operation = "ready", .tag = "health",
      .about = "This server can be given work: it reads its store and is not stopping.",
      .gives = "200 Health,503"},
-    {METHOD_GET, "/metrics", WHO_ANYONE, TAKES_NOTHING, JSON_MAX, .handle = metrics_get,
-     .operation = "metrics", .tag = "health", .about = "Metrics in the text format of Prometheus.",
+    {METHOD_GET, "/metrics", WHO_MONITOR, TAKES_NOTHING, JSON_MAX, .handle = metrics_get,
+     .operation = "metrics", .tag = "health",
+     .about = "Metrics in the text format of Prometheus. The option `metrics` decides who may read them.",
      .gives = "200 Metrics"},
 };
 #define ROUTES (sizeof routes / sizeof *routes)

@@ -58,6 +58,11 @@ static void on_again(struct mail *mail, void *context) {
     go_on((struct call *)mail);
 }
 
+static bool is_public(const struct call *call) {
+    enum who who = call->route->who;
+    return who == WHO_ANYONE || (who == WHO_MONITOR && call->worker->settings.metrics == DIRECTORY_PUBLIC);
+}
+
 void steps_request(struct conn *conn) {
     struct call *call = calloc(1, sizeof *call);
     if (call == NULL) {
@@ -70,7 +75,7 @@ void steps_request(struct conn *conn) {
     call->route = conn->route;
     call->request = &conn->http.request;
     call->begun_us = timing_now_us();
-    call->step = call->route->who == WHO_ANYONE ? anyones
+    call->step = is_public(call)                ? anyones
                  : call->route->many            ? imports
                  : call->route->prepare != NULL ? changes
                                                 : reads;
@@ -358,8 +363,22 @@ static enum went step_who(struct call *call) {
     return take_verdict(call, "too many failed logins from your address; wait as Retry-After says");
 }
 
+// Applies the option self_service. Returns false after it has sent a refusal.
+static bool permit_self_service(struct call *call) {
+    if (call->worker->settings.self_service == SELF_SERVICE_ALL || call->route->who != WHO_OWNER ||
+        call->edit == NULL || call_is_admins(call))
+        return true;
+    const struct change *change = &call->edit->proposal.change;
+    // Users who remove their password lock themselves out, which is as good as deleting the account.
+    bool sets_password = change->sets == CHANGE_SETS_SECRET && call->edit->hashes;
+    if (change->kind != CHANGE_DELETE && (change->kind != CHANGE_MODIFY || sets_password)) return true;
+    call_problem(call, PROBLEM_FORBIDDEN,
+                 "on this server you can only change your password; ask an admin for other changes", NULL);
+    return false;
+}
+
 static enum went step_may(struct call *call) {
-    return done_if(permit_call(call));
+    return done_if(permit_call(call) && permit_self_service(call));
 }
 
 static enum went step_allowance(struct call *call) {

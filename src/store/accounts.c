@@ -170,6 +170,14 @@ int store_clock(struct store *store, uint64_t *clock, struct err *err) {
     return 0;
 }
 
+int store_has_admin(struct store *store, struct err *err) {
+    struct row row = row_begin(store, STATEMENT_ADMIN_OTHER);
+    row_put_natural(&row, 0); // No account was created at revision 0, so none is excluded.
+    int found = row_next(&row, err);
+    row_end(&row);
+    return found;
+}
+
 int store_count(struct store *store, uint64_t *accounts, struct err *err) {
     struct store_meta meta;
     if (store_meta(store, &meta, err) != 0) return -1;

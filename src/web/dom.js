@@ -68,6 +68,7 @@ function inputOf({ name, label, hint, ...props }) {
   const input = make("input", { name, required: true, autocomplete: "off", spellcheck: false, autocapitalize: "none", ...props });
   const tick = props.type === "checkbox";
   if (tick) input.required = false;
+  if (name === "password" && props.autocomplete !== "current-password") input.minLength = 8; // It sets a new password.
   return make("label", tick ? "tick" : "", ...(tick ? [input, label] : [label, input]),
     hint && make("small", {}, hint));
 }

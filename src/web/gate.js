@@ -3,7 +3,7 @@ import { box, byId, closer, form, icon, make, name } from "./dom.js";
 
 const LOGIN = { name: "login", label: "Login", autocomplete: "username" };
 const PASSWORD = { name: "password", label: "Password", type: "password", autocomplete: "current-password" };
-const NEW_PASSWORD = { ...PASSWORD, autocomplete: "new-password" };
+const NEW_PASSWORD = { ...PASSWORD, autocomplete: "new-password", hint: "At least 8 characters" };
 const KEEP = { name: "keep", label: "Keep me signed in on this device", type: "checkbox" };
 
 /** @param {string} text @param {() => void} onclick */
@@ -22,6 +22,10 @@ export function gate(page, secret) {
       const flag = icon("flag");
       flag.classList.add("flag");
       content.prepend(flag, make("div", {}, make("h1", {}, title), make("p", "soft", words)));
+      if (!about.has_admin && !secret) {
+        content.append(make("p", "soft small", "This server has no admin yet. To become one, run ", make("code", {}, "herald admin link"),
+          " on the server and open the link that it prints."));
+      }
       byId("page").replaceChildren(make("main", "gate", content));
       content.querySelector("input")?.focus();
     };
@@ -43,6 +47,7 @@ export function gate(page, secret) {
     const choose = () => show("Choose a password", "With it you sign in from now on. This link works once.",
       form([NEW_PASSWORD], "Sign in", async ({ password }) => {
         herald.me = await herald.request("POST", "/v1/sessions", { link: secret, password });
+        about.has_admin ||= !!herald.me?.admin;
         done();
       }, link("I have a password", signIn)));
     if (secret) choose();

@@ -9,7 +9,7 @@ type Refused = import("./herald.js").Refused;
 // What each tab is given, and gives.
 interface Page {
   herald: Herald;
-  about: { name: string; version: string; registration: string; anonymous: string; max_message: number };
+  about: { name: string; version: string; registration: string; anonymous: string; max_message: number; has_admin: boolean };
   signIn: () => void;
   signOut: () => Promise<void>;
 }

@@ -52,7 +52,7 @@ def test_anybody_is_told_what_the_server_is(start):
         assert make(http, admin(server))[0]["name"] == ""
         about = http.get("/v1/about").json
         assert about == {"name": "school", "version": about["version"], "registration": "admin", "anonymous": "refuse",
-                         "max_message": 65536, "accounts": 1, "connections": 1}
+                         "max_message": 65536, "has_admin": False, "accounts": 1, "connections": 1}
     with Http(start()) as http:
         about = http.get("/v1/about").json
         assert (about["registration"], about["anonymous"], about["accounts"]) == ("open", "accept", 0)

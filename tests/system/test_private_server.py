@@ -1,0 +1,137 @@
+"""The recipe for a private server in SECURITY.md, the options that it uses, and the hint for the first admin."""
+
+import re
+import shlex
+import signal
+import unicodedata
+import uuid
+
+import pytest
+from browser import Driver
+from herald_harness import Http, admin, new_name, new_secret, openapi
+from herald_harness.command import herald_run
+from herald_harness.server import ROOT
+
+PUBLIC = {"GET /openapi.yaml", "GET /v1/about", "GET /health/live", "GET /health/ready"}
+# The server validates a body before it checks permissions, so each route gets a valid one.
+BODIES = {"NewIdentity": {"login": "visitor", "password": "long enough"}, "IdentityPatch": {"name": "Visitor"},
+          "SignIn": {"login": "visitor", "password": "long enough"}, "NewGroup": {"name": "visitors"},
+          "GroupPatch": {"name": "visitors"}, "Membership": {}, "Activity": {"type": "Note"}, "Value": b"login\nvisitor\n"}
+SHORT = "at least 8 characters"
+
+
+@pytest.fixture
+def private(start, tmp_path):
+    recipe = re.search(r"```ini\n(.*?)```", (ROOT / "SECURITY.md").read_text(encoding="utf-8"), re.S)[1]
+    (tmp_path / "herald.conf").write_text("[server]\n" + recipe)
+    return start("-c", tmp_path / "herald.conf")
+
+
+def add_user(http, token):
+    """Returns the path and the credentials of a new user."""
+    user = new_name(), new_secret()
+    made = http.post("/v1/identities", {"login": user[0], "password": user[1]}, token=token)
+    return f"/v1/identities/{made.json['uuid']}", user
+
+
+def body_of(operation):
+    if "requestBody" not in operation:
+        return None
+    schema = next(iter(operation["requestBody"]["content"].values()))["schema"]
+    return BODIES[schema.get("$ref", "Value").rsplit("/", 1)[-1]]
+
+
+def test_a_private_server_refuses_unauthenticated_clients_on_every_route(private):
+    with Http(private) as http:
+        account = add_user(http, admin(private))[0].rsplit("/", 1)[1]
+    values = {"uuid": account, "member": account, "session": uuid.uuid4(), "key": "motd", "origin": "x", "number": 1, "name": "s1"}
+    statuses = {}
+    for path, operations in openapi()["paths"].items():
+        for method, operation in operations.items():
+            with Http(private) as http:
+                statuses[f"{method.upper()} {path}"] = http.request(method.upper(), path.format(**values), body_of(operation)).status
+    assert statuses == dict.fromkeys(statuses, 401) | dict.fromkeys(PUBLIC, 200)
+    with Http(private) as http:
+        assert set(http.get("/v1/about").json) == {"name", "version", "registration", "anonymous", "max_message", "has_admin"}
+        assert http.request("HEAD", "/metrics").status == 401
+        assert http.get("/v1/stream", connection="Upgrade", upgrade="websocket", sec_websocket_version="13",
+                        sec_websocket_key="AAAAAAAAAAAAAAAAAAAAAA==").status == 401
+    assert not private.registers(new_name(), new_secret())
+    assert not private.lets_in("anonymous", "")
+
+
+def test_the_metrics_option_decides_who_reads_metrics(start, tmp_path):
+    (config := tmp_path / "herald.conf").write_text("")
+    server = start("-c", config)
+    token = admin(server)
+    with Http(server) as http:
+        _, user = add_user(http, token)
+        assert http.get("/metrics", token="wrong").status == 200  # Public metrics ignore credentials.
+        for reloads, (value, expected) in enumerate({"authenticated": [401, 200, 200], "admin": [401, 403, 200]}.items(), 1):
+            config.write_text(f"metrics = {value}\n")
+            server.signal(signal.SIGHUP)
+            server.wait_log(msg="configuration read again", count=reloads)
+            with Http(server) as later:
+                assert [later.get("/metrics", **who).status for who in ({}, {"user": user}, {"token": token})] == expected
+
+
+def test_managed_users_change_only_their_password(private):
+    token = admin(private)
+    with Http(private) as http:
+        path, user = add_user(http, token)
+        cookie = http.post("/v1/sessions", {"login": user[0], "password": user[1]}).header("set-cookie").split(";")[0]
+        changes = [{"login": "ms.keller"}, {"name": "Ms Keller"}, {"email": "keller@school.example"}, {"password": None},
+                   {"password": new_secret(), "login": "ms.keller"}]
+        for who in ({"user": user}, {"cookie": cookie, "sec_fetch_site": "same-origin"}):
+            for change in changes:
+                assert "ask an admin" in http.request("PATCH", path, change, **who).json.get("detail", ""), change
+            assert http.request("DELETE", path, **who).status == 403
+        assert http.request("DELETE", path + "/sessions", user=user).status == 204
+        assert http.request("PATCH", path, {"password": new_secret()}, user=user).status == 200
+        assert http.request("PATCH", path, {"login": new_name(), "name": "Renamed"}, token=token).status == 200
+        assert http.request("DELETE", path, token=token).status == 204
+
+
+def test_short_passwords_are_refused_wherever_a_password_is_set(start):
+    server = start(password_min=8)
+    token = admin(server)
+    with Http(server) as http:
+        path, user = add_user(http, token)
+        link = http.request("POST", path + "/links", token=token).json["address"].split("#link=")[1]
+        # Each has seven characters. The last two have more than eight bytes, and the last has 14 code points.
+        for short in ("1234567", "ä" * 7, unicodedata.normalize("NFD", "ä" * 7)):
+            for refusal in (http.post("/v1/identities", {"login": new_name(), "password": short}),
+                            http.post("/v1/identities", {"login": new_name(), "password": short}, token=token),
+                            http.request("PATCH", path, {"password": short}, user=user),
+                            http.request("PATCH", path, {"password": short}, token=token),
+                            http.post("/v1/sessions", {"link": link, "password": short})):
+                assert refusal.status == 422 and refusal.json["field"] == "password" and SHORT in refusal.json["detail"]
+            assert SHORT in server.answer_to("REGISTER", new_name(), short)["info"]
+            for query in ("?preview=true", ""):
+                report = http.post("/v1/import" + query, f"login,password\nann,{short}\n".encode(), token=token).json
+                assert report["made"] == 0 and SHORT in report["lines"][0]["why"]
+        assert http.post("/v1/sessions", {"link": link, "password": "12345678"}).status == 201
+    assert server.registers(new_name(), "ä" * 8)
+
+
+def test_a_new_server_explains_how_to_become_its_first_admin(start, home):
+    """The test follows the printed command, and the web UI asks for eight characters although the API accepts one."""
+    server = start()
+    words = shlex.split(server.wait_log(msg="this server has no admin yet").fields["cure"].split(": herald ")[1])
+    with Driver() as driver:
+        window = driver.open(f"http://127.0.0.1:{server.http_port}/")
+        window.reads("This server has no admin yet. To become one, run herald admin link")
+        window.go("about:blank")
+        window.go(re.search(r"http\S+#link=\S+", herald_run(home, *words).stdout)[0])
+        window.type("[name=password]", "1234567")
+        assert window.run("return document.querySelector('[name=password]').validity.tooShort")
+        window.type("[name=password]", "8")
+        window.press("Sign in")
+        window.click("[popovertarget=account]")
+        window.press("Sign out")
+        window.find("[name=login]")
+        assert "no admin" not in window.text()
+    with Http(server) as http:
+        assert http.get("/v1/about").json["has_admin"] is True
+    server.stop()
+    assert start(data=server.directory).count_log(msg="this server has no admin yet") == 0
