@@ -67,6 +67,21 @@ bool address_join(struct str host, unsigned port, char *text, size_t capacity) {
     return len >= 0 && (size_t)len < capacity;
 }
 
+const char *address_url_path(const char *url) {
+    const char *scheme_end = strstr(url, "://"), *host = scheme_end != NULL ? scheme_end + 3 : url;
+    return host + strcspn(host, "/");
+}
+
+bool address_is_base_path(const char *path) {
+    static const char allowed[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-._~";
+    while (path[strspn(path, "/")] != '\0') {
+        size_t len = strspn(path + 1, allowed);
+        if (path[0] != '/' || (len <= 2 && strspn(path + 1, ".") == len)) return false;
+        path += 1 + len;
+    }
+    return true;
+}
+
 static bool parse_zone(const char *zone, uint32_t *index) {
     uint64_t number;
     if (text_parse_u64(str_of(zone), &number) && number <= UINT32_MAX) {

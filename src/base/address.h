@@ -26,6 +26,11 @@ bool address_split(struct str text, char host[ADDRESS_HOST_MAX + 1], uint16_t *p
 void address_cut(struct str text, struct str *host, struct str *port);
 // The other way: a host of colons gets its brackets, if it has none. False: it does not fit.
 bool address_join(struct str host, unsigned port, char *text, size_t capacity);
+// Returns the path of a URL: "/herald" for "https://example.org/herald". Without a path, returns the URL's terminator.
+const char *address_url_path(const char *url);
+// Returns whether a server can be published under `path`. The path is empty, or consists of segments of letters, digits and
+// "-._~" that each follow a slash. "." and ".." are not segments. Trailing slashes are allowed.
+bool address_is_base_path(const char *path);
 // Numeric host only.
 bool address_parse(const char *host, uint16_t port, struct address *address);
 // Where a machine listens that others reach as `host`: there, or all of its IPv4 addresses when that is a name, which may

@@ -33,18 +33,29 @@ static bool split(const char *text, char host[MOST], const char **port) {
     return bare_v6 || (text[0] == '[') == (host[strlen(host) - 1] == ']');
 }
 
+// Moves the path of a URL, under which a reverse proxy serves the API, to `path`.
+static void cut_path(char url[MOST], char path[MOST]) {
+    size_t at = (size_t)(address_url_path(url) - url);
+    (void)str_copy(str_of(url + at), path, MOST);
+    url[at] = '\0';
+}
+
 static bool is_here(const char *host) {
     return strcasecmp(host, "localhost") == 0 || strncmp(host, "127.", 4) == 0 || strcmp(host, "[::1]") == 0;
 }
 
 // In place. Without a scheme: http to this machine, https to others, and to all that must show a fingerprint.
 static int make_url(char server[MOST], const char *default_port, bool sealed, struct err *err) {
-    char from[MOST], host[MOST], url[MOST + 16];
+    char from[MOST], host[MOST], path[MOST] = "", url[MOST + 16];
     const char *port, *rest = after_scheme(server);
     size_t scheme = rest ? (size_t)(rest - server) : 0;
     uint64_t number = 0;
     memcpy(from, server, sizeof from);
     for (size_t len = strlen(from); scheme > 0 && len > scheme && from[len - 1] == '/';) from[--len] = '\0';
+    if (scheme > 0) cut_path(from, path);
+    if (!address_is_base_path(path))
+        return wrong(err, server,
+                     "has an invalid path; use letters, digits and -._~, as in https://example.org/herald");
     if (!split(from + scheme, host, &port))
         return wrong(err, server, "is no server; write such as http://127.0.0.1:" HTTP_PORT);
     if (*port && (!text_parse_u64(str_of(port), &number) || number == 0 || number > 65535))
@@ -55,14 +66,14 @@ static int make_url(char server[MOST], const char *default_port, bool sealed, st
     const bool plain = !sealed && is_here(host);
     if (sealed && scheme == 7)
         return wrong(err, server, "has no TLS, and so no --tls-fingerprint; write https://");
-    int len = snprintf(url, sizeof url, "%.*s%s%s%s",
+    int len = snprintf(url, sizeof url, "%.*s%s%s%s%s",
                        scheme  ? (int)scheme
                        : plain ? 7
                                : 8,
                        scheme  ? from
                        : plain ? "http://"
                                : "https://",
-                       host, *port ? ":" : "", port);
+                       host, *port ? ":" : "", port, path);
     if (len >= MOST) return wrong(err, server, "is longer than a server can be");
     memcpy(server, url, (size_t)len + 1);
     return 0;
@@ -86,7 +97,7 @@ static bool of_environment(const char **at, struct str *server) {
 // Those of the kind that is wanted, or the hosts of the others; with their port, if it is not the other kind's own.
 static int add_environment(struct args *args, const char *servers, bool http, struct err *err) {
     struct str server;
-    char text[MOST], host[MOST];
+    char text[MOST], host[MOST], path[MOST];
     const char *at = servers, *port;
     bool some = false;
     while (of_environment(&at, &server)) {
@@ -98,6 +109,7 @@ static int add_environment(struct args *args, const char *servers, bool http, st
         if (!str_copy(server, text, sizeof text))
             return wrong(err, "HERALD_SERVERS", "names one that is too long");
         const char *rest = after_scheme(text);
+        if (rest) cut_path(text, path);
         if (!split(rest ? rest : text, host, &port)) return wrong(err, text, "is no server");
         if (http && *port && strcmp(port, STREAM_PORT) != 0 && add(args, server, err) == 0) continue;
         if (add(args, str_of(host), err)) return -1;

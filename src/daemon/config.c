@@ -72,7 +72,8 @@ void config_set(struct config *config, enum option_id id, struct str value, stru
     bool anew = config->origin[id].kind != origin.kind;
     if (option_of(id)->type == TYPE_TARGETS && anew) config->stream.tree.connect_count = 0;
     if (option_of(id)->type == TYPE_LISTEN && anew) config->stream.listen_count = 0;
-    if (option_of(id)->type == TYPE_NETWORKS && anew) config->stream.proxy_from.count = 0;
+    if (option_of(id)->type == TYPE_NETWORKS && anew)
+        memset((char *)config + option_of(id)->offset, 0, option_of(id)->size);
     if (option_mistake(id, value) || option_set(config, id, value) != 0)
         complain_value(id, value, origin, place, complaints);
     config->origin[id] = origin;

@@ -113,20 +113,20 @@ static void print_listen(const struct config *config, struct buf *out) {
     }
 }
 
-static void print_networks(const struct config *config, struct buf *out) {
-    const struct networks *networks = &config->stream.proxy_from;
+static void print_networks(const struct config *config, const struct option *option, struct buf *out) {
+    const struct networks *networks = (const void *)((const char *)config + option->offset);
     for (unsigned i = 0; i < networks->count; i++) {
-        buf_append_text(out, "proxy_from = ");
+        buf_printf(out, "%s = ", option->key);
         networks_print(networks, i, out);
         buf_append_text(out, "\n");
     }
-    if (networks->count == 0) buf_append_text(out, "proxy_from =\n");
+    if (networks->count == 0) buf_printf(out, "%s =\n", option->key);
 }
 
-static void print_list(const struct config *config, enum option_type type, struct buf *out) {
-    if (type == TYPE_TARGETS) print_targets(config, out);
-    if (type == TYPE_LISTEN) print_listen(config, out);
-    if (type == TYPE_NETWORKS) print_networks(config, out);
+static void print_list(const struct config *config, const struct option *option, struct buf *out) {
+    if (option->type == TYPE_TARGETS) print_targets(config, out);
+    if (option->type == TYPE_LISTEN) print_listen(config, out);
+    if (option->type == TYPE_NETWORKS) print_networks(config, option, out);
 }
 
 void config_print(const struct config *config, struct buf *out) {
@@ -138,7 +138,7 @@ void config_print(const struct config *config, struct buf *out) {
             if (option->section != section) continue;
             buf_printf(out, "# %s\n", option->help);
             if (option_is_list(id)) {
-                print_list(config, option->type, out);
+                print_list(config, option, out);
                 continue;
             }
             buf_printf(out, "%s%s =", option->type == TYPE_SECRET ? "# " : "", option->key);

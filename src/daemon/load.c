@@ -125,13 +125,16 @@ static void check_address(const struct config *config, struct complaints *compla
     const char *address = config->http.address;
     char place[OPTION_PLACE_SIZE];
     bool web = strncmp(address, "http://", 7) == 0 || strncmp(address, "https://", 8) == 0;
-    if (!address[0] || (web && !strchr(address, ',') && cors_valid(str_of(address)))) return;
+    const char *path = address_url_path(address);
+    struct str origin = {address, (size_t)(path - address)};
+    if (!address[0] || (web && !strchr(address, ',') && cors_valid(origin) && address_is_base_path(path)))
+        return;
     option_place(config, OPTION_address, place);
-    complain(complaints, place,
-             "address = %s is not where a browser finds a server; permitted: https:// or http://, a host, "
-             "perhaps a port, "
-             "and nothing behind, such as https://herald.example.org",
-             address);
+    complain(
+        complaints, place,
+        "address = %s is not a valid base URL; permitted: https:// or http://, a host, an optional port, "
+        "and an optional path of letters, digits and -._~, such as https://example.org/herald",
+        address);
 }
 
 static void check_tls(const struct config *config, struct complaints *complaints) {

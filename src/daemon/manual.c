@@ -54,9 +54,10 @@ static const char *const more[OPTION_COUNT] = {
         "link, "
         "in an import and by REGISTER. Existing passwords keep working. Imported hashes and registrations at "
         "other servers of a tree are not checked. The web UI always asks for at least 8 characters.",
-    [OPTION_address] = "Links by which people set their password begin with it (`herald link`); without it, "
-                       "with the address at which "
-                       "the server was asked for one.",
+    [OPTION_address] =
+        "Password reset links (`herald link`) start with this URL. Without it, they start with the address "
+        "at which the link was requested. Include the path if a reverse proxy serves Herald under one, as in "
+        "`https://example.org/herald`.",
     [OPTION_speakers] = "Such as `teachers`. Of those who are connected here, only its members who are not "
                         "muted post to everybody, and "
                         "nobody as `anonymous`. Rooms have speakers of their own; what other servers of the "
@@ -75,6 +76,12 @@ static const char *const more[OPTION_COUNT] = {
         "`created_from` then go by the client's address. Clients without TLS are served behind a proxy on "
         "this "
         "machine, which has it for them.",
+    [OPTION_forwarded_from] =
+        "Give several on separate lines or separated by commas. For each HTTP request from one of these "
+        "addresses, "
+        "the client is the rightmost `X-Forwarded-For` entry that is not in this list. Rate limits, logs, "
+        "sessions and "
+        "`created_from` use the client's address. List only proxies that set or append to the header.",
     [OPTION_secret] =
         "Better is `secret_file`. A server that is given none makes one at each start and prints it; "
         "one that is to `connect` needs that of its parent. A changed one is asked of new links; "
@@ -115,8 +122,8 @@ static const char *const more[OPTION_COUNT] = {
         "64 and 4 for each shard that are kept for the server; the soft limit is raised to the hard "
         "one at the start.",
     [OPTION_connections_per_address] =
-        "IPv6 is counted by its /64. Behind a proxy all clients have one address unless it tells theirs "
-        "(`proxy_from`).",
+        "IPv6 is counted by its /64. The addresses in `forwarded_from` are exempt. With `proxy_from`, "
+        "the limit applies to each client of the proxy.",
     [OPTION_first_message_timeout] = "That of the stream, a greeting of TLS included.",
     [OPTION_publish_limit] =
         "What a client says costs its length and 256 bytes, for each who hears it from this server. "

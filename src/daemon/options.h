@@ -66,6 +66,8 @@
       "where others are told to connect; empty: as listen")                                                  \
     X(proxy_from, NETWORKS, stream.proxy_from, "", NULL, NULL, NULL, RESTART, SERVER,                        \
       "proxies that tell who connects, by the PROXY protocol")                                               \
+    X(forwarded_from, NETWORKS, http.forwarded_from, "", NULL, NULL, NULL, RELOAD, SERVER,                   \
+      "reverse proxies whose X-Forwarded-For header is trusted")                                             \
     X(secret, SECRET, stream.tree.secret, "", "1", "256", NULL, RELOAD, SERVER,                              \
       "the server secret, shared by all servers of a tree")                                                  \
     X(secret_file, PATH, secret_file, "", "0", "4000", NULL, RELOAD, SERVER,                                 \

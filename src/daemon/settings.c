@@ -60,6 +60,9 @@ static void decide_http(const struct config *config, struct settings *settings) 
     http->drain_ms = stream->drain_ms;
     http->plaintext = stream->plaintext;
     http->proxy_from = stream->proxy_from;
+    settings->visitors.exempt = http->forwarded_from;
+    for (size_t len = strlen(http->address); len > 0 && http->address[len - 1] == '/';)
+        http->address[--len] = '\0';
     http->max_message = stream->max_message;
     http->anonymous = stream->anonymous == ANONYMOUS_ACCEPT;
     str_copy(str_of(config->name), http->name, sizeof http->name);

@@ -325,7 +325,7 @@ int option_set(struct config *config, enum option_id id, struct str value) {
     case TYPE_PLACE: return place_set(config, value);
     case TYPE_ADDRESS: return address_set(config, id, value);
     case TYPE_LISTEN: return listen_set(config, value);
-    case TYPE_NETWORKS: return networks_set(&config->stream.proxy_from, value);
+    case TYPE_NETWORKS: return networks_set(field_of(config, id), value);
     case TYPE_TARGETS: return targets_set(config, value);
     case TYPE_SIZE:
     case TYPE_DURATION:
@@ -343,7 +343,7 @@ int option_print(const struct config *config, enum option_id id, struct buf *out
     case TYPE_SECRET: return buf_append_text(out, *(const char *)field_in(config, id) ? "(set)" : "");
     case TYPE_ADDRESS: return address_print(field_in(config, id), out);
     case TYPE_LISTEN: return listen_print(config, out);
-    case TYPE_NETWORKS: return networks_print_all(&config->stream.proxy_from, out);
+    case TYPE_NETWORKS: return networks_print_all(field_in(config, id), out);
     case TYPE_TARGETS: return targets_print(config, out);
     case TYPE_SIZE:
     case TYPE_DURATION:
@@ -411,7 +411,7 @@ bool option_same(const struct config *a, const struct config *b, enum option_id 
                a->stream.advertise_port == b->stream.advertise_port;
     case TYPE_ADDRESS: return address_same(field_in(a, id), field_in(b, id));
     case TYPE_LISTEN: return listen_same(a, b);
-    case TYPE_NETWORKS: return networks_same(&a->stream.proxy_from, &b->stream.proxy_from);
+    case TYPE_NETWORKS: return networks_same(field_in(a, id), field_in(b, id));
     case TYPE_TARGETS: return targets_same(&a->stream.tree, &b->stream.tree);
     case TYPE_SIZE:
     case TYPE_DURATION:

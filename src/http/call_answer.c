@@ -5,6 +5,7 @@
 #include "http/call.h"
 #include "http/entry.h"
 #include "http/problem.h"
+#include "http/reverse_proxy.h"
 #include "http/server_private.h"
 #include "wire/value.h"
 
@@ -165,7 +166,8 @@ static void answer_account(struct call *call, const struct answer *answer) {
     call_put_tag(call, answer->version);
     if (answer->kind == CHANGE_CREATE) {
         uuid_format(&answer->account.uuid, uuid);
-        (void)buf_printf(&worker->header, "Location: /v1/identities/%s\r\n", uuid);
+        (void)buf_printf(&worker->header, "Location: %s/v1/identities/%s\r\n",
+                         reverse_proxy_prefix(worker->settings.address, call->request), uuid);
     }
     // Whoever makes or changes an account is it, or an admin.
     if (identity_write(&worker->body, &answer->account,
@@ -202,7 +204,8 @@ static void answer_group(struct call *call, const struct answer *answer) {
     call_put_tag(call, group.version);
     uuid_format(&group.uuid, uuid);
     if (answer->kind == CHANGE_GROUP_ADD)
-        (void)buf_printf(&call->worker->header, "Location: /v1/groups/%s\r\n", uuid);
+        (void)buf_printf(&call->worker->header, "Location: %s/v1/groups/%s\r\n",
+                         reverse_proxy_prefix(call->worker->settings.address, call->request), uuid);
     if (group_write(&call->worker->body, &group) != 0) call->conn->doomed = true;
     call_json(call, answer->kind == CHANGE_GROUP_ADD ? 201 : 200);
 }

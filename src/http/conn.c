@@ -6,12 +6,14 @@
 #include "http/conn.h"
 
 #include "http/backups.h"
+#include "http/reverse_proxy.h"
 #include "net/send.h"
 #include "net/sock.h"
 #include "net/tls.h"
 
 #include <assert.h>
 #include <errno.h>
+#include <stdatomic.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
@@ -26,6 +28,7 @@ struct conn *conn_new(int fd, const struct address *from, struct http_worker *wo
     struct conn *conn = calloc(1, sizeof *conn);
     if (conn == NULL) return NULL;
     conn->fd = fd;
+    conn->peer = *from;
     conn->from = *from;
     conn->worker = worker;
     conn->ops = worker->ops;
@@ -203,6 +206,32 @@ static bool conn_may_read(struct conn *conn) {
     return conn_is_deaf(conn) || (conn->held.len == 0 && !conn_must_wait(conn));
 }
 
+// Any client can send the header, so the warning is logged only once in the life of the process.
+static void warn_of_untrusted_proxy(const struct conn *conn) {
+    static atomic_bool warned;
+    char peer[ADDRESS_TEXT_SIZE];
+    struct str value;
+    if (http_header(&conn->http.request, "x-forwarded-for", &value) == 0 || atomic_exchange(&warned, true))
+        return;
+    address_format_host(&conn->peer, peer);
+    log_warn(L_MSG("X-Forwarded-For is ignored because the peer is not in forwarded_from"),
+             L_STR("peer", peer),
+             L_STR("hint", "if this peer is your reverse proxy, add it to forwarded_from; "
+                           "until then all its clients share one address for rate limits and logs"));
+}
+
+// A reverse proxy sends the requests of many clients over one connection, so this runs for every request.
+static void identify_client(struct conn *conn) {
+    const struct networks *trusted = &conn->worker->settings.forwarded_from;
+    if (conn->mutual != NULL) return; // Cluster nodes connect to each other directly.
+    if (!networks_hold(trusted, &conn->peer)) warn_of_untrusted_proxy(conn);
+    struct address client = reverse_proxy_client(&conn->http.request, &conn->peer, trusted);
+    // The audit log records a token once per connection. Another client that uses the token must be recorded too.
+    if (client.len != conn->from.len || memcmp(&client.storage.any, &conn->from.storage.any, client.len) != 0)
+        conn->token = (struct uuid){0};
+    conn->from = client;
+}
+
 static void conn_take(struct conn *conn, struct str input) {
     const struct conn_ops *ops = conn->ops;
     size_t body_max;
@@ -219,6 +248,7 @@ static void conn_take(struct conn *conn, struct str input) {
         switch (http_next(&conn->http, &input)) {
         case HTTP_MORE: return;
         case HTTP_BEGUN:
+            identify_client(conn);
             if (!ops->head(conn, &body_max)) break; // answered
             if (http_admit(&conn->http, body_max) && http_write_continue(conn_out(conn)) != 0)
                 conn->doomed = true;
@@ -255,7 +285,7 @@ static bool conn_unveil(struct conn *conn, struct str input) {
     }
     if (conn->mutual != NULL) conn->doomed = true;
     bool near =
-        settings->proxy_from.count > 0 ? sock_is_near(sock_fd(conn->sock)) : address_is_loopback(&conn->from);
+        settings->proxy_from.count > 0 ? sock_is_near(sock_fd(conn->sock)) : address_is_loopback(&conn->peer);
     return conn->mutual != NULL || settings->plaintext || near;
 }
 

@@ -27,8 +27,9 @@ struct conn {
     const struct conn_ops *ops; // whom it serves
     struct tls_context
         *mutual; // of the members' port: who has nothing to show is not even told why. NULL: any other
-    struct address from;
-    int fd; // until the worker has it in `sock`
+    struct address peer; // the other end of the connection
+    struct address from; // the client of the current request: `peer`, unless that is a trusted reverse proxy
+    int fd;              // until the worker has it in `sock`
     struct http_worker *worker;
     struct sock *sock;
     struct http http;

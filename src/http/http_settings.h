@@ -18,6 +18,7 @@ enum web { WEB_NO, WEB_YES };
 struct http_settings {
     struct address listen;
     struct networks proxy_from;              // the stream's
+    struct networks forwarded_from;          // reverse proxies whose X-Forwarded-For is trusted
     enum registration registration;          // who may create accounts
     enum directory directory;                // who may look up
     enum addresses addresses;                // who sees where accounts were made from

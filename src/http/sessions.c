@@ -12,6 +12,7 @@
 #include "http/entry.h"
 #include "http/fields.h"
 #include "http/handlers.h"
+#include "http/reverse_proxy.h"
 #include "http/server_private.h"
 #include "http/token.h"
 
@@ -70,8 +71,9 @@ static void set_cookie(struct call *call, const char *secret, uint32_t keep_ms) 
     char name[COOKIE_NAME_SIZE];
     name_cookie(call, name);
     struct buf *header = &call->worker->header;
-    int rc = buf_printf(header, "Set-Cookie: %s=%s; HttpOnly; SameSite=Lax; Path=/", name,
-                        secret != NULL ? secret : "");
+    int rc = buf_printf(header, "Set-Cookie: %s=%s; HttpOnly; SameSite=Lax; Path=%s/", name,
+                        secret != NULL ? secret : "",
+                        reverse_proxy_prefix(call->worker->settings.address, call->request));
     if (secret == NULL || keep_ms > 0) rc |= buf_printf(header, "; Max-Age=%u", keep_ms / 1000);
     if ((rc | buf_append_text(header, is_under_tls(call) ? "; Secure\r\n" : "\r\n")) != 0)
         call->conn->doomed = true;
@@ -82,8 +84,7 @@ static void set_cookie(struct call *call, const char *secret, uint32_t keep_ms) 
 static bool is_of_host(const struct call *call, struct str origin) {
     struct str host = header_of(call, "host");
     const char *address = call->worker->settings.address; // a proxy may have changed Host
-    if (address[0] && origin.len == strlen(address) && strncasecmp(origin.ptr, address, origin.len) == 0)
-        return true;
+    if (reverse_proxy_is_origin(address, origin)) return true;
     const char *scheme = memmem(origin.ptr, origin.len, "://", 3);
     if (scheme == NULL || host.len == 0) return false;
     return (size_t)(origin.ptr + origin.len - (scheme + 3)) == host.len &&

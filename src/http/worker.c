@@ -111,7 +111,7 @@ static void on_told(uint64_t clock, const struct ended *ended, void *context) {
 static void on_gone(struct mail *mail, void *context) {
     struct http_server *server = context;
     struct conn *conn = (struct conn *)mail;
-    visitors_leave(server->on.visitors, &conn->from);
+    visitors_leave(server->on.visitors, &conn->peer);
     if (server->listener != NULL) listener_retry(server->listener); // a descriptor is free
     conn_free(conn);
 }

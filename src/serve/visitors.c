@@ -39,7 +39,8 @@ static const char *count_in(struct visitors *visitors, const struct address *fro
     const struct visitor_limits *limits = &visitors->limits;
     if (limits->most != 0 && visitors->now >= limits->most)
         return "this server has as many connections as it may have (max_connections)";
-    if (limits->per_address != 0 && visitor && visitor->connections >= limits->per_address)
+    if (limits->per_address != 0 && visitor && visitor->connections >= limits->per_address &&
+        !networks_hold(&limits->exempt, from))
         return "your address has as many connections as it may have (connections_per_address)";
     if (!visitor) {
         visitor = calloc(1, sizeof *visitor);

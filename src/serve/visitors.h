@@ -3,10 +3,12 @@
 
 #include "base/address.h"
 #include "base/err.h"
+#include "net/networks.h"
 
 struct visitor_limits {
-    unsigned most;        // max_connections
-    unsigned per_address; // connections_per_address; of either 0: no limit
+    unsigned most;          // max_connections
+    unsigned per_address;   // connections_per_address; of either 0: no limit
+    struct networks exempt; // forwarded_from: per_address does not apply to reverse proxies
 };
 
 struct visitors;

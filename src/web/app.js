@@ -16,7 +16,7 @@ const TABS = [
   { id: "health", title: "Health", load: () => import("./health.js") },
 ];
 
-const herald = new Herald();
+const herald = new Herald(new URL("..", import.meta.url).href); // A reverse proxy may serve the page under a path.
 
 // Whatever it takes: the server may just be starting.
 /** @template T @param {() => Promise<T>} ask @returns {Promise<T>} */

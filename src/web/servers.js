@@ -60,7 +60,7 @@ async function survey(herald) {
 }
 
 // For the mark alone, from any tab. A Herald of its own has the browser's cookie, and asks nobody for a password.
-export const glance = () => survey(new Herald()).catch(() => {});
+export const glance = () => survey(new Herald(new URL("..", import.meta.url).href)).catch(() => {});
 
 // As `herald cluster transfer` does it: a rule that names this one, until it has taken over.
 

@@ -112,7 +112,7 @@ async function editor({ herald }, key, on) {
     const old = before.get(key);
     const file = make("input", { type: "file", "aria-label": "Put a file in its place", onchange: () => file.files?.[0] && put(file.files[0]) });
     const size = there.bytes instanceof ArrayBuffer ? there.bytes.byteLength : 0;
-    const content = there.text === null ? [make("p", {}, `This is no text: ${size} bytes. `, make("a", { href: path(key), download: key.replace(/.*\//, "") }, "Download"))] : [area];
+    const content = there.text === null ? [make("p", {}, `This is no text: ${size} bytes. `, make("a", { href: herald.address + path(key), download: key.replace(/.*\//, "") }, "Download"))] : [area];
     fill(whole, heading, KNOWN[key] && make("p", "soft", KNOWN[key]),
       there.bytes === null && make("p", "soft", "There is no such text. Once it is saved, there is."), ...content, wrong,
       inRow(there.text === null ? file : save,

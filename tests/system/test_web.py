@@ -28,7 +28,7 @@ def files(http):
         found[path] = http.request("GET", path, check=False)
         assert found[path].status == 200, path
         text = found[path].body.decode()
-        waiting += re.findall(r'(?:src|href)="(/[^"]*)"', text)
+        waiting += ["/" + name for name in re.findall(r'(?:src|href)="(web/[^"]*)"', text)]
         waiting += ["/web/" + name for name in re.findall(r'(?:from |import\()"\./([^"]+)"', text)]
     return found
 

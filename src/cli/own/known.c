@@ -19,7 +19,8 @@ int known_path(char *path, struct err *err) {
 // "https://host" ──► "host:443", "host" ──► "host:3780"
 static void name_of(const char *server, char name[PLACE_MAX]) {
     const char *rest = strstr(server, "://");
-    struct str whole = str_of(rest ? rest + 3 : server), host, port;
+    const char *start = rest ? rest + 3 : server;
+    struct str whole = {start, (size_t)(address_url_path(server) - start)}, host, port;
     address_cut(whole, &host, &port);
     if (port.len > 0)
         (void)str_copy(whole, name, PLACE_MAX);

@@ -21,14 +21,14 @@ static bool is_loopback(struct str host) {
            (host.len > 4 && memcmp(host.ptr, "127.", 4) == 0);
 }
 
-static struct str after_scheme(const char *url) {
-    const char *host = strstr(url, "://");
-    return str_of(host ? host + 3 : url);
+static struct str host_and_port(const char *url) {
+    const char *scheme_end = strstr(url, "://"), *host = scheme_end ? scheme_end + 3 : url;
+    return (struct str){host, (size_t)(address_url_path(url) - host)};
 }
 
 bool members_is_here(const char *url) {
     struct str host, port;
-    address_cut(after_scheme(url), &host, &port);
+    address_cut(host_and_port(url), &host, &port);
     return is_loopback(host);
 }
 

@@ -98,6 +98,8 @@ static void a_server_becomes_a_url(void **state) {
     assert_server("10.1.2.3:99", "https://10.1.2.3:99");
     assert_server("http://10.1.2.3:99/", "http://10.1.2.3:99"); // as it is said
     assert_server("HTTPS://herald.example", "https://herald.example");
+    assert_server("https://example.org/Apps/herald/", "https://example.org/Apps/herald");
+    assert_server("http://[::1]:99/herald", "http://[::1]:99/herald");
     parse("herald lookup alice --server https://herald.example -n 99");
     assert_string_equal(args.servers[0], "https://herald.example:99");
 }
@@ -154,8 +156,8 @@ static void words_of_other_tools_are_answered_with_the_line_to_type(void **state
 static void what_is_no_server_is_refused(void **state) {
     (void)state;
     static const char *const wrong[] = {
-        "http://",       "http://h:0", "http://h:99999", "http://h:x", "http://u:p@h:1",
-        "http://h/path", "ftp://h",    "[::1",           "h\"",        ":3781"};
+        "http://",      "http://h:0", "http://h:99999", "http://h:x", "http://u:p@h:1",
+        "http://h/a?b", "ftp://h",    "[::1",           "h\"",        ":3781"};
     char line[200];
     struct err err = {0};
     for (size_t i = 0; i < sizeof wrong / sizeof *wrong; i++) {

@@ -134,15 +134,22 @@ static void an_address_is_where_a_browser_finds_the_server(void **state) {
     (void)state;
     static const char *const given[] = {"https://herald.example.org",
                                         "http://[::1]:3781",
-                                        "herald.example.org",
                                         "https://a/",
+                                        "https://a:8443/apps/herald-1.0/",
+                                        "herald.example.org",
+                                        "https:///herald",
+                                        "https://a/b;Domain=c",
+                                        "https://a/b?c",
+                                        "https://a/b#c",
+                                        "https://a//b",
+                                        "https://a/b/../c",
                                         "null://a",
                                         "https://a,https://b",
                                         "*"};
     for (size_t i = 0; i < sizeof given / sizeof *given; i++) {
         struct told told;
         tell(&told, "--address", given[i], NULL);
-        assert_int_equal(told.rc, i < 2 ? 0 : -1);
+        assert_int_equal(told.rc, i < 4 ? 0 : -1);
         told_free(&told);
     }
 }

@@ -21,6 +21,8 @@ static const struct {
      "a host name or numeric address, with a port or without, not a wildcard"},
     {"proxy_from", "", "127.0.0.2", "2001:db8::/32", "10.0.0.1/8", "10.0.0.0/33", "proxy.example",
      "numeric addresses and networks, such as 10.1.2.3 or 10.1.0.0/16, at most 16 of them"},
+    {"forwarded_from", "", "127.0.0.1", "2001:db8::/32", "10.0.0.1/8", "10.0.0.0/33", "proxy.example",
+     "numeric addresses and networks, such as 10.1.2.3 or 10.1.0.0/16, at most 16 of them"},
     {"connect", "", "localhost:1", "[::1]:65535", "localhost:0", "localhost:65536", "localhost",
      "HOST:PORT, at most 16 of them"},
     {"tls", "off", "off", "auto", "on", "OFF", "", "off, auto or file"},
