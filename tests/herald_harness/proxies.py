@@ -1,76 +1,139 @@
-"""What stands before servers: nginx and HAProxy as Debian has them, unpacked and not installed (bench/shared/peers.py), with
-the configuration of their packages. Only where they listen, and for whom, is said here."""
+"""Runs nginx, Caddy, Apache and HAProxy with the configurations of docs/proxies.md.
 
+A documented configuration is changed only in its ports, host name and certificate paths. It is loaded by the main configuration
+file of the proxy's Debian package, with the files that the proxy writes moved to a temporary folder."""
+
+import os
 import re
+import shutil
 import socket
 import subprocess
-import sys
 from contextlib import suppress
+from pathlib import Path
 
-import pytest
-
-from .clock import eventually
+from .clock import eventually, patience
 from .server import ROOT, reserve_port
+from .veil import make_certificate
 
-sys.path.append(str(ROOT / "bench" / "shared"))
-import peers  # noqa: E402
-
-SITE = """
-client_body_temp_path {folder}/body; proxy_temp_path {folder}/proxy; fastcgi_temp_path {folder}/fastcgi;
-uwsgi_temp_path {folder}/uwsgi; scgi_temp_path {folder}/scgi;
-server {{
-    listen 127.0.0.1:{port};
-    location / {{ proxy_pass http://127.0.0.1:{server}; }}
-    {more}
-}}
-"""
-FRONT = """
-frontend site
-    bind 127.0.0.1:{port}
-    default_backend herald
-backend herald
-    server herald 127.0.0.1:{server}
-"""
+HOST = "localhost"
+SUB_PATH = "/herald"
+SEARCH_PATH = os.environ["PATH"] + ":/usr/sbin"
 
 
-def nginx(root, folder, places):
-    (folder / "site").write_text(SITE.format(folder=folder, **places))
-    text = (root / "etc/nginx/nginx.conf").read_text()
-    for theirs, ours in {"/etc/nginx/sites-enabled/*": f"{folder}/site", "/etc/nginx/": f"{root}/etc/nginx/",
-                         "/run/nginx.pid": f"{folder}/pid", "/var/log/nginx/": f"{folder}/"}.items():
-        assert theirs in text, theirs
-        text = text.replace(theirs, ours)
-    return text, ["-e", "stderr", "-g", "daemon off;", "-c"]
+def documented(language: str) -> list[str]:
+    """Returns the page's code blocks in this language. The first is for `/` and the second is for the sub-path."""
+    return re.findall(rf"(?ms)^```{language}\n(.*?)^```$", (ROOT / "docs" / "proxies.md").read_text())
 
 
-def haproxy(root, _, places):
-    """Without `global`, which is about its user and its log."""
-    text = (root / "etc/haproxy/haproxy.cfg").read_text()
-    defaults = re.search(r"(?ms)^defaults$.*", text)[0].replace("/etc/haproxy/", f"{root}/etc/haproxy/")
-    return defaults + FRONT.format(**places), ["-db", "-f"]
+def program(name: str) -> str:
+    path = shutil.which(name, path=SEARCH_PATH)
+    assert path, f"{name} is missing; scripts/lint installs the packages of tests/packages"
+    return path
+
+
+def replaced(text: str, replacements: dict[str, str]) -> str:
+    for old, new in replacements.items():
+        assert old in text, f"{old!r} is not in:\n{text}"
+        text = text.replace(old, new)
+    return text
+
+
+def has_ipv6() -> bool:
+    with suppress(OSError), socket.create_server(("::1", 0), family=socket.AF_INET6):
+        return True
+    return False
 
 
 class Proxy:
-    """name: nginx or haproxy. server: the port that it is for. more: what nginx is told beside that."""
+    """A proxy that listens on loopback and forwards `url` to a server's HTTP port. `prefix` is "" or SUB_PATH."""
 
-    def __init__(self, name, server, folder, more=""):
+    def __init__(self, name: str, prefix: str, backend_port: int, folder: Path) -> None:
+        self.name, self.prefix, self.backend_port, self.folder = name, prefix, backend_port, folder
+        self.port, self.plain_port = reserve_port(), reserve_port()
+        self.url = f"https://{HOST}:{self.port}{prefix}"
+        self.certificate, self.key = make_certificate(folder)
+        self.environment = {"PATH": SEARCH_PATH, "HOME": str(folder)}
+        command = {"nginx": self._nginx, "caddy": self._caddy, "apache": self._apache, "haproxy": self._haproxy}[name]()
+        with open(folder / "output", "wb") as output:
+            self.process = subprocess.Popen(command, env=self.environment, stdin=subprocess.DEVNULL, stdout=output,
+                                            stderr=output, start_new_session=True)
         try:
-            package = peers.fetch(name)
-        except peers.Unavailable as fault:
-            pytest.skip(f"no {name}: {fault}")
-        self.port = reserve_port()
-        places = {"port": self.port, "server": server, "more": more}
-        text, words = {"nginx": nginx, "haproxy": haproxy}[name](package.root, folder, places)
-        (folder / "conf").write_text(text)
-        self.process = subprocess.Popen([package.program(name), *words, folder / "conf"], env=package.environment())
-        eventually(self.answers, f"{name} listens")
+            eventually(self._listens, f"{name} listens")
+        except AssertionError:
+            self.close()
+            raise
 
-    def answers(self):
-        assert self.process.poll() is None, "it has ended; its own message is above"
+    def herald_conf(self) -> str:
+        """Returns the documented herald.conf that goes with this proxy."""
+        return self._block("ini")
+
+    def close(self) -> None:
+        self.process.terminate()
+        self.process.wait(patience())
+
+    def _listens(self) -> bool:
+        assert self.process.poll() is None, f"{self.name} has exited:\n{(self.folder / 'output').read_text()}"
         with suppress(ConnectionRefusedError), socket.create_connection(("127.0.0.1", self.port)):
             return True
         return False
 
-    def close(self):
-        self.process.terminate()
-        self.process.wait()
+    def _block(self, language: str) -> str:
+        """Returns the documented block for this prefix, followed by the blocks that apply to both prefixes."""
+        blocks = documented(language)
+        text = "".join([blocks[1 if self.prefix else 0], *blocks[2:]])
+        text = re.sub(r"/etc/letsencrypt/live/[\w.]+/fullchain\.pem", str(self.certificate), text)
+        text = re.sub(r"/etc/letsencrypt/live/[\w.]+/privkey\.pem", str(self.key), text)
+        text = re.sub(r"https://((herald\.)?example\.org|\$host)", f"https://{HOST}:{self.port}", text)
+        text = re.sub(r"(herald\.)?example\.org", HOST, text)
+        text = text.replace("127.0.0.1:3781", f"127.0.0.1:{self.backend_port}")
+        if not has_ipv6():
+            text = re.sub(r"(?m)^.*\[::\].*\n", "", text)
+        for public, port in (443, self.port), (80, self.plain_port):
+            text = re.sub(rf"\[::\]:{public}\b", f"[::1]:{port}", text)
+            text = re.sub(rf"(listen |bind ):?{public}\b", rf"\g<1>127.0.0.1:{port}", text)
+            text = text.replace(f"*:{public}>", f"*:{port}>")
+        return text
+
+    def _write(self, name: str, text: str) -> str:
+        (self.folder / name).write_text(text)
+        return str(self.folder / name)
+
+    def _nginx(self) -> list[str]:
+        kinds = "client_body", "proxy", "fastcgi", "uwsgi", "scgi"
+        main = replaced(Path("/etc/nginx/nginx.conf").read_text(), {
+            "user www-data;": "user root;" if os.geteuid() == 0 else "",
+            "/run/nginx.pid": f"{self.folder}/pid",
+            "/var/log/nginx/": f"{self.folder}/",
+            "/etc/nginx/conf.d/*.conf": self._write("site.conf", self._block("nginx")),
+            "include /etc/nginx/sites-enabled/*;": "".join(f"{kind}_temp_path {self.folder}/{kind};" for kind in kinds)})
+        return [program("nginx"), "-e", "stderr", "-g", "daemon off; master_process off;", "-c", self._write("nginx.conf", main)]
+
+    def _caddy(self) -> list[str]:
+        """With `auto_https off` and a certificate from a file, Caddy never contacts an ACME server."""
+        options = "{\n    admin off\n    auto_https off\n    ocsp_stapling off\n    default_bind 127.0.0.1\n}\n"
+        site = replaced(self._block("caddyfile"), {
+            f"{HOST} {{\n": f"https://{HOST}:{self.port} {{\n    tls {self.certificate} {self.key}\n"})
+        return [program("caddy"), "run", "--adapter", "caddyfile", "--config", self._write("Caddyfile", options + site)]
+
+    def _apache(self) -> list[str]:
+        root = self.folder / "apache2"
+        shutil.copytree("/etc/apache2", root, symlinks=True, ignore=lambda folder, names: [
+            name for name in names if folder.endswith("sites-enabled")])
+        self._write("apache2/envvars", "")
+        self._write("apache2/ports.conf", f"Listen 127.0.0.1:{self.plain_port}\nListen 127.0.0.1:{self.port} https\n")
+        self._write("apache2/sites-enabled/herald.conf", self._block("apache"))
+        self.environment |= {f"APACHE_{name}": str(self.folder) for name in ("RUN_DIR", "LOCK_DIR", "LOG_DIR", "STATE_DIRECTORY")}
+        self.environment |= {"APACHE_CONFDIR": str(root), "APACHE_PID_FILE": f"{self.folder}/pid",
+                             "APACHE_RUN_USER": "www-data", "APACHE_RUN_GROUP": "www-data"}
+        (enable,) = re.findall(r"(?m)^a2enmod (.*)$", "".join(documented("sh")))
+        subprocess.run([program("a2enmod"), "-q", *enable.split()], env=self.environment, check=True, timeout=patience())
+        return [program("apache2"), "-d", str(root), "-C", f"ServerName {HOST}", "-DFOREGROUND"]
+
+    def _haproxy(self) -> list[str]:
+        """The package's `global` section is left out, because it needs root and system folders."""
+        package = Path("/etc/haproxy/haproxy.cfg").read_text()
+        (self.folder / "herald.pem").symlink_to(self.certificate)
+        (self.folder / "herald.pem.key").symlink_to(self.key)
+        site = replaced(self._block("haproxy"), {"/etc/haproxy/": f"{self.folder}/"})
+        main = package[package.index("\ndefaults\n"):] + site
+        return [program("haproxy"), "-db", "-n", "200", "-f", self._write("haproxy.cfg", main)]

@@ -16,7 +16,6 @@ import pytest
 from browser import Driver
 
 from herald_harness import Closed, Deadline, Http, admin, eventually, new_name, new_secret
-from herald_harness.proxies import Proxy
 from herald_harness.server import ROOT, reserve_port
 
 
@@ -287,21 +286,6 @@ def test_who_hears_over_http_is_a_listener_and_no_follower_of_changes(start, hea
 def heard_by(server, count):
     with Http(server) as http:
         eventually(lambda: listeners(http) == count, f"{count} listen")
-
-
-@pytest.mark.parametrize("name", ["nginx", "haproxy"])
-def test_it_goes_through_proxies_as_they_are_installed(start, hear, tmp_path, name):
-    """Each activity at once, and not when a buffer is full."""
-    server = start()
-    proxy = start.keep(Proxy(name, server.http_port, tmp_path))
-    client = server.anonymous()
-    reader = hear(server, port=proxy.port).begun()
-    for number in range(3):
-        say(client, [number])
-        assert reader.numbers(1) == [number]
-    reader.close()
-    say(client, [3])
-    assert hear(server, place=reader.place, port=proxy.port).numbers(1) == [3]
 
 
 # --- as README.md has it ----------------------------------------------------------------------------------------

@@ -4,7 +4,6 @@ import base64
 import hashlib
 import json
 import os
-import re
 import signal
 import socket
 import struct
@@ -13,8 +12,6 @@ import pytest
 from browser import Driver
 
 from herald_harness import Deadline, Http, admin, new_name, new_secret
-from herald_harness.proxies import Proxy
-from herald_harness.server import ROOT
 
 TEXT, BINARY, CLOSE, PING, PONG = 1, 2, 8, 9, 10
 
@@ -277,18 +274,6 @@ def test_idle_ones_are_asked_whether_they_are_there(start, connect):
 
 
 # --- others -----------------------------------------------------------------------------------------------------
-@pytest.mark.parametrize("name", ["nginx", "haproxy"])
-def test_it_goes_through_proxies_as_the_page_says(start, connect, tmp_path, name):
-    server = start()
-    location = re.search(r"(?ms)^```nginx\n(.*?)^```$", (ROOT / "docs" / "messaging.md").read_text())[1]
-    proxy = start.keep(Proxy(name, server.http_port, tmp_path, location.replace(":3781", f":{server.http_port}")))
-    host = f"127.0.0.1:{proxy.port}"
-    socket = connect(server, port=proxy.port, Host=host, Origin=f"http://{host}").begun()
-    for number in range(3):
-        socket.say({"n": number})
-        assert socket.heard()["n"] == number
-
-
 def test_chromium_speaks_and_hears(start):
     server = start()
     with Http(server) as http:
