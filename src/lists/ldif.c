@@ -149,6 +149,8 @@ struct about {
     bool listing;                // it names members
     bool named, classed, result; // it has a dn, and classes; ldapsearch ends with how it went
     bool person, other;
+    bool referral;      // The record has a "ref" line, which points to another server.
+    struct str outcome; // The value of the "result" line, such as "0 Success".
 };
 
 static int take(struct list *reader, struct str name, struct str value, struct members *members,
@@ -156,6 +158,8 @@ static int take(struct list *reader, struct str name, struct str value, struct m
     static const char *const listing[] = {"member", "uniqueMember", "memberUid"};
     if (is_named(name, "version")) return 0;
     if (is_named(name, "search") || is_named(name, "result")) about->result = true;
+    if (is_named(name, "result")) about->outcome = value;
+    if (is_named(name, "ref")) about->referral = true;
     if (is_named(name, "cn") && about->cn.len == 0) about->cn = value;
     if (is_named(name, "uid")) about->uid = value;
     if (is_named(name, "dn")) {
@@ -193,9 +197,21 @@ static int take_all(struct list *reader, struct str entry, struct members *membe
         int is = cut(line, room, &name, &value, err);
         if (is < 0 || (is > 0 && take(reader, name, value, members, record, about, err))) return -1;
     }
-    if (!about->named && members->count > 0 && !about->result)
+    if (!about->named && members->count > 0 && !about->result && !about->referral)
         return err_set(err, ERR_INVALID, "it has no dn; is there a blank line within an entry?");
     return 0;
+}
+
+// ldapsearch ends with a result code. Any code but 0 means that entries are missing, usually because of a size limit.
+static void check_outcome(struct list *reader, const struct about *about) {
+    struct str outcome = about->outcome;
+    size_t len = 0;
+    if (about->named || outcome.len == 0 || outcome.ptr[0] == '0' || reader->failure.code) return;
+    while (len < outcome.len && len < 40 && outcome.ptr[len] >= ' ' && outcome.ptr[len] <= '~') len++;
+    err_set(&reader->failure, ERR_INVALID,
+            "line %llu: the LDAP search ended with \"%.*s\", so users are missing; repeat it with "
+            "ldapsearch -E pr=500/noprompt, or export with slapcat",
+            (unsigned long long)reader->line, (int)len, outcome.ptr);
 }
 
 int ldif_read(struct list *reader, struct str entry, struct members *members, struct list_record *record,
@@ -204,6 +220,7 @@ int ldif_read(struct list *reader, struct str entry, struct members *members, st
     struct buf *names = &reader->groups.names;
     size_t before = reader->groups.members.len;
     int status = take_all(reader, entry, members, record, &about, err);
+    check_outcome(reader, &about);
     bool group = !status && about.listing && about.cn.len > 0;
     if (group && reader->groups.gathers && (buf_append_str(names, about.cn) || buf_append(names, "", 1)))
         status = err_set(err, ERR_MEMORY, "memory is out");

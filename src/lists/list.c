@@ -13,8 +13,8 @@ enum list_format list_format_of(const char *path, enum list_format format) {
     static const struct {
         const char *ending;
         enum list_format means;
-    } endings[] = {{".csv", LIST_CSV},     {".tsv", LIST_CSV},   {".jsonl", LIST_JSON},
-                   {".ndjson", LIST_JSON}, {".json", LIST_JSON}, {".ldif", LIST_LDIF}};
+    } endings[] = {{".csv", LIST_CSV},   {".tsv", LIST_CSV},   {".jsonl", LIST_JSON}, {".ndjson", LIST_JSON},
+                   {".json", LIST_JSON}, {".ldif", LIST_LDIF}, {".ldf", LIST_LDIF}};
     size_t len = strlen(path);
     for (size_t i = 0; i < sizeof endings / sizeof *endings && !format; i++) {
         size_t its = strlen(endings[i].ending);
@@ -67,6 +67,7 @@ static int gather_groups(struct list *reader, const struct list_source *source, 
     if (!status && source->fd >= 0 && lseek(source->fd, start, SEEK_SET) < 0)
         status = err_system(err, errno, "cannot read %s again", source->name);
     ldif_take_groups(reader, &first);
+    reader->failure = first.failure;
     list_record_fini(&record);
     list_close(&first);
     return status;
@@ -263,9 +264,9 @@ static struct str without_commas(struct str text) {
     return text;
 }
 
-enum list_result list_next(struct list *reader, struct list_record *record, struct err *err) {
+static enum list_result read_record(struct list *reader, struct list_record *record, struct err *err) {
     struct str text = {0};
-    for (;;) {
+    while (!reader->failure.code) {
         int taken = take_record(reader, &text, err);
         if (taken < 0) return LIST_FAILED;
         bool nobody = taken == 0 && reader->document.kind == DOCUMENT_INSIDE && reader->line == 0;
@@ -296,4 +297,12 @@ enum list_result list_next(struct list *reader, struct list_record *record, stru
         if (csv_parse(&reader->form, text, &reader->row, err)) return LIST_WRONG;
         if (!is_empty(&reader->row, 0)) return take_csv(reader, record, err);
     }
+    return LIST_FAILED;
+}
+
+enum list_result list_next(struct list *reader, struct list_record *record, struct err *err) {
+    enum list_result result = read_record(reader, record, err);
+    if (!reader->failure.code) return result;
+    *err = reader->failure;
+    return LIST_FAILED;
 }

@@ -60,6 +60,7 @@ struct list {
     unsigned tries;               // CSV: lines that did not name the columns
     size_t filled;                // the most fields that one of them had
     struct err headless;          // what to say if no line does
+    struct err failure;           // If set, the whole file is refused, and list_next returns LIST_FAILED.
     struct buf words;             // to be said, once; the caller empties it
     struct list_doubt no_password, blank_password, digest_password;
     struct list_doubt disabled, deleted, grouped; // who is so where the list comes from

@@ -2,9 +2,8 @@
 #include "lists/record.h"
 
 #include "base/clock.h"
-#include "base/foreign.h"
 #include "base/uuid.h"
-#include "lists/no_password.h"
+#include "lists/password_field.h"
 #include "lists/standing.h"
 
 #include <ctype.h>
@@ -99,26 +98,34 @@ static int check_utf8(const struct list *reader, const struct texts *texts, stru
     return 0;
 }
 
-// Nobody types a hash; taken for a password it would let in nobody, or whoever has seen it.
-static int settle_hash(struct list *reader, struct texts *texts, struct err *err) {
-    struct str *password = &texts->of[COLUMN_PASSWORD], *hash = &texts->of[COLUMN_HASH];
-    if (foreign_looks_hashed(record_trim(*password))) {
-        if (!reader->columns.mixed)
-            return err_set(
-                err, ERR_INVALID,
-                "its password is a hash; that column is to be called password_hash, or say --columns "
-                "password_hash=NAME");
-        *hash = hash->len > 0 ? *hash : record_trim(*password);
-        *password = STR("");
-    }
-    if (hash->len > 0 && is_no_hash(*hash)) {
-        record_note(&reader->no_password, reader->line);
-        *hash = STR("");
-    }
-    if (hash->len == 0) return 0;
-    if (password->len > 0 && !is_no_password(record_trim(*password)))
+// Leaves at most one of the password and the hash. A placeholder or a hash never becomes the password.
+static int settle_password(struct list *reader, struct texts *texts, struct err *err) {
+    struct str password = texts->of[COLUMN_PASSWORD], hash = texts->of[COLUMN_HASH];
+    bool mixed = reader->columns.mixed;
+    enum password_kind kind =
+        password_field_classify(&password, mixed ? PASSWORD_COLUMN_MIXED : PASSWORD_COLUMN_PLAIN);
+    enum password_kind hash_kind = password_field_classify(&hash, PASSWORD_COLUMN_HASH);
+    if (kind == PASSWORD_HASH && !mixed)
+        return err_set(err, ERR_INVALID,
+                       "its password is a hash; that column is to be called password_hash, or say --columns "
+                       "password_hash=NAME");
+    if (kind == PASSWORD_CLEAR && hash_kind >= PASSWORD_HASH)
         return err_set(err, ERR_INVALID, "it has a password and a hash of one; which counts?");
-    *password = STR("");
+    if (hash_kind >= PASSWORD_HASH || kind == PASSWORD_EMPTY) {
+        kind = hash_kind;
+        password = hash;
+    }
+    // In Moodle's lists, "changeme" asks for a generated password.
+    if (reader->makes_passwords && kind == PASSWORD_CLEAR && str_equal_text(password, "changeme"))
+        kind = PASSWORD_PLACEHOLDER;
+    texts->of[COLUMN_PASSWORD] = kind == PASSWORD_CLEAR ? password : STR("");
+    texts->of[COLUMN_HASH] = kind == PASSWORD_HASH ? password : STR("");
+    if (kind == PASSWORD_PLACEHOLDER) record_note(&reader->no_password, reader->line);
+    if (kind != PASSWORD_CLEAR) return 0;
+    if (!texts->literal[COLUMN_PASSWORD] && record_trim(password).len < password.len)
+        record_note(&reader->blank_password, reader->line);
+    else if (password_field_may_be_digest(password))
+        record_note(&reader->digest_password, reader->line);
     return 0;
 }
 
@@ -126,26 +133,6 @@ static bool is_hex(struct str text) {
     size_t i = 0;
     while (i < text.len && isxdigit((unsigned char)text.ptr[i])) i++;
     return i == text.len;
-}
-
-// As MD5, SHA-1 and SHA-256 are written; and passwords that a program has drawn.
-static bool may_be_digest(struct str text) {
-    return (text.len == 32 || text.len == 40 || text.len == 64) && is_hex(text);
-}
-
-// A password that is empty is none, and so is what others write where there is none.
-static void settle_password(struct list *reader, struct texts *texts) {
-    struct str *password = &texts->of[COLUMN_PASSWORD];
-    if (password->len == 0) return;
-    bool made = reader->makes_passwords && str_equal_text(*password, "changeme"); // Moodle's word for it
-    if (made || is_no_password(record_trim(*password))) {
-        record_note(&reader->no_password, reader->line);
-        *password = STR("");
-    } else if (!texts->literal[COLUMN_PASSWORD] && record_trim(*password).len < password->len) {
-        record_note(&reader->blank_password, reader->line);
-    } else if (may_be_digest(*password)) {
-        record_note(&reader->digest_password, reader->line);
-    }
 }
 
 // Times of an export that a spreadsheet has saved again: "2026-01-31 23:59" and the like are still clear.
@@ -353,10 +340,9 @@ static int settle(struct list *reader, struct texts *texts, enum standing *stand
     if (is_shortened(texts->of[COLUMN_LOGIN]))
         return err_set(err, ERR_INVALID,
                        "its login is a number that a spreadsheet has shortened; format that column as text");
-    if (settle_hash(reader, texts, err) || settle_time(texts, COLUMN_CREATED, err) ||
+    if (settle_password(reader, texts, err) || settle_time(texts, COLUMN_CREATED, err) ||
         settle_time(texts, COLUMN_MODIFIED, err))
         return -1;
-    settle_password(reader, texts);
     return 0;
 }
 

@@ -18,6 +18,8 @@ static bool is_one_of(struct str text, const char *const *words, size_t count) {
 static int time_truth(struct str text) {
     size_t digits = 0;
     while (digits < text.len && text.ptr[digits] >= '0' && text.ptr[digits] <= '9') digits++;
+    // LDAP may omit the seconds, as in OpenLDAP's permanent lock "000001010000Z".
+    if ((digits == 10 || digits == 12) && text.len == digits + 1 && text.ptr[digits] == 'Z') digits = 14;
     if (digits != 4 && digits != 14) return -1;
     if (digits == 4 ? text.len < 10 || text.ptr[4] != '-' : text.len > 15 && text.ptr[14] != '.') return -1;
     return strncmp(text.ptr, "1970", 4) != 0 && strncmp(text.ptr, "0001-", 5) != 0;

@@ -378,6 +378,64 @@ static void what_stands_for_no_password_is_none(void **state) {
     }
 }
 
+// Checks one value in a column of the given name, in CSV and in JSON. `expected` is the field that the request gets.
+static void assert_password(const char *column, const char *value, const char *expected) {
+    for (enum list_format format = LIST_CSV; format <= LIST_JSON; format++) {
+        struct buf text = {0}, story = {0};
+        bool renamed = strcmp(column, "userPassword") == 0;
+        assert_int_equal(
+            buf_printf(&text, format == LIST_CSV ? "login,%s\na,%s\n" : "\n{\"login\":\"a\",\"%s\":\"%s\"}\n",
+                       column, value),
+            0);
+        assert_int_equal(buf_append_text(&story, renamed ? "(password is \"userPassword\")\n" : ""), 0);
+        if (expected)
+            assert_int_equal(buf_printf(&story, "{\"login\":\"a\"%s}\n%c", expected, 0), 0);
+        else
+            assert_int_equal(buf_printf(&story, "2: " IS_A_HASH "%c", 0), 0);
+        assert_bytes(text.data, text.len, &(struct given){.format = format}, story.data);
+        buf_free(&text);
+        buf_free(&story);
+    }
+}
+
+static void placeholders_and_locked_hashes_give_no_password_in_any_column(void **state) {
+    (void)state;
+    static const char *const values[] = {"{crypt}x",
+                                         "{CRYPT}*",
+                                         "{crypt}!!",
+                                         "{CRYPT}*LK*",
+                                         "{CRYPT}",
+                                         " {SASL}ida@EXAMPLE.ORG",
+                                         "{K5KEY}",
+                                         "{CRYPT}!" WORDPRESS,
+                                         "!" WORDPRESS,
+                                         "*LK*" WORDPRESS,
+                                         "!{SSHA}c2hvcnQ=",
+                                         "{SSHA}!c2hvcnQ=",
+                                         "{CLEARTEXT}x",
+                                         "{PLAIN}{crypt}x",
+                                         "not cached",
+                                         "[REDACTED]",
+                                         "!0123456789abcdefghijABCDEFGHIJ0123456789"};
+    for (size_t i = 0; i < sizeof values / sizeof *values; i++) {
+        assert_password("password", values[i], "");
+        assert_password("userPassword", values[i], "");
+        assert_password("password_hash", values[i], "");
+    }
+}
+
+static void a_hash_of_an_unknown_type_is_never_the_password(void **state) {
+    (void)state;
+    assert_password("password", "{CRYPT}ab01FAX.bQRSU", NULL);
+    assert_password("password", "sha1$pepper$0123456789abcdef0123456789abcdef01234567", NULL);
+    assert_password("userPassword", "{NEW}a b", ",\"password_hash\":\"{NEW}a b\"");
+    assert_password("userPassword", "0123456789abcdef0123456789abcdef",
+                    ",\"password_hash\":\"0123456789abcdef0123456789abcdef\"");
+    assert_password("userPassword", "{CLEARTEXT}Fir-1", ",\"password\":\"Fir-1\"");
+    assert_password("userPassword", "!Fir$1$", ",\"password\":\"!Fir$1$\"");
+    assert_password("password", "{a b}c", ",\"password\":\"{a b}c\"");
+}
+
 static int prepare(void **state) {
     (void)state;
     struct err err;
@@ -417,6 +475,8 @@ int main(void) {
         cmocka_unit_test(who_was_exported_is_the_same_for_an_admin),
         cmocka_unit_test(settings_come_with_people),
         cmocka_unit_test(what_stands_for_no_password_is_none),
+        cmocka_unit_test(placeholders_and_locked_hashes_give_no_password_in_any_column),
+        cmocka_unit_test(a_hash_of_an_unknown_type_is_never_the_password),
     };
     return cmocka_run_group_tests(tests, prepare, finish);
 }
