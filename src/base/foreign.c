@@ -233,6 +233,7 @@ static const struct {
     {"$2y$", check_bcrypt},
     {"$wp$2y$", check_bcrypt},
     {"$1$", check_md5},
+    {"$apr1$", check_md5},
     {"$5$", check_sha256},
     {"$6$", check_sha512},
     {"$y$", check_yescrypt},
@@ -307,7 +308,7 @@ int foreign_read(struct str text, char hash[SECRET_HASH_SIZE], struct err *err) 
     return err_set(err, ERR_INVALID,
                    "no hash of a kind that is known here: bcrypt, crypt(3) ($1$, $5$, $6$, $7$, $y$, $gy$), "
                    "argon2, PBKDF2, "
-                   "{SSHA}, {SSHA256}, {SSHA512}, {SHA}, $P$, $wp$");
+                   "{SSHA}, {SSHA256}, {SSHA512}, {SHA}, $P$, $wp$, $apr1$");
 }
 
 bool foreign_is(const char *hash) {

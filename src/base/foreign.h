@@ -33,7 +33,7 @@ int foreign_read(struct str text, char hash[SECRET_HASH_SIZE], struct err *err);
 // Whether a hash that is kept is one of these.
 bool foreign_is(const char *hash);
 
-// In a library of its own (base_foreign): the door to libxcrypt and libmd.
+// In a library of its own (base_foreign): it wraps libxcrypt and OpenSSL's digests.
 // 1: `password` is what it was made from; 2: it is without the blanks around it, which do not count there; 0: it is not;
 // -1: memory is out. May take a second.
 int foreign_verify(const char *hash, struct str password);

@@ -1,19 +1,62 @@
-// Verifying hashes that others have made. The door to libxcrypt (crypt) and libmd (MD5, SHA-1, SHA-384).
+// Verifies password hashes of other products, with libxcrypt, libsodium and OpenSSL's libcrypto.
 #include "base/foreign.h"
 
 #include "base/pbkdf2.h"
 
 #include <crypt.h>
-#include <md5.h>
-#include <sha1.h>
-#include <sha2.h>
+#include <openssl/evp.h>
 #include <sodium.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
 
-static const uint8_t *bytes_of(struct str text) {
-    return (const uint8_t *)text.ptr;
+#define MD5_SIZE    16u
+#define SHA384_SIZE 48u
+
+// A digest that is computed many times. After a failure, which means that memory ran out, all calls do nothing.
+struct hasher {
+    EVP_MD *type;
+    EVP_MD_CTX *state;
+    bool ok;
+};
+
+static struct hasher hasher_open(const char *name) {
+    struct hasher hasher = {.type = EVP_MD_fetch(NULL, name, NULL), .state = EVP_MD_CTX_new()};
+    hasher.ok = hasher.type && hasher.state && EVP_DigestInit_ex(hasher.state, hasher.type, NULL);
+    return hasher;
+}
+
+static void hasher_add(struct hasher *hasher, const void *bytes, size_t len) {
+    hasher->ok = hasher->ok && EVP_DigestUpdate(hasher->state, bytes, len);
+}
+
+// Writes the digest and starts the next one.
+static void hasher_finish(struct hasher *hasher, uint8_t *digest) {
+    hasher->ok = hasher->ok && EVP_DigestFinal_ex(hasher->state, digest, NULL) &&
+                 EVP_DigestInit_ex(hasher->state, hasher->type, NULL);
+}
+
+// Returns false if any call has failed.
+static bool hasher_close(struct hasher *hasher) {
+    EVP_MD_CTX_free(hasher->state);
+    EVP_MD_free(hasher->type);
+    return hasher->ok;
+}
+
+// --- PBKDF2 -------------------------------------------------------------------------------------------------
+
+static int verify_pbkdf2(const char *hash, struct str password) {
+    struct pbkdf2_parts parts = {0};
+    uint8_t key[PBKDF2_HASH_MOST];
+    if (!pbkdf2_parse(str_of(hash), &parts) || parts.hash_len > sizeof key || parts.rounds > INT32_MAX)
+        return 0;
+    if (!PKCS5_PBKDF2_HMAC(password.ptr, (int)password.len, parts.salt, (int)parts.salt_len,
+                           (int)parts.rounds, parts.sha == 256 ? EVP_sha256() : EVP_sha512(),
+                           (int)parts.hash_len, key))
+        return -1;
+    int right = secret_equal(key, parts.hash, parts.hash_len);
+    secret_wipe(key, sizeof key);
+    return right;
 }
 
 // --- crypt(3) -----------------------------------------------------------------------------------------------
@@ -53,46 +96,27 @@ static int verify_argon2(const char *hash, struct str password) {
 
 // --- {SSHA} and its kin: base 64 of the digest of password and salt, and the salt ---------------------------
 
-static void digest_sha1(struct str password, struct str salt, uint8_t *digest) {
-    SHA1_CTX state;
-    SHA1Init(&state);
-    SHA1Update(&state, bytes_of(password), password.len);
-    SHA1Update(&state, bytes_of(salt), salt.len);
-    SHA1Final(digest, &state);
-    secret_wipe(&state, sizeof state);
+static bool digest_salted(const char *name, struct str password, struct str salt, uint8_t *digest) {
+    struct hasher hasher = hasher_open(name);
+    hasher_add(&hasher, password.ptr, password.len);
+    hasher_add(&hasher, salt.ptr, salt.len);
+    hasher_finish(&hasher, digest);
+    return hasher_close(&hasher);
 }
 
 void foreign_sha1(struct str text, uint8_t digest[20]) {
-    digest_sha1(text, (struct str){0}, digest);
-}
-
-static void digest_sha256(struct str password, struct str salt, uint8_t *digest) {
-    crypto_hash_sha256_state state;
-    (void)crypto_hash_sha256_init(&state);
-    (void)crypto_hash_sha256_update(&state, bytes_of(password), password.len);
-    (void)crypto_hash_sha256_update(&state, bytes_of(salt), salt.len);
-    (void)crypto_hash_sha256_final(&state, digest);
-    secret_wipe(&state, sizeof state);
-}
-
-static void digest_sha512(struct str password, struct str salt, uint8_t *digest) {
-    crypto_hash_sha512_state state;
-    (void)crypto_hash_sha512_init(&state);
-    (void)crypto_hash_sha512_update(&state, bytes_of(password), password.len);
-    (void)crypto_hash_sha512_update(&state, bytes_of(salt), salt.len);
-    (void)crypto_hash_sha512_final(&state, digest);
-    secret_wipe(&state, sizeof state);
+    if (!digest_salted("SHA1", text, STR(""), digest)) memset(digest, 0, 20);
 }
 
 static const struct {
     const char *prefix;
     size_t len;
-    void (*make)(struct str password, struct str salt, uint8_t *digest);
+    const char *name;
 } digests[] = {
-    {"{SHA}", 20, digest_sha1},
-    {"{SSHA}", 20, digest_sha1},
-    {"{SSHA256}", 32, digest_sha256},
-    {"{SSHA512}", 64, digest_sha512},
+    {"{SHA}", 20, "SHA1"},
+    {"{SSHA}", 20, "SHA1"},
+    {"{SSHA256}", 32, "SHA256"},
+    {"{SSHA512}", 64, "SHA512"},
 };
 
 static int verify_digest(const char *hash, struct str password) {
@@ -106,8 +130,8 @@ static int verify_digest(const char *hash, struct str password) {
     for (size_t i = 0; i < sizeof digests / sizeof *digests; i++) {
         if (strncmp(hash, digests[i].prefix, strlen(digests[i].prefix)) != 0 || len < digests[i].len)
             continue;
-        digests[i].make(password, (struct str){(const char *)kept + digests[i].len, len - digests[i].len},
-                        made);
+        struct str salt = {(const char *)kept + digests[i].len, len - digests[i].len};
+        if (!digest_salted(digests[i].name, password, salt, made)) return -1;
         return secret_equal(made, kept, digests[i].len);
     }
     return 0;
@@ -116,10 +140,10 @@ static int verify_digest(const char *hash, struct str password) {
 // --- WordPress, phpBB: $P$, $H$ -----------------------------------------------------------------------------
 
 // Six bits a character, the lowest first.
-static void encode_phpass(const uint8_t digest[MD5_DIGEST_LENGTH], char text[23]) {
+static void encode_phpass(const uint8_t digest[MD5_SIZE], char text[23]) {
     unsigned held = 0, bits = 0;
     size_t len = 0;
-    for (size_t i = 0; i < MD5_DIGEST_LENGTH; i++) {
+    for (size_t i = 0; i < MD5_SIZE; i++) {
         held |= (unsigned)digest[i] << bits;
         for (bits += 8; bits >= 6; bits -= 6, held >>= 6) text[len++] = FOREIGN_DIGITS[held & 63];
     }
@@ -130,50 +154,71 @@ static void encode_phpass(const uint8_t digest[MD5_DIGEST_LENGTH], char text[23]
 static int verify_phpass(const char *hash, struct str password) {
     static const char digits[] = FOREIGN_DIGITS;
     const char *cost = strchr(digits, hash[3]);
-    uint8_t digest[MD5_DIGEST_LENGTH];
+    uint8_t digest[MD5_SIZE] = {0};
     char text[23];
-    MD5_CTX state;
     if (strlen(hash) != 34 || !cost) return 0;
-    MD5Init(&state);
-    MD5Update(&state, (const uint8_t *)hash + 4, 8);
-    MD5Update(&state, bytes_of(password), password.len);
-    MD5Final(digest, &state);
+    struct hasher md5 = hasher_open("MD5");
+    hasher_add(&md5, hash + 4, 8);
+    hasher_add(&md5, password.ptr, password.len);
+    hasher_finish(&md5, digest);
     for (uint64_t left = UINT64_C(1) << (cost - digits); left > 0; left--) {
-        MD5Init(&state);
-        MD5Update(&state, digest, sizeof digest);
-        MD5Update(&state, bytes_of(password), password.len);
-        MD5Final(digest, &state);
+        hasher_add(&md5, digest, sizeof digest);
+        hasher_add(&md5, password.ptr, password.len);
+        hasher_finish(&md5, digest);
     }
-    secret_wipe(&state, sizeof state);
+    if (!hasher_close(&md5)) return -1;
     encode_phpass(digest, text);
     return secret_equal(text, hash + 12, 22);
 }
 
-// --- WordPress since 6.8: $wp$2y$, bcrypt of base 64 of HMAC-SHA-384 of the password -------------------------
+// --- Apache's htpasswd: $apr1$ --------------------------------------------------------------------------------
 
-static void hmac_sha384(struct str key, struct str text, uint8_t digest[SHA384_DIGEST_LENGTH]) {
-    uint8_t pads[2][SHA384_BLOCK_LENGTH];
-    SHA2_CTX state;
-    for (size_t i = 0; i < SHA384_BLOCK_LENGTH; i++) {
-        uint8_t byte = i < key.len ? (uint8_t)key.ptr[i] : 0;
-        pads[0][i] = byte ^ 0x36;
-        pads[1][i] = byte ^ 0x5c;
+// This is MD5-crypt with another prefix. The prefix is part of the hashed text, so libxcrypt cannot compute it.
+static bool digest_apr1(struct str password, struct str salt, uint8_t digest[MD5_SIZE]) {
+    struct hasher md5 = hasher_open("MD5");
+    hasher_add(&md5, password.ptr, password.len);
+    hasher_add(&md5, salt.ptr, salt.len);
+    hasher_add(&md5, password.ptr, password.len);
+    hasher_finish(&md5, digest);
+    hasher_add(&md5, password.ptr, password.len);
+    hasher_add(&md5, "$apr1$", 6);
+    hasher_add(&md5, salt.ptr, salt.len);
+    for (size_t i = 0; i < password.len; i++) hasher_add(&md5, &digest[i % MD5_SIZE], 1);
+    for (size_t bits = password.len; bits > 0; bits >>= 1) hasher_add(&md5, bits & 1 ? "" : password.ptr, 1);
+    hasher_finish(&md5, digest);
+    for (unsigned round = 0; round < 1000; round++) {
+        const struct str ends[] = {{(const char *)digest, MD5_SIZE}, password};
+        hasher_add(&md5, ends[round % 2].ptr, ends[round % 2].len);
+        if (round % 3) hasher_add(&md5, salt.ptr, salt.len);
+        if (round % 7) hasher_add(&md5, password.ptr, password.len);
+        hasher_add(&md5, ends[1 - round % 2].ptr, ends[1 - round % 2].len);
+        hasher_finish(&md5, digest);
     }
-    SHA384Init(&state);
-    SHA384Update(&state, pads[0], sizeof pads[0]);
-    SHA384Update(&state, bytes_of(text), text.len);
-    SHA384Final(digest, &state);
-    SHA384Init(&state);
-    SHA384Update(&state, pads[1], sizeof pads[1]);
-    SHA384Update(&state, digest, SHA384_DIGEST_LENGTH);
-    SHA384Final(digest, &state);
-    secret_wipe(&state, sizeof state);
+    return hasher_close(&md5);
 }
 
+static int verify_apr1(const char *hash, struct str password) {
+    // The format encodes the digest like phpass, but with its bytes in this order.
+    static const uint8_t order[MD5_SIZE] = {12, 6, 0, 13, 7, 1, 14, 8, 2, 15, 9, 3, 5, 10, 4, 11};
+    const char *salt = hash + strlen("$apr1$"), *end = strchr(salt, '$');
+    uint8_t digest[MD5_SIZE] = {0}, ordered[MD5_SIZE];
+    char text[23];
+    if (!end) return 0;
+    if (!digest_apr1(password, (struct str){salt, (size_t)(end - salt)}, digest)) return -1;
+    for (size_t i = 0; i < MD5_SIZE; i++) ordered[i] = digest[order[i]];
+    encode_phpass(ordered, text);
+    return secret_equal_str(str_of(text), str_of(end + 1));
+}
+
+// --- WordPress since 6.8: $wp$2y$, bcrypt of base 64 of HMAC-SHA-384 of the password -------------------------
+
 static int verify_bcrypt384(const char *hash, struct str password) {
-    uint8_t digest[SHA384_DIGEST_LENGTH];
-    char text[sodium_base64_ENCODED_LEN(SHA384_DIGEST_LENGTH, sodium_base64_VARIANT_ORIGINAL)];
-    hmac_sha384(STR("wp-sha384"), password, digest);
+    uint8_t digest[SHA384_SIZE];
+    char text[sodium_base64_ENCODED_LEN(SHA384_SIZE, sodium_base64_VARIANT_ORIGINAL)];
+    struct str key = STR("wp-sha384");
+    if (!EVP_Q_mac(NULL, "HMAC", NULL, "SHA384", NULL, key.ptr, key.len, (const uint8_t *)password.ptr,
+                   password.len, digest, sizeof digest, NULL))
+        return -1;
     sodium_bin2base64(text, sizeof text, digest, sizeof digest, sodium_base64_VARIANT_ORIGINAL);
     int right = verify_crypt(hash + strlen("$wp"), text);
     secret_wipe(digest, sizeof digest);
@@ -213,7 +258,9 @@ int foreign_verify(const char *hash, struct str password) {
     if (hash[0] == '{')
         right = verify_digest(hash, terminated);
     else if (pbkdf2_is(str_of(hash)))
-        right = pbkdf2_verify(hash, terminated);
+        right = verify_pbkdf2(hash, terminated);
+    else if (strncmp(hash, "$apr1$", 6) == 0)
+        right = verify_apr1(hash, terminated);
     else if (strncmp(hash, "$argon2", 7) == 0)
         right = verify_argon2(hash, terminated);
     else if (strncmp(hash, "$H$", 3) == 0)

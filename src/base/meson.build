@@ -25,10 +25,10 @@ base_lib = static_library('herald-base',
   dependencies: [dependency('libsodium'), dependency('libutf8proc')])
 base = declare_dependency(link_with: base_lib, include_directories: src, dependencies: [dependency('libsodium'), dependency('libutf8proc')])
 
-# By itself, so that libherald needs neither.
+# A separate library, so that libherald does not depend on libxcrypt.
 base_foreign_lib = static_library('herald-base-foreign',
   files('foreign_verify.c'),
   include_directories: src,
-  dependencies: [base, dependency('libxcrypt'), dependency('libmd')])
+  dependencies: [base, dependency('libxcrypt'), dependency('libcrypto')])
 base_foreign = declare_dependency(link_with: base_foreign_lib, include_directories: src,
-  dependencies: [base, dependency('libxcrypt'), dependency('libmd')])
+  dependencies: [base, dependency('libxcrypt'), dependency('libcrypto')])

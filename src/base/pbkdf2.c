@@ -1,4 +1,4 @@
-// Reading and verifying hashes of PBKDF2.
+// Parses PBKDF2 hashes. foreign_verify.c verifies them.
 #include "base/pbkdf2.h"
 
 #include <sodium.h>
@@ -6,16 +6,7 @@
 #include <string.h>
 #include <strings.h>
 
-#define SALT_MOST 64u
-
 enum form { CODED, TEXT_SALT, PACKED };
-
-struct parts {
-    unsigned sha; // 256 or 512
-    uint64_t rounds;
-    uint8_t salt[SALT_MOST], hash[512];
-    size_t salt_len, hash_len;
-};
 
 static const struct kind {
     const char *prefix;
@@ -62,19 +53,20 @@ static struct str part(struct str *text) {
 }
 
 // Four bytes of rounds, 64 of salt, the hash.
-static bool unpack(struct str text, struct parts *parts) {
+static bool unpack(struct str text, struct pbkdf2_parts *parts) {
     uint8_t *all = parts->hash;
     size_t len;
-    if (!decode(text, all, sizeof parts->hash, &len) || len < 4 + SALT_MOST + PBKDF2_HASH_MOST) return false;
+    if (!decode(text, all, sizeof parts->hash, &len) || len < 4 + PBKDF2_SALT_MOST + PBKDF2_HASH_MOST)
+        return false;
     parts->rounds = (uint64_t)all[0] << 24 | (uint64_t)all[1] << 16 | (uint64_t)all[2] << 8 | all[3];
-    memcpy(parts->salt, all + 4, SALT_MOST);
-    parts->salt_len = SALT_MOST;
-    parts->hash_len = len - 4 - SALT_MOST;
-    memmove(all, all + 4 + SALT_MOST, parts->hash_len);
+    memcpy(parts->salt, all + 4, PBKDF2_SALT_MOST);
+    parts->salt_len = PBKDF2_SALT_MOST;
+    parts->hash_len = len - 4 - PBKDF2_SALT_MOST;
+    memmove(all, all + 4 + PBKDF2_SALT_MOST, parts->hash_len);
     return parts->rounds > 0;
 }
 
-static bool take_apart(struct str text, struct parts *parts) {
+bool pbkdf2_parse(struct str text, struct pbkdf2_parts *parts) {
     const struct kind *kind = kind_of(text);
     if (!kind) return false;
     size_t len = strlen(kind->prefix);
@@ -83,7 +75,7 @@ static bool take_apart(struct str text, struct parts *parts) {
     if (kind->form == PACKED) return unpack(text, parts);
     struct str rounds = part(&text), salt = part(&text);
     if (!text_parse_u64(rounds, &parts->rounds) || parts->rounds == 0 || salt.len == 0) return false;
-    if (kind->form == TEXT_SALT && salt.len <= SALT_MOST) {
+    if (kind->form == TEXT_SALT && salt.len <= PBKDF2_SALT_MOST) {
         memcpy(parts->salt, salt.ptr, salt.len);
         parts->salt_len = salt.len;
     } else if (kind->form == TEXT_SALT || !decode(salt, parts->salt, sizeof parts->salt, &parts->salt_len)) {
@@ -97,9 +89,9 @@ static void encode(const uint8_t *bytes, size_t len, char text[SECRET_HASH_SIZE]
 }
 
 int pbkdf2_read(struct str text, char hash[SECRET_HASH_SIZE - 1], struct err *err) {
-    struct parts parts = {0};
+    struct pbkdf2_parts parts = {0};
     char salt[SECRET_HASH_SIZE], kept[SECRET_HASH_SIZE];
-    bool whole = take_apart(text, &parts);
+    bool whole = pbkdf2_parse(text, &parts);
     // Only beside a long salt, less is kept than others write.
     size_t least = parts.salt_len > PBKDF2_HASH_MOST ? PBKDF2_HASH_LEAST : PBKDF2_HASH_MOST;
     if (!whole || parts.hash_len < least)
@@ -116,44 +108,4 @@ int pbkdf2_read(struct str text, char hash[SECRET_HASH_SIZE - 1], struct err *er
     encode(parts.hash, len < room ? len : room, kept);
     memcpy(hash + begun, kept, strlen(kept) + 1);
     return 0;
-}
-
-// --- verifying ----------------------------------------------------------------------------------------------
-
-// The first block of the derived key: as long as a hash, which is all that is kept. `salt` has its number behind it.
-#define DERIVE(sha, size)                                                                                    \
-    static void derive##sha(struct str password, struct str salt, uint64_t rounds, uint8_t *key) {           \
-        crypto_auth_hmacsha##sha##_state begun, state;                                                       \
-        uint8_t block[size];                                                                                 \
-        (void)crypto_auth_hmacsha##sha##_init(&begun, (const uint8_t *)password.ptr, password.len);          \
-        state = begun;                                                                                       \
-        (void)crypto_auth_hmacsha##sha##_update(&state, (const uint8_t *)salt.ptr, salt.len);                \
-        (void)crypto_auth_hmacsha##sha##_final(&state, block);                                               \
-        memcpy(key, block, size);                                                                            \
-        for (uint64_t left = rounds - 1; left > 0; left--) {                                                 \
-            state = begun;                                                                                   \
-            (void)crypto_auth_hmacsha##sha##_update(&state, block, size);                                    \
-            (void)crypto_auth_hmacsha##sha##_final(&state, block);                                           \
-            for (size_t i = 0; i < (size); i++) key[i] ^= block[i];                                          \
-        }                                                                                                    \
-        secret_wipe(&begun, sizeof begun);                                                                   \
-        secret_wipe(&state, sizeof state);                                                                   \
-    }
-DERIVE(256, 32)
-DERIVE(512, 64)
-
-int pbkdf2_verify(const char *hash, struct str password) {
-    struct parts parts = {0};
-    uint8_t salt[SALT_MOST + 4] = {0}, key[64];
-    if (!take_apart(str_of(hash), &parts) || parts.hash_len > PBKDF2_HASH_MOST) return 0;
-    memcpy(salt, parts.salt, parts.salt_len);
-    salt[parts.salt_len + 3] = 1;
-    struct str numbered = {(const char *)salt, parts.salt_len + 4};
-    if (parts.sha == 256)
-        derive256(password, numbered, parts.rounds, key);
-    else
-        derive512(password, numbered, parts.rounds, key);
-    int right = secret_equal(key, parts.hash, parts.hash_len);
-    secret_wipe(key, sizeof key);
-    return right;
 }

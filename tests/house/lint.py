@@ -34,7 +34,7 @@ SYSTEM_CALLS = re.compile(r"(?<![\w.>])(?:socket|bind|listen|accept4?|connect|sh
 
 # The one folder that may include a library's header.
 DOORS = {
-    "sodium.h": "base", "utf8proc.h": "base", "crypt.h": "base", "md5.h": "base", "sha1.h": "base", "sha2.h": "base",
+    "sodium.h": "base", "utf8proc.h": "base", "crypt.h": "base", "openssl/evp.h": "base",
     "yyjson.h": "wire", "uv.h": "net", "liburing.h": "net",
     "sqlite3.h": "store", "raft.h": "cluster", "llhttp.h": "http", "wslay/wslay.h": "http",
     "ini.h": "daemon", "ares.h": "client", "histedit.h": "cli", "editline/readline.h": "cli",
@@ -125,7 +125,7 @@ def doors():
         for number, system, name in includes(path):
             allowed = {DOORS[name]} if name in DOORS else None
             for prefix, folders in DOOR_FOLDERS.items():
-                allowed = folders if name.startswith(prefix) else allowed
+                allowed = folders | (allowed or set()) if name.startswith(prefix) else allowed
             if system and allowed is not None and home not in allowed:
                 yield path, number, f"only {', '.join(sorted(allowed))}/ may include <{name}>: use what it offers"
 

@@ -16,13 +16,14 @@
 
 #define PASSWORD "Tulip-4471"
 
-// Made by crypt(3), argon2(1) and Python's hashlib.
+// Made by crypt(3), argon2(1), openssl-passwd(1) and Python's hashlib.
 static const char *const known[] = {
     "$2a$04$abcdefghijklmnopqrstuus.6ESlalcU4ypJG0.wbioRfJvB1VyTm",
     "$2b$05$abcdefghijklmnopqrstuuugYJJsTHUIk7usnyLnbjde2dctJo/2i",
     "$2y$10$abcdefghijklmnopqrstuuH1oDGdK6c3FmkmrhZo2iiWp5tTDePUe",
     "$wp$2y$04$abcdefghijklmnopqrstuuWnfkFzFNjFS2VZ3OuoPyby3StPrRBPy",
     "$1$saltsalt$EfVVVbDQAjeoa.OEq4gzc1",
+    "$apr1$pepper12$Xj4T3bTugGHJgrFdwjKiw/",
     "$5$saltstring$mSYkUEBajCvvxCFNHqoQo5kp597C.6cxWtFOC/7foE7",
     "$5$rounds=1000$roundstoolow$sJYBoaBAtxQ88HYJf1UrM2HuWMkFS7fcMxGeLfvZLDC",
     "$6$saltstring$N2aVLvCm3Ebdik0FW2w1MQqkmtDry4Tq4PCHlVA5uxV4BTIRJmY4yrFHVg8WGmEWjLtpLHOGYesL1f4rsNVyl.",
@@ -159,7 +160,7 @@ static void what_is_no_hash_known_here_is_refused(void **state) {
         "Tulip-4471",
         "5f4dcc3b5aa765d61d8327deb882cf99",
         "$S$DrupalDrupalDrupal",
-        "$apr1$salt$hash",
+        "$apr2$salt$hash",
         "pbkdf2_sha1$1000$salt$hash",
         "{MD5}XrY7u+Ae7tCTyyK7j1rNww==",
         "$p$BzAxmple1lEcVoK.bB10KoHmYHdSHD0",
@@ -189,7 +190,7 @@ static void a_hash_that_costs_too_much_is_refused(void **state) {
         "$7$zU..../....2Q9obwLhin8qvQl6sisAO/$EQv5OkU2f41A2jMovyYkpquxN.HRTKGU9MQAOjuRLz/",
         "$7$Czzzzz/....2Q9obwLhin8qvQl6sisAO/$EQv5OkU2f41A2jMovyYkpquxN.HRTKGU9MQAOjuRLz/",
         "$7$CU....zzzzz2Q9obwLhin8qvQl6sisAO/$EQv5OkU2f41A2jMovyYkpquxN.HRTKGU9MQAOjuRLz/",
-        "pbkdf2_sha256$1500001$Xt0Sm1tWmnwnGm3N8JxPbq$LPgw9P7LbxNY9XgYIPbYNtku/Nbwb4mIcxoyCbb3YL4=",
+        "pbkdf2_sha256$4000001$Xt0Sm1tWmnwnGm3N8JxPbq$LPgw9P7LbxNY9XgYIPbYNtku/Nbwb4mIcxoyCbb3YL4=",
     };
     for (size_t i = 0; i < sizeof dear / sizeof *dear; i++)
         assert_refused(str_of(dear[i]), ERR_LIMIT, "costs too much");
@@ -303,6 +304,13 @@ static void nobody_types_what_looks_hashed(void **state) {
         if (foreign_looks_hashed(str_of(typed[i]))) fail_msg("taken for a hash: %s", typed[i]);
 }
 
+static void the_default_cost_of_django_is_accepted(void **state) {
+    (void)state;
+    char hash[SECRET_HASH_SIZE];
+    read_well("pbkdf2_sha256$1800000$pepper12$DW88pTy6WxOWMIE3I4CTbHXqQ9Si9W3NAhh/R9TEnTg=", hash);
+    assert_int_equal(foreign_verify(hash, STR(PASSWORD)), 1);
+}
+
 static int init(void **state) {
     (void)state;
     return secret_init(NULL);
@@ -322,6 +330,7 @@ int main(void) {
         cmocka_unit_test(without_memory_nothing_is_said_of_a_password),
         cmocka_unit_test(a_password_that_is_too_long_is_wrong_at_once),
         cmocka_unit_test(nobody_types_what_looks_hashed),
+        cmocka_unit_test(the_default_cost_of_django_is_accepted),
     };
     return cmocka_run_group_tests(tests, init, NULL);
 }
