@@ -4,6 +4,7 @@
 
 In the place, ports are those that everybody has, and paths are always the same: the folder is /mnt."""
 
+import lzma
 import os
 import shutil
 import time
@@ -14,11 +15,15 @@ from .session import play
 
 RELEASED = ROOT / "tests" / "released"
 PASSING = shutil.ignore_patterns("control.sock", "*.db-shm", "*.lock")
+SPARSE = ("reel", "rooms")  # These files are megabytes of mostly zeros, so the repository stores them compressed.
 
 
 def _begin(release, name, place):
     """Puts there what a session of that release has left. Returns what its clock said then."""
     shutil.copytree(release / name, place, dirs_exist_ok=True)
+    for packed in place.glob("data/*.xz"):
+        packed.with_suffix("").write_bytes(lzma.decompress(packed.read_bytes()))
+        packed.unlink()
     for folder, _, files in os.walk(place):
         os.chmod(folder, 0o700)
         for file in files:
@@ -33,6 +38,10 @@ def keep(place, names, kept):
         one = place / name
         (kept / name).parent.mkdir(parents=True, exist_ok=True)
         shutil.copytree(one, kept / name, ignore=PASSING) if one.is_dir() else shutil.copy(one, kept / name)
+    for sparse in (kept / "data" / name for name in SPARSE):
+        if sparse.exists():
+            sparse.with_suffix(".xz").write_bytes(lzma.compress(sparse.read_bytes()))
+            sparse.unlink()
     (kept / "clock").write_text(f"{time.time():.0f}\n")
 
 
