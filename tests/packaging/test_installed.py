@@ -89,6 +89,8 @@ def test_a_mirror_is_a_service_too(machine):
     eventually(lambda: accounts.exists() and "Alice Liddell" in accounts.read_text(), journal)
     machine.run("herald", "create", "carol")
     eventually(lambda: "carol" in accounts.read_text() and "changed: accounts.jsonl" in journal(), journal)
+    # A running mirror reconnects at once, which would start the server when a later test enables socket activation.
+    machine.run("systemctl", "disable", "--now", "herald-mirror")
 
 
 @pytest.mark.parametrize("unit", ["herald", "herald-mirror"])
