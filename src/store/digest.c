@@ -80,6 +80,21 @@ static int digest_table(const struct digesting *digesting, const char *sql, stru
     return more;
 }
 
+static int interrupt_if_stopped(void *digesting) {
+    return is_stopped(digesting);
+}
+
+int store_check_pages(struct store *store, const atomic_bool *stop, struct err *err) {
+    struct digesting digesting = {.store = store, .stop = stop};
+    int64_t faults;
+    sqlite3_progress_handler(store->db, 1000, interrupt_if_stopped, &digesting);
+    int rc =
+        store_ask(store, "SELECT count(*) FROM pragma_quick_check WHERE quick_check <> 'ok'", &faults, err);
+    sqlite3_progress_handler(store->db, 0, NULL, NULL);
+    if (is_stopped(&digesting)) return err_set(err, ERR_BUSY, "the database check was stopped");
+    return rc == 0 && faults > 0 ? store_refused(store, SQLITE_CORRUPT, err) : rc;
+}
+
 int store_moment_digest(struct store *moment, const atomic_bool *stop, struct secret_digest *digest,
                         struct err *err) {
     const struct digesting digesting = {moment, digest, stop};

@@ -78,14 +78,6 @@ int store_image_make(const char *directory, const char *path, const atomic_bool 
 
 // --- taking -----------------------------------------------------------------------------------------------
 
-static int check_whole(struct store *image, struct err *err) {
-    int64_t faults;
-    if (store_ask(image, "SELECT count(*) FROM pragma_quick_check WHERE quick_check <> 'ok'", &faults, err) !=
-        0)
-        return -1;
-    return faults == 0 ? 0 : store_refused(image, SQLITE_CORRUPT, err);
-}
-
 // Where an older schema stands: it knows of no journal.
 static int look(struct store *image, int64_t version, struct store_image *found, struct err *err) {
     int64_t clock = 0, revision = 0;
@@ -111,7 +103,7 @@ int store_image_check(const char *path, struct store_image *found, struct err *e
     image.writer = true; // an older schema will do: taking it migrates
     if (rc == 0) rc = schema_check(&image, &version, err);
     if (rc == 0 && version == 0) rc = store_refused(&image, SQLITE_NOTADB, err);
-    if (rc == 0) rc = check_whole(&image, err);
+    if (rc == 0) rc = store_check_pages(&image, NULL, err);
     if (rc == 0) rc = look(&image, version, found, err);
     (void)sqlite3_close(image.db);
     return rc;

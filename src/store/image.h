@@ -32,6 +32,10 @@ unsigned store_moment_schema(void); // who has another one digests otherwise
 int store_moment_digest(struct store *moment, const atomic_bool *stop, struct secret_digest *digest,
                         struct err *err);
 
+// Checks the structure of every page of the database. Returns 0, or -1 with ERR_STORAGE if a page is damaged, or with ERR_BUSY
+// soon after *stop (which may be NULL) becomes true.
+int store_check_pages(struct store *store, const atomic_bool *stop, struct err *err);
+
 // The writer's, outside of a transaction: the roll becomes that of the image, all or nothing. Accounts in memory are
 // forgotten. The file stays.
 int store_image_take(struct store *store, const char *path, struct err *err);

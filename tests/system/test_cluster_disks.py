@@ -1,5 +1,6 @@
 """A cluster on disks that are slow, full or damaged, and with clocks that are wrong. Real processes."""
 
+import contextlib
 import itertools
 import os
 import re
@@ -406,17 +407,23 @@ def test_a_roll_that_differs_from_that_of_most_is_set_aside_and_mended(start, tm
     assert len(rolls[0]["accounts"]) == len(made) + 1
 
 
-def test_a_roll_that_cannot_be_read_any_more_is_taken_from_the_others(start, tmp_path):
+@pytest.mark.parametrize("table", [pytest.param("accounts", marks=pytest.mark.long), "accounts_email"])
+def test_a_roll_that_cannot_be_read_any_more_is_taken_from_the_others(start, tmp_path, table):
+    """The digest that nodes compare covers `accounts`, but not the index `accounts_email`."""
     cluster = Cluster.of_three(start, tmp_path)
     for number in range(100):
         create(cluster.members[0], f"user{number}")
     cluster.await_same()
     cluster.members[2].signal(15)
     assert cluster.members[2].wait_exit() == 0
-    with (cluster.options[2]["data"] / "state.db").open("r+b") as file:
-        roll = file.read()
-        file.seek(roll.index(b"user50") // 4096 * 4096)
-        file.write(b"\xff" * 64)  # where a page says what it has
+    path = cluster.options[2]["data"] / "state.db"
+    with contextlib.closing(sqlite3.connect(path)) as database:
+        # A node that stops while it compares its database leaves a write-ahead log, whose pages would hide the damage.
+        assert database.execute("PRAGMA wal_checkpoint(TRUNCATE)").fetchone() == (0, 0, 0)
+        (page,) = database.execute("SELECT max(pageno) FROM dbstat WHERE name = ? AND pagetype = 'leaf'", [table]).fetchone()
+    with path.open("r+b") as file:
+        file.seek((page - 1) * 4096)
+        file.write(b"\xff" * 64)  # the header of the page
     cluster.back(2).wait_log(msg="the roll was taken from another member", seconds=60)
     cluster.await_ready()
     create(cluster.members[2], "alice")
