@@ -95,7 +95,7 @@ def dial(start):
 @pytest.fixture
 def plain():
     """The folder of a build without sanitizers: that of the heraldd under test, or the one of stage `gcc`."""
-    for folder in (built("src", "client").parents[1], ROOT / "build-release"):
+    for folder in (built("src", "client").parents[1], ROOT / "build-gcc"):
         if (folder / "src" / "client" / "libherald.a").exists() and not is_sanitized(folder / "heraldd"):
             return folder
     return pytest.skip("needs a build without sanitizers: run the stage gcc before")

@@ -1,14 +1,17 @@
-"""Every test of Herald, in stages (scripts/test).
+"""Runs Herald's tests in stages (scripts/test).
 
-    stages.py [--quick] [STAGE...]
+    stages.py [--quick | --all] [STAGE...]
 
-One line a stage, with its time; what a stage printed is shown when it fails, and kept in build-test/log/.
-The last line is `N passed, N failed` (and `, N skipped`, the reasons above it, and the slowest tests above those). A test is: a rule of lint, a
-build without a warning, a case of a unit test, a simulation, a fuzzer's run, a case of pytest.
-The exit status is 0 when none failed.
+Without arguments it lints and tests every feature once. --all adds the stages that repeat tests with other builds, transports
+and sanitizers, the long scenarios, and packaging.
 
-Tests of whole servers wait much of their time. So in a run of all stages, lint and the builds of `threads` and `fuzz` are made
-beside the other stages, only when a processor would be idle: nobody waits for them.
+It prints one line for each stage, with its time. The output of a stage is shown if it fails, and is kept in build-test/log/.
+The last line is `N passed, N failed` (and `, N skipped`); the slowest tests and the reasons for skips come before it. Each of
+these counts as one test: a lint rule, a build without warnings, a unit test case, a simulation, a fuzzer run, a pytest case.
+The exit status is 0 if no test failed.
+
+Tests of whole servers spend much of their time waiting. Lint and the builds for later stages therefore run in the background,
+and only while a core would otherwise be idle.
 """
 
 import argparse
@@ -40,6 +43,8 @@ UNTHREADED = ["cluster batch", "etcd wal", "stream listen", "stream reader", "st
 MEMBER = ["tests/system/test_http_api.py", "tests/system/test_http_changes.py", "tests/system/test_identity_cli.py"]
 # What clients see, once more with TLS between them and the server, and once more by the program as it is released.
 CLIENTS = ["tests/conformance/test_activities.py", "tests/conformance/test_clients.py", "tests/conformance/test_framing.py"]
+# What depends on the optimizer, once more with the release build.
+OPTIMIZED = ["tests/system/test_released.py", "tests/system/test_secrets.py"]
 
 SANITIZERS = {
     "ASAN_OPTIONS": "detect_leaks=1:strict_string_checks=1:detect_stack_use_after_return=1",
@@ -47,12 +52,14 @@ SANITIZERS = {
     "TSAN_OPTIONS": "halt_on_error=1:second_deadlock_stack=1",
 }
 
+# These builds compile fastest with -O1 and line tables (-g1), which is all that a sanitizer's report needs.
+SANITIZED = ["-Dtests=true", "-Db_lundef=false", "-Doptimization=1", "-Ddebug=false"]
 # folder: compiler, meson options. Warnings are errors in each.
 BUILDS = {
+    "build-gcc": ("gcc", ["-Ddebug=false"]),
     "build-release": ("gcc", re.findall("^-.*", (ROOT / "scripts" / "release").read_text(), re.M)),
-    "build-asan": ("clang", ["-Dtests=true", "-Db_sanitize=address,undefined", "-Db_lundef=false",
-                             "-Dc_args=-fno-sanitize-recover=all"]),
-    "build-tsan": ("clang", ["-Dtests=true", "-Db_sanitize=thread", "-Db_lundef=false"]),
+    "build-asan": ("clang", [*SANITIZED, "-Db_sanitize=address,undefined", "-Dc_args=-fno-sanitize-recover=all -g1"]),
+    "build-tsan": ("clang", [*SANITIZED, "-Db_sanitize=thread", "-Dc_args=-g1"]),
     "build-fuzz": ("clang", ["-Dfuzz=true", "-Db_lundef=false"]),  # its sanitizers: meson.build
 }
 
@@ -167,8 +174,7 @@ def lint():
 
 
 def gcc():
-    """As it is used."""
-    return build("build-release") or Outcome(passed=1)
+    return build("build-gcc") or Outcome(passed=1)
 
 
 def clang():
@@ -177,7 +183,7 @@ def clang():
 
 def unit():
     etcd.provide()
-    return build("build-asan") or meson_tests("build-asan")
+    return build("build-asan") or meson_tests("build-asan", ["--no-suite", "long"])
 
 
 def threaded():
@@ -226,9 +232,9 @@ def fuzz_one(program):
     return Outcome(passed=1) if status == 0 else Outcome(failed=1, output=f"--- {name}\n{output[-8000:]}\n")
 
 
-def pytest(what, binary, name=None, spread="worksteal", **environment):
+def pytest(what, binary, name=None, spread="worksteal", marks="", **environment):
     """pytest of a folder or files against the heraldd of that build; the harness sets the sanitizers' options that it
-    can bear. name: of the log. spread: how the workers share the tests."""
+    can bear. name: of the log. spread: how the workers share the tests. marks: selects tests by their markers."""
     whats = [what] if isinstance(what, str) else what
     name = f"{binary}-{name or pathlib.Path(what).stem}"
     report = LOGS / f"{name}.xml"
@@ -239,28 +245,41 @@ def pytest(what, binary, name=None, spread="worksteal", **environment):
     # A server hashes passwords on threads that are nicer than the rest: beside the servers of other tests they would starve.
     # Where all are as nice as can be, none is nicer.
     command = ["nice", "-n", "19", sys.executable, "-B", "-m", "pytest", *whats, "-q", "-n", str(WORKERS), "--dist", spread,
-               "-ra", f"--junitxml={report}"]
+               "-ra", "-m", marks, f"--junitxml={report}"]
     status, output = run(command, name, PATIENCE, HERALDD=str(ROOT / binary / "heraldd"),
                          TSAN_OPTIONS=SANITIZERS["TSAN_OPTIONS"], PYTHONDONTWRITEBYTECODE="1", **environment)
     return junit(report, status, output)
 
 
 def conformance():
-    """All of it with sanitizers."""
-    return build("build-asan", ["heraldd"]) or build("build-release") or pytest("tests/conformance", "build-asan").add(
-        pytest(CLIENTS, "build-asan", "veiled", HERALD_VEILED="1")).add(pytest(CLIENTS, "build-release", "clients"))
-
-
-def member():
-    if not os.environ.get("HERALD_ETCD"):
-        return Outcome(skipped=["tests of a member: there is no etcd"])
-    return pytest(MEMBER, "build-release", "member", HERALD_MEMBER="1")
+    return build("build-asan", ["heraldd"]) or pytest("tests/conformance", "build-asan", marks="not long")
 
 
 def system():
     etcd.provide()
-    # Some look at what a sanitizer would hide: valgrind, exported names, the plain library.
-    return build("build-release") or build("build-asan") or pytest("tests/system", "build-asan").add(member())
+    # Some tests need build-gcc for what a sanitizer would hide: valgrind, exported names, the plain library.
+    return build("build-gcc") or build("build-asan") or pytest("tests/system", "build-asan", marks="not long")
+
+
+def long():
+    """The tests that `unit`, `conformance` and `system` leave out."""
+    etcd.provide()
+    return build("build-gcc") or build("build-asan") or meson_tests("build-asan", ["--suite", "long"]).add(
+        pytest(["tests/system", "tests/conformance"], "build-asan", "long", marks="long"))
+
+
+def member():
+    etcd.provide()
+    if not os.environ.get("HERALD_ETCD"):
+        return Outcome(skipped=["tests of a cluster node: there is no etcd"])
+    return pytest(MEMBER, "build-release", "member", HERALD_MEMBER="1")
+
+
+def repeats():
+    """Tests of other stages once more: over TLS, with the release build, and at a cluster node."""
+    return build("build-asan", ["heraldd"]) or build("build-release") or pytest(
+        CLIENTS, "build-asan", "veiled", HERALD_VEILED="1").add(
+        pytest(CLIENTS + OPTIMIZED, "build-release", "clients")).add(member())
 
 
 def packages():
@@ -273,17 +292,19 @@ def packages():
     return build("build-release") or pytest("tests/packaging", "build-release", spread="loadfile", HERALD_DEADLINE="60")
 
 
-STAGES = [gcc, clang, unit, conformance, system, packages, lint, threads, fuzz]
+STAGES = [gcc, clang, unit, conformance, system, long, repeats, packages, lint, threads, fuzz]
+DEFAULT = [gcc, clang, unit, conformance, system, lint]
 QUICK = [lint, clang, unit, conformance]
 
 
-def begin_beside():
+def begin_beside(chosen):
     """What only computes, one after the other, by the stage that needs it. What a thread starts is scheduled as the thread is."""
     def step_back():
         with contextlib.suppress(OSError):
             os.sched_setscheduler(0, os.SCHED_IDLE, os.sched_param(0))
     pool = concurrent.futures.ThreadPoolExecutor(1, initializer=step_back)
-    return {lint: pool.submit(lint), threads: pool.submit(build_threads), fuzz: pool.submit(build, "build-fuzz")}
+    work = {lint: lint, repeats: lambda: build("build-release"), threads: build_threads, fuzz: lambda: build("build-fuzz")}
+    return {stage: pool.submit(compute) for stage, compute in work.items() if stage in chosen[1:]}
 
 
 def show(stage, outcome, seconds):
@@ -298,15 +319,17 @@ def show(stage, outcome, seconds):
 def main():
     names = {stage.__name__: stage for stage in STAGES}
     parser = argparse.ArgumentParser(prog="scripts/test", description="builds Herald and runs its tests")
-    parser.add_argument("--quick", action="store_true",
-                        help="only " + ", ".join(stage.__name__ for stage in QUICK))
+    scope = parser.add_mutually_exclusive_group()
+    scope.add_argument("--quick", action="store_true", help="only " + ", ".join(stage.__name__ for stage in QUICK))
+    scope.add_argument("--all", action="store_true",
+                       help="also " + ", ".join(stage.__name__ for stage in STAGES if stage not in DEFAULT))
     parser.add_argument("stages", nargs="*", metavar="STAGE", help="of: " + ", ".join(names))
     arguments = parser.parse_args()
     for name in arguments.stages:
         if name not in names:
             parser.error(f"no such stage: {name}; there are {', '.join(names)}")
-    chosen = [names[name] for name in arguments.stages] or (QUICK if arguments.quick else STAGES)
-    total, beside = Outcome(), begin_beside() if chosen == STAGES else {}
+    chosen = [names[name] for name in arguments.stages] or (QUICK if arguments.quick else STAGES if arguments.all else DEFAULT)
+    total, beside = Outcome(), begin_beside(chosen)
     for stage in chosen:
         started = time.monotonic()
         try:

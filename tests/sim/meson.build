@@ -71,7 +71,7 @@ faults = {
 }
 foreach fault, program : faults
   test('sim fault ' + fault, find_program('python3'), depends: program, workdir: meson.project_build_root(),
-    args: [files('cluster/faulty.py'), files('cluster/faults' / fault + '.patch'), program.name()], suite: 'sim',
+    args: [files('cluster/faulty.py'), files('cluster/faults' / fault + '.patch'), program.name()], suite: 'long',
     timeout: 900)
 endforeach
 
@@ -140,5 +140,5 @@ foreach fault, where : stream_faults
   story = where.contains(': ') ? where.split(': ')[1] : ''
   test('sim fault ' + fault, find_program('python3'), depends: sims[name], workdir: meson.project_build_root(),
     args: [files('cluster/faulty.py'), files('faults' / fault + '.patch'), 'sim_' + name], env: {'HERALD_STORY': story},
-    suite: 'sim', timeout: 900)
+    suite: 'long', timeout: 900)
 endforeach

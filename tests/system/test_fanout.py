@@ -21,7 +21,8 @@ from stream import cases  # noqa: E402
 from stream import plot  # noqa: E402
 from stream import tables  # noqa: E402
 
-pytestmark = pytest.mark.skipif(not LOAD.exists(), reason=f"no {LOAD.name} beside heraldd: build bench/load")
+pytestmark = [pytest.mark.long,
+              pytest.mark.skipif(not LOAD.exists(), reason=f"no {LOAD.name} beside heraldd: build bench/load")]
 
 
 # --- real servers -------------------------------------------------------------------------------------------

@@ -27,7 +27,8 @@ from shared import peers  # noqa: E402
 INQUIRE = Path(os.environ.get("HERALD_INQUIRE", LOAD.parent / "inquire"))
 MANNERS = {"herald": None, **peers.ROLLS}
 
-pytestmark = pytest.mark.skipif(not INQUIRE.exists(), reason=f"no {INQUIRE.name} beside heraldd: build bench/inquire")
+pytestmark = [pytest.mark.long,
+              pytest.mark.skipif(not INQUIRE.exists(), reason=f"no {INQUIRE.name} beside heraldd: build bench/inquire")]
 
 
 def inquire(address, work, *words, status=0, **options):

@@ -14,7 +14,8 @@ from herald_harness import Deadline, Host, Peer, binary, eventually, new_name, n
 
 LOAD = Path(os.environ.get("HERALD_LOAD", binary().parent / "bench" / "load"))
 
-pytestmark = pytest.mark.skipif(not LOAD.exists(), reason=f"no {LOAD.name} beside heraldd: build bench/load")
+pytestmark = [pytest.mark.long,
+              pytest.mark.skipif(not LOAD.exists(), reason=f"no {LOAD.name} beside heraldd: build bench/load")]
 
 
 def load(servers, *words, status=0, **options):
