@@ -1,7 +1,10 @@
-// Log lines for who audits a server. See audit.h.
+// The audit log. See audit.h.
 #include "auth/audit.h"
 
-#include "base/log.h"
+#include <stdio.h>
+#include <string.h>
+
+#define CHANGED_SIZE 64 // enough for all names of name_changed
 
 static const struct {
     const char *name, *msg;
@@ -11,19 +14,32 @@ static const struct {
 #undef AUDIT_ROW
 };
 
+static struct log_field uuid_field(const char *key, const struct uuid *uuid, char text[UUID_TEXT_SIZE]) {
+    uuid_format(uuid, text);
+    return L_STR(key, text);
+}
+
+static struct log_field flag_field(const char *key, bool value) {
+    return L_STR(key, value ? "yes" : "no");
+}
+
 void audit(enum audit_event event, const struct audit *what) {
-    struct log_field fields[7] = {L_MSG(events[event].msg), L_STR("event", events[event].name)};
+    struct log_field fields[10 + AUDIT_DETAILS] = {L_MSG(events[event].msg),
+                                                   L_STR("event", events[event].name)};
     size_t count = 2;
-    char uuid[UUID_TEXT_SIZE];
+    char uuid[UUID_TEXT_SIZE], by_uuid[UUID_TEXT_SIZE];
     struct str login = what->login;
-    if (login.len > LOGIN_MAX_BYTES) login.len = LOGIN_MAX_BYTES; // nobody's, and as long as they like
-    if (what->address[0]) fields[count++] = L_STR("address", what->address);
+    if (login.len > LOGIN_MAX_BYTES) login.len = LOGIN_MAX_BYTES; // A failed login can have any length.
+    if (what->address && what->address[0]) fields[count++] = L_STR("address", what->address);
     if (login.ptr) fields[count++] = L_STRN("login", login);
-    if (what->uuid) {
-        uuid_format(what->uuid, uuid);
-        fields[count++] = L_STR("uuid", uuid);
+    if (what->uuid) fields[count++] = uuid_field("uuid", what->uuid, uuid);
+    if (what->token) fields[count++] = L_STR("token", what->token);
+    if (what->by) {
+        fields[count++] = L_STR("by", what->by->login);
+        fields[count++] = uuid_field("by_uuid", &what->by->uuid, by_uuid);
     }
-    if (what->token) fields[count] = L_STR("token", what->token);
+    if (what->via) fields[count++] = L_STR("via", what->via);
+    memcpy(fields + count, what->details, sizeof what->details);
     log_write(LOG_INFO, fields);
 }
 
@@ -32,4 +48,93 @@ void audit_from(enum audit_event event, const struct address *from, struct audit
     address_format_host(from, address);
     what.address = address;
     audit(event, &what);
+}
+
+// --- changes to the account database ------------------------------------------------------------------------
+
+static void add_detail(struct audit *what, struct log_field field) {
+    size_t at = 0;
+    while (at < AUDIT_DETAILS - 1 && what->details[at].key != NULL) at++;
+    what->details[at] = field;
+}
+
+// Lists the fields that a change sets by their names in the API, for example "login,password".
+static struct log_field name_changed(unsigned sets, char text[CHANGED_SIZE]) {
+    static const struct {
+        unsigned bit;
+        const char *name;
+    } names[] = {{CHANGE_SETS_LOGIN, "login"},       {CHANGE_SETS_NAME, "name"},
+                 {CHANGE_SETS_SECRET, "password"},   {CHANGE_SETS_EMAIL, "email"},
+                 {CHANGE_SETS_DISABLED, "disabled"}, {CHANGE_SETS_ADMIN, "admin"},
+                 {CHANGE_SETS_SPEAKERS, "speakers"}};
+    size_t len = 0;
+    text[0] = '\0';
+    for (size_t i = 0; i < sizeof names / sizeof *names; i++)
+        if (sets & names[i].bit)
+            len +=
+                (size_t)snprintf(text + len, CHANGED_SIZE - len, "%s%s", len > 0 ? "," : "", names[i].name);
+    return L_STR("changed", text);
+}
+
+static void audit_account(enum audit_event event, const struct change *change, const struct account *account,
+                          struct audit what) {
+    char changed[CHANGED_SIZE];
+    unsigned sets = change->kind == CHANGE_MODIFY ? change->sets : 0;
+    what.login = str_of(account->login);
+    what.uuid = &account->uuid;
+    if (sets != 0) add_detail(&what, name_changed(sets, changed));
+    if (change->is_admin || sets & CHANGE_SETS_ADMIN)
+        add_detail(&what, flag_field("admin", change->is_admin));
+    if (change->disabled || sets & CHANGE_SETS_DISABLED)
+        add_detail(&what, flag_field("disabled", change->disabled));
+    if (change->verified) add_detail(&what, flag_field("email_verified", true));
+    audit(event, &what);
+}
+
+// For changes of groups, answer->account holds the group's name and the member's login.
+static void audit_group(enum audit_event event, const struct change *change, const struct answer *answer,
+                        struct audit what) {
+    char changed[CHANGED_SIZE], group[UUID_TEXT_SIZE], speakers[UUID_TEXT_SIZE];
+    add_detail(&what, L_STR("group", answer->account.name));
+    add_detail(&what, uuid_field("group_uuid", &change->uuid, group));
+    if (change->kind == CHANGE_MEMBER_ADD || change->kind == CHANGE_MEMBER_REMOVE) {
+        what.login = str_of(answer->account.login);
+        what.uuid = &change->member;
+    }
+    if (change->kind == CHANGE_MEMBER_ADD && !change->keeps_muted)
+        add_detail(&what, flag_field("muted", change->muted));
+    if (change->kind == CHANGE_GROUP_MODIFY) add_detail(&what, name_changed(change->sets, changed));
+    if (!uuid_is_nil(&change->speakers))
+        add_detail(&what, uuid_field("speakers", &change->speakers, speakers));
+    audit(event, &what);
+}
+
+void audit_change(const struct change *change, const struct answer *answer, struct audit what) {
+    char id[UUID_TEXT_SIZE];
+    switch (change->kind) {
+    case CHANGE_CREATE: audit_account(AUDIT_account_made, change, &answer->account, what); break;
+    case CHANGE_MODIFY: audit_account(AUDIT_account_changed, change, &answer->account, what); break;
+    case CHANGE_DELETE: audit_account(AUDIT_account_deleted, change, &answer->account, what); break;
+    case CHANGE_GROUP_ADD: audit_group(AUDIT_group_made, change, answer, what); break;
+    case CHANGE_GROUP_MODIFY: audit_group(AUDIT_group_changed, change, answer, what); break;
+    case CHANGE_GROUP_DELETE: audit_group(AUDIT_group_deleted, change, answer, what); break;
+    case CHANGE_MEMBER_ADD: audit_group(AUDIT_member_set, change, answer, what); break;
+    case CHANGE_MEMBER_REMOVE: audit_group(AUDIT_member_removed, change, answer, what); break;
+    case CHANGE_SETTING_PUT:
+    case CHANGE_SETTING_DELETE:
+        add_detail(&what, L_STR("key", change->setting));
+        audit(change->kind == CHANGE_SETTING_PUT ? AUDIT_setting_changed : AUDIT_setting_deleted, &what);
+        break;
+    case CHANGE_TOKEN_ADD:
+    case CHANGE_TOKEN_REVOKE:
+        add_detail(&what, uuid_field("id", &change->uuid, id));
+        if (change->kind == CHANGE_TOKEN_ADD) add_detail(&what, L_STR("label", change->label));
+        audit(change->kind == CHANGE_TOKEN_ADD ? AUDIT_token_made : AUDIT_token_revoked, &what);
+        break;
+    case CHANGE_SESSION_ADD:
+        what.uuid = &change->member;
+        if (change->session == SESSION_LINK) audit(AUDIT_link_made, &what);
+        break;
+    default: break;
+    }
 }

@@ -1,10 +1,12 @@
-// Log lines for who audits a server, or bans those who guess: what became of accounts and credentials, and from which
-// address. `event` names them for programs. The address stands before everything that a stranger can choose, so that a
-// pattern from the beginning of the line (examples/fail2ban/herald.conf) cannot be led astray by a name.
+// The audit log: failed logins and privileged actions, each with its actor, its target and what changed. Programs select
+// lines by `event`. The address comes before every field that a client can choose, so a pattern that is anchored at the
+// start of the line (examples/fail2ban/herald.conf) cannot be misled by a login.
 //
 //   ... level=info msg="login failed" event=login_failed address=192.0.2.7 login=alice
+//   ... event=account_changed address=192.0.2.7 login=bob uuid=... by=alice by_uuid=... changed=password
 #pragma once
 
+#include "base/log.h"
 #include "base/secret.h"
 #include "net/sock.h"
 #include "store/store.h"
@@ -14,10 +16,26 @@
     X(login_failed, "login failed")                                                                          \
     X(token_refused, "admin token refused")                                                                  \
     X(token_used, "admin token used")                                                                        \
+    X(token_made, "admin token made")                                                                        \
+    X(token_revoked, "admin token revoked")                                                                  \
     X(account_made, "account made")                                                                          \
     X(account_changed, "account changed")                                                                    \
     X(account_deleted, "account deleted")                                                                    \
-    X(link_made, "link made, by which a password can be set")
+    X(link_made, "link made, by which a password can be set")                                                \
+    X(sessions_ended, "sessions ended")                                                                      \
+    X(group_made, "group created")                                                                           \
+    X(group_changed, "group changed")                                                                        \
+    X(group_deleted, "group deleted")                                                                        \
+    X(member_set, "group member added or changed")                                                           \
+    X(member_removed, "group member removed")                                                                \
+    X(setting_changed, "setting changed")                                                                    \
+    X(setting_deleted, "setting deleted")                                                                    \
+    X(message_deleted, "message deleted by an admin")                                                        \
+    X(backup_made, "backup made")                                                                            \
+    X(hashes_exported, "password hashes exported")                                                           \
+    X(join_token_made, "join token created")                                                                 \
+    X(node_removed, "removal of a node requested")                                                           \
+    X(recovery_started, "cluster recovery requested")
 
 enum audit_event {
 #define AUDIT_ENUM(event, msg) AUDIT_##event,
@@ -25,13 +43,27 @@ enum audit_event {
 #undef AUDIT_ENUM
 };
 
-// Any thread. `address` is numeric, without a port; empty: nobody's. `login` as it was typed, or of the account; `token` is
-// the label of the admin token by which it was done. What is NULL is left out.
+#define AUDIT_DETAILS        4
+#define AUDIT_CONTROL_SOCKET "control_socket" // a value of `via`
+
+// The fields of one line. Fields that are NULL are left out.
 struct audit {
-    const char *address;
+    const char
+        *address; // The client's numeric address, without a port. It is also left out when it is empty.
+    // The target: an account, or the login as it was typed.
     struct str login;
     const struct uuid *uuid;
-    const char *token;
+    // The actor.
+    const char *token;                       // the label of an admin token
+    const struct account *by;                // an authenticated user
+    const char *via;                         // another authority: "link" or AUDIT_CONTROL_SOCKET
+    struct log_field details[AUDIT_DETAILS]; // They end at the first NULL key.
 };
+
+// These functions may be called on any thread.
 void audit(enum audit_event event, const struct audit *what);
-void audit_from(enum audit_event event, const struct address *from, struct audit what); // with that address
+void audit_from(enum audit_event event, const struct address *from,
+                struct audit what); // Fills in the address.
+// Logs a change that was applied. `what` has the address and the actor, and for a password link also the login. Kinds of
+// change that are not privileged, such as signing in, are not logged. Passwords and values of settings never are.
+void audit_change(const struct change *change, const struct answer *answer, struct audit what);

@@ -16,6 +16,7 @@
 //   id: AQjTq1lYEhgy
 //   event: gone
 //   data: ["east",5]                                                                     it was taken back
+#include "http/call_audit.h"
 #include "http/handlers.h"
 #include "http/websocket.h"
 
@@ -107,6 +108,9 @@ void activities_delete(struct call *call) {
         text_parse_u64(call->conn->params[1], &number))
         said = stream_take_back(worker->stream, worker->index, &speaker, call_is_admins(call),
                                 buf_str(origin), number, &wait_ms);
+    if (said == SAID_HEARD && call_is_admins(call))
+        call_audit(call, AUDIT_message_deleted,
+                   (struct audit){.details = {L_STRN("origin", buf_str(origin)), L_UINT("number", number)}});
     call_fresh(call);
     if (said == SAID_HEARD)
         call_reply(call, 204, NULL);

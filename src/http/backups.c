@@ -1,6 +1,7 @@
 // Making backups for those who ask. See backups.h.
 #include "http/backups.h"
 
+#include "http/call_audit.h"
 #include "http/handlers.h"
 #include "http/server_private.h"
 #include "store/backup.h"
@@ -142,10 +143,9 @@ static void refuse(struct call *call, const struct err *err) {
 static void give(struct call *call) {
     struct backup *backup = call->backup;
     struct buf *header = &call->worker->header;
-    char admin[UUID_TEXT_SIZE];
-    uuid_format(&call->admin, admin);
-    log_info(L_MSG("backup made"), L_STR("token", admin), L_UINT("bytes", backup->file.size),
-             L_STR("key", backup->papers ? "yes" : "no"));
+    call_audit(call, AUDIT_backup_made,
+               (struct audit){.details = {L_UINT("bytes", backup->file.size),
+                                          L_STR("key", backup->papers ? "yes" : "no")}});
     call->saw = true;
     call->seen = backup->clock;
     call_fresh(call);

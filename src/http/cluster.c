@@ -1,5 +1,6 @@
 // The cluster as people see it: who is in it, who comes and who goes.
 #include "cluster/member.h"
+#include "http/call_audit.h"
 #include "http/handlers.h"
 #include "http/server_private.h"
 #include "wire/value.h"
@@ -82,6 +83,7 @@ void cluster_token(struct call *call) {
     if (member_make_token(worker->server->member, &token, &err) != 0) {
         refuse(call, &err);
     } else {
+        call_audit(call, AUDIT_join_token_made, (struct audit){0});
         call_fresh(call);
         if ((buf_append_text(&worker->body, "{\"token\":") |
              value_write_text(&worker->body, buf_str(&token)) | buf_append_text(&worker->body, "}")) != 0)
@@ -100,6 +102,7 @@ void cluster_remove(struct call *call) {
         refuse(call, &err);
         return;
     }
+    call_audit(call, AUDIT_node_removed, (struct audit){.details = {L_STRN("node", call->conn->params[0])}});
     call_fresh(call);
     call_reply(call, 202, NULL);
 }

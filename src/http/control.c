@@ -114,17 +114,9 @@ static int write_token(struct buf *out, const struct uuid *id, const char *label
 // --- changes --------------------------------------------------------------------------------------------
 
 static void log_done(const struct wish *wish) {
-    const struct change *change = &wish->proposal.change;
-    const struct account *account = &wish->proposal.answer.account;
-    if (change->kind == CHANGE_MODIFY || change->kind == CHANGE_CREATE)
-        audit(change->kind == CHANGE_CREATE ? AUDIT_account_made : AUDIT_account_changed,
-              &(struct audit){.address = "", .login = str_of(account->login), .uuid = &change->uuid});
-    else if (change->kind == CHANGE_SESSION_ADD)
-        audit(AUDIT_link_made,
-              &(struct audit){.address = "", .login = str_of(wish->login), .uuid = &change->member});
-    else
-        log_info(L_MSG(change->kind == CHANGE_TOKEN_ADD ? "admin token made" : "admin token revoked"),
-                 L_STR("label", change->label));
+    struct audit what = {.via = AUDIT_CONTROL_SOCKET};
+    if (wish->login[0]) what.login = str_of(wish->login);
+    audit_change(&wish->proposal.change, &wish->proposal.answer, what);
 }
 
 static void answer_done(struct talk *talk, const struct wish *wish) {
@@ -384,10 +376,12 @@ static void recover(struct talk *talk, const struct value *line) {
     struct err err;
     (void)line;
     if (!is_member(talk)) return;
-    if (member_recover(talk->control->member, &err) != 0)
+    if (member_recover(talk->control->member, &err) != 0) {
         refuse(talk, err.code == ERR_BUSY ? "busy" : "refused", err.text);
-    else if (buf_append_text(&talk->out, "{\"ok\":true}\n") != 0)
-        talk->over = true;
+        return;
+    }
+    audit(AUDIT_recovery_started, &(struct audit){.via = AUDIT_CONTROL_SOCKET});
+    if (buf_append_text(&talk->out, "{\"ok\":true}\n") != 0) talk->over = true;
 }
 
 static void tell_standing(struct talk *talk, const struct value *line) {

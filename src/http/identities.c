@@ -3,7 +3,7 @@
 #include "base/carried.h"
 #include "base/clock.h"
 #include "base/password.h"
-#include "http/call.h"
+#include "http/call_audit.h"
 #include "http/cursor.h"
 #include "http/entry.h"
 #include "http/fields.h"
@@ -187,6 +187,8 @@ void identities_list(struct call *call) {
         call_broken(call, &err);
         return;
     }
+    if (page.secrets)
+        call_audit(call, AUDIT_hashes_exported, (struct audit){.details = {L_INT("accounts", count)}});
     page.rc |= buf_append_text(&worker->body, "],\"next\":");
     page.rc |= (unsigned)count == limit ? cursor_write(&worker->body, page.last)
                                         : buf_append_text(&worker->body, "null");

@@ -5,7 +5,6 @@
 //
 // Browsers send a cookie along whoever has made the request: it counts only if they say that it was a page of this server. They
 // send it to all ports of a host, too, so its name has the port.
-#include "auth/audit.h"
 #include "auth/signed_in.h"
 #include "base/clock.h"
 #include "http/cors.h"
@@ -281,9 +280,6 @@ static void give_link(struct call *call) {
     char asked[300];
     (void)snprintf(asked, sizeof asked, "%s://%.*s", is_under_tls(call) ? "https" : "http", (int)host.len,
                    host.ptr);
-    audit_from(
-        AUDIT_link_made, &call->conn->from,
-        (struct audit){.uuid = &call->target, .token = call->asker == ASKER_ADMIN ? call->label : NULL});
     call_fresh(call);
     if ((buf_append_text(out, "{\"address\":") |
          link_write(out, settings->address[0] ? settings->address : asked, call->edit->secret) |

@@ -3,13 +3,12 @@
 // What a step waits for comes by mail from another thread: then the same step is taken again, and finds it.
 #include "http/steps.h"
 
-#include "auth/audit.h"
 #include "auth/desk.h"
 #include "auth/signed_in.h"
 #include "base/clock.h"
 #include "cluster/member.h"
 #include "cluster/propose.h"
-#include "http/call.h"
+#include "http/call_audit.h"
 #include "http/routes.h"
 #include "http/server_private.h"
 
@@ -431,16 +430,6 @@ static void on_proposed(struct proposal *proposal, void *context) {
     go_on(((struct edit *)((char *)proposal - offsetof(struct edit, proposal)))->call);
 }
 
-static void audit_change(const struct call *call, const struct answer *answer) {
-    const struct audit what = {.login = str_of(answer->account.login),
-                               .uuid = &answer->account.uuid,
-                               .token = call->asker == ASKER_ADMIN ? call->label : NULL};
-    if (answer->outcome != OUTCOME_DONE) return;
-    if (answer->kind == CHANGE_CREATE) audit_from(AUDIT_account_made, &call->conn->from, what);
-    if (answer->kind == CHANGE_MODIFY) audit_from(AUDIT_account_changed, &call->conn->from, what);
-    if (answer->kind == CHANGE_DELETE) audit_from(AUDIT_account_deleted, &call->conn->from, what);
-}
-
 // Other servers of the tree are not told: clients of this account are not sent to them.
 static void keep_here(const struct call *call) {
     const struct change *change = &call->edit->proposal.change;
@@ -459,7 +448,7 @@ static bool goes_on(struct edit *edit) {
     bool done = answer->outcome == OUTCOME_DONE;
     if (edit->all && done) return sessions_next(edit->call);
     if (done && edit->call->credentials.kind == CREDENTIALS_LINK && answer->kind == CHANGE_MODIFY) {
-        audit_change(edit->call, answer);
+        call_audit_change(edit->call);
         keep_here(edit->call);
         sessions_enter(edit->call);
         return true;
@@ -521,7 +510,7 @@ static enum went step_copies(struct call *call) {
 }
 
 static enum went step_tell(struct call *call) {
-    audit_change(call, &call->edit->proposal.answer);
+    call_audit_change(call);
     if (call->route->many && import_took(call)) {
         do call->step--;
         while (call->step[1] != step_change); // the next one is

@@ -1,11 +1,13 @@
 """What the log tells to whoever audits a server or bans those who guess: `event`, and the address before any name."""
 
+import json
 import shutil
 import subprocess
 from pathlib import Path
 
 import pytest
-from herald_harness import Http, admin, new_name, new_secret
+from herald_harness import Http, admin, control, new_name, new_secret
+from herald_harness.cluster import Cluster, needs_etcd
 
 FILTER = Path(__file__).resolve().parents[2] / "examples" / "fail2ban" / "herald.conf"
 GUESSER, BYSTANDER = "127.0.0.2", "127.0.0.3"
@@ -56,6 +58,99 @@ def test_what_becomes_of_accounts_is_logged_with_who_did_it(start):
         assert (fields["uuid"], fields["token"]) == (made["uuid"], by)
         assert server.count_log(f"event={event} .*{login}") == 1
     assert server.count_log("event=token_used") == 1  # once a connection
+
+
+def sign_in_as_admin(server, http):
+    """Makes rhea an admin through the control socket and a password link. Returns her UUID and her request headers."""
+    link = control(server, command="admin_link", login="rhea")["address"].split("#link=")[1]
+    session = http.post("/v1/sessions", {"link": link, "password": new_secret()})
+    return session.json["uuid"], {"Cookie": session.header("set-cookie").split(";")[0], "Sec-Fetch-Site": "same-origin"}
+
+
+@pytest.mark.parametrize("actor", ["person", "token"])
+def test_every_privileged_action_is_logged_with_actor_target_and_change(start, actor):
+    server = start(log_level="info")
+    with Http(server) as http:
+        rhea, headers = sign_in_as_admin(server, http)
+        by = {"by": "rhea", "by_uuid": rhea}
+        if actor == "token":
+            headers, by = {"Authorization": "Bearer " + admin(server)}, {"token": "a test"}
+
+        def act(method, path, body, event, **expected):
+            mark = server.log_length()
+            answer = http.request(method, path, body, headers)
+            assert answer.status < 300, answer
+            assert server.count_log(f"event={event} ", after=mark) == 1
+            fields = server.wait_log(f"event={event} ", after=mark).fields
+            assert fields.items() >= ({"address": "127.0.0.1"} | by | expected).items(), fields
+            return answer
+
+        ulla = ("ulla", new_secret())
+        uuid = act("POST", "/v1/identities", {"login": "ulla", "password": ulla[1]}, "account_made", login="ulla").json["uuid"]
+        account, target = f"/v1/identities/{uuid}", {"login": "ulla", "uuid": uuid}
+        group = act("POST", "/v1/groups", {"name": "staff"}, "group_made", group="staff").json["uuid"]
+        member = f"/v1/groups/{group}/members/{uuid}"
+        act("PATCH", f"/v1/groups/{group}", {"name": "team"}, "group_changed", group="team", group_uuid=group, changed="name")
+        act("PUT", member, {}, "member_set", group="team", **target)
+        act("PUT", member, {"muted": True}, "member_set", muted="yes", **target)
+        act("DELETE", member, None, "member_removed", group="team", **target)
+        act("POST", "/v1/import", b"login,groups\nivo,team\n", "member_set", login="ivo", group="team")
+        act("DELETE", f"/v1/groups/{group}", None, "group_deleted", group="team")
+        act("PUT", "/v1/settings/motd", new_secret().encode(), "setting_changed", key="motd")  # The harness fails on logged secrets.
+        act("DELETE", "/v1/settings/motd", None, "setting_deleted", key="motd")
+        http.post("/v1/activities", {"type": "Note"}, user=ulla)
+        origin, number = latest_message_id(server)
+        act("DELETE", f"/v1/activities/{origin}/{number}", None, "message_deleted", origin=origin, number=str(number))
+        for _ in range(2):
+            http.post("/v1/sessions", {"login": ulla[0], "password": ulla[1]})
+        session = http.get(account + "/sessions", user=ulla).json["sessions"][0]["id"]
+        act("DELETE", f"{account}/sessions/{session}", None, "sessions_ended", session=session, **target)
+        act("DELETE", account + "/sessions", None, "sessions_ended", session="all", **target)
+        act("POST", account + "/links", None, "link_made", **target)
+        act("PATCH", account, {"password": new_secret(), "disabled": True}, "account_changed",
+            changed="password,disabled", disabled="yes", **target)
+        act("GET", "/v1/identities?secrets=true", None, "hashes_exported", accounts="3")
+        act("DELETE", account, None, "account_deleted", **target)
+        act("GET", "/v1/backup", None, "backup_made", key="no")  # It comes last, because it closes the connection.
+
+
+def latest_message_id(server):
+    with Http(server) as http:
+        http.send("GET /v1/activities?last=1 HTTP/1.1\r\nHost: herald\r\n\r\n")
+        while not (line := http.line()).startswith(b'data: {"activity"'):
+            pass
+    return json.loads(line.removeprefix(b"data: "))["name"]
+
+
+def test_the_control_socket_and_password_links_are_logged_as_actors(start):
+    server = start(log_level="info")
+    with Http(server) as http:
+        rhea, _ = sign_in_as_admin(server, http)
+    told(server, "account_made", login="rhea", admin="yes", via="control_socket")
+    told(server, "link_made", login="rhea", uuid=rhea, via="control_socket")
+    assert "by" not in told(server, "account_changed", login="rhea", changed="password", via="link")
+    name, _ = server.register()
+    for command, value in (("admin_add", "yes"), ("admin_remove", "no")):
+        control(server, command=command, login=name)
+        told(server, "account_changed", login=name, changed="admin", admin=value, via="control_socket")
+    token = control(server, command="token_add", label="backup")["id"]
+    control(server, command="token_revoke", id=token)
+    told(server, "token_made", id=token, label="backup", via="control_socket")
+    told(server, "token_revoked", id=token, via="control_socket")
+
+
+@needs_etcd
+def test_adding_and_removing_nodes_is_logged(start, tmp_path):
+    cluster = Cluster(start, tmp_path)
+    server = cluster.found()
+    cluster.grow(2)
+    cluster.kill(1)
+    with Http(server) as http:
+        _, headers = sign_in_as_admin(server, http)
+        assert http.request("POST", "/v1/cluster/tokens", headers=headers).status == 201
+        assert http.request("DELETE", "/v1/cluster/members/s2", headers=headers).status == 202
+    told(server, "join_token_made", by="rhea")
+    told(server, "node_removed", by="rhea", node="s2")
 
 
 @pytest.mark.parametrize("log_format", ["text", "json"])

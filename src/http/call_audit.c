@@ -1,0 +1,43 @@
+// Audit log lines for HTTP requests. See call_audit.h.
+#include "http/call_audit.h"
+
+static struct audit with_actor(const struct call *call, struct audit what, char address[ADDRESS_TEXT_SIZE]) {
+    address_format_host(&call->conn->from, address);
+    what.address = address;
+    if (call->asker == ASKER_ADMIN) what.token = call->label;
+    if (call->credentials.kind == CREDENTIALS_LINK)
+        what.via = "link"; // The holder of a link is not necessarily the account's owner.
+    else if (call->asker == ASKER_ACCOUNT)
+        what.by = &call->account;
+    return what;
+}
+
+void call_audit(const struct call *call, enum audit_event event, struct audit what) {
+    char address[ADDRESS_TEXT_SIZE];
+    what = with_actor(call, what, address);
+    audit(event, &what);
+}
+
+void call_audit_change(struct call *call) {
+    const struct change *change = &call->edit->proposal.change;
+    const struct answer *answer = &call->edit->proposal.answer;
+    char address[ADDRESS_TEXT_SIZE], session[UUID_TEXT_SIZE];
+    struct account target;
+    // "End all sessions" succeeds even if the last session that it tried to end was already gone.
+    if (answer->outcome != OUTCOME_DONE && !(call->edit->all && answer->outcome == OUTCOME_ABSENT)) return;
+    struct audit what = with_actor(call, (struct audit){0}, address);
+    bool links = change->kind == CHANGE_SESSION_ADD && change->session == SESSION_LINK;
+    bool ends =
+        change->kind == CHANGE_SESSION_END && call->route->who != WHO_SESSION; // Signing out is not logged.
+    if ((links || ends) &&
+        store_find_uuid(worker_store(call->worker), &call->target, &target, NULL, NULL) == 1)
+        what.login = str_of(target.login);
+    if (!ends) {
+        audit_change(change, answer, what);
+        return;
+    }
+    uuid_format(&call->member, session);
+    what.uuid = &call->target;
+    what.details[0] = L_STR("session", call->edit->all ? "all" : session);
+    audit(AUDIT_sessions_ended, &what);
+}

@@ -1,0 +1,11 @@
+// Writes audit log lines for HTTP requests, with the client's address and the authenticated actor.
+// Call these functions before the response is sent, because the response frees the call.
+#pragma once
+
+#include "auth/audit.h"
+#include "http/call.h"
+
+// `what` has the target and the details.
+void call_audit(const struct call *call, enum audit_event event, struct audit what);
+// Logs the change of call->edit if it was applied just now. A repeated request is not logged again.
+void call_audit_change(struct call *call);
