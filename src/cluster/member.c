@@ -25,6 +25,17 @@ bool member_say_trouble(struct member *member, char text[ROSTER_TROUBLE]) {
     return stops;
 }
 
+bool member_is_starting(struct member *member) {
+    if (!member || atomic_load(&member->started)) return false;
+    pthread_mutex_lock(&member->mutex);
+    const struct member_view *view = &member->view;
+    bool no_quorum = !view->reached && view->looked && !view->better_reached;
+    bool started = no_quorum || (member->proposer && proposer_is_current(member->proposer));
+    pthread_mutex_unlock(&member->mutex);
+    if (started) atomic_store(&member->started, true);
+    return !started;
+}
+
 struct member_papers member_papers(const struct member *member) {
     return (struct member_papers){
         .certificate = member->papers[1], .key = member->papers[2], .authority = member->papers[0]};

@@ -85,6 +85,11 @@ bool beacon_tell(const struct member_view *view, const char *cluster, const char
 // changed for it. NULL, a server by itself, is fine.
 bool member_say_trouble(struct member *member, char text[ROSTER_TROUBLE]);
 
+// Returns true from the start of the process until this node has caught up with the cluster or has found that there is no
+// quorum. Until then its account database may still accept credentials that were revoked while it was down. NULL, a single
+// server, gives false.
+bool member_is_starting(struct member *member);
+
 // --- the members' port: what others ask of this one; any thread, nothing waits ------------------------------
 // A machine that asks to be let in. It has shown a join token (empty: it is a member of another generation) and the key
 // `key`, and is reached at `address`; its roll is at that clock. 1: it is a member, and `out` has all that it must know,

@@ -68,6 +68,7 @@ struct member {
         int rc;
         struct err err;
     } start;
+    atomic_bool started;       // member_is_starting has returned false; it is read without the mutex
     bool stopping, left;       // left: nothing in the cluster is changed any more
     struct proposer *proposer; // NULL: not yet, or not any more
     struct member_served served;

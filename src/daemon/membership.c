@@ -98,6 +98,7 @@ static void watch_coordinator(struct membership *membership) {
 static void look(struct membership *membership) {
     member_look(membership->member, &membership->view);
     stream_accompany(membership->stream, member_cluster(membership->member), &membership->view);
+    stream_hold_logins(membership->stream, member_is_starting(membership->member));
 }
 
 static void on_look(void *context) {

@@ -18,11 +18,12 @@
 
 #define CLOCK_WAIT_MS 5000u // for a clock that this server has not reached
 
-static step step_request, step_clock, step_session, step_change, step_repeat, step_who, step_may,
-    step_allowance, step_hash, step_propose, step_copies, step_tell, step_look;
+static step step_request, step_started, step_clock, step_session, step_change, step_repeat, step_who,
+    step_may, step_allowance, step_hash, step_propose, step_copies, step_tell, step_look;
 
 static step *const changes[] = {
     step_request,   // are its parameters and headers well-formed?
+    step_started,   // can this node check credentials yet?
     step_clock,     // has this server come as far as its Herald-Clock?
     step_session,   // who is signed in by this cookie?
     step_change,    // what is to be changed?
@@ -35,10 +36,11 @@ static step *const changes[] = {
     step_copies,    // until so many members have it, if that was asked for
     step_tell,      // what became of it
 };
-static step *const imports[] = {step_request, step_clock,   step_session, step_who, step_may,
+static step *const imports[] = {step_request, step_started, step_clock, step_session, step_who, step_may,
                                 step_change, // the next one
                                 step_hash,    step_propose, step_tell};
-static step *const reads[] = {step_request, step_clock, step_session, step_who, step_may, step_look};
+static step *const reads[] = {step_request, step_started, step_clock, step_session,
+                              step_who,     step_may,     step_look};
 static step *const anyones[] = {step_look}; // health and metrics: no credentials, no clock
 
 // The last step never says that it is done.
@@ -161,6 +163,21 @@ static enum went be_certain(struct call *call) {
     if (is_stopping(call)) return STEP_OVER;
     if (take_place(call, 0)) return STEP_WAITING;
     call_problem(call, PROBLEM_BUSY, "the server is out of memory; try again later", NULL);
+    return STEP_OVER;
+}
+
+// A node that is starting does not know which credentials were revoked while it was down. A request with credentials
+// therefore waits for a place in the replicated log, which takes at most REPLICA_FATE_MS.
+static enum went step_started(struct call *call) {
+    bool authenticates = call->credentials.kind != CREDENTIALS_NONE || call->route->who == WHO_SIGNS_IN;
+    bool waited = call->mark != NULL;
+    if (waited && end_mark(call)) return STEP_DONE;
+    if (!authenticates || !member_is_starting(call->worker->server->member)) return STEP_DONE;
+    if (is_stopping(call)) return STEP_OVER;
+    if (!waited && take_place(call, 0)) return STEP_WAITING;
+    call_problem(
+        call, PROBLEM_BUSY,
+        "this node is starting and has not caught up with the cluster; try again, or use another node", NULL);
     return STEP_OVER;
 }
 

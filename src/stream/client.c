@@ -203,7 +203,7 @@ static const char *client_fault(const struct client *client, const struct messag
 // by a second one that they know places, by a third cursors, by a fourth rooms, and servers of others see nothing new.
 static enum session_result client_message(struct client *client, const struct message *message,
                                           struct str line) {
-    if (message->command == COMMAND_LOGIN && !atomic_load(&client->shard->hub->open)) return SESSION_AGAIN;
+    if (message->command == COMMAND_LOGIN && !atomic_load(&client->shard->hub->logins)) return SESSION_AGAIN;
     if (message->command == COMMAND_LOGIN && line.ptr[line.len - 1] == '\t') {
         client->beats = true;
         client->tallies = line.ptr[line.len - 2] == '\t'; // a LOGIN is longer than that

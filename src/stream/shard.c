@@ -121,7 +121,7 @@ static void deadlines_arm(struct shard *shard) {
     if (shard->beat_ms != 0 && shard->beat_ms < when) when = shard->beat_ms;
     if (shard->listeners.due_ms != 0 && shard->listeners.due_ms < when) when = shard->listeners.due_ms;
     if (shard->unweighed && shard->weighed_ms + WEIGH_MS < when) when = shard->weighed_ms + WEIGH_MS;
-    if (shard->stalled != NULL && atomic_load(&shard->hub->open))
+    if (shard->stalled != NULL && atomic_load(&shard->hub->logins))
         when = now + 1; // another loop's pass is in the way: it takes a moment
     if (when == UINT64_MAX)
         timer_stop(shard->timer);
@@ -143,7 +143,7 @@ static void shard_let_go(struct shard *shard) {
 // --- the turn ----------------------------------------------------------------------------------------------
 
 static void shard_retry_stalled(struct shard *shard) {
-    if (!atomic_load(&shard->hub->open)) return; // all of them want to come in
+    if (!atomic_load(&shard->hub->logins)) return; // all of them want to come in
     struct client *stalled = shard->stalled;
     shard->stalled = NULL;
     while (stalled != NULL) {

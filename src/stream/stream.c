@@ -39,6 +39,7 @@ static uint64_t stream_number(void *context) {
 static void stream_let_in(void *context) {
     struct stream *stream = context;
     atomic_store(&stream->hub.open, true);
+    atomic_store(&stream->hub.logins, !stream->holds_logins);
     for (unsigned i = 0; i < stream->shards_open; i++) wake_send(stream->shards[i].seen.wake);
 }
 
@@ -373,6 +374,12 @@ void stream_accompany(struct stream *stream, const char *cluster, const struct m
     (void)str_copy(str_of(cluster), hub->roll, sizeof hub->roll);
     pthread_mutex_unlock(&hub->company_lock);
     if (!stream->stopped) follow_roll(stream);
+}
+
+void stream_hold_logins(struct stream *stream, bool hold) {
+    if (hold == stream->holds_logins) return;
+    stream->holds_logins = hold;
+    if (stream->node.open) stream_let_in(stream);
 }
 
 void stream_reload(struct stream *stream, const struct stream_settings *settings) {

@@ -27,7 +27,8 @@ struct stream {
     unsigned shards_open;
     char id[PEER_ID_MAX + 1];
     bool node_ready;
-    bool linked; // to another Herald since the start
+    bool holds_logins; // see stream_hold_logins
+    bool linked;       // to another Herald since the start
     struct node node;
     const char *directory; // of the roll
     struct store *roll;    // in a cluster: to see whether it has another generation

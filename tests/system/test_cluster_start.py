@@ -1,0 +1,62 @@
+"""A node that starts must not accept credentials that were revoked while it was down."""
+
+import shutil
+from concurrent.futures import ThreadPoolExecutor
+
+from herald_harness import Http, control
+from herald_harness.cluster import needs_etcd
+from herald_harness.rooms import School
+
+pytestmark = needs_etcd
+
+
+def test_a_starting_node_authenticates_only_after_it_has_caught_up_or_found_no_quorum(cluster, tmp_path):
+    first = cluster.members[0]
+    school = School(first, {}, "ann", "bob")
+    ann, bob = school["ann"], school["bob"]
+    token = control(first, command="token_add", label="old")
+    sign_in = {"login": ann.login, "password": ann.secret}
+    with Http(first) as http:
+        cookie = http.post("/v1/sessions", sign_in).header("set-cookie").split(";")[0]
+    school.change("bob", name="Bob")
+    cluster.await_all_on()
+    cluster.members[2].stop()
+    school.change("ann", disabled=True)
+    assert control(first, command="token_revoke", id=token["id"])["ok"]
+
+    # The node cannot catch up while its etcd waits for the gate, although the other two nodes have a quorum.
+    gate, slow_etcd = tmp_path / "gate", tmp_path / "slow-etcd"
+    slow_etcd.write_text(f'#!/bin/sh\n[ "$1" = --version ] || until [ -e {gate} ]; do sleep 0.1; done\n'
+                         f'exec {shutil.which(cluster.options[2]["etcd"])} "$@"\n')
+    slow_etcd.chmod(0o700)
+    cluster.options[2]["etcd"] = slow_etcd
+    node = cluster.back(2)
+    disabled, enabled = node.client(), node.client()
+    disabled.send_login(*ann.user)
+    enabled.send_login(*bob.user)
+    requests = [("POST", "/v1/activities", {"body": {"type": "Note"}, "user": ann.user}),
+                ("POST", "/v1/sessions", {"body": sign_in}),
+                ("GET", "/v1/sessions/self", {"cookie": cookie}),
+                ("GET", "/v1/servers", {"token": token["token"]}),
+                ("POST", "/v1/import", {"body": b"login\nivo\n", "token": token["token"]}),
+                ("GET", "/v1/stream", {"user": ann.user})]
+
+    def send(request):
+        with Http(node) as http:
+            return http.request(request[0], request[1], **request[2]).status
+
+    with ThreadPoolExecutor(len(requests)) as pool:
+        assert list(pool.map(send, requests)) == [503] * len(requests)
+        assert send(("GET", "/v1/identities?login=bob", {})) == 200
+        gate.touch()
+        disabled.expect_refusal("LOGIN_FAILED")
+        enabled.expect("LOGIN_SUCCESS")
+        assert list(pool.map(send, requests)) == [401] * len(requests)
+
+    cluster.stop()
+    cluster.members = [None] * 3
+    node = cluster.back(2)  # Alone, it has no quorum.
+    client = node.client()
+    client.send_login(*bob.user)
+    client.expect("LOGIN_SUCCESS", seconds=60)
+    assert send(("GET", "/v1/groups", {"user": bob.user})) == 200
