@@ -93,7 +93,7 @@ static void add(struct cluster_peers *cluster, const struct roster_member *membe
 bool cluster_peers_of(const struct member_view *view, struct cluster_peers *cluster) {
     const struct roster *roster = &view->roster;
     const struct roster_member *self = roster_find(roster, view->self);
-    *cluster = (struct cluster_peers){0};
+    *cluster = (struct cluster_peers){.follows = strcmp(roster->coordinator, view->self) != 0};
     if (!view->reached || self == NULL || self->server[0] == '\0') return false;
     for (size_t i = 0; i < roster->count; i++) {
         const struct roster_member *member = &roster->members[i];

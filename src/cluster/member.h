@@ -48,6 +48,9 @@ struct tls_context *member_visitor(const struct member *member, struct err *err)
 // The server of who coordinates is not linked with ours. If it does not answer either, another one takes its place at
 // once, and not only when its lease has ended. Any thread.
 void member_miss_coordinator(struct member *member);
+// Reports the nodes whose messages do not reach this one, for example "s2, s3". An empty text means none. Any thread.
+#define MEMBER_UNLINKED_SIZE 200
+void member_note_unlinked(struct member *member, const char *names);
 // Before the proposer is closed: nothing is changed any more. Then, after it: the end of etcd, too.
 void member_leave_off(struct member *member);
 void member_close(struct member *member); // NULL is fine

@@ -80,7 +80,8 @@ struct member {
         char heard[HEARD_MOST];    // HOST:PORT, each with a comma: where others are, as who asked here says
         char twin[ROSTER_ADDRESS]; // there somebody wanted to be this member (recover_return.c),
         uint64_t twin_ms;          // and that was then
-        uint64_t raise_ms;         // when the clock may be raised again
+        char unlinked[MEMBER_UNLINKED_SIZE]; // see member_note_unlinked
+        uint64_t raise_ms;                   // when the clock may be raised again
     } asked;
     struct { // of the roll, for others: cluster/image
         enum { IMAGE_NONE, IMAGE_MAKING, IMAGE_MADE, IMAGE_FAILED } state;

@@ -348,6 +348,7 @@ static void turn(struct member *member, struct proposer *proposer) {
     member->hurries = false;
     if (member->gone) return;
     tend_child(member, now_ms);
+    member_check_links(member);
     if (!member->etcd) move_etcd(member);
     bool reached = member->etcd && look(member, proposer, now_ms, &err) == 0;
     if (!reached) publish(member, NULL, now_ms);

@@ -21,6 +21,26 @@ bool member_trouble(struct member *member, enum member_trouble which, const char
     return true;
 }
 
+void member_note_unlinked(struct member *member, const char *names) {
+    pthread_mutex_lock(&member->mutex);
+    (void)str_copy(str_of(names), member->asked.unlinked, sizeof member->asked.unlinked);
+    pthread_mutex_unlock(&member->mutex);
+}
+
+void member_check_links(struct member *member) {
+    char text[ROSTER_TROUBLE] = "";
+    pthread_mutex_lock(&member->mutex);
+    if (member->asked.unlinked[0])
+        (void)snprintf(
+            text, sizeof text,
+            "this node has no link to %s, so it exchanges no room messages with them: check that the "
+            "nodes reach each other's cluster port, and look for \"link\" in their logs",
+            member->asked.unlinked);
+    pthread_mutex_unlock(&member->mutex);
+    if (member_trouble(member, TROUBLE_LINKS, text) && text[0])
+        log_warn(L_MSG("links to other nodes are missing"), L_STR("why", text));
+}
+
 // Of those that decide and do not answer: " (s2, s3)"; empty when there is no room for all.
 static void name_silent(const struct member_view *view, char *text, size_t size) {
     size_t len = 0;

@@ -16,6 +16,7 @@ enum member_trouble {
     TROUBLE_ROLL,    // it is another one than the others'
     TROUBLE_TWIN,    // a copy of its data is started elsewhere
     TROUBLE_ANEW,    // the cluster goes on elsewhere, too: told by the coordinator
+    TROUBLE_LINKS,   // it has no link for messages to some of the nodes that are online
     TROUBLE_COUNT
 };
 
@@ -23,6 +24,9 @@ enum member_trouble {
 bool member_trouble(struct member *member, enum member_trouble which, const char *text);
 void member_own_trouble(const struct member *member,
                         char text[]); // all that is, of ROSTER_TROUBLE bytes; empty: nothing
+
+// Updates TROUBLE_LINKS from the latest member_note_unlinked. Call it on the member's thread.
+void member_check_links(struct member *member);
 
 // Fills view->trouble: there is no majority, and these answer.
 void member_tell_lost(struct member_view *view);

@@ -1,6 +1,7 @@
 // In a cluster. See membership.h.
 #include "daemon/membership.h"
 
+#include "base/clock.h"
 #include "base/log.h"
 #include "base/secret.h"
 #include "base/whole.h"
@@ -73,6 +74,8 @@ int membership_open(const struct config *config, struct member **member, struct 
 // --- what the members have of each other ------------------------------------------------------------------------
 
 #define LOOK_MS 200u // as often as the member itself looks
+#define UNLINKED_MS                                                                                          \
+    10000u // Links are missing for a moment at every start and election, which is not reported.
 
 struct membership {
     struct member *member;
@@ -82,6 +85,7 @@ struct membership {
     struct member_view view;
     struct discovery *discovery;    // NULL: none
     char missed[STORE_MEMBER_SIZE]; // who coordinates, while its server is not in our tree
+    uint64_t linked_ms;             // the last time at which no link to another node was missing
 };
 
 // Once for each time that its server is not in our tree: it may only be starting.
@@ -95,6 +99,22 @@ static void watch_coordinator(struct membership *membership) {
     (void)str_copy(str_of(misses ? coordinator->id : ""), membership->missed, sizeof membership->missed);
 }
 
+static void watch_links(struct membership *membership) {
+    const struct member_view *view = &membership->view;
+    char names[MEMBER_UNLINKED_SIZE] = "";
+    size_t len = 0;
+    for (size_t i = 0; i < view->roster.count && len < sizeof names; i++) {
+        const struct roster_member *node = &view->roster.members[i];
+        if (!view->there[i] || node->server[0] == '\0' || strcmp(node->id, view->self) == 0 ||
+            stream_reaches_member(membership->stream, node->server))
+            continue;
+        len += (size_t)snprintf(names + len, sizeof names - len, "%s%s", len > 0 ? ", " : "", node->name);
+    }
+    uint64_t now_ms = clock_monotonic_ms();
+    if (len == 0) membership->linked_ms = now_ms;
+    member_note_unlinked(membership->member, now_ms - membership->linked_ms >= UNLINKED_MS ? names : "");
+}
+
 static void look(struct membership *membership) {
     member_look(membership->member, &membership->view);
     stream_accompany(membership->stream, member_cluster(membership->member), &membership->view);
@@ -106,6 +126,7 @@ static void on_look(void *context) {
     struct cluster_peers cluster;
     look(membership);
     watch_coordinator(membership);
+    watch_links(membership);
     if (membership->discovery) discovery_look(membership->discovery, &membership->view);
     if (cluster_peers_of(&membership->view, &cluster))
         stream_meet(membership->stream, membership->visitor, &cluster);
@@ -132,6 +153,9 @@ static int serve(struct membership *membership, struct loop *loop, struct propos
         (void)str_copy(str_of(text), served.http, sizeof served.http);
     }
     member_serve(membership->member, proposer, &served);
+    // The node must not dial the servers of `connect` before it knows that it is the coordinator.
+    stream_meet(membership->stream, membership->visitor, &(struct cluster_peers){.follows = true});
+    membership->linked_ms = clock_monotonic_ms();
     look(membership); // clients come from now on
     timer_start(membership->timer, LOOK_MS, LOOK_MS);
     return 0;

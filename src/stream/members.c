@@ -6,6 +6,7 @@
 #include "net/tls.h"
 #include "stream/adoption.h"
 #include "stream/stream_private.h"
+#include "stream/trunk_private.h"
 
 #include <string.h>
 #include <unistd.h>
@@ -62,4 +63,11 @@ void stream_meet(struct stream *stream, struct tls_context *visitor, const struc
 
 bool stream_hears(struct stream *stream, const char *id) {
     return peers_find(&stream->node.peers, str_of(id)) != NULL;
+}
+
+bool stream_reaches_member(struct stream *stream, const char *id) {
+    const struct peer *peer = peers_find(&stream->node.peers, str_of(id));
+    struct cable *cable = NULL;
+    if (peer != NULL) HASH_FIND(hh, stream->trunk->cables, &peer->link, sizeof peer->link, cable);
+    return cable != NULL && cable->way.member;
 }

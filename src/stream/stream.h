@@ -30,6 +30,9 @@ void stream_hold_logins(struct stream *stream, bool hold);
 
 bool stream_hears(struct stream *stream, const char *id); // of that server: it is in our tree
 
+// Whether that server is in our tree behind a link between cluster nodes. Only such links carry room messages.
+bool stream_reaches_member(struct stream *stream, const char *id);
+
 // Takes over what can change while running: everything but listen, advertise, max_message, max_depth and the
 // reel's (daemon/options.h says so to the user).
 void stream_reload(struct stream *stream, const struct stream_settings *settings);

@@ -4,7 +4,8 @@
 //  1. Each has the same list of those that live: who coordinates the cluster first, then by rank.
 //  2. It looks for a parent among those before it, from the first on. So there is no circle while the lists are the same; what
 //     two lists can do for a moment is a circle like any other (node_circle.c).
-//  3. The first is the root. It, and who reaches none of the others, goes where `connect` says.
+//  3. Only the coordinator dials the servers that `connect` names. A node dials one parent at most, so any other node
+//     with a parent outside the cluster would have no link to the coordinator, and rooms would be split.
 #pragma once
 
 #include "tree/peers.h"
@@ -23,6 +24,7 @@ struct cluster_peers {
     struct cluster_peer others[CLUSTER_PEERS_MAX];
     size_t count;
     size_t above; // so many of them, the first ones, come before us
+    bool follows; // This server is a node of a cluster, and is not known to be its coordinator.
 };
 
 // NULL: it is none, or we do not know yet.

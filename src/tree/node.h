@@ -106,6 +106,7 @@ struct node {
     char id[PEER_ID_MAX + 1];
     const struct tree_settings *settings; // the owner's, may change between calls
     struct cluster_peers cluster;
+    bool dialled_member; // The target that was dialled last is the cluster port of another node.
     char hostname[ADDRESS_HOST_MAX + 1]; // what we announce
     uint16_t port;
     bool loopback; // who dials this machine's loopback at `port` reaches us

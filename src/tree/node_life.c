@@ -53,12 +53,29 @@ void node_settings_changed(struct node *node, uint64_t now_ms) {
     node_announce_by(node, now_ms + node->settings->announce_interval_ms);
 }
 
+// Rule 3 of cluster_peers.h, for a link that was dialled before the coordinator changed. Returns why the link must end,
+// or NULL.
+static const char *wrong_parent(const struct node *node, const struct cluster_peers *cluster,
+                                const struct node_link *link) {
+    if (!link->dialled) return NULL;
+    if (node->dialled_member)
+        return !cluster->follows && node->settings->connect_count > 0
+                   ? "this node is the coordinator now, and dials the servers of connect"
+                   : NULL;
+    if (cluster->follows) return "only the coordinator dials the servers of connect";
+    return cluster_peer_find(cluster, str_of(link->herald_id)) != NULL
+               ? "connect names a node of this cluster; nodes link at their cluster ports"
+               : NULL;
+}
+
 void node_cluster_changed(struct node *node, const struct cluster_peers *cluster, uint64_t now_ms) {
     struct node_link *link, *next;
     HASH_ITER(hh, node->links, link, next) {
         struct str id = str_of(link->herald_id);
+        const char *why = wrong_parent(node, cluster, link);
         if (cluster_peer_find(&node->cluster, id) != NULL && cluster_peer_find(cluster, id) == NULL)
-            node_cut(node, link, "the other members do not hear of it any more", now_ms);
+            why = "the other members do not hear of it any more";
+        if (why != NULL) node_cut(node, link, why, now_ms);
     }
     node->cluster = *cluster;
     tree_set_targets(&node->tree, node->settings, &node->cluster, now_ms);
@@ -152,7 +169,9 @@ void node_tick(struct node *node, uint64_t now_ms) {
     node_rounds_tick(node, now_ms);
     node_circle_tick(node, now_ms);
     const struct settings_target *target = tree_dial(&node->tree, target_refused, node, now_ms);
-    if (target != NULL) node->ops->dial(node->context, target);
+    if (target == NULL) return;
+    node->dialled_member = target->member;
+    node->ops->dial(node->context, target);
 }
 
 static uint64_t least(uint64_t a, uint64_t b) {

@@ -23,6 +23,7 @@ static size_t tree_list(const struct tree_settings *settings, const struct clust
     size_t count = 0;
     for (size_t i = 0; cluster != NULL && i < cluster->above; i++)
         targets[count++] = cluster->others[i].target;
+    if (cluster != NULL && cluster->follows) return count;
     for (size_t i = 0; i < settings->connect_count; i++) targets[count++] = settings->connect[i];
     return count;
 }

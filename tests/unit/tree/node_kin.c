@@ -3,6 +3,7 @@
 
 static struct cluster_peers kin_of(const char *above, const char *below) {
     struct cluster_peers cluster = {.above = strlen(above), .count = strlen(above) + strlen(below)};
+    cluster.follows = cluster.above > 0;
     for (size_t i = 0; i < cluster.count; i++) {
         struct cluster_peer *one = &cluster.others[i];
         const char *name = i < cluster.above ? &above[i] : &below[i - cluster.above];
@@ -19,7 +20,7 @@ static void meet(struct stage *stage, const char *above, const char *below) {
     node_cluster_changed(&stage->node, &cluster, stage->now);
 }
 
-static void it_dials_those_before_it_and_then_whom_connect_names(void **state) {
+static void a_follower_dials_the_nodes_before_it_and_ignores_connect(void **state) {
     (void)state;
     struct stage *stage = begin_with("o");
     meet(stage, "ab", "z");
@@ -29,8 +30,38 @@ static void it_dials_those_before_it_and_then_whom_connect_names(void **state) {
     pass(stage, 100);
     assert_acts(stage, "dial b\n");
     node_dial_failed(&stage->node, "no", stage->now);
-    pass(stage, 100);
-    assert_acts(stage, "dial o\n");
+    pass(stage, 300);
+    assert_acts(stage, "dial a\n");
+    end(stage);
+}
+
+static void the_link_to_the_outside_moves_with_the_coordinator(void **state) {
+    (void)state;
+    struct stage *stage = begin_with("o");
+    meet(stage, "", "a");
+    herald_parent(stage, 1, "o");
+    meet(stage, "a", "");
+    assert_int_equal(acts_with(stage, "cut 1"), 1);
+    pass(stage, 1);
+    assert_int_equal(acts_with(stage, "dial a"), 1);
+    node_linked_out(&stage->node, 2, "a", stage->now);
+    say(stage, 2, HERALD("a"));
+    forget_acts(stage);
+    meet(stage, "a", "");
+    assert_acts(stage, "");
+    meet(stage, "", "a");
+    assert_int_equal(acts_with(stage, "cut 2"), 1);
+    pass(stage, 1);
+    assert_int_equal(acts_with(stage, "dial o"), 1);
+    end(stage);
+}
+
+static void the_coordinator_drops_a_connect_link_to_a_node_of_its_cluster(void **state) {
+    (void)state;
+    struct stage *stage = begin_with("a");
+    herald_parent(stage, 1, "a");
+    meet(stage, "", "a");
+    assert_int_equal(acts_with(stage, "cut 1"), 1);
     end(stage);
 }
 
@@ -107,7 +138,9 @@ static void a_member_that_says_nothing_hangs(void **state) {
 
 int main(void) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(it_dials_those_before_it_and_then_whom_connect_names),
+        cmocka_unit_test(a_follower_dials_the_nodes_before_it_and_ignores_connect),
+        cmocka_unit_test(the_link_to_the_outside_moves_with_the_coordinator),
+        cmocka_unit_test(the_coordinator_drops_a_connect_link_to_a_node_of_its_cluster),
         cmocka_unit_test(the_root_goes_nowhere),
         cmocka_unit_test(it_does_not_dial_whom_it_reaches_already),
         cmocka_unit_test(members_are_not_asked_for_names_and_others_are),
