@@ -124,7 +124,7 @@ static bool fill_account(const struct merge *merge, const struct person *had, co
     (void)str_copy(str_of(account->name), change->name, sizeof change->name);
     change->secret_key = had->credential.key;
     (void)str_copy(str_of(had->credential.hash), change->secret_hash, sizeof change->secret_hash);
-    if (account->email[0]) (void)email_parse(str_of(account->email), &change->email, NULL);
+    if (account->email[0]) (void)email_parse_stored(str_of(account->email), &change->email, NULL);
     change->verified = account->verified;
     change->disabled = account->disabled;
     if (there) {

@@ -142,7 +142,7 @@ static int look_for(struct call *call, uint64_t from, unsigned limit, struct pag
     if (!call_parameter(call, "email", &mails, &text)) return -2;
     if (mails) {
         if (!permit_question(call, "email")) return -2;
-        if (email_parse(text, &email, err) == 0)
+        if (email_parse_stored(text, &email, err) == 0)
             return store_email(store, email.fold, limit, add_to_page, page, err);
         call_problem(call, PROBLEM_PARAMETER, err->text, "email");
         return -2;

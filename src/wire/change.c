@@ -8,8 +8,6 @@
 // replicas that hold the same changes hold the same bytes.
 #include "wire/change.h"
 
-#include "base/glyph.h"
-
 #include <assert.h>
 #include <string.h>
 
@@ -74,31 +72,6 @@ bool setting_key_valid(struct str key) {
 }
 
 // --- what people write ------------------------------------------------------------------------------------
-
-// Nothing in it that is not seen.
-static bool is_shown(struct str text) {
-    for (struct glyph glyph; text.len > 0; text = (struct str){text.ptr + glyph.len, text.len - glyph.len}) {
-        glyph = glyph_next(text);
-        if (glyph.kind != GLYPH_SHOWN) return false;
-    }
-    return true;
-}
-
-int email_parse(struct str raw, struct email *email, struct err *err) {
-    struct buf fold = {0};
-    struct email parsed = {0};
-    const char *at = raw.len > 0 ? memrchr(raw.ptr, '@', raw.len) : NULL;
-    if (!at || at == raw.ptr || at == raw.ptr + raw.len - 1 || raw.len > CHANGE_EMAIL_MAX || !is_shown(raw))
-        return err_set(err, ERR_INVALID, "an e-mail address is like name@example.org, with at most %d bytes",
-                       CHANGE_EMAIL_MAX);
-    if (normal_write(raw, NORMAL_FOLDED, &fold) != 0) return err_set(err, ERR_MEMORY, "memory is out");
-    bool fits = str_copy(raw, parsed.text, sizeof parsed.text) &&
-                str_copy(buf_str(&fold), parsed.fold, sizeof parsed.fold);
-    buf_free(&fold);
-    if (!fits) return err_set(err, ERR_INVALID, "the e-mail address is too long");
-    *email = parsed;
-    return 0;
-}
 
 // Each word is as a login is.
 int group_name_parse(struct str raw, struct login *name, struct err *err) {

@@ -6,6 +6,7 @@
 #include "base/secret.h"
 #include "base/text.h"
 #include "base/uuid.h"
+#include "wire/email.h"
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -74,7 +75,6 @@ const char *outcome_name(enum outcome outcome);
 #define CHANGE_LABEL_MAX   128 // of an admin token, bytes
 #define CHANGE_REQUEST_MAX 255 // idempotency key, bytes
 #define CHANGE_SERVER_MAX  64  // id of a server on the stream, bytes
-#define CHANGE_EMAIL_MAX   254 // bytes
 
 // What a MODIFY or a GROUP_MODIFY sets; at least one.
 enum {
@@ -89,11 +89,6 @@ enum {
     CHANGE_SETS_GROUP = 66,
     // Who was let in before may have to go (struct answer, `ended`).
     CHANGE_SETS_ENDING = CHANGE_SETS_LOGIN | CHANGE_SETS_SECRET | CHANGE_SETS_DISABLED | CHANGE_SETS_ADMIN,
-};
-
-struct email {
-    char text[CHANGE_EMAIL_MAX + 1]; // as it was written
-    char fold[CHANGE_EMAIL_MAX + 1]; // without case: what is compared
 };
 
 enum session_kind {
@@ -174,9 +169,6 @@ struct change {
 // Does it have what a Herald before groups could not read? Those are written in another form, all others as ever.
 bool change_is_later(const struct change *change);
 
-// 3 to CHANGE_EMAIL_MAX bytes of UTF-8 without blanks or what is not seen, with something on both sides of its last "@".
-// On -1 err->text says what is wrong, without repeating `raw`.
-int email_parse(struct str raw, struct email *email, struct err *err);
 // As a login, but for single spaces within; "Class 7B" is "class 7b".
 int group_name_parse(struct str raw, struct login *name, struct err *err);
 

@@ -320,8 +320,8 @@ static void emails_have_two_sides_and_no_blanks(void **state) {
     assert_int_equal(email_parse(STR("\xc3\x89va@Example.ORG"), &email, NULL), 0);
     assert_string_equal(email.text, "\xc3\x89va@Example.ORG");
     assert_string_equal(email.fold, "\xc3\xa9va@example.org");
-    memset(longest, '@', sizeof longest);
-    longest[0] = longest[CHANGE_EMAIL_MAX - 1] = longest[CHANGE_EMAIL_MAX] = 'a';
+    memset(longest, 'a', sizeof longest);
+    longest[1] = '@';
     assert_int_equal(email_parse((struct str){longest, CHANGE_EMAIL_MAX}, &email, NULL), 0);
     assert_int_equal(email_parse((struct str){longest, CHANGE_EMAIL_MAX + 1}, &email, NULL), -1);
 }
