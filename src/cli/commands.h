@@ -77,6 +77,7 @@
       "It talks to the server through control.sock in its data directory: run it as the server's user.\n"    \
       "link prints an address at which LOGIN (admin) sets a password, once; the account is made when\n"      \
       "there is none, and is an admin's: for the first one, and for who is locked out.\n"                    \
+      "An account that link promotes loses its password and sessions; add keeps both.\n"                     \
       "A token is shown once, when it is made. Give it to other commands in HERALD_TOKEN or --token-file.")  \
     X(cluster, cluster_run, "cluster", NULL, NULL,                                                           \
       "status | events | token | remove MEMBER | transfer MEMBER | leave | recover | conflicts", 1, 2,       \

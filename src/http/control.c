@@ -242,7 +242,8 @@ static int find_account(struct talk *talk, const struct value *line, struct logi
 // The server's machine may say who is an admin: so there is a first one.
 static void propose_admin(struct wish *wish, bool is_admin) {
     struct change *change = &wish->proposal.change;
-    change->sets = CHANGE_SETS_ADMIN;
+    // Anybody may have registered the login of a link, so that promotion also ends the password and the sessions.
+    change->sets = CHANGE_SETS_ADMIN | (wish->login[0] ? CHANGE_SETS_SECRET : 0u);
     change->is_admin = is_admin;
     change->machine = true;
     wish_propose(wish);
@@ -275,7 +276,7 @@ static void admin_link(struct talk *talk, const struct value *line) {
     str_copy(str_of(found ? account.login : login.name), wish->login, sizeof wish->login);
     change->uuid = account.uuid;
     change->login = login;
-    if (found && account.admin)
+    if (found && (account.admin || account.disabled)) // The link to a disabled account is refused.
         propose_link(wish, &account.uuid);
     else
         propose_admin(wish, true);
