@@ -15,7 +15,7 @@
 
 #define BATCH_CHANGES 512            // at most, in one
 #define BATCH_BYTES   (1024u * 1024) // the same; etcd takes half as much again
-#define BATCH_LEVEL   4              // of what this member knows; a batch says what must be known to apply it
+#define BATCH_LEVEL   5              // of what this member knows; a batch says what must be known to apply it
 #define BATCH_PROCESS 16             // bytes; random for each start of a member
 
 struct batch {
@@ -41,7 +41,8 @@ bool batch_asks(const struct proposal *first); // does one of them want copies?
 
 // What a member must know to apply it. 1: what all have always known; 2: hashes made anew, names that are reserved, and
 // accounts that have moved; 3: epochs that begin in the order of changes; 4: groups, sessions, and all else that
-// change_is_later tells of.
+// change_is_later tells of; 5: changes with the `strict` flag.
+#define BATCH_STRICT 5
 uint8_t batch_level_of(enum change_kind kind); // the least for such a one
 uint8_t batch_level_for(const struct change *change);
 uint8_t batch_level(const struct proposal *first); // all of the list

@@ -273,7 +273,9 @@ static void answer_taken(struct call *call, const struct answer *answer) {
     else
         call_problem(call, PROBLEM_TAKEN,
                      answer->reserved ? "this login is being registered just now; choose another one"
-                                      : "another account has this login; choose another one",
+                     : strchr(change->login.fold, '@')
+                         ? "another account has this login or e-mail address; choose another one"
+                         : "another account has this login; choose another one",
                      "login");
 }
 

@@ -180,6 +180,13 @@ void sessions_enter(struct call *call) {
     enter(call);
 }
 
+void sessions_note_link(const struct call *call, struct change *change) {
+    if (change->kind == CHANGE_MODIFY && call->credentials.kind == CREDENTIALS_LINK)
+        change->link = call->session.id;
+    if (change->kind == CHANGE_SESSION_ADD && change->session == SESSION_LINK)
+        uuid_format(call->asker == ASKER_ADMIN ? &call->admin : &call->account.uuid, change->label);
+}
+
 // A new password for whose link it is; then they are signed in with it.
 static bool take_link(struct call *call, struct str link, struct str password) {
     struct change *change = &call->edit->proposal.change;
@@ -253,6 +260,11 @@ int link_write(struct buf *out, const char *address, const char *secret) {
     return rc;
 }
 
+void sessions_refuse_link(struct call *call) {
+    call_problem(call, PROBLEM_CREDENTIALS_WRONG,
+                 "this link has been used, has expired or was revoked; ask for a new one", "link");
+}
+
 bool sessions_link(struct call *call) {
     if (!edit_new(call, CHANGE_SESSION_ADD)) return false;
     struct edit *edit = call->edit;
@@ -265,6 +277,7 @@ void link_make(struct change *change, const struct uuid *account, char secret[TO
     change->kind = CHANGE_SESSION_ADD;
     change->session = SESSION_LINK;
     change->member = *account;
+    if (change->machine) str_copy(STR(LINK_BY_MACHINE), change->label, sizeof change->label);
     change->lasts_ms = SIGNED_IN_LINK_MS;
     uuid_random(&change->uuid);
     token_make(secret);
@@ -347,9 +360,10 @@ void sessions_list(struct call *call) {
 
 static bool look_for(const struct session *session, void *context) {
     struct listed *listed = context;
-    listed->found =
-        session->kind == SESSION_BROWSER && (listed->wanted != NULL ? is_same(&session->id, listed->wanted)
-                                                                    : !is_own(listed->call, &session->id));
+    // Ending all sessions also ends the password link, which would open a new one.
+    listed->found = listed->wanted != NULL
+                        ? session->kind == SESSION_BROWSER && is_same(&session->id, listed->wanted)
+                        : !is_own(listed->call, &session->id);
     if (listed->found) listed->call->edit->proposal.change.uuid = session->id;
     return !listed->found;
 }
@@ -406,6 +420,7 @@ static bool has_ended(struct call *call, enum outcome outcome) {
     struct signed_in *signed_in = call->worker->server->signed_in;
     const struct edit *edit = call->edit;
     const struct uuid *id = &edit->proposal.change.uuid;
+    if (outcome == OUTCOME_FORBIDDEN) return false;
     if (is_own(call, id) && outcome != OUTCOME_DONE)
         return signed_in_leave(signed_in, &call->credentials.token, &call->account.uuid) == 0;
     if (edit->all) {
@@ -422,6 +437,11 @@ bool sessions_changed(struct call *call, enum outcome outcome) {
     struct signed_in *signed_in = call->worker->server->signed_in;
     const struct edit *edit = call->edit;
     const struct change *change = &edit->proposal.change;
+    if (change->kind == CHANGE_MODIFY && call->credentials.kind == CREDENTIALS_LINK &&
+        outcome == OUTCOME_CREDENTIAL) {
+        sessions_refuse_link(call); // The link ended while the password was being hashed.
+        return true;
+    }
     if (change->kind == CHANGE_SESSION_ADD && change->session == SESSION_LINK) {
         bool disabled = outcome == OUTCOME_CREDENTIAL && is_disabled(call);
         if (outcome != OUTCOME_DONE && !disabled) return false;

@@ -9,6 +9,7 @@
 #include "cluster/member.h"
 #include "cluster/propose.h"
 #include "http/call_audit.h"
+#include "http/handlers.h"
 #include "http/routes.h"
 #include "http/server_private.h"
 
@@ -352,8 +353,7 @@ static enum went step_link(struct call *call) {
     if (went != STEP_DONE) return went;
     call->edit->proposal.change.uuid = call->account.uuid;
     if (is) return STEP_DONE;
-    call_problem(call, PROBLEM_CREDENTIALS_WRONG, "this link has been used, or is too old; ask for a new one",
-                 "link");
+    sessions_refuse_link(call);
     return STEP_OVER;
 }
 
@@ -463,7 +463,7 @@ static void keep_here(const struct call *call) {
 static bool goes_on(struct edit *edit) {
     const struct answer *answer = &edit->proposal.answer;
     bool done = answer->outcome == OUTCOME_DONE;
-    if (edit->all && done) return sessions_next(edit->call);
+    if (edit->all && (done || answer->outcome == OUTCOME_ABSENT)) return sessions_next(edit->call);
     if (done && edit->call->credentials.kind == CREDENTIALS_LINK && answer->kind == CHANGE_MODIFY) {
         call_audit_change(edit->call);
         keep_here(edit->call);
@@ -503,6 +503,7 @@ static enum went step_propose(struct call *call) {
     }
     if (is_stopping(call)) return STEP_OVER;
     allow(call, &proposal->change);
+    sessions_note_link(call, &proposal->change);
     proposal->change.at_ms = clock_wall_ms();
     proposal->home = call->worker->mailbox;
     proposal->done = on_proposed;

@@ -107,6 +107,14 @@ int store_email(struct store *store, const char *fold, unsigned limit,
     return give_accounts(&row, each, context, err);
 }
 
+int store_find_verified(struct store *store, const char *fold, struct account *account, struct err *err) {
+    struct row row = row_begin(store, STATEMENT_EMAIL_FIND);
+    row_put_text(&row, fold);
+    row_put_number(&row, 1);
+    int found = take_account(&row, account, NULL, NULL, err);
+    return found == 1 ? account->verified : found;
+}
+
 int store_warm(struct store *store, uint64_t *after, unsigned limit, struct err *err) {
     assert(store->writer && sqlite3_get_autocommit(store->db));
     struct row row = row_begin(store, STATEMENT_ACCOUNTS);

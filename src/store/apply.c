@@ -72,6 +72,11 @@ static int still_holds(struct store *store, const struct change *change, struct 
         int known = store_knows_token(store, &change->admin, err);
         if (known <= 0) return known;
     }
+    if (change->strict && !uuid_is_nil(&change->link)) {
+        bool of_admin;
+        int live = session_owner(store, &change->link, &of_admin, err);
+        if (live <= 0) return live;
+    }
     if (uuid_is_nil(&change->person)) return 1;
     int found = store_find_uuid(store, &change->person, &person, NULL, err);
     return found == 1

@@ -54,18 +54,26 @@ static void fill(struct account *account, const struct change *change, uint64_t 
     account->has_secret = change->secret_hash[0] != '\0';
 }
 
-// Is the e-mail verified to be another's? `created`: whose it is going to be.
+// Returns TAKEN if `fold` is the verified address of an account other than `created`, else DONE or FAILED.
+static enum outcome address_meet(struct store *store, const char *fold, uint64_t created, struct err *err) {
+    struct account owner;
+    int found = store_find_verified(store, fold, &owner, err);
+    return found < 0 ? OUTCOME_FAILED : found == 1 && owner.created != created ? OUTCOME_TAKEN : OUTCOME_DONE;
+}
+
+// Only one account may have an address verified. `created` identifies the account that is changed.
 static enum outcome email_meet(struct store *store, const struct change *change, uint64_t created,
                                struct answer *answer, struct err *err) {
     if (!change->verified) return OUTCOME_DONE;
-    struct row row = row_begin(store, STATEMENT_EMAIL_FIND);
-    row_put_text(&row, change->email.fold);
-    row_put_number(&row, 1);
-    int found = row_next(&row, err);
-    answer->email =
-        found == 1 && row_number(&row, ACCOUNT_verified) && row_natural(&row, ACCOUNT_created) != created;
-    row_end(&row);
-    return found < 0 ? OUTCOME_FAILED : answer->email ? OUTCOME_TAKEN : OUTCOME_DONE;
+    enum outcome outcome = address_meet(store, change->email.fold, created, err);
+    answer->email = outcome == OUTCOME_TAKEN;
+    return outcome;
+}
+
+// A login wins over an equal address at sign-in, so a new login must not be another account's verified address.
+static enum outcome login_meet(struct store *store, const struct change *change, uint64_t created,
+                               struct err *err) {
+    return change->strict ? address_meet(store, change->login.fold, created, err) : OUTCOME_DONE;
 }
 
 enum outcome apply_create(struct store *store, const struct change *change, struct answer *answer,
@@ -78,6 +86,7 @@ enum outcome apply_create(struct store *store, const struct change *change, stru
         ((account.disabled || account.verified) && !admin_allows(change)))
         return OUTCOME_FORBIDDEN;
     enum outcome outcome = reserved_meet(store, change, answer, err);
+    if (outcome == OUTCOME_DONE) outcome = login_meet(store, change, account.created, err);
     if (outcome == OUTCOME_DONE) outcome = email_meet(store, change, account.created, answer, err);
     if (outcome != OUTCOME_DONE) return outcome;
     struct row row = row_begin(store, STATEMENT_CREATE);
@@ -133,6 +142,8 @@ static enum outcome rename_account(struct store *store, const struct change *cha
     if (found < 0) return OUTCOME_FAILED;
     if (found == 1 && owner != holding->account.created) return OUTCOME_TAKEN;
     enum outcome outcome = reserved_meet(store, change, answer, err);
+    if (outcome == OUTCOME_DONE && found == 0)
+        outcome = login_meet(store, change, holding->account.created, err);
     if (outcome != OUTCOME_DONE) return outcome;
     struct row row = row_begin(store, STATEMENT_RENAME);
     row_put_natural(&row, holding->account.created);
@@ -236,7 +247,9 @@ enum outcome apply_modify(struct store *store, const struct change *change, stru
     if (outcome != OUTCOME_DONE) goto out;
     answer->account = holding.account;
     if (store->cache) cache_forget(store->cache, holding.fold, holding.account.version);
-    if (end_sessions(store, change, &before, renames, answer, err) != 0) outcome = OUTCOME_FAILED;
+    if (end_sessions(store, change, &before, renames, answer, err) != 0 ||
+        links_follow(store, change, &before, &holding.account, err) != 0)
+        outcome = OUTCOME_FAILED;
 out:
     secret_wipe(&holding, sizeof holding);
     return outcome;
@@ -258,7 +271,8 @@ enum outcome apply_delete(struct store *store, const struct change *change, stru
     check(change);
     enum outcome outcome = meet(store, change, &holding, answer, err);
     if (outcome == OUTCOME_DONE) outcome = permit(store, change, &holding.account, NULL, err);
-    if (outcome == OUTCOME_DONE && drop_account(store, holding.account.created, err) != 0)
+    if (outcome == OUTCOME_DONE && (drop_account(store, holding.account.created, err) != 0 ||
+                                    links_follow(store, change, &holding.account, NULL, err) != 0))
         outcome = OUTCOME_FAILED;
     if (outcome == OUTCOME_DONE) {
         answer->account = holding.account;

@@ -75,6 +75,7 @@ enum outcome apply_token_revoke(struct store *store, const struct change *change
     row_put_bytes(&row, change->uuid.bytes, sizeof change->uuid.bytes);
     if (row_run(&row, err) != 0) return OUTCOME_FAILED;
     if (sqlite3_changes(store->db) == 0) return OUTCOME_ABSENT;
+    if (change->strict && links_revoke(store, &change->uuid, err) != 0) return OUTCOME_FAILED;
     answer->ended = true;
     answer->whose = change->uuid;
     store->meta.tokens--;

@@ -128,6 +128,20 @@ int groups_leave(struct store *store, uint64_t account, struct err *err);
 int sessions_end(struct store *store, uint64_t account, struct err *err);
 int sessions_age(struct store *store, struct err *err); // time has passed
 int sessions_forget(struct store *store, struct err *err);
+int sessions_drop(struct store *store, struct row *row, struct err *err); // Runs a DELETE of sessions.
+// Looks up a session or link by its ID, and sets *of_admin if its account is an admin. Returns 1, 0 (absent) or -1.
+int session_owner(struct store *store, const struct uuid *id, bool *of_admin, struct err *err);
+
+// --- links.c: what ends a password link early ---------------------------------------------------------------
+int links_end(struct store *store, uint64_t account, struct err *err); // Ends the links to an account.
+// Ends the links that a token or an admin account issued.
+int links_revoke(struct store *store, const struct uuid *issuer, struct err *err);
+// Applies the effect of a change of an account on links. `after` is NULL if the account was deleted.
+int links_follow(struct store *store, const struct change *change, const struct account *before,
+                 const struct account *after, struct err *err);
+// Returns 1 if the issuer of the link could still issue it for `account`, 0 if not, or -1.
+int link_issuer_holds(struct store *store, const struct session *link, const struct account *account,
+                      struct err *err);
 
 // --- reserved.c --------------------------------------------------------------------------------------------
 apply_function apply_reserve, apply_release, apply_epoch; // journal.c has the last

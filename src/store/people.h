@@ -14,6 +14,12 @@
 #define SEARCH_WORDS   4 // of `begins`; what comes behind them is not looked at
 int store_search(struct store *store, struct str begins, uint64_t after, unsigned limit,
                  bool (*each)(const struct account *account, void *context), void *context, struct err *err);
+// Like store_search, but also finds accounts whose e-mail address contains `begins`, if that has at least SEARCH_EMAIL_LEAST
+// bytes. Only for admins: addresses are private, and the search reads the index of all addresses.
+#define SEARCH_EMAIL_LEAST 3
+int store_search_with_email(struct store *store, struct str begins, uint64_t after, unsigned limit,
+                            bool (*each)(const struct account *account, void *context), void *context,
+                            struct err *err);
 // The writer's, outside a transaction, when it has nothing else to do: some milliseconds of joining the parts that the index
 // was written in, each of which a search has to ask. The roll stays the same. 1: there may be more to do; 0; -1: nothing is lost.
 int store_tidy(struct store *store, struct err *err);
@@ -22,6 +28,8 @@ int store_tidy(struct store *store, struct err *err);
 // order of creation.
 int store_email(struct store *store, const char *fold, unsigned limit,
                 bool (*each)(const struct account *account, void *context), void *context, struct err *err);
+// Finds the account that has this case-folded address verified. Returns 1, 0 (there is none) or -1.
+int store_find_verified(struct store *store, const char *fold, struct account *account, struct err *err);
 
 // --- groups -----------------------------------------------------------------------------------------------
 // Of accounts; there are no groups in groups. Who is deleted is in none any more, without an event of its own.
@@ -70,15 +78,19 @@ int store_groups_of(struct store *store, const struct uuid *account, uint64_t af
 // --- sessions of browsers, and links ----------------------------------------------------------------------
 // They end with a new secret of their account (so a link serves once), when it is disabled or deleted, by SESSION_END, and
 // in their time; a restored roll has none. Nothing is written when one is used, and nobody is told when one ends alone:
-// whoever keeps something open by it looks again now and then.
+// whoever keeps something open by it looks again now and then. links.c lists the other events that end a link.
 
 #define ACCOUNT_SESSIONS_MOST 20 // of each kind: one more ends the oldest
+
+#define LINK_BY_MACHINE "control socket"
 
 struct session {
     struct uuid id;
     enum session_kind kind;
     struct uuid account;
-    char client[CHANGE_LABEL_MAX + 1];    // which browser, for people
+    // The name of the browser. A link has its issuer here: the UUID of a token or an admin account, or LINK_BY_MACHINE.
+    // Earlier releases left it empty for links.
+    char client[CHANGE_LABEL_MAX + 1];
     char address[CHANGE_ADDRESS_MAX + 1]; // where it was made
     // When by the clock of who made it, and for how long. The roll counts elapsed time, which stands still while nothing
     // happens or no server runs: who lets somebody in by it refuses it also when made_ms + lasts_ms is past.

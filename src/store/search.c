@@ -208,6 +208,7 @@ struct question {
     struct buf plain;
     struct str words[SEARCH_WORDS]; // of `plain`
     unsigned count;
+    struct buf email; // The case-folded part of an address to look for, or empty.
     bool (*each)(const struct account *account, void *context);
     void *context;
     uint64_t last; // event clock of the last account given, or that they are to be after
@@ -222,6 +223,12 @@ static int question_read(struct question *question, struct str begins) {
     while (question->count < SEARCH_WORDS && next_word(&rest, &question->words[question->count]))
         question->count++;
     return 0;
+}
+
+static int question_read_email(struct question *question, struct str begins) {
+    struct str word, another;
+    if (!next_word(&begins, &word) || word.len < SEARCH_EMAIL_LEAST || next_word(&begins, &another)) return 0;
+    return normal_write(word, NORMAL_FOLDED, &question->email);
 }
 
 // "anna schm" ──► "anna"* "schm"*
@@ -246,6 +253,16 @@ static bool give(const struct account *account, void *context) {
     return question->left > 0;
 }
 
+static bool email_fits(struct question *question, const struct account *account) {
+    struct buf fold = {0};
+    if (question->email.len == 0 || account->email[0] == '\0') return false;
+    question->rc |= normal_write(str_of(account->email), NORMAL_FOLDED, &fold);
+    bool fits =
+        fold.len > 0 && memmem(fold.data, fold.len, question->email.data, question->email.len) != NULL;
+    buf_free(&fold);
+    return fits;
+}
+
 static bool give_fitting(const struct account *account, void *context) {
     struct question *question = context;
     struct buf words = {0};
@@ -254,6 +271,7 @@ static bool give_fitting(const struct account *account, void *context) {
     for (unsigned i = 0; i < question->count && question->rc == 0 && fits; i++)
         fits = one_begins(buf_str(&words), question->words[i]);
     buf_free(&words);
+    fits = fits || email_fits(question, account);
     return question->rc == 0 && (!fits || give(account, question));
 }
 
@@ -261,13 +279,17 @@ static bool give_fitting(const struct account *account, void *context) {
 static int find(struct store *store, struct question *question, struct str match, struct err *err) {
     struct store_meta meta;
     if (meta_read(store, &meta, err) != 0) return -1;
-    struct row row = row_begin(store, STATEMENT_SEARCH);
+    uint64_t until = found_until(meta.clock);
+    struct row row = row_begin(store, question->email.len > 0 ? STATEMENT_SEARCH_EMAIL : STATEMENT_SEARCH);
     row_put_str(&row, match);
     row_put_natural(&row, question->last);
     row_put_natural(&row, question->left);
+    if (question->email.len > 0) {
+        row_put_str(&row, buf_str(&question->email));
+        row_put_natural(&row, until);
+    }
     int old = give_accounts(&row, give, question, err);
     if (old < 0 || question->left == 0) return old;
-    uint64_t until = found_until(meta.clock);
     unsigned left = question->left;
     if (store_accounts(store, question->last > until ? question->last : until, UINT32_MAX, give_fitting,
                        question, err) < 0)
@@ -275,17 +297,31 @@ static int find(struct store *store, struct question *question, struct str match
     return question->rc != 0 ? err_set(err, ERR_MEMORY, "memory is out") : old + (int)(left - question->left);
 }
 
-int store_search(struct store *store, struct str begins, uint64_t after, unsigned limit,
-                 bool (*each)(const struct account *account, void *context), void *context, struct err *err) {
-    struct question question = {.each = each, .context = context, .last = after, .left = limit};
+static int search(struct store *store, struct question *question, struct str begins, bool with_email,
+                  struct err *err) {
     struct buf match = {0};
     int count = 0;
     if (!text_is_utf8(begins)) return 0;
-    if (question_read(&question, begins) != 0 || question_write(&question, &match) != 0)
+    if (question_read(question, begins) != 0 || question_write(question, &match) != 0 ||
+        (with_email && question_read_email(question, begins) != 0))
         count = err_set(err, ERR_MEMORY, "memory is out");
-    else if (question.count > 0 && limit > 0)
-        count = find(store, &question, buf_str(&match), err);
-    buf_free(&question.plain);
+    else if (question->count > 0 && question->left > 0)
+        count = find(store, question, buf_str(&match), err);
+    buf_free(&question->plain);
+    buf_free(&question->email);
     buf_free(&match);
     return count;
+}
+
+int store_search(struct store *store, struct str begins, uint64_t after, unsigned limit,
+                 bool (*each)(const struct account *account, void *context), void *context, struct err *err) {
+    struct question question = {.each = each, .context = context, .last = after, .left = limit};
+    return search(store, &question, begins, false, err);
+}
+
+int store_search_with_email(struct store *store, struct str begins, uint64_t after, unsigned limit,
+                            bool (*each)(const struct account *account, void *context), void *context,
+                            struct err *err) {
+    struct question question = {.each = each, .context = context, .last = after, .left = limit};
+    return search(store, &question, begins, true, err);
 }

@@ -26,6 +26,16 @@ int store_find_session(struct store *store, const struct secret_digest *secret, 
     int found = row_next(&row, err);
     if (found == 1 && !copy_session(&row, session, account)) found = row_damaged(&row, err);
     row_end(&row);
+    return found == 1 && session->kind == SESSION_LINK ? link_issuer_holds(store, session, account, err)
+                                                       : found;
+}
+
+int session_owner(struct store *store, const struct uuid *id, bool *of_admin, struct err *err) {
+    struct row row = row_begin(store, STATEMENT_SESSION_OWNER);
+    row_put_bytes(&row, id->bytes, sizeof id->bytes);
+    int found = row_next(&row, err);
+    *of_admin = found == 1 && row_number(&row, 0);
+    row_end(&row);
     return found;
 }
 
@@ -51,7 +61,7 @@ int store_sessions(struct store *store, const struct uuid *account,
 
 // --- what ends them ---------------------------------------------------------------------------------------
 
-static int drop(struct store *store, struct row *row, struct err *err) {
+int sessions_drop(struct store *store, struct row *row, struct err *err) {
     if (row_run(row, err) != 0) return -1;
     store->meta.sessions -= (uint64_t)sqlite3_changes(store->db);
     return 0;
@@ -61,13 +71,13 @@ int sessions_end(struct store *store, uint64_t account, struct err *err) {
     if (store->meta.sessions == 0) return 0;
     struct row row = row_begin(store, STATEMENT_SESSIONS_END);
     row_put_natural(&row, account);
-    return drop(store, &row, err);
+    return sessions_drop(store, &row, err);
 }
 
 int sessions_age(struct store *store, struct err *err) {
     struct row over = row_begin(store, STATEMENT_SESSIONS_OVER);
     row_put_number(&over, store->meta.elapsed_ms);
-    if (drop(store, &over, err) != 0) return -1;
+    if (sessions_drop(store, &over, err) != 0) return -1;
     struct row begin = row_begin(store, STATEMENT_SESSIONS_BEGIN);
     row_put_number(&begin, store->meta.elapsed_ms);
     return row_run(&begin, err);
@@ -81,12 +91,12 @@ int sessions_forget(struct store *store, struct err *err) {
 
 // --- changes ----------------------------------------------------------------------------------------------
 
-static int keep_few(struct store *store, uint64_t account, enum session_kind kind, struct err *err) {
+static int keep_few(struct store *store, uint64_t account, const struct change *change, struct err *err) {
     struct row row = row_begin(store, STATEMENT_SESSIONS_MOST);
     row_put_natural(&row, account);
-    row_put_number(&row, kind);
-    row_put_number(&row, ACCOUNT_SESSIONS_MOST);
-    return drop(store, &row, err);
+    row_put_number(&row, change->session);
+    row_put_number(&row, change->strict && change->session == SESSION_LINK ? 1 : ACCOUNT_SESSIONS_MOST);
+    return sessions_drop(store, &row, err);
 }
 
 // Whoever has a link to an admin's account is that admin.
@@ -114,15 +124,20 @@ enum outcome apply_session_add(struct store *store, const struct change *change,
     if (row_run(&row, err) != 0) return OUTCOME_FAILED;
     if (sqlite3_changes(store->db) == 0) return OUTCOME_TAKEN;
     store->meta.sessions++;
-    return keep_few(store, account.created, change->session, err) == 0 ? OUTCOME_DONE : OUTCOME_FAILED;
+    return keep_few(store, account.created, change, err) == 0 ? OUTCOME_DONE : OUTCOME_FAILED;
 }
 
 enum outcome apply_session_end(struct store *store, const struct change *change, struct answer *answer,
                                struct err *err) {
     (void)answer;
     uint64_t before = store->meta.sessions;
+    if (change->strict && !uuid_is_nil(&change->admin)) {
+        bool of_admin;
+        if (session_owner(store, &change->uuid, &of_admin, err) < 0) return OUTCOME_FAILED;
+        if (of_admin) return OUTCOME_FORBIDDEN;
+    }
     struct row row = row_begin(store, STATEMENT_SESSION_END);
     row_put_bytes(&row, change->uuid.bytes, sizeof change->uuid.bytes);
-    if (drop(store, &row, err) != 0) return OUTCOME_FAILED;
+    if (sessions_drop(store, &row, err) != 0) return OUTCOME_FAILED;
     return store->meta.sessions < before ? OUTCOME_DONE : OUTCOME_ABSENT;
 }

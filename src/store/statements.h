@@ -88,6 +88,12 @@ enum {
     X(SEARCH, true,                                                                                          \
       "SELECT " ACCOUNT_ROW "WHERE created IN (SELECT rowid FROM found WHERE found MATCH ?1 AND rowid > ?2 " \
       "ORDER BY rowid LIMIT ?3) ORDER BY created")                                                           \
+    X(SEARCH_EMAIL, true,                                                                                    \
+      "SELECT " ACCOUNT_ROW "WHERE created IN (SELECT rowid FROM (SELECT rowid FROM found "                  \
+      "WHERE found MATCH ?1 AND rowid > ?2 ORDER BY rowid LIMIT ?3) UNION SELECT created FROM "              \
+      "(SELECT created FROM accounts INDEXED BY accounts_email WHERE email_fold IS NOT NULL AND "            \
+      "instr(email_fold, ?4) AND created > ?2 AND created <= ?5 ORDER BY created LIMIT ?3)) "                \
+      "ORDER BY created")                                                                                    \
     X(SEARCH_CHANGE, false, "INSERT OR REPLACE INTO found (rowid, words) VALUES (?1, ?2)")                   \
     X(SEARCH_DROP, false, "DELETE FROM found WHERE rowid = ?1")                                              \
     X(SEARCH_TIDY, false, "INSERT INTO found (found, rank) VALUES ('merge', 64)") /* pages */                \
@@ -132,6 +138,9 @@ enum {
       "DELETE FROM sessions WHERE number IN (SELECT number FROM sessions WHERE account = ?1 AND kind = ?2 "  \
       "ORDER BY number DESC LIMIT -1 OFFSET ?3)")                                                            \
     X(SESSIONS_END, false, "DELETE FROM sessions WHERE account = ?1")                                        \
+    X(SESSION_OWNER, true, "SELECT admin FROM sessions JOIN accounts ON created = account WHERE id = ?1")    \
+    X(LINKS_END, false, "DELETE FROM sessions WHERE account = ?1 AND kind = ?2")                             \
+    X(LINKS_REVOKE, false, "DELETE FROM sessions WHERE client IN (?1, '') AND kind = ?2")                    \
     X(SESSIONS_FORGET, false, "DELETE FROM sessions")                                                        \
     X(SESSIONS_OVER, false, "DELETE FROM sessions WHERE until_ms <= ?1")                                     \
     X(SESSIONS_BEGIN, false, "UPDATE sessions SET until_ms = ?1 + lasts_ms WHERE until_ms IS NULL")          \

@@ -2,7 +2,7 @@
 // and to read: the two cannot differ.
 //
 //   2 | kind | flags | time | [expected] | [admin] | [scope, key, fingerprint] | what the kind has
-//   3 | kind | flags | time | [expected] | [admin] | [scope, key, fingerprint] | who | [person] | what the kind has, and more
+//   3 | kind | flags | time | [expected] | [admin] | [scope, key, fingerprint] | who | [person] | [link] | what the kind has, and more
 //
 // Only what the first form cannot say is written in the second (change_is_later). So one change has one encoding, and
 // replicas that hold the same changes hold the same bytes.
@@ -14,7 +14,7 @@
 #define CHANGE_VERSION 2 // 1 had accounts only, and was never written to a log
 #define CHANGE_LATER   3
 
-enum { WHO_PERSON = 1, WHO_MACHINE = 2, WHO_ALL = 3 };
+enum { WHO_PERSON = 1, WHO_MACHINE = 2, WHO_STRICT = 4, WHO_LINK = 8, WHO_ALL = 15 };
 enum { IS_VERIFIED = 1, IS_DISABLED = 2, IS_ADMIN = 4, IS_ALL = 7 };
 enum { FLAG_EXPECTS = 1, FLAG_REQUEST = 2, FLAG_SECRET = 4, FLAG_ADMIN = 8, FLAG_MOVED = 16, FLAGS_ALL = 31 };
 
@@ -322,20 +322,45 @@ static bool is_own(const struct change *change) {
 bool change_is_later(const struct change *change) {
     if (change->kind > CHANGE_EPOCH) return true;
     if (is_own(change)) return false;
-    if (change->machine || !uuid_is_nil(&change->person)) return true;
+    if (change->strict || change->machine || !uuid_is_nil(&change->person)) return true;
     if (change->kind == CHANGE_MODIFY) return change->sets > 7;
     return change->kind == CHANGE_CREATE && (change->email.text[0] || change->disabled || change->is_admin);
 }
 
-static void code_who(struct coder *coder, struct change *change) {
-    unsigned who = (uuid_is_nil(&change->person) ? 0u : WHO_PERSON) | (change->machine ? WHO_MACHINE : 0u);
-    who = (unsigned)code_natural(coder, who, 1);
-    require(coder, who <= WHO_ALL);
-    change->machine = who & WHO_MACHINE;
-    if ((who & WHO_PERSON) == 0) return;
+bool change_has_strict_rules(const struct change *change) {
+    const unsigned ends_links =
+        CHANGE_SETS_SECRET | CHANGE_SETS_EMAIL | CHANGE_SETS_DISABLED | CHANGE_SETS_ADMIN;
+    bool like_address =
+        memchr(change->login.fold, '@', strnlen(change->login.fold, sizeof change->login.fold));
+    switch (change->kind) {
+    case CHANGE_CREATE: return like_address;
+    case CHANGE_MODIFY:
+        return change->sets & ends_links || (change->sets & CHANGE_SETS_LOGIN && like_address);
+    case CHANGE_DELETE:
+    case CHANGE_TOKEN_REVOKE: return true;
+    case CHANGE_SESSION_ADD: return change->session == SESSION_LINK;
+    case CHANGE_SESSION_END: return !uuid_is_nil(&change->admin);
+    default: return false;
+    }
+}
+
+static void code_person(struct coder *coder, struct change *change) {
     code_bytes(coder, change->person.bytes, sizeof change->person.bytes);
     require(coder, coder->status != 0 || !uuid_is_nil(&change->person));
     change->person_credential = code_natural(coder, change->person_credential, 8);
+}
+
+static void code_who(struct coder *coder, struct change *change) {
+    unsigned who = (uuid_is_nil(&change->person) ? 0u : WHO_PERSON) | (change->machine ? WHO_MACHINE : 0u);
+    if (change->strict) who |= WHO_STRICT | (uuid_is_nil(&change->link) ? 0u : WHO_LINK);
+    who = (unsigned)code_natural(coder, who, 1);
+    require(coder, who <= WHO_ALL);
+    change->machine = who & WHO_MACHINE;
+    change->strict = who & WHO_STRICT;
+    if (who & WHO_PERSON) code_person(coder, change);
+    if ((who & WHO_LINK) == 0) return;
+    code_bytes(coder, change->link.bytes, sizeof change->link.bytes);
+    require(coder, coder->status != 0 || (change->strict && !uuid_is_nil(&change->link)));
 }
 
 static unsigned flags_of(const struct change *change) {

@@ -123,6 +123,11 @@ struct change {
     // The server's machine allowed it: said of what comes through the control socket, and of what was allowed once and
     // is merged, of nothing else. May all that a person may who is an admin.
     bool machine;
+    // Selects the rules of batch level 5: password links end early (store/links.c), a token cannot end an admin's
+    // session, and a new login must differ from other accounts' verified addresses. propose() sets it once every node
+    // knows these rules. Changes without it apply as they do at level 4.
+    bool strict;
+    struct uuid link; // The password link that allowed the change, or nil. It counts only with `strict`.
 
     // CREATE, MODIFY, DELETE, RENEW; RESERVE, RELEASE: that the account is going to have. Also the id of a token, of a
     // group (GROUP_..., MEMBER_...), of a session
@@ -154,7 +159,7 @@ struct change {
     uint64_t epoch, clock; // EPOCH: those of the other history
 
     // TOKEN_ADD, SESSION_ADD
-    char label[CHANGE_LABEL_MAX + 1]; // for people, may be empty; of a session: which browser
+    char label[CHANGE_LABEL_MAX + 1]; // for people, may be empty; of a session: see session.client
     struct secret_digest token;       // digest of its 256 bits, which are never here
 
     // GROUP_ADD, GROUP_MODIFY: its name, of group_name_parse, is `login`
@@ -168,6 +173,8 @@ struct change {
 
 // Does it have what a Herald before groups could not read? Those are written in another form, all others as ever.
 bool change_is_later(const struct change *change);
+// Returns whether `strict` can alter the effect of this change.
+bool change_has_strict_rules(const struct change *change);
 
 // As a login, but for single spaces within; "Class 7B" is "class 7b".
 int group_name_parse(struct str raw, struct login *name, struct err *err);

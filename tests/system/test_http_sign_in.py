@@ -189,7 +189,7 @@ def use_link(http, address, password, headers=()):
 def test_a_link_sets_a_password_once_and_signs_in(http, shared):
     identity, user = make(http)
     before = cookie_of(sign_in(http, user))
-    first, second = [make_link(http, identity, token=admin(shared)) for _ in range(2)]
+    replaced, first = [make_link(http, identity, token=admin(shared)) for _ in range(2)]
     assert re.fullmatch(r"http://herald/#link=herald_[0-9a-f]{64}", first)
     assert use_link(http, first, "").status == 422  # and the link is good still
     new = new_secret()
@@ -197,7 +197,7 @@ def test_a_link_sets_a_password_once_and_signs_in(http, shared):
     assert own(http, cookie_of(answer)).json == answer.json and answer.json["login"] == user[0]
     assert own(http, before).status == 401
     assert sign_in(http, user).status == 401 and sign_in(http, (user[0], new)).status == 201
-    for link in (first, second):
+    for link in (first, replaced):
         refused = use_link(http, link, "another")
         assert (refused.status, refused.code, refused.json["field"]) == (401, "credentials_wrong", "link")
 

@@ -30,6 +30,8 @@ static void a_member_of_before_applies_all_but_what_it_does_not_know(void **stat
     second.change.machine = false;
     first.change.kind = CHANGE_SESSION_END;
     assert_int_equal(batch_level(&first), 4);
+    second.change.strict = true;
+    assert_int_equal(batch_level(&first), 5);
 }
 
 static void a_batch_of_a_later_level_is_told_from_a_damaged_one(void **state) {

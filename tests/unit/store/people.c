@@ -515,6 +515,65 @@ static void an_account_has_so_many_and_they_end_in_their_time(void **state) {
     assert_int_equal(meta_of(store).sessions, 0);
 }
 
+static struct change strictly(struct change change) {
+    change.strict = true;
+    return change;
+}
+
+// Entries that an earlier release wrote to the replicated log must keep their effect.
+static void only_strict_changes_end_links(void **state) {
+    struct store *store = ((struct place *)*state)->store;
+    make(store, "ann", 1);
+    done(store, by_machine(session(1, 1, SESSION_LINK)));
+    done(store, by_machine(session(2, 1, SESSION_LINK)));
+    done(store, mailing(1, "ann@example.org", false));
+    assert_true(is_in(store, 1, 1) && is_in(store, 2, 1));
+    done(store, strictly(mailing(1, "anna@example.org", false)));
+    assert_false(is_in(store, 1, 1) || is_in(store, 2, 1));
+    assert_int_equal(meta_of(store).sessions, 0);
+}
+
+static void a_link_that_ends_while_it_is_used_sets_no_password(void **state) {
+    struct store *store = ((struct place *)*state)->store;
+    struct change link = strictly(by_machine(session(1, 1, SESSION_LINK)));
+    struct change use = strictly(change_securing(1, "$new"));
+    use.link = link.uuid;
+    make(store, "ann", 1);
+    done(store, link);
+    done(store, strictly(by_machine(session(2, 1, SESSION_LINK))));
+    refused(store, use, OUTCOME_CREDENTIAL);
+    use.link = session(2, 1, SESSION_LINK).uuid;
+    done(store, use);
+}
+
+static void a_token_ends_no_session_of_an_account_that_has_just_become_an_admin(void **state) {
+    struct store *store = ((struct place *)*state)->store;
+    struct change token = change_token(CHANGE_TOKEN_ADD, 9), end = change_of(CHANGE_SESSION_END, 1001);
+    end.admin = token.uuid;
+    make(store, "ann", 1);
+    done(store, token);
+    done(store, session(1, 1, SESSION_BROWSER));
+    done(store, by_machine(making_admin(1, true)));
+    refused(store, strictly(end), OUTCOME_FORBIDDEN);
+    done(store, end);
+}
+
+static void a_search_pages_through_names_and_addresses_in_the_order_of_creation(void **state) {
+    struct store *store = ((struct place *)*state)->store;
+    static const char *const logins[] = {"meyer1", "a", "b", "meyer2", "c", "meyer3", "d"};
+    char found[TEXT] = "";
+    uint64_t last = 0;
+    for (unsigned i = 0; i < 7; i++) {
+        if (i == 4) grow_old(store); // The accounts before this one are in the search index.
+        make(store, logins[i], i + 1);
+        if (i % 2 == 0) done(store, mailing(i + 1, "Ann.Meyer@example.org", false));
+    }
+    while (store_search_with_email(store, STR("meyer"), last, 2, note_login, found, NULL) > 0)
+        assert_true(store_search_with_email(store, STR("meyer"), last, 2, note_one, &last, NULL) > 0);
+    assert_string_equal(found, "meyer1 b meyer2 c meyer3 d ");
+    assert_int_equal(store_search_with_email(store, STR("ex"), 0, 9, note_one, &last, NULL), 0);
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         STORY(people_are_found_by_how_any_of_their_words_begins),
@@ -532,6 +591,10 @@ int main(void) {
         STORY(sessions_end_with_what_let_in),
         STORY(a_link_takes_an_admin_and_one_to_an_admin_a_person),
         STORY(an_account_has_so_many_and_they_end_in_their_time),
+        STORY(only_strict_changes_end_links),
+        STORY(a_link_that_ends_while_it_is_used_sets_no_password),
+        STORY(a_token_ends_no_session_of_an_account_that_has_just_become_an_admin),
+        STORY(a_search_pages_through_names_and_addresses_in_the_order_of_creation),
     };
     return cmocka_run_group_tests_name("people", tests, NULL, NULL);
 }
