@@ -79,7 +79,7 @@ paths:
         - name: begins
           in: query
           schema: {type: string}
-          description: "Beginnings of words: of the login, or of words of the real name, in any case, with or without accents."
+          description: "Beginnings of words: of the login, or of words of the real name, in any case, with or without accents. For admins, three or more characters also match any part of an e-mail address."
         - name: email
           in: query
           schema: {type: string}

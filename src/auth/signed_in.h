@@ -4,10 +4,11 @@
 
 #include "store/people.h"
 
-#define SIGNED_IN_MS      (12u * 3600 * 1000)
-#define SIGNED_IN_KEEP_MS (30u * 24 * 3600 * 1000) // on a device of one's own
-#define SIGNED_IN_LINK_MS (7u * 24 * 3600 * 1000)  // to set a password by a link
-#define SIGNED_IN_HELD    4096u                    // here alone, of all accounts: one more ends the oldest
+#define SIGNED_IN_MS        (12u * 3600 * 1000)
+#define SIGNED_IN_KEEP_MS   (30u * 24 * 3600 * 1000) // on a device of one's own
+#define SIGNED_IN_LINK_MS   (7u * 24 * 3600 * 1000)  // to set a password by a link
+#define SIGNED_IN_HELD      4096u                    // here alone, of all accounts: one more ends the oldest
+#define SIGNED_IN_RECENT_MS 600000 // For this long after sign-in, the cookie alone can change the password.
 
 struct signed_in;
 struct signed_in *signed_in_open(void); // NULL: memory is out

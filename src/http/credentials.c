@@ -1,8 +1,11 @@
 // Who asks, as Authorization says: an account by login and password, which the desk verifies; or an admin by a token, whose
 // digest is looked up here. Without it, whoever is signed in by the cookie (sessions.c).
 #include "auth/audit.h"
+#include "auth/signed_in.h"
 #include "base/base64.h"
+#include "base/clock.h"
 #include "http/call.h"
+#include "http/handlers.h"
 #include "http/token.h"
 
 #include <stdio.h>
@@ -242,6 +245,47 @@ static const char *cure(const struct call *call) {
     return cures[call->route->who];
 }
 
+// Returns whether the account in the path is an admin. A failed lookup counts as yes, so that the checks below fail closed.
+static bool targets_admin(struct call *call) {
+    struct account target;
+    worker_let_go(call->worker);
+    int found = store_find_uuid(worker_store(call->worker), &call->target, &target, NULL, NULL);
+    return found < 0 || (found == 1 && target.admin);
+}
+
+// A token has no power over admins, and that includes their sessions.
+static bool permit_token(struct call *call) {
+    bool of_sessions = call->route->handle == sessions_list ||
+                       (call->edit != NULL && call->edit->proposal.change.kind == CHANGE_SESSION_END);
+    if (call->asker != ASKER_ADMIN || !of_sessions || !targets_admin(call)) return true;
+    call_problem(call, PROBLEM_FORBIDDEN,
+                 "an admin token cannot list or end an admin's sessions; sign in as an admin",
+                 "Authorization");
+    return false;
+}
+
+// Returns whether the change would let the holder of a cookie choose the password of the signed-in account. An admin could
+// also do that indirectly: through a link, or through another admin account.
+static bool gives_control(struct call *call) {
+    const struct change *change = &call->edit->proposal.change;
+    if (change->is_admin) return call->account.admin;
+    bool sets_password = (change->kind == CHANGE_MODIFY && change->sets & CHANGE_SETS_SECRET) ||
+                         (change->kind == CHANGE_SESSION_ADD && change->session == SESSION_LINK);
+    return sets_password && (is_account(call, &call->target) || targets_admin(call));
+}
+
+// An unattended browser must not be enough to take over its account. The status is 401, because signing in again helps.
+bool permit_cookie(struct call *call) {
+    if (call->credentials.kind != CREDENTIALS_COOKIE || call->edit == NULL ||
+        clock_wall_ms() - call->session.made_ms <= SIGNED_IN_RECENT_MS || !gives_control(call))
+        return true;
+    call_problem(call, PROBLEM_CREDENTIALS_MISSING,
+                 "this change needs a sign-in within the last ten minutes; sign in again, or send your "
+                 "current password (Basic)",
+                 "Authorization");
+    return false;
+}
+
 bool permit_call(struct call *call) {
     bool nobody = call->asker == ASKER_NOBODY || call->route->who == WHO_SESSION;
     enum problem problem = nobody ? PROBLEM_CREDENTIALS_MISSING : PROBLEM_FORBIDDEN;
@@ -250,6 +294,7 @@ bool permit_call(struct call *call) {
         call_problem(call, problem, cure(call), "Authorization");
         return false;
     }
+    if (!permit_token(call) || !permit_cookie(call)) return false;
     if (call_is_admins(call)) return true;
     if (call->edit != NULL && login_deceives(&call->edit->proposal.change.login)) {
         call_problem(call, PROBLEM_FIELD,

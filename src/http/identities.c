@@ -148,8 +148,9 @@ static int look_for(struct call *call, uint64_t from, unsigned limit, struct pag
         return -2;
     }
     if (!call_parameter(call, "begins", &searches, &begins)) return -2;
-    return searches ? store_search(store, begins, from, limit, add_to_page, page, err)
-                    : store_accounts(store, from, limit, add_to_page, page, err);
+    if (!searches) return store_accounts(store, from, limit, add_to_page, page, err);
+    return call_is_admins(call) ? store_search_with_email(store, begins, from, limit, add_to_page, page, err)
+                                : store_search(store, begins, from, limit, add_to_page, page, err);
 }
 
 void identities_list(struct call *call) {
@@ -397,6 +398,8 @@ bool identities_create(struct call *call) {
     unsigned sets;
     if (!edit_new(call, CHANGE_CREATE) || !take_fields(call, fields, FIELDS, &sets)) return false;
     struct change *change = &call->edit->proposal.change;
+    // An import passes step_may once, before its lines are read.
+    if (call->route->many && !permit_cookie(call)) return false;
     if (fields[FIELD_FROM].value == NULL) {
         char from[ADDRESS_TEXT_SIZE];
         address_format_host(&call->conn->from, from);

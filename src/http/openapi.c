@@ -31,7 +31,7 @@ static const struct {
     {"number", "path", "{type: integer, minimum: 1}", "The second part of its `name`."},
     {"begins", "query", "{type: string}",
      "Beginnings of words: of the login, or of words of the real name, in any case, with or without "
-     "accents."},
+     "accents. For admins, three or more characters also match any part of an e-mail address."},
     {"email", "query", "{type: string}", "Whose it is, and who says so. From admins only."},
     {"groups", "query", "{type: boolean, default: false}",
      "Also the groups that each is in. From admins only."},
