@@ -4,6 +4,7 @@
 #include "auth/audit.h"
 #include "auth/policy.h"
 #include "base/log.h"
+#include "store/people.h"
 
 #include <assert.h>
 #include <stdio.h>
@@ -46,6 +47,21 @@ static int desk_look_up(struct desk *desk, struct request *request) {
     if (found < 0) log_error(L_MSG("cannot look up an account"), L_STR("why", err.text));
     request->looked_up = found > 0;
     return found;
+}
+
+// Sets request->login from the username. Over HTTP, a verified e-mail address that is not a login stands for its account's
+// login, so both share one failure count. The stream protocol takes logins only: its clients recognize their own messages by
+// the username, and are redirected to servers that do not know the address.
+static void desk_resolve(struct desk *desk, struct request *request) {
+    struct str username = buf_str(&request->username);
+    struct account account;
+    struct email email;
+    // An invalid login is treated like any unknown login.
+    if (login_parse(username, &request->login, NULL) != 0) memset(&request->login, 0, sizeof request->login);
+    if (request->kind != REQUEST_VERIFY || email_parse_stored(username, &email, NULL) != 0) return;
+    if (store_find(desk->store, request->login.fold, &account, NULL, NULL) == 0 &&
+        store_find_verified(desk->store, email.fold, &account, NULL) == 1)
+        (void)login_parse(str_of(account.login), &request->login, NULL);
 }
 
 static void desk_count(atomic_uint_fast64_t *counter) {
@@ -100,6 +116,7 @@ static void on_caught_up(struct proposal *proposal, void *context) {
     free(catching_up);
     desk->catching_up--;
     request->certain = true;
+    desk_resolve(desk, request);
     bool changed = desk_look_up(desk, request) > 0 &&
                    (!known || memcmp(&before.uuid, &request->account.uuid, sizeof before.uuid) != 0 ||
                     before.credential_version != request->account.credential_version ||
@@ -229,10 +246,7 @@ static void desk_login(struct desk *desk, struct request *request) {
         desk_busy(request);
         return;
     }
-    if (login_parse(buf_str(&request->username), &request->login, NULL) != 0) {
-        // No account can have this name; what follows treats it like any unknown one.
-        memset(&request->login, 0, sizeof request->login);
-    }
+    desk_resolve(desk, request);
     uint64_t delay = throttle_login_delay(desk->throttle, address_key(&request->from), request->login.fold,
                                           loop_now(desk->loop));
     if (delay > 0) desk_count(&desk->delayed);
@@ -391,6 +405,7 @@ bool desk_is_account(struct desk *desk, const char *fold) {
     struct account account;
     struct err err;
     int found = store_find(desk->store, fold, &account, NULL, &err);
+    if (found == 0 && strchr(fold, '@')) found = store_find_verified(desk->store, fold, &account, &err);
     if (found < 0) log_error(L_MSG("cannot look up an account"), L_STR("why", err.text));
     return found != 0; // when in doubt the name is not given away
 }

@@ -65,7 +65,7 @@ void desk_gauges(const struct desk *desk, struct desk_gauges *gauges);
 // --- for the tree, on the core thread ---------------------------------------------------------------------
 void desk_ripe(struct desk *desk, uint64_t now_ms); // in each turn: a recorded name whose window has ended
 // As node_ops has them.
-bool desk_is_account(struct desk *desk, const char *fold);
+bool desk_is_account(struct desk *desk, const char *fold); // A verified e-mail address counts, too.
 void desk_decided(struct desk *desk, struct lock *lock, enum lock_outcome outcome);
 bool desk_reserve(struct desk *desk, struct lock *lock); // reserve.c
 void desk_release(struct desk *desk, struct lock *lock, bool used);

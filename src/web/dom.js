@@ -125,6 +125,8 @@ export function form(fields, button, send, ...more) {
     if (submit.disabled) return;
     const inputs = Array.from(whole.querySelectorAll("input"));
     const values = Object.fromEntries(inputs.map((one) => [one.name, one.type === "checkbox" ? one.checked : one.value]));
+    // Phone keyboards append a space to a completed word, and logins never contain spaces.
+    if (typeof values.login === "string") values.login = values.login.trim();
     for (const input of inputs) input.removeAttribute("aria-invalid");
     wrong.textContent = "";
     submit.disabled = true;

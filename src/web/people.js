@@ -103,7 +103,7 @@ export const open = (root, page) => {
   const end = (/** @type {number} */ count) => {
     const text = at.begins.trim();
     const where = ours() ? [" in ", name(ours()?.name || "")] : [];
-    const whose = text ? [" whose login or name begins with “", name(text), "”"] : [];
+    const whose = text ? [" matching “", name(text), "”"] : [];
     if (count) return [make("span", {}, count === 1 ? "The only one" : `All ${count}`, ...where, ...whose)];
     // Who looks for a class finds it, and makes no person of its name.
     const meant = at.group || !text ? [] : groups.filter((one) => words(text).some((word) => words(one.name).some((of) => of.startsWith(word)))).slice(0, 3);
@@ -113,7 +113,7 @@ export const open = (root, page) => {
   };
   const body = make("tbody");
   const people = list(body, ask, row, end);
-  const find = search("Search people", "Login or name begins with…", body, async (text) => {
+  const find = search("Search people", "Login, name or e-mail…", body, async (text) => {
     const { open } = at;
     at.begins = text;
     history.replaceState(null, "", here());

@@ -162,7 +162,7 @@ def test_a_helper_is_let_in_as_an_admin_and_not_into_the_class_that_is_shown(win
 def test_a_person_is_changed_by_the_keyboard_alone(window, roll):
     window.show("people")
     window.keys("bea")
-    window.reads("begins with “bea”")
+    window.reads("matching “bea”")
     lists(window, "bea")
     window.keys("Down", "Enter")
     window.wait("document.activeElement.matches('aside h2')")
@@ -382,6 +382,16 @@ def test_what_was_typed_is_there_when_one_comes_back(window, roll):
 
 
 # --- all of them ------------------------------------------------------------------------------------------------
+
+
+def test_the_sign_in_form_takes_a_verified_address_and_ignores_spaces_around_it(browser, roll):
+    roll.ask("POST", "/v1/identities", {"login": "zora", "password": "a secret", "email": "z@example.org", "email_verified": True})
+    window = browser.driver.open(f"http://127.0.0.1:{roll.server.http_port}/")
+    window.type("[name=login]", " z@example.org ")
+    window.type("[name=password]", "a secret")
+    window.press("Sign in")
+    window.find(".stream")
+    window.close()
 
 
 def test_only_admins_are_shown_these_pages(browser, roll):
