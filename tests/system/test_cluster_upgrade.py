@@ -1,13 +1,18 @@
 """A cluster that goes over to the next Herald, member by member, while accounts are made. Real processes."""
 
+import contextlib
 import itertools
 import sqlite3
 
-from herald_harness import Http, admin, eventually
+import pytest
+
+from herald_harness import Http, admin, binary, control, eventually, new_name, new_secret
 from herald_harness.clock import Metronome
 from herald_harness.cluster import Cluster, Writer, ask, needs_etcd
+from herald_harness.earlier import LEVEL_4, earlier
 from herald_harness.later import VERSION, later
-from test_http_sign_in import cookie_of, own, sign_in
+from test_account_takeover import is_dead, patch
+from test_http_sign_in import cookie_of, make, make_link, own, sign_in, use_link
 from test_others_hashes import let_in, move
 
 pytestmark = needs_etcd
@@ -64,3 +69,82 @@ def test_a_loaded_cluster_is_upgraded_member_by_member(start, tmp_path, monkeypa
     waits = sorted(itertools.chain.from_iterable(writer.waits for writer in writers))
     print(f"{len(made)} accounts, the slowest after {waits[-1]:.2f} s")
     assert waits[-1] - metronome.late < 3
+
+
+def sessions_on_disk(cluster, number):
+    with contextlib.closing(sqlite3.connect(f"file:{cluster.options[number]['data']}/state.db?mode=ro", uri=True)) as database:
+        return database.execute("SELECT number, id, secret, kind, account, client FROM sessions ORDER BY number").fetchall()
+
+
+def await_equal_sessions(cluster):
+    running = [number for number, server in enumerate(cluster.members) if server]
+    eventually(lambda: len({tuple(sessions_on_disk(cluster, number)) for number in running}) == 1,
+               "all nodes have the same sessions and links")
+
+
+def change_accounts(server, token):
+    """Makes the changes whose effect differs between levels 4 and 5.
+
+    Returns links by the event that ends them at level 5, and the status of creating a login that is a verified address."""
+    with Http(server) as http:
+        address, lost = f"{new_name()}@example.org", control(server, command="token_add", label="lost")
+        accounts = {event: make(http, token)[0] for event in ("newer", "email", "promoted", "revoked")}
+        links = {event: make_link(http, one, token=lost["token"] if event == "revoked" else token)
+                 for event, one in accounts.items()}
+        make_link(http, accounts["newer"], token=token)
+        patch(http, accounts["email"], {"email": address, "email_verified": True}, token=token)
+        assert control(server, command="admin_add", login=accounts["promoted"]["login"])["ok"]
+        assert control(server, command="token_revoke", id=lost["id"])["ok"]
+        user = use_link(http, make_link(http, make(http, token)[0], token=token), new_secret()).json
+        assert http.request("DELETE", f"/v1/identities/{user['uuid']}/sessions", token=token).status == 204
+        assert http.request("DELETE", f"/v1/identities/{user['uuid']}", token=token).status == 204
+        return links, http.post("/v1/identities", {"login": address}, token=token).status
+
+
+def await_level(server, token, level):
+    """Waits until the node proposes changes of this level, 4 or 5."""
+    def reached():
+        address = f"{new_name()}@example.org"
+        with Http(server) as http:
+            if http.post("/v1/identities", {"login": new_name(), "email": address, "email_verified": True}, token=token).status != 201:
+                return False
+            return level == 4 or http.post("/v1/identities", {"login": address}, token=token).status == 409
+    eventually(reached, f"the node uses batch level {level}")
+
+
+@pytest.mark.long
+def test_a_rolling_upgrade_from_level_4_keeps_the_nodes_equal_and_starts_the_new_rules_at_its_end(start, tmp_path, monkeypatch):
+    current = binary()
+    monkeypatch.setenv("HERALDD", str(earlier(LEVEL_4)))
+    cluster = Cluster.of_three(start, tmp_path)
+    token = admin(cluster.members[0])
+    monkeypatch.setenv("HERALDD", str(current))
+    new = upgrade(cluster, 0)
+    for server in (cluster.members[1], new):
+        await_level(server, token, 4)
+        links, status = change_accounts(server, token)
+        assert status == 201
+        await_equal_sessions(cluster)
+    with Http(new) as http:  # An upgraded node already checks the issuer of a link when the link is used.
+        assert is_dead(http, links["revoked"]) and is_dead(http, links["promoted"])
+
+    # A stopped node holds the level back. It later applies the entries that it missed with the new program.
+    upgrade(cluster, 1)
+    cluster.members[2].stop()
+    cluster.members[2] = None
+    await_level(new, token, 4)
+    assert change_accounts(new, token)[1] == 201
+    cluster.back(2)
+    cluster.await_ready()
+    await_equal_sessions(cluster)
+
+    await_level(new, token, 5)
+    links, status = change_accounts(new, token)
+    assert status == 409
+    await_equal_sessions(cluster)
+    with Http(cluster.members[2]) as http:
+        assert [event for event, link in links.items() if not is_dead(http, link)] == []
+    cluster.await_same()
+    cluster.stop()
+    rolls = cluster.rolls()
+    assert rolls[0] == rolls[1] == rolls[2]
