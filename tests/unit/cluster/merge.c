@@ -272,7 +272,8 @@ static void groups_come_along(void **state) {
     struct change mail = setting(2, CHANGE_SETS_EMAIL, false);
     (void)state;
     part(&sides, &before);
-    assert_int_equal(email_parse(STR("bob@example.org"), &mail.email, NULL), 0);
+    // Earlier releases stored addresses like this one, and a merge must carry them over.
+    assert_int_equal(email_parse_stored(STR("<bob@example.org>"), &mail.email, NULL), 0);
     mail.verified = true;
     apply(before, mail);
     apply(before, group(CHANGE_GROUP_ADD, 20, "Chess"));
