@@ -28,7 +28,8 @@ def _build(commit: str, source: Path, program: Path) -> None:
     if not shutil.which("git"):
         pytest.skip(f"git is not installed, so commit {commit[:7]} cannot be built")
     # The tests may run as another user than the owner of the clone.
-    archive = subprocess.run(["git", "-c", f"safe.directory={ROOT}", "archive", commit], cwd=ROOT, capture_output=True, check=False)
+    archive = subprocess.run(["git", "-c", f"safe.directory={ROOT}", "archive", commit], cwd=ROOT,
+                             capture_output=True, check=False)
     if archive.returncode != 0:
         pytest.skip(f"this copy has no git history with commit {commit[:7]}: {archive.stderr.decode().strip()}")
     shutil.rmtree(source, ignore_errors=True)

@@ -106,7 +106,8 @@ def await_level(server, token, level):
     def reached():
         address = f"{new_name()}@example.org"
         with Http(server) as http:
-            if http.post("/v1/identities", {"login": new_name(), "email": address, "email_verified": True}, token=token).status != 201:
+            verified = {"login": new_name(), "email": address, "email_verified": True}
+            if http.post("/v1/identities", verified, token=token).status != 201:
                 return False
             return level == 4 or http.post("/v1/identities", {"login": address}, token=token).status == 409
     eventually(reached, f"the node uses batch level {level}")

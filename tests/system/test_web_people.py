@@ -385,7 +385,8 @@ def test_what_was_typed_is_there_when_one_comes_back(window, roll):
 
 
 def test_the_sign_in_form_takes_a_verified_address_and_ignores_spaces_around_it(browser, roll):
-    roll.ask("POST", "/v1/identities", {"login": "zora", "password": "a secret", "email": "z@example.org", "email_verified": True})
+    roll.ask("POST", "/v1/identities", {"login": "zora", "password": "a secret",
+                                        "email": "z@example.org", "email_verified": True})
     window = browser.driver.open(f"http://127.0.0.1:{roll.server.http_port}/")
     window.type("[name=login]", " z@example.org ")
     window.type("[name=password]", "a secret")
