@@ -80,10 +80,12 @@ def site(request, tmp_path_factory):
 
 
 def read_until(stream, text):
-    """Returns the first line that contains the text."""
-    deadline = Deadline()
-    while text.encode() not in (line := stream.readline()):
-        assert line and not deadline.passed(), f"{text!r} did not arrive"
+    """Returns the first line that contains the text. With readline(), WebSocket pings would postpone the timeout forever."""
+    deadline, line = Deadline(), b""
+    while not (line.endswith(b"\n") and text.encode() in line):
+        byte = stream.read(1)
+        assert byte and not deadline.passed(), f"{text!r} did not arrive"
+        line = byte if line.endswith(b"\n") else line + byte
     return line
 
 
