@@ -5,10 +5,12 @@ import { date } from "./list.js";
 import { Entry, panel } from "./panel.js";
 import { called, shield } from "./shield.js";
 
-// Four words that can be read out, of 50 bits: "bafu-dizo-kemi-tora".
+// A password of 57 bits such as "4829-7352-9463-2857-3924". It has no letters, so it cannot spell a word.
+// src/cli/import/passwords.c builds the same form and explains it.
 export function newPassword() {
-  const syllables = Array.from(crypto.getRandomValues(new Uint32Array(8)), (one) => "bdfghjklmnprstvz"[one % 16] + "aeiou"[(one >>> 4) % 5]);
-  return syllables.join("").replace(/....(?=.)/g, "$&-");
+  let digit = 0;
+  const digits = Array.from(crypto.getRandomValues(new Uint32Array(20)), (random, at) => 2 + (digit = (at % 4 ? digit + 1 + random % 7 : random) % 8));
+  return digits.join("").replace(/....(?=.)/g, "$&-");
 }
 
 // A secret that nobody will see again.

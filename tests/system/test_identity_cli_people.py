@@ -190,7 +190,7 @@ def test_passwords_are_made_for_new_accounts_and_listed(run, tmp_path):
     rows = list(csv.DictReader(listed.read_text(encoding="utf-8-sig").splitlines()))
     assert [row["login"] for row in rows] == logins[:7] + logins[8:] and {row["name"] for row in rows} == {"Ann"}
     assert len({row["password"] for row in rows}) == 29
-    assert all(re.fullmatch("(([bdfghklmnprstvwz][aeio]){3}-?){3}", row["password"]) for row in rows)
+    assert all(re.fullmatch("[2-9]{4}(-[2-9]{4}){4}", row["password"]) for row in rows)
     done = run("import", people, "--passwords", listed)
     assert done.returncode == USAGE and "is there already, and its passwords may be nowhere else" in done.stderr
     done = run("import", people, "--passwords", tmp_path / "next.csv")

@@ -1,6 +1,6 @@
 // Passwords for people who get an account, and the list of them that is printed.
 //
-//   seed, login ──► 54 bits ──► "bakeli-domuna-tisepo" ──► the request
+//   seed, login ──► 57 bits ──► "4829-7352-9463-2857-3924" ──► the request
 //                                      └──► a row of the list, once the account is there
 //
 // The seed is random, of this import alone, and kept until its end: one that goes on makes the same passwords.
@@ -15,23 +15,34 @@
 #include <string.h>
 #include <unistd.h>
 
-#define SYLLABLES 9u // six bits each
+#define GROUPS     5u
+#define GROUP_SIZE 4u
+
+// The password has no letters, so it cannot spell a word in any language, and it is the same on every keyboard layout. It has
+// no 0 or 1, which look like letters, and no digit twice in a row. Each group has 8 * 7 * 7 * 7 values, which is 11.4 bits.
+// newPassword in src/web/person.js builds the same form.
+static void write_password(const struct secret_digest *digest, char *at) {
+    for (size_t group = 0; group < GROUPS; group++) {
+        uint64_t random = 0;
+        for (size_t i = 0; i < 6; i++) random = random << 8 | digest->bytes[group * 6 + i];
+        uint64_t digit = random % 8;
+        random /= 8;
+        for (size_t i = 0; i < GROUP_SIZE; i++, random /= 7) {
+            *at++ = (char)('2' + digit);
+            digit = (digit + 1 + random % 7) % 8;
+        }
+        *at++ = group + 1 < GROUPS ? '-' : '\0';
+    }
+}
 
 int handout_make(const struct secret_key *seed, struct slot *slot) {
-    static const char consonants[] = "bdfghklmnprstvwz", vowels[] = "aeio";
     struct secret_digest digest;
     struct buf *body = &slot->record.body, rest = {0};
     struct login login;
-    char *at = slot->password;
     struct str name = buf_str(&slot->record.login);
     if (login_parse(name, &login, NULL) == 0) name = str_of(login.fold);
     secret_digest(seed, name, &digest);
-    for (unsigned i = 0; i < SYLLABLES; i++) {
-        if (i > 0 && i % 3 == 0) *at++ = '-';
-        *at++ = consonants[digest.bytes[i] & 15];
-        *at++ = vowels[digest.bytes[i] >> 4 & 3];
-    }
-    *at = '\0';
+    write_password(&digest, slot->password);
     secret_wipe(&digest, sizeof digest);
     // Before what servers of before do not know.
     size_t plain = slot->record.plain;

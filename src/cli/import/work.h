@@ -7,7 +7,7 @@
 #include "cli/roll/progress.h"
 #include "lists/list.h"
 
-#define HANDOUT_PASSWORD 24   // "bakeli-domuna-tisepo" and the terminator
+#define HANDOUT_PASSWORD 25   // "4829-7352-9463-2857-3924" and the terminator
 #define WINDOW           256u // records under way
 
 enum record_end { CREATED, PRESENT, REFUSED, LEFT_OUT, CHANGED };
