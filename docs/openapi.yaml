@@ -2032,6 +2032,17 @@ components:
         present: {type: integer, description: "Who is here already, by the same name."}
         refused: {type: integer}
         no_password: {type: integer, description: Of those who are made.}
+        disabled: {type: integer, description: The number of created accounts that are disabled.}
+        joined: {type: integer, description: The number of existing accounts that get a new group.}
+        notes:
+          type: array
+          maxItems: 1000
+          description: Existing accounts that get a new group, or that keep another status than the file has.
+          items:
+            type: object
+            additionalProperties: false
+            required: [line, login, why]
+            properties: {line: {type: integer}, login: {type: string}, why: {type: string}}
         lines:
           type: array
           maxItems: 1000
@@ -2053,6 +2064,7 @@ components:
         email: {type: string}
         groups: {type: array, items: {type: string}}
         password: {type: boolean, description: Whether there is one.}
+        disabled: {type: boolean, description: Present if the file marks the user as disabled.}
     PasswordHash:
       type: string
       description: >-

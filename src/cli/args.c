@@ -297,6 +297,9 @@ static int apply(struct walk *walk, enum cli_option option, const char *name, ch
     case CLI_OPTION_sure: args->yes = true; return 0;
     case CLI_OPTION_dry_run: args->dry_run = true; return 0;
     case CLI_OPTION_update: args->update = true; return 0;
+    case CLI_OPTION_replace_groups: args->update = args->replace_groups = true; return 0;
+    case CLI_OPTION_enable_listed: args->update = args->enable_listed = true; return 0;
+    case CLI_OPTION_reassign: args->update = args->reassign = true; return 0;
     case CLI_OPTION_disable_missing: args->disable_missing = true; return 0;
     case CLI_OPTION_passwords: args->passwords = value; return 0;
     case CLI_OPTION_timeout:

@@ -25,9 +25,10 @@ struct args {
     enum cli_command command;
     bool help, version, save, json, raw, forget, tls, with_key, yes, with_secrets, with_settings, once,
         both_ways, dry_run, update, disable_missing;
-    bool discover;      // the servers are yet to be found (discover.h)
-    bool servers_given; // by options
-    bool named_only;    // it is about the server that is named: no other member of its cluster will do
+    bool replace_groups, enable_listed, reassign; // options of import; each implies `update`
+    bool discover;                                // the servers are yet to be found (discover.h)
+    bool servers_given;                           // by options
+    bool named_only; // it is about the server that is named: no other member of its cluster will do
     // After args_parse at least one, but for those that are found. Of a command that speaks HTTP: "http://host:port" or
     // "https://host:port"; of others "host:port" or "host".
     char servers[ARGS_SERVERS][ARGS_SERVER_MAX + 1];

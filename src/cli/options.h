@@ -76,6 +76,12 @@
     X(dry_run, "--dry-run", NULL, NULL, NONE, CLI_IN(import), "tell what would be done, and do nothing")     \
     X(update, "--update", NULL, NULL, NONE, CLI_IN(import),                                                  \
       "also change who is there already: name, e-mail, groups, who may log in")                              \
+    X(replace_groups, "--replace-groups", NULL, NULL, NONE, CLI_IN(import),                                  \
+      "--update, and remove listed users from groups not on their line")                                     \
+    X(enable_listed, "--enable-listed", NULL, NULL, NONE, CLI_IN(import),                                    \
+      "--update, and enable disabled users who are in the file")                                             \
+    X(reassign, "--reassign", NULL, NULL, NONE, CLI_IN(import),                                              \
+      "--update, even for a new owner; ends the old password and sessions")                                  \
     X(disable_missing, "--disable-missing", NULL, NULL, NONE, CLI_IN(import),                                \
       "then disable who is not in the file; tells who, and needs --yes")                                     \
     X(sure, "--yes", NULL, NULL, NONE, CLI_IN(import), "do what --disable-missing has told")                 \
@@ -83,7 +89,8 @@
       "make passwords for new accounts, and a list of them to print")                                        \
     X(with_secrets, "--with-secrets", NULL, NULL, NONE, CLI_IN(export),                                      \
       "also what is kept of passwords; needs an admin token")                                                \
-    X(with_settings, "--settings", NULL, NULL, NONE, CLI_IN(export), "also the settings; into JSON Lines")   \
+    X(with_settings, "--settings", NULL, NULL, NONE, CLI_IN(export),                                         \
+      "also settings, mutes, speakers and empty groups; JSON Lines only")                                    \
     X(file, "--file", NULL, "FILE", ONE, CLI_IN(post), "post the activity that FILE holds")                  \
     X(value_file, "--file", NULL, "FILE", ONE, CLI_IN(settings), "set: the value is what FILE holds")        \
     X(expect, "--expect", NULL, "VERSION", ONE, CLI_IN(settings),                                            \

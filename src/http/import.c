@@ -9,7 +9,8 @@
 #include "base/clock.h"
 #include "http/cursor.h"
 #include "http/handlers.h"
-#include "lists/list.h"
+#include "lists/line_check.h"
+#include "store/people.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -31,9 +32,12 @@ struct import {
     struct list_record record;
     struct err trouble; // why nothing more can be read
     uint64_t made, present, refused, no_password, shown;
-    struct buf first, lines; // as the answer has them
-    struct buf why;          // the one who is looked at just now is refused
-    bool joins;              // `who` has groups in the record, from this place on
+    uint64_t disabled;              // of the accounts that are created
+    uint64_t joined, noted;         // existing accounts that get a new group; entries for `notes`
+    struct buf first, lines, notes; // JSON, as in the response
+    struct seen unique;             // preview: see line_check_unique
+    struct buf why;                 // the one who is looked at just now is refused
+    bool joins;                     // `who` has groups in the record, from this place on
     size_t group_at;
     struct uuid who;
 };
@@ -44,6 +48,8 @@ static void forget(void *kept) {
     list_record_fini(&import->record);
     buf_free(&import->first);
     buf_free(&import->lines);
+    buf_free(&import->notes);
+    seen_fini(&import->unique);
     buf_free(&import->why);
     free(import);
 }
@@ -111,8 +117,15 @@ static struct str next_text(struct str *texts) {
     return one;
 }
 
+// A line in which no column name is recognized may be a user's data, including the password. Only its first field is shown.
+static bool may_be_data(const struct list *reader) {
+    return reader->format == LIST_CSV && !reader->headed && reader->names.len > 0 &&
+           columns_known(&reader->columns) == 0;
+}
+
 static int put_columns(struct buf *out, const struct list *reader) {
     struct str names = buf_str(&reader->names);
+    if (may_be_data(reader)) names.len = strlen(names.ptr) + 1;
     int rc = buf_append_text(out, "\"columns\":[");
     for (size_t i = 0; names.len > 0; i++) {
         struct str name = next_text(&names);
@@ -141,7 +154,10 @@ static void answer(struct call *call, bool more) {
         buf_printf(out, "],\"made\":%llu,\"present\":%llu,\"refused\":%llu,\"no_password\":%llu,\"lines\":[",
                    (unsigned long long)import->made, (unsigned long long)import->present,
                    (unsigned long long)import->refused, (unsigned long long)import->no_password) |
-        buf_append_str(out, buf_str(&import->lines)) | buf_append_text(out, "],\"next\":") |
+        buf_append_str(out, buf_str(&import->lines)) |
+        buf_printf(out, "],\"disabled\":%llu,\"joined\":%llu,\"notes\":[",
+                   (unsigned long long)import->disabled, (unsigned long long)import->joined) |
+        buf_append_str(out, buf_str(&import->notes)) | buf_append_text(out, "],\"next\":") |
         (more ? cursor_write(out, import->reader.offset) : buf_append_text(out, "null"));
     if (import->trouble.text[0])
         rc |= buf_append_text(out, ",\"trouble\":") | value_write_text(out, str_of(import->trouble.text));
@@ -149,15 +165,17 @@ static void answer(struct call *call, bool more) {
     call_json(call, 200);
 }
 
-static void refuse(struct import *import, struct str why) {
+static void add_line(struct import *import, struct buf *out, struct str why) {
     struct str login = buf_str(&import->record.login);
-    struct buf *out = &import->lines;
-    if (import->refused++ >= LINES_MOST) return;
     if ((buf_printf(out, "%s{\"line\":%llu,\"login\":", out->len > 0 ? "," : "",
                     (unsigned long long)import->reader.line) |
          value_write_text(out, login) | buf_append_text(out, ",\"why\":") | value_write_text(out, why) |
          buf_append_text(out, "}")) != 0)
-        err_set(&import->trouble, ERR_MEMORY, "memory is out");
+        err_set(&import->trouble, ERR_MEMORY, "out of memory");
+}
+
+static void refuse(struct import *import, struct str why) {
+    if (import->refused++ < LINES_MOST) add_line(import, &import->lines, why);
 }
 
 static void show(struct import *import) {
@@ -171,7 +189,8 @@ static void show(struct import *import) {
              value_write_text(out, buf_str(&record->email)) | buf_append_text(out, ",\"groups\":[");
     for (const char *before = ""; groups.len > 0; before = ",")
         rc |= buf_append_text(out, before) | value_write_text(out, next_text(&groups));
-    if ((rc | buf_printf(out, "],\"password\":%s}", record->has_password ? "true" : "false")) != 0)
+    if ((rc | buf_printf(out, "],\"password\":%s%s}", record->has_password ? "true" : "false",
+                         record->disabled ? ",\"disabled\":true" : "")) != 0)
         err_set(&import->trouble, ERR_MEMORY, "memory is out");
 }
 
@@ -248,12 +267,46 @@ static void join(struct import *import, const struct uuid *who) {
     import->joins = !import->preview;
 }
 
+static bool gains_group(struct call *call, const struct account *account) {
+    const struct import *import = call->kept;
+    struct store *store = worker_store(call->worker);
+    for (struct str names = buf_str(&import->record.groups); names.len > 0;) {
+        struct membership membership;
+        struct group group;
+        struct login name;
+        if (group_name_parse(next_text(&names), &name, NULL) != 0 ||
+            store_group_named(store, name.fold, &group, NULL) != 1 ||
+            store_membership(store, &group.uuid, &account->uuid, &membership, NULL) != 1)
+            return true;
+    }
+    return false;
+}
+
+static void note(struct import *import, const char *text) {
+    if (import->noted++ < LINES_MOST) add_line(import, &import->notes, str_of(text));
+}
+
+// Reports what the admin may not expect of an existing account, which could belong to another person of the same name.
+static void note_existing(struct call *call, const struct account *account) {
+    struct import *import = call->kept;
+    if (gains_group(call, account)) {
+        import->joined++;
+        note(import, "already exists, gets new groups, and keeps its password and its other groups");
+    }
+    if (account->disabled && !import->record.disabled)
+        note(import, "stays disabled; herald import --enable-listed enables it");
+    if (!account->disabled && import->record.disabled)
+        note(import, "is disabled in the file but stays enabled; herald import --update disables it");
+}
+
 // Who is here already. By another name it is somebody else.
-static void meet(struct import *import, const struct account *account) {
+static void meet(struct call *call, const struct account *account) {
+    struct import *import = call->kept;
     const struct list_record *record = &import->record;
     char why[CHANGE_NAME_MAX + 64];
     if (!record->named || str_equal_text(buf_str(&record->name), account->name)) {
         import->present++;
+        note_existing(call, account);
         join(import, &account->uuid);
         return;
     }
@@ -262,24 +315,66 @@ static void meet(struct import *import, const struct account *account) {
     refuse(import, str_of(why));
 }
 
-// True: the person is to be made.
+static void count_new(struct import *import) {
+    import->made++;
+    import->no_password += !import->record.has_password;
+    import->disabled += import->record.disabled;
+}
+
+static bool note_verified(const struct account *account, void *context) {
+    *(bool *)context |= account->verified;
+    return true;
+}
+
+// The preview predicts the conflicts that the store would find when it applies the change. Returns -1 with `err`.
+static int check_conflicts(struct call *call, const struct change *change, struct err *err) {
+    struct import *import = call->kept;
+    struct store *store = worker_store(call->worker);
+    struct account account;
+    bool taken = false;
+    if (change->moved && store_find_uuid(store, &change->uuid, &account, NULL, NULL) == 1)
+        return err_set(err, ERR_EXISTS, "the account %s has this uuid; it may have been renamed",
+                       account.login);
+    if (change->verified) (void)store_email(store, change->email.fold, 1, note_verified, &taken, NULL);
+    if (taken) return err_set(err, ERR_EXISTS, "another account has this verified e-mail address");
+    return line_check_unique(&import->record, import->reader.line, &import->unique, err);
+}
+
+// Returns true if the account is to be created now.
+static bool take_new(struct call *call, const struct change *change, enum importer importer) {
+    struct import *import = call->kept;
+    struct err err;
+    if (line_check_new(&import->record, importer, &err) != 0 ||
+        (import->preview && check_conflicts(call, change, &err) != 0)) {
+        refuse(import, str_of(err.text));
+        return false;
+    }
+    if (import->preview) count_new(import);
+    return !import->preview;
+}
+
+// Returns true if the account is to be created now.
 static bool take_person(struct call *call) {
     struct import *import = call->kept;
+    enum importer importer = call->asker == ASKER_ADMIN ? IMPORTER_TOKEN : IMPORTER_ADMIN;
     struct account account;
+    struct err err;
     if (import->record.setting) {
-        refuse(import, STR("it is a shared text, and nobody"));
+        refuse(import, STR("this line holds a setting, not a user; the command herald import reads it"));
         return false;
     }
     show(import);
+    if (line_check(&import->record, importer, &err) != 0) {
+        refuse(import, str_of(err.text));
+        return false;
+    }
     const struct change *change = try(call, make_person);
     int found = change != NULL ? store_find(worker_store(call->worker), change->login.fold, &account, NULL,
                                             &import->trouble)
-                               : 0;
+                               : -1;
     if (change == NULL) refuse(import, buf_str(&import->why));
-    if (found == 1) meet(import, &account);
-    if (change != NULL && found == 0 && !import->preview) return true;
-    import->made += change != NULL && found == 0;
-    import->no_password += change != NULL && found == 0 && !import->record.has_password;
+    if (found == 1) meet(call, &account);
+    if (found == 0 && take_new(call, change, importer)) return true;
     drop_edit(call);
     return false;
 }
@@ -300,6 +395,8 @@ static bool read_one(struct call *call, enum list_result *result, struct err *er
     *result = import->trouble.text[0] ? LIST_FAILED : list_next(&import->reader, &import->record, err);
     if (*result != LIST_END && *result != LIST_FAILED) return true;
     if (*result == LIST_FAILED && import->trouble.text[0] == '\0') import->trouble = *err;
+    char *quoted = strstr(import->trouble.text, "; found: "); // The message ends with the line itself.
+    if (quoted != NULL && may_be_data(&import->reader)) *quoted = '\0';
     answer(call, false);
     return false;
 }
@@ -337,8 +434,7 @@ bool import_took(struct call *call) {
         refuse(import, buf_str(&import->why));
         if (group) import->group_at += strlen(import->record.groups.data + import->group_at) + 1;
     } else if (!group) {
-        import->made++;
-        import->no_password += !import->record.has_password;
+        count_new(import);
         join(import, &answer->account.uuid);
     }
     return true;

@@ -75,7 +75,8 @@ struct list {
 };
 
 struct list_record {
-    bool setting; // it is one, as herald export --settings writes them: `login` is its key, `body` its value
+    bool setting;  // it is one, as herald export --settings writes them: `login` is its key, `body` its value
+    bool of_group; // It is a setting of a group (cli/roll/group_settings.h), and `body` is the whole line.
     struct buf login, name, email; // the last two may be empty
     bool named;                    // there was a column or member for the name
     bool disabled, told;           // who may not log in; the list tells of this one whether it may

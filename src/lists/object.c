@@ -256,6 +256,11 @@ static enum list_result take_setting(struct list *reader, const struct value *ob
     return same ? LIST_AGAIN : LIST_WRONG;
 }
 
+static enum list_result take_group_settings(struct str text, struct list_record *record, struct err *err) {
+    record->setting = record->of_group = true;
+    return buf_append_str(&record->body, text) ? record_no_memory(err) : LIST_RECORD;
+}
+
 enum list_result record_take_object(struct list *reader, struct str text, struct list_record *record,
                                     struct err *err) {
     struct members members = {.count = 0};
@@ -265,6 +270,8 @@ enum list_result record_take_object(struct list *reader, struct str text, struct
         value_kind(value_member(object, "setting")) == VALUE_TEXT && !value_member(object, "login");
     if (!text_is_utf8(text))
         err_set(err, ERR_INVALID, "it is not UTF-8; is the file from Windows? --encoding windows-1252");
+    else if (value_member(object, "group_settings") && !value_member(object, "login"))
+        result = take_group_settings(text, record, err);
     else if (record->setting)
         result = take_setting(reader, object, record, err);
     else if (object && value_kind(object) != VALUE_OBJECT)

@@ -25,7 +25,8 @@ void record_clear(struct list_record *record) {
     buf_truncate(&record->email, 0);
     buf_truncate(&record->groups, 0);
     buf_truncate(&record->body, 0);
-    record->setting = record->named = record->disabled = record->told = record->has_password = false;
+    record->setting = record->of_group = record->named = record->disabled = record->told =
+        record->has_password = false;
     record->plain = 0;
 }
 

@@ -9,11 +9,41 @@
 static const char *const all[ROW_COLUMNS_MOST] = {
     "login",         "name",  "uuid",           "created_at", "modified_at", "created_from",
     "password_hash", "email", "email_verified", "disabled",   "admin",       "groups"};
-#define USUAL 6 // of them
+#define USUAL    6 // of them
+#define OPTIONAL 7 // the first optional column
 
-void row_usual(bool secrets, struct row_columns *columns) {
+unsigned row_filled(const struct value *identity) {
+    unsigned set = 0;
+    for (unsigned i = OPTIONAL; i < ROW_COLUMNS_MOST; i++) {
+        const struct value *value = value_member(identity, all[i]);
+        if (value_is_true(value) || value_text(value).len > 0 || value_count(value) > 0) set |= 1u << i;
+    }
+    return set;
+}
+
+unsigned row_included(const struct row_columns *columns) {
+    unsigned set = 0;
+    for (unsigned i = OPTIONAL; i < ROW_COLUMNS_MOST; i++)
+        for (size_t at = 0; at < columns->count; at++)
+            if (columns->names[at] == all[i]) set |= 1u << i;
+    return set;
+}
+
+int row_names(unsigned set, struct buf *out) {
+    const char *before = "";
+    for (unsigned i = OPTIONAL; i < ROW_COLUMNS_MOST; i++) {
+        if (!(set & 1u << i)) continue;
+        if (buf_printf(out, "%s%s", before, all[i]) != 0) return -1;
+        before = ", ";
+    }
+    return 0;
+}
+
+void row_usual(bool secrets, unsigned filled, struct row_columns *columns) {
     columns->count = USUAL + secrets;
     for (size_t i = 0; i < columns->count; i++) columns->names[i] = all[i];
+    for (unsigned i = OPTIONAL; i < ROW_COLUMNS_MOST; i++)
+        if (filled & 1u << i && strcmp(all[i], "admin") != 0) columns->names[columns->count++] = all[i];
 }
 
 static const char *find(struct str name) {

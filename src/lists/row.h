@@ -13,8 +13,14 @@ struct row_columns {
     const char *names[ROW_COLUMNS_MOST];
     size_t count;
 };
-// Those that all lists have; `secrets`: and what is kept of a password.
-void row_usual(bool secrets, struct row_columns *columns);
+// Sets of the optional columns: email, email_verified, disabled, admin and groups.
+unsigned row_filled(const struct value *identity);        // the columns for which this account has a value
+unsigned row_included(const struct row_columns *columns); // the columns that the file has
+int row_names(unsigned set, struct buf *out); // appends "email, groups"; returns -1 if out of memory
+
+// The default columns: those of every export, the password hash if `secrets` is set, and then the optional columns in `filled`.
+// `admin` is never a default, because an import with an admin token would refuse those lines.
+void row_usual(bool secrets, unsigned filled, struct row_columns *columns);
 // "login,email,groups": any members of an identity. -1: `err`.
 int row_choose(const char *list, struct row_columns *columns, struct err *err);
 

@@ -25,9 +25,9 @@ async function encodingOf(file) {
 }
 
 /** @param {Line[]} lines */
-const refused = (lines) => [
+const listed = (lines, file = "refused.csv") => [
   make("ul", "small", ...lines.slice(0, 20).map(({ line, login, why }) => make("li", {}, `Line ${line}: `, make("b", {}, name(login)), " ", name(why)))),
-  sheet("refused.csv", [["line", "login", "reason"], ...lines.map(({ line, login, why }) => [`${line}`, login, why])], "Save them as a file"),
+  sheet(file, [["line", "login", "reason"], ...lines.map(({ line, login, why }) => [`${line}`, login, why])], "Save them as a file"),
 ];
 
 /** @type {Tab} */
@@ -60,7 +60,7 @@ export const open = (root, { herald }) => {
   };
 
   /** @param {Read["first"][0]} one */
-  const row = (one) => make("tr", {}, ...[one.login, one.name, one.email, one.groups.join(", "), one.password ? "••••••••" : "none"].map((text) => make("td", {}, name(text))));
+  const row = (one) => make("tr", {}, ...[one.login, one.name, one.email, one.groups.join(", "), one.password ? "••••••••" : "none", one.disabled ? "Disabled" : "Enabled"].map((text) => make("td", {}, name(text))));
 
   /** @param {string} title @param {number} count @param {Content} more */
   const count = (title, count, ...more) => (count ? [make("dt", "number", count.toLocaleString()), make("dd", {}, title, ...more)] : []);
@@ -69,14 +69,17 @@ export const open = (root, { herald }) => {
   const show = (seen) => {
     const picks = make("div", { className: "sheet picks", role: "group", "aria-label": "What the columns are" }, ...seen.columns.map(choice));
     const all = seen.made + seen.present + seen.refused;
-    const table = make("div", { className: "sheet rows scroll", tabIndex: 0, role: "region", "aria-label": "The first lines" }, make("table", {}, make("tr", {}, ...["Login", "Real name", "E-mail", "Groups", "Password"].map((text) => make("th", {}, text))), ...seen.first.map(row)),
+    const table = make("div", { className: "sheet rows scroll", tabIndex: 0, role: "region", "aria-label": "The first lines" }, make("table", {}, make("tr", {}, ...["Login", "Real name", "E-mail", "Groups", "Password", "Status"].map((text) => make("th", {}, text))), ...seen.first.map(row)),
     make("div", "foot soft", `The first ${seen.first.length} of ${all.toLocaleString()}`));
     const what = make("div", "sheet form", make("dl", "counts", ...count("to be made", seen.made),
       ...count("of them without a password: they sign in once they have one", seen.no_password),
-      ...count("here already, left as they are", seen.present),
-      ...count("not possible, left out:", seen.refused, ...(seen.refused ? refused(seen.lines) : []))));
-    if (seen.trouble) fill(what, make("p", "wrong", !all && seen.columns.length ? "Which column is the login? Say it above." : seen.trouble), ...what.childNodes);
-    if (seen.made) what.append(inRow(make("button", { className: "main", onclick: () => work(seen, what) }, `Make ${people(seen.made)}`)));
+      ...count("of them disabled", seen.disabled),
+      ...count("here already", seen.present),
+      ...count("not possible, left out:", seen.refused, ...(seen.refused ? listed(seen.lines) : [])),
+      ...count("to check:", seen.notes.length, ...(seen.notes.length ? listed(seen.notes, "check.csv") : []))));
+    if (seen.trouble) fill(what, make("p", "wrong", !all && seen.columns.length ? "Which column is the login? Choose it above, or name it “login” in the first line of the file." : seen.trouble), ...what.childNodes);
+    const label = seen.made ? `Make ${people(seen.made)}` : `Add ${people(seen.joined)} to groups`;
+    if (seen.made || seen.joined) what.append(inRow(make("button", { className: "main", onclick: () => work(seen, what) }, label)));
     fill(body, seen.columns.length && picks, seen.first.length && table, what);
     about.textContent = [file.name, seen.separator && `${{ ",": "commas", ";": "semicolons", "|": "bars" }[seen.separator] || "tabs"} between fields`].filter(Boolean).join(", ");
   };
@@ -126,6 +129,7 @@ export const open = (root, { herald }) => {
           lines.push(...piece.lines);
           bar.value = done.made + done.present + done.refused;
           left.textContent = `${bar.value.toLocaleString()} of ${all.toLocaleString()}. You can go on with something else here.`;
+          wrong = piece.trouble || "";
           after = piece.next || "";
           if (!after) break;
         } catch (why) {
@@ -139,7 +143,7 @@ export const open = (root, { herald }) => {
       const over = !stopped && !wrong;
       const made = done.made + (over ? Math.max(0, done.present - seen.present) : 0);
       fill(place, make("h2", {}, over ? `${people(made)} made` : `Stopped: ${people(made)} made`), wrong && make("p", "wrong", wrong),
-        ...(done.refused ? [make("p", {}, `${people(done.refused)} left out:`), ...refused(lines)] : []),
+        ...(done.refused ? [make("p", {}, `${people(done.refused)} left out:`), ...listed(lines)] : []),
         inRow(over ? make("a", { href: "#people" }, "Look at them") : button("Go on", go, { className: "main" })));
     };
     await go();

@@ -59,14 +59,17 @@ function cell(names) {
 /** @param {Herald} herald */
 async function exportAll(herald) {
   const rows = [["login", "name", "email", "groups", "disabled"]];
+  const verified = ["email_verified"];
   let next = "";
   do {
     const part = await herald.request("GET", `/v1/identities?groups=true&limit=1000${next && `&after=${encodeURIComponent(next)}`}`);
     for (const one of part.identities) rows.push([one.login, one.name || "", one.email || "", cell(one.groups || []), one.disabled ? "yes" : "no"]);
+    for (const one of part.identities) verified.push(one.email_verified ? "yes" : "");
     next = part.next;
   } while (next);
+  if (verified.includes("yes")) rows.forEach((row, at) => row.push(verified[at]));
   sheet("people.csv", rows).click();
-  toast("Everybody is in people.csv, without passwords.");
+  toast("Saved people.csv. It leaves out passwords, admin permissions, mutes, speakers and empty groups.");
 }
 
 /** @type {Tab} */

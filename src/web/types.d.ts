@@ -43,6 +43,7 @@ interface Line { line: number; login: string; why: string }
 interface Read {
   separator?: string; columns: { name: string; is?: string }[]; first: any[];
   made: number; present: number; refused: number; no_password: number; lines: Line[]; next: string | null; trouble?: string;
+  disabled: number; joined: number; notes: Line[];
 }
 interface Step { [number: string]: number } // `at`, and what GET /v1/load names
 

@@ -41,18 +41,21 @@ bool work_resume(struct import *import, struct err *err) {
     while (import->reader.offset < mark.offset && result != LIST_END && result != LIST_FAILED) {
         result = list_next(&import->reader, &record, err);
         import->unread += result == LIST_WRONG || (result == LIST_RECORD && update_note(import, &record));
+        import->unread += result == LIST_RECORD && record.of_group && groups_defer(import, &record);
     }
     list_record_fini(&record);
     if (import->reader.offset == mark.offset &&
         memcmp(&import->reader.chain, &mark.chain, sizeof mark.chain) == 0) {
         import->mark = mark;
         import->resumed = true;
+        import->refused_earlier = mark.refused > 0;
         say("going on behind line %" PRIu64 ", where it ended before", mark.lines);
         return true;
     }
     say("%s is not as it was when it was imported in part; beginning with its first line", args->words[0]);
     list_close(&import->reader);
     update_forget(import);
+    buf_truncate(&import->deferred, 0);
     import->unread = 0;
     return work_open(import, err) == 0;
 }
@@ -87,8 +90,11 @@ static enum exits import_file(struct import *import) {
     progress_hide(&import->progress);
     enum exits outcome = work_report(import);
     if (import->stopped) return outcome;
+    enum exits settings = groups_apply_deferred(import);
+    if (settings > outcome) outcome = settings;
     enum exits groups = update_groups(import),
                missing = args->disable_missing ? update_missing(import) : EXIT_DONE;
+    if (outcome == EXIT_DONE && import->incomplete) outcome = EXIT_REFUSED;
     return outcome != EXIT_DONE ? outcome : groups != EXIT_DONE ? groups : missing;
 }
 
@@ -121,7 +127,7 @@ enum exits import_run(struct args *args) {
         api_close(&import->api);
         for (size_t i = 0; i < WINDOW; i++) {
             ask_fini(&import->slots[i].ask);
-            buf_free(&import->slots[i].change);
+            buf_wipe(&import->slots[i].change);
             buf_free(&import->slots[i].told);
             secret_wipe(import->slots[i].password, sizeof import->slots[i].password);
             list_record_fini(&import->slots[i].record);
@@ -130,6 +136,8 @@ enum exits import_run(struct args *args) {
     if (import) {
         buf_free(&import->groups);
         buf_free(&import->words);
+        buf_free(&import->deferred);
+        seen_fini(&import->unique);
         update_forget(import);
         secret_wipe(&import->key, sizeof import->key);
         secret_wipe(&import->mark.seed, sizeof import->mark.seed);

@@ -6,6 +6,9 @@
 // Each of these may be asked again after a loss: nothing happens twice.
 #include "cli/import/work.h"
 
+#include "cli/roll/group_settings.h"
+
+#include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -108,4 +111,28 @@ bool groups_take(struct import *import, struct slot *slot, const char **why) {
         *why = refusal_words(import->api.parser, &slot->ask, &import->words);
     slot->group_at += strlen(name_of(slot)) + 1;
     return join(import, slot);
+}
+
+int groups_defer(struct import *import, const struct list_record *record) {
+    struct buf *out = &import->deferred;
+    uint64_t line = import->reader.line;
+    if (buf_reserve(out, sizeof line + record->body.len + 1) != 0) return -1;
+    return buf_append(out, &line, sizeof line) | buf_append_str(out, buf_str(&record->body)) |
+           buf_append(out, "", 1);
+}
+
+enum exits groups_apply_deferred(struct import *import) {
+    enum exits worst = EXIT_DONE;
+    uint64_t line, applied = 0;
+    for (size_t at = 0; at < import->deferred.len && worst <= EXIT_REFUSED && !import->api.interrupted;) {
+        memcpy(&line, import->deferred.data + at, sizeof line);
+        struct str text = str_of(import->deferred.data + at + sizeof line);
+        at += sizeof line + text.len + 1;
+        enum exits outcome = group_settings_import(&import->api, line, text);
+        applied += outcome == EXIT_DONE;
+        if (outcome > worst) worst = outcome;
+    }
+    if (applied > 0)
+        say("%s group settings: %" PRIu64, import->api.args->dry_run ? "would apply" : "applied", applied);
+    return worst;
 }

@@ -104,7 +104,7 @@ static bool may_ask(struct import *import, struct slot *slot, unsigned delay_ms)
 
 void work_create(struct import *import, struct slot *slot, unsigned delay_ms) {
     if (!may_ask(import, slot, delay_ms)) return;
-    slot->looks = slot->changes = false;
+    slot->looks = slot->changes = slot->previews = false;
     if (slot->record.setting) {
         fill(import, slot, "PUT", "/v1/settings/", buf_str(&slot->record.login));
         slot->ask.type = "Content-Type: application/octet-stream";
@@ -122,10 +122,33 @@ void work_create(struct import *import, struct slot *slot, unsigned delay_ms) {
 void work_look(struct import *import, struct slot *slot, unsigned delay_ms) {
     if (!may_ask(import, slot, delay_ms)) return;
     slot->looks = true;
-    slot->changes = false;
-    fill(import, slot, "GET",
-         slot->record.setting ? "/v1/settings/" : "/v1/identities?login=", buf_str(&slot->record.login));
+    slot->changes = slot->previews = false;
+    const char *path = slot->record.setting            ? "/v1/settings/"
+                       : work_has_groups(import, slot) ? "/v1/identities?groups=true&login="
+                                                       : "/v1/identities?login=";
+    fill(import, slot, "GET", path, buf_str(&slot->record.login));
     servers_start(&import->api.servers, &slot->ask, delay_ms);
+}
+
+// The server's preview applies the rules that only the server knows, such as the minimum password length.
+void work_preview(struct import *import, struct slot *slot, unsigned delay_ms) {
+    if (!may_ask(import, slot, delay_ms)) return;
+    slot->looks = false;
+    slot->previews = true;
+    fill(import, slot, "POST", "/v1/import?preview=true&file=line.jsonl&columns=", STR("login=login"));
+    slot->ask.type = "Content-Type: application/octet-stream";
+    slot->ask.body = buf_str(&slot->record.body);
+    servers_start(&import->api.servers, &slot->ask, delay_ms);
+}
+
+enum importer work_importer(const struct import *import) {
+    return !import->api.is_admin  ? IMPORTER_ANONYMOUS
+           : import->api.is_token ? IMPORTER_TOKEN
+                                  : IMPORTER_ADMIN;
+}
+
+bool work_has_groups(const struct import *import, const struct slot *slot) {
+    return slot->record.groups.len > 0 && import->api.is_admin && !import->no_groups;
 }
 
 // Asked again after a loss it changes nothing more.
@@ -168,6 +191,7 @@ void work_ask(struct import *import, struct slot *slot, const char *method, cons
 
 void work_finish(struct import *import, struct slot *slot, enum record_end end) {
     slot->end = end;
+    if (end == REFUSED) update_refused(import, &slot->record);
     if (slot->record.groups.len > 0 && end != REFUSED && end != LEFT_OUT && slot->joins == JOINS_NOT &&
         !slot->joined && groups_begin(import, slot))
         return;
@@ -203,7 +227,9 @@ void work_begin(struct import *import, struct slot *slot) {
         return;
     }
     work_make_key(import, slot, false);
-    if (import->api.args->dry_run)
+    // An account that this importer may not create is only refused if it does not exist yet.
+    if (import->api.args->dry_run ||
+        (!slot->record.setting && line_check_new(&slot->record, work_importer(import), NULL) != 0))
         work_look(import, slot, 0);
     else
         work_create(import, slot, 0);
@@ -241,12 +267,24 @@ static void read_one(struct import *import) {
     slot->begun_ms = clock_monotonic_ms();
     import->busy += slot->busy;
     slot->doubt = slot->joined = false;
+    slot->conflicts = 0;
     slot->joins = JOINS_NOT;
     slot->made[0] = slot->password[0] = '\0';
     import->unread += result == LIST_WRONG;
     if (slot->done) {
         slot->end = result == LIST_AGAIN ? PRESENT : result == LIST_DELETED ? LEFT_OUT : REFUSED;
         if (result != LIST_DELETED) work_say_lines(import, slot->line, import->reader.lines, err.text);
+        return;
+    }
+    if (slot->record.of_group) {
+        if (groups_defer(import, &slot->record) != 0)
+            work_refuse(import, slot, "out of memory");
+        else
+            work_finish(import, slot, DEFERRED);
+        return;
+    }
+    if (!slot->record.setting && line_check(&slot->record, work_importer(import), &err) != 0) {
+        work_refuse(import, slot, err.text);
         return;
     }
     bool makes = import->api.args->passwords && !slot->record.has_password && !slot->record.setting &&

@@ -5,6 +5,8 @@
 
 #include <inttypes.h>
 
+#define NAMED_MOST 10u // accounts that one note names
+
 struct slot *work_slot(struct import *import, uint64_t number) {
     return &import->slots[number % WINDOW];
 }
@@ -59,6 +61,28 @@ static bool print_counts(struct import *import, const struct import_mark *all) {
     return shown;
 }
 
+void noted_add(struct noted *noted, struct str login, struct str group) {
+    if (noted->count++ >= NAMED_MOST) return;
+    (void)buf_printf(&noted->names, "%s%.*s", noted->count > 1 ? ", " : "", (int)login.len, login.ptr);
+    if (group.len > 0) (void)buf_printf(&noted->names, " (%.*s)", (int)group.len, group.ptr);
+}
+
+void noted_say(struct noted *noted, const char *what, const char *remedy) {
+    if (noted->count > NAMED_MOST)
+        (void)buf_printf(&noted->names, " and %" PRIu64 " more", noted->count - NAMED_MOST);
+    if (noted->names.len > 0) say("%s: %.*s; %s", what, (int)noted->names.len, noted->names.data, remedy);
+    buf_free(&noted->names);
+}
+
+static void say_existing(struct import *import) {
+    noted_say(&import->joined, "these existing accounts get new groups and keep their passwords",
+              "check that they belong to the people in the file");
+    noted_say(&import->still_disabled, "these users are in the file but stay disabled",
+              "--enable-listed enables them");
+    noted_say(&import->still_enabled, "these users are disabled in the file but stay enabled",
+              "--update disables them");
+}
+
 static void say_doubt(const struct list_doubt *doubt, const char *what) {
     if (doubt->count == 1)
         say("line %" PRIu64 ": %s", doubt->line, what);
@@ -92,6 +116,7 @@ enum exits work_report(struct import *import) {
                                                : "is in groups, which only an admin takes along");
     if (import->reader.others > 0)
         say("entries that are no people, and get no account: %" PRIu64, import->reader.others);
+    say_existing(import);
     bool shown = print_counts(import, &all);
     // Where the same command cannot go on, nothing will tell these later.
     for (uint64_t number = import->first; number < import->next && !import->name[0]; number++)

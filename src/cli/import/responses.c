@@ -3,22 +3,19 @@
 
 #include "base/clock.h"
 #include "cli/plain.h"
-#include "wire/change.h"
 
+#include <inttypes.h>
 #include <stdio.h>
 
-#define PAUSE_MS   300u  // shortest pause before a retry
-#define PAUSE_MOST 5000u // longest pause before a retry, unless the server asks for more
-
-static bool is_same(struct import *import, const struct slot *slot) {
-    struct err err = {0};
-    const struct value *identity = value_read(import->api.parser, buf_str(&slot->ask.answer), &err);
-    return !slot->record.named || str_equal(value_member_text(identity, "name"), buf_str(&slot->record.name));
-}
+#define PAUSE_MS       300u  // shortest pause before a retry
+#define PAUSE_MOST     5000u // longest pause before a retry, unless the server asks for more
+#define CONFLICTS_MOST 2u    // 409 responses after which a record is still tried again
 
 static void ask_again(struct import *import, struct slot *slot, uint64_t pause_ms) {
     if (slot->joins)
         groups_ask(import, slot, (unsigned)pause_ms);
+    else if (slot->previews)
+        work_preview(import, slot, (unsigned)pause_ms);
     else if (slot->looks)
         work_look(import, slot, (unsigned)pause_ms);
     else if (slot->changes)
@@ -107,20 +104,74 @@ static void take_setting(struct import *import, struct slot *slot) {
     }
 }
 
-static void take_difference(struct import *import, struct slot *slot) {
-    struct err err;
-    const struct value *identity = value_read(import->api.parser, buf_str(&slot->ask.answer), &err);
-    str_copy(value_member_text(identity, "uuid"), slot->made, sizeof slot->made);
-    if (update_find(import, identity, slot)) {
-        work_refuse(import, slot, "memory is out");
-    } else if (slot->change.len == 0) {
-        work_finish(import, slot, PRESENT);
-    } else if (import->api.args->dry_run) {
+// Lines about a new name are always printed, however many there are, because the admin has to check each of them.
+static void say_rename(struct import *import, const struct value *identity, const struct slot *slot,
+                       const char *what) {
+    struct str login = buf_str(&slot->record.login), name = buf_str(&slot->record.name);
+    struct str before = value_member_text(identity, "name");
+    progress_hide(&import->progress);
+    say("line %" PRIu64 ": %.*s, \"%.*s\" to \"%.*s\": %s", slot->line, (int)login.len, login.ptr,
+        (int)before.len, before.ptr ? before.ptr : "", (int)name.len, name.ptr, what);
+}
+
+static void send_change(struct import *import, struct slot *slot, bool new_owner) {
+    if (import->api.args->dry_run) {
         tell(import, slot, "change  ", buf_str(&slot->change));
         work_finish(import, slot, CHANGED);
-    } else {
-        work_change(import, slot, 0);
+        return;
     }
+    if (new_owner && existing_replace_password(import, slot) != 0) {
+        work_refuse(import, slot, "out of memory");
+        return;
+    }
+    // A generated password is listed before it is set, because a resumed import will find nothing left to change.
+    if (new_owner) handout_add(&import->handout, slot);
+    if (new_owner && !handout_write(&import->handout))
+        work_stop(import, EXIT_REFUSED);
+    else
+        work_change(import, slot, 0);
+}
+
+static void take_difference(struct import *import, const struct value *identity, struct slot *slot) {
+    bool new_owner = existing_changes_owner(import, identity, slot);
+    str_copy(value_member_text(identity, "uuid"), slot->made, sizeof slot->made);
+    if (update_find(import, identity, slot)) {
+        work_refuse(import, slot, "out of memory");
+        return;
+    }
+    if (slot->change.len > 0 && import->api.is_token && value_is_true(value_member(identity, "admin"))) {
+        work_refuse(
+            import, slot,
+            "this account is an admin, which an admin token cannot change; import as an admin user (--user)");
+        return;
+    }
+    if (new_owner && value_is_true(value_member(identity, "admin"))) {
+        say_rename(
+            import, identity, slot,
+            "refused, because an import never gives an admin's account to another person; use herald modify");
+        work_finish(import, slot, REFUSED);
+        return;
+    }
+    if (new_owner && !import->api.args->reassign) {
+        say_rename(
+            import, identity, slot,
+            "refused, because the account seems to belong to another person; use another login, delete the "
+            "account, or give --reassign to end its password and sessions");
+        work_finish(import, slot, REFUSED);
+        return;
+    }
+    if (existing_is_renamed(identity, slot))
+        say_rename(
+            import, identity, slot,
+            !new_owner ? "a new name; the password stays"
+            : slot->record.has_password || slot->password[0]
+                ? "a new owner and a new password; the old sessions end"
+                : "a new owner; the old password and sessions end, and herald link lets them set a password");
+    existing_note(import, identity, slot);
+    if (slot->change.len == 0)
+        work_finish(import, slot, PRESENT);
+    else
+        send_change(import, slot, new_owner);
 }
 
 static void take_change(struct import *import, struct slot *slot) {
@@ -134,37 +185,60 @@ static void take_change(struct import *import, struct slot *slot) {
     buf_free(&words);
 }
 
-static void take_look(struct import *import, struct slot *slot) {
-    struct email email;
+static void would_create(struct import *import, struct slot *slot) {
     struct err err;
-    if (import->api.args->dry_run && slot->record.email.len > 0 &&
-        (slot->ask.status == 404 || import->api.args->update) &&
-        email_parse(buf_str(&slot->record.email), &email, &err) != 0) {
-        work_refuse(import, slot, err.text); // as the server would
+    if (line_check_unique(&slot->record, slot->line, &import->unique, &err) != 0) {
+        work_refuse(import, slot, err.text);
         return;
     }
-    if (slot->ask.status == 404 && import->api.args->dry_run) {
-        tell(import, slot, "create  ", (struct str){0});
-        work_finish(import, slot, CREATED);
+    tell(import, slot, "create  ", (struct str){0});
+    work_finish(import, slot, CREATED);
+}
+
+// An older server has no preview. Its response names no refused line, and the local checks decide.
+static void take_preview(struct import *import, struct slot *slot) {
+    struct err err;
+    const struct value *preview = value_read(import->api.parser, buf_str(&slot->ask.answer), &err);
+    struct value_walk lines = value_walk(value_member(preview, "lines"));
+    struct str why = value_member_text(value_next(&lines), "why");
+    if (why.len == 0) {
+        would_create(import, slot);
         return;
     }
-    if (slot->ask.status == 404) { // gone meanwhile
+    err_set(&err, ERR_INVALID, "%.*s", (int)why.len, why.ptr);
+    work_refuse(import, slot, err.text);
+}
+
+static void take_absent(struct import *import, struct slot *slot) {
+    struct err err;
+    if (line_check_new(&slot->record, work_importer(import), &err) != 0) {
+        work_refuse(import, slot, err.text);
+    } else if (import->api.args->dry_run && import->api.is_admin) {
+        work_preview(import, slot, 0);
+    } else if (import->api.args->dry_run) {
+        would_create(import, slot);
+    } else { // The account was deleted or renamed in the meantime.
         if (slot->made[0]) work_make_key(import, slot, true);
         slot->made[0] = '\0';
         work_create(import, slot, 0);
-        return;
     }
-    bool made = slot->made[0] && str_equal_text(uuid_in(import, slot), slot->made);
-    if (made && slot->ours)
+}
+
+static void take_existing(struct import *import, struct slot *slot) {
+    struct err err;
+    const struct value *identity = value_read(import->api.parser, buf_str(&slot->ask.answer), &err);
+    bool made = slot->made[0] && str_equal_text(value_member_text(identity, "uuid"), slot->made);
+    if (made && slot->ours) {
         work_finish(import, slot, CREATED);
-    else if (import->api.args->update)
-        take_difference(import, slot);
-    else if (made)
+    } else if (import->api.args->update) {
+        take_difference(import, identity, slot);
+    } else if (made || !slot->record.named ||
+               str_equal(value_member_text(identity, "name"), buf_str(&slot->record.name))) {
+        existing_note(import, identity, slot);
         work_finish(import, slot, PRESENT);
-    else if (is_same(import, slot))
-        work_finish(import, slot, PRESENT);
-    else
+    } else {
         work_refuse(import, slot, "the login is taken, by an identity with another name");
+    }
 }
 
 static bool is_uuid_taken(struct import *import, const struct slot *slot) {
@@ -186,22 +260,46 @@ static void take_group(struct import *import, struct slot *slot) {
     const char *why;
     bool more = groups_take(import, slot, &why);
     if (why) work_say_lines(import, slot->line, slot->line, why);
+    import->incomplete |= why != NULL;
     if (more) return;
     slot->joined = true;
     work_finish(import, slot, slot->end);
 }
 
+static bool names_field(struct import *import, const struct slot *slot, const char *field) {
+    struct err err;
+    const struct value *problem = value_read(import->api.parser, buf_str(&slot->ask.answer), &err);
+    return str_equal_text(value_member_text(problem, "field"), field);
+}
+
+// Returns true if the response concerns the whole import, not this record.
+static bool take_general(struct import *import, struct slot *slot) {
+    unsigned status = slot->ask.status;
+    // A valid token may do everything except create or change an admin, so its 403 is about this record.
+    if (status == 401 || (status == 403 && !import->api.is_token)) {
+        give_up(import, slot);
+    } else if (status == 429) {
+        wait_limit(import, slot);
+    } else if (status == 503) {
+        try_again(import, slot);
+    } else if (status == 400 && slot->looks && !slot->joins && names_field(import, slot, "groups")) {
+        import->no_groups = true; // An older server does not know the parameter.
+        work_look(import, slot, 0);
+    } else {
+        return false;
+    }
+    return true;
+}
+
 static void take_answer(struct import *import, struct slot *slot) {
     struct buf words = {0};
-    switch (slot->ask.status) {
-    case 429: wait_limit(import, slot); return;
-    case 503: try_again(import, slot); return;
-    case 401:
-    case 403: give_up(import, slot); return;
-    default: break;
-    }
+    if (take_general(import, slot)) return;
     if (slot->joins) {
         take_group(import, slot);
+        return;
+    }
+    if (slot->previews) {
+        take_preview(import, slot);
         return;
     }
     switch (slot->ask.status) {
@@ -218,7 +316,8 @@ static void take_answer(struct import *import, struct slot *slot) {
             work_begin(import, slot);
         return;
     case 409:
-        if (!slot->changes && !is_uuid_taken(import, slot)) {
+        // A conflict that repeats although the login is free has another cause, such as a verified address.
+        if (!slot->changes && !is_uuid_taken(import, slot) && slot->conflicts++ < CONFLICTS_MOST) {
             work_look(import, slot, 0);
             return;
         }
@@ -229,8 +328,10 @@ static void take_answer(struct import *import, struct slot *slot) {
         take_change(import, slot);
     } else if (slot->record.setting && slot->looks && (slot->ask.status == 200 || slot->ask.status == 404)) {
         take_setting(import, slot);
-    } else if (slot->looks && (slot->ask.status == 200 || slot->ask.status == 404)) {
-        take_look(import, slot);
+    } else if (slot->looks && slot->ask.status == 200) {
+        take_existing(import, slot);
+    } else if (slot->looks && slot->ask.status == 404) {
+        take_absent(import, slot);
     } else if (slot->ask.status == 201 && slot->ask.replayed && slot->record.setting) {
         work_look(import, slot, 0);
     } else if (slot->ask.status == 201 && slot->ask.replayed) {

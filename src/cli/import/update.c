@@ -16,7 +16,7 @@ static int add(struct buf *out, const char *name, struct str text) {
            buf_append_text(out, "\":") || value_write_text(out, text);
 }
 
-// Who was disabled here is let in again only if the list tells of that, and not if it says nothing.
+// An empty cell changes nothing.
 int update_find(const struct import *import, const struct value *identity, struct slot *slot) {
     const struct list_record *record = &slot->record;
     struct buf *out = &slot->change;
@@ -24,11 +24,11 @@ int update_find(const struct import *import, const struct value *identity, struc
     bool disabled = value_is_true(value_member(identity, "disabled"));
     int status = 0;
     buf_truncate(out, 0);
-    if (record->named && !str_equal(value_member_text(identity, "name"), name))
-        status = add(out, "name", name);
+    if (existing_is_renamed(identity, slot)) status = add(out, "name", name);
     if (!status && !import->plain && email.len > 0 && !str_equal(value_member_text(identity, "email"), email))
         status = add(out, "email", email);
-    if (!status && !import->plain && (disabled ? record->told && !record->disabled : record->disabled))
+    if (!status && !import->plain &&
+        (disabled ? existing_is_enabled(import, identity, slot) : record->disabled))
         status = buf_append_text(out, out->len > 0 ? "," : "{") ||
                  buf_append_text(out, disabled ? "\"disabled\":false" : "\"disabled\":true");
     return status || (out->len > 0 && buf_append_text(out, "}")) ? -1 : 0;
@@ -72,7 +72,7 @@ int update_note(struct import *import, const struct list_record *record) {
     struct str login = buf_str(&record->login);
     struct buf *pairs = &import->listed.pairs;
     struct pair pair;
-    for (size_t at = 0; args->update && at < record->groups.len;) {
+    for (size_t at = 0; (args->update || args->dry_run) && at < record->groups.len;) {
         struct str group = next_text(&record->groups, &at);
         if (!pair_of(login, group, &pair)) continue;
         if (put(&import->listed.groups, pair.group) || put(&import->listed.members, pair.both) ||
@@ -82,7 +82,19 @@ int update_note(struct import *import, const struct list_record *record) {
     return 0;
 }
 
+void update_refused(struct import *import, const struct list_record *record) {
+    struct login login;
+    if (record->setting || login_parse(buf_str(&record->login), &login, NULL) != 0) return;
+    if (put(&import->listed.refused, str_of(login.fold)) != 0) import->unread++;
+}
+
+static bool is_refused(const struct import *import, struct str login) {
+    struct login parsed;
+    return login_parse(login, &parsed, NULL) == 0 && seen_has(&import->listed.refused, str_of(parsed.fold));
+}
+
 void update_forget(struct import *import) {
+    seen_fini(&import->listed.refused);
     seen_fini(&import->listed.groups);
     seen_fini(&import->listed.members);
     buf_free(&import->listed.pairs);
@@ -92,6 +104,7 @@ struct moves {
     struct import *import;
     struct seen stay;   // pairs that are as the list has them
     struct buf leaving; // uuid, login and group of each, terminated
+    struct noted kept;  // memberships in groups that the list does not name
 };
 
 static int add_moves(void *context, struct buf *out, const struct value *identity) {
@@ -103,12 +116,15 @@ static int add_moves(void *context, struct buf *out, const struct value *identit
     struct pair pair;
     int status = 0;
     (void)out;
-    if (!list_has(&import->reader, login)) return 0;
+    if (!list_has(&import->reader, login) || is_refused(import, login)) return 0;
     while (!status && (group = value_next(&walk))) {
-        if (!pair_of(login, value_text(group), &pair) || !seen_has(&import->listed.groups, pair.group))
-            continue;
+        if (!pair_of(login, value_text(group), &pair)) continue;
         if (seen_has(&import->listed.members, pair.both))
             status = put(&moves->stay, pair.both);
+        else if (!import->api.args->update)
+            continue;
+        else if (!import->api.args->replace_groups && !seen_has(&import->listed.groups, pair.group))
+            noted_add(&moves->kept, login, value_text(group));
         else
             status = put_text(&moves->leaving, value_member_text(identity, "uuid")) ||
                      put_text(&moves->leaving, login) || put_text(&moves->leaving, value_text(group));
@@ -130,7 +146,8 @@ static enum exits tell_moves(const struct moves *moves) {
     bool shown = true;
     for (size_t at = 0; shown && at < pairs->len;) {
         struct str login = next_text(pairs, &at), group = next_text(pairs, &at);
-        if (pair_of(login, group, &pair) && !seen_has(&moves->stay, pair.both))
+        if (pair_of(login, group, &pair) && !seen_has(&moves->stay, pair.both) &&
+            !is_refused(moves->import, login))
             shown = print_move("join    ", login, group);
     }
     for (size_t at = 0; shown && at < moves->leaving.len;) {
@@ -164,10 +181,6 @@ static enum exits leave(struct import *import, struct str uuid, struct str group
 static enum exits leave_all(const struct moves *moves) {
     enum exits outcome = EXIT_DONE;
     uint64_t done = 0;
-    if (moves->leaving.len > 0 && moves->import->unread > 0) {
-        say("nobody was taken out of a group: what the lines say that were refused is not known");
-        return EXIT_REFUSED;
-    }
     for (size_t at = 0; outcome == EXIT_DONE && at < moves->leaving.len; done += outcome == EXIT_DONE) {
         struct str uuid = next_text(&moves->leaving, &at);
         (void)next_text(&moves->leaving, &at);
@@ -188,11 +201,19 @@ enum exits update_groups(struct import *import) {
                                 .patient = true,
                                 .add = add_moves,
                                 .context = &moves};
-    if (import->listed.groups.count == 0 || !import->api.is_admin || import->no_groups ||
-        (args->dry_run && args->json))
-        return EXIT_DONE;
+    if (import->listed.groups.count == 0 || !import->api.is_admin || import->no_groups) return EXIT_DONE;
     enum exits outcome = pages_write(&pages);
-    if (outcome == EXIT_DONE) outcome = args->dry_run ? tell_moves(&moves) : leave_all(&moves);
+    if (moves.leaving.len > 0 && (import->unread > 0 || import->refused_earlier)) {
+        say("nobody was taken out of a group, because it is not known which users the refused lines are "
+            "about; "
+            "correct those lines and import again");
+        buf_truncate(&moves.leaving, 0);
+        import->incomplete = true;
+    }
+    if (outcome == EXIT_DONE && !args->dry_run) outcome = leave_all(&moves);
+    if (outcome == EXIT_DONE && args->dry_run && !args->json) outcome = tell_moves(&moves);
+    noted_say(&moves.kept, "these users stay in groups that the file does not name",
+              "--replace-groups removes them");
     seen_fini(&moves.stay);
     buf_free(&moves.leaving);
     return outcome;

@@ -62,6 +62,7 @@ struct pair {
     struct whole lines, table;
     struct buf row; // scratch
     struct row_columns columns;
+    unsigned filled; // the optional columns that the accounts so far need
     uint64_t count;
     char first[FIRST_MOST][UUID_TEXT_SIZE]; // of the file as it is
     size_t first_count;
@@ -76,7 +77,7 @@ static void path_of(const struct accounts *accounts, const char *name, char path
 static int pair_begin(struct pair *pair, struct accounts *accounts, struct err *err) {
     char path[PLACE_MAX], beside[PLACE_MAX];
     *pair = (struct pair){.accounts = accounts};
-    row_usual(false, &pair->columns);
+    row_usual(false, accounts->filled, &pair->columns);
     path_of(accounts, "accounts.jsonl", path);
     path_of(accounts, "accounts.jsonl.new", beside);
     if (place_begin(&pair->lines, path, beside, err) != 0) return -1;
@@ -109,6 +110,7 @@ static int pair_add(struct pair *pair, const struct value *identity, struct str 
     buf_truncate(&pair->row, 0);
     if (row_write(&pair->row, identity, &pair->columns) != 0) return -1;
     whole_piece(&pair->table, buf_str(&pair->row));
+    pair->filled |= row_filled(identity);
     pair->count++;
     return 0;
 }
@@ -298,8 +300,9 @@ bool accounts_as_left(const struct accounts *accounts, const struct mirror_state
     return lines[0] && table[0] && strcmp(lines, state->accounts) == 0 && strcmp(table, state->table) == 0;
 }
 
-// *from_list becomes true where the file is not as it was, after all; nothing is written then.
-static enum exits write_files(struct accounts *accounts, bool *from_list, struct buf *changed) {
+// *from_list becomes true where the file is not as it was, after all; nothing is written then. Nothing is written either if
+// the accounts need other CSV columns than accounts->filled, which is corrected.
+static enum exits try_files(struct accounts *accounts, bool *from_list, struct buf *changed) {
     struct err err = {0};
     struct pair pair;
     enum exits outcome = EXIT_REFUSED;
@@ -317,11 +320,24 @@ static enum exits write_files(struct accounts *accounts, bool *from_list, struct
     if (outcome == EXIT_DONE && is_strange(&pair)) outcome = EXIT_REFUSED;
     if (outcome != EXIT_DONE) {
         pair_drop(&pair);
+    } else if (pair.filled != accounts->filled) {
+        accounts->filled = pair.filled;
+        pair_drop(&pair);
     } else if (pair_end(&pair, changed, &err) != 0) {
         say("%s", err.text);
         outcome = EXIT_REFUSED;
     }
     return outcome;
+}
+
+// The CSV heading is written before the accounts are known, so a pass is repeated when its columns turn out wrong.
+static enum exits write_files(struct accounts *accounts, bool *from_list, struct buf *changed) {
+    for (;;) {
+        unsigned assumed = accounts->filled;
+        enum exits outcome = try_files(accounts, from_list, changed);
+        if (accounts->filled == assumed) return outcome;
+        for (size_t i = 0; i < accounts->change_count; i++) accounts->changes[i].written = false;
+    }
 }
 
 enum exits accounts_update(struct accounts *accounts, struct mirror_state *state, bool all,

@@ -25,8 +25,9 @@ struct accounts {
     uint64_t count; // in the files
     struct account_change changes[ACCOUNTS_CHANGED];
     size_t change_count;
-    bool all;    // more have changed than are noted
-    bool groups; // the server tells of them
+    bool all;        // more have changed than are noted
+    bool groups;     // the server tells of them
+    unsigned filled; // the optional columns of accounts.csv (row_filled)
     // The server's roll has begun anew (another epoch) since the files were written. One that was restored has people who are in
     // them; where the first of those are all unknown it is somebody else's, or an empty one, and the files stay.
     bool anew;

@@ -4,6 +4,7 @@
 #include "base/base64.h"
 #include "base/clock.h"
 #include "cli/own/place.h"
+#include "cli/roll/group_settings.h"
 #include "cli/roll/pages.h"
 #include "cli/roll/progress.h"
 #include "lists/row.h"
@@ -17,6 +18,7 @@ struct export {
     struct whole out;
     bool csv;
     struct row_columns columns; // of CSV
+    unsigned filled;            // the optional columns for which an exported account has a value
     bool groups;                // the server tells of them
     struct progress progress;
 };
@@ -27,7 +29,40 @@ static int add_row(void *context, struct buf *out, const struct value *identity)
     progress_show(&export->progress, clock_monotonic_ms());
     if (!export->csv)
         return value_write(export->api.parser, identity, out) || buf_append_text(out, "\n") ? -1 : 0;
+    export->filled |= row_filled(identity);
     return row_write(out, identity, &export->columns);
+}
+
+static int note_filled(void *context, struct buf *out, const struct value *identity) {
+    (void)out;
+    *(unsigned *)context |= row_filled(identity);
+    return 0;
+}
+
+// The heading comes first, so the default columns take a pass of their own over all accounts.
+static enum exits choose_columns(struct export *export) {
+    unsigned filled = 0;
+    const struct pages pages = {.api = &export->api,
+                                .path = export->groups ? "/v1/identities?groups=true&" PAGES_LIMIT
+                                                       : "/v1/identities?" PAGES_LIMIT,
+                                .things = "identities",
+                                .fd = export->out.fd,
+                                .where = "the file",
+                                .patient = true,
+                                .add = note_filled,
+                                .context = &filled};
+    enum exits outcome = api_authorization(&export->api) ? pages_write(&pages) : EXIT_DONE;
+    row_usual(export->api.args->with_secrets, filled, &export->columns);
+    return outcome;
+}
+
+// An account that was disabled between the two passes would otherwise be exported as enabled.
+static enum exits check_columns(const struct export *export) {
+    struct row_columns needed;
+    row_usual(false, export->filled, &needed);
+    if ((row_included(&needed) & ~row_included(&export->columns)) == 0) return EXIT_DONE;
+    say("an account changed during the export and needs another column; run the export again");
+    return EXIT_REFUSED;
 }
 
 static enum exits write_all(struct export *export) {
@@ -118,7 +153,6 @@ static enum exits begin(struct export *export, const char *path, enum list_forma
     if (format == LIST_LDIF) format = LIST_ANY; // is only read
     export->csv = format == LIST_CSV;
     export->groups = api_knows_groups(&export->api);
-    row_usual(export->api.args->with_secrets, &export->columns);
     const char *chosen = export->api.args->columns;
     struct err err = {0};
     if (chosen && !export->csv) {
@@ -150,6 +184,33 @@ static void report(struct export *export, const char *path) {
     buf_free(&line);
 }
 
+static void say_left_out(struct export *export) {
+    const struct args *args = export->api.args;
+    struct buf names = {0};
+    if (!export->api.is_admin)
+        say("left out: e-mail addresses, groups, and which users are disabled or admins; only an admin can "
+            "export "
+            "them, and an import of this file creates every user enabled");
+    if (row_names(export->filled & ~row_included(&export->columns), &names) == 0 && names.len > 0)
+        say("left out, although some accounts have a value: %.*s; --columns or JSON Lines includes them",
+            (int)names.len, names.data);
+    if (export->groups && !args->with_settings && group_settings_may_exist(&export->api))
+        say("left out: mutes, speakers and empty groups, if there are any; --settings adds them to JSON "
+            "Lines");
+    buf_free(&names);
+}
+
+static enum exits write_file(struct export *export) {
+    const struct args *args = export->api.args;
+    bool usual = export->csv && !args->columns;
+    enum exits outcome = usual ? choose_columns(export) : EXIT_DONE;
+    if (outcome == EXIT_DONE) outcome = write_all(export);
+    if (outcome == EXIT_DONE && usual) outcome = check_columns(export);
+    if (outcome == EXIT_DONE && args->with_settings && export->groups)
+        outcome = group_settings_export(&export->api, export->out.fd);
+    return outcome == EXIT_DONE && args->with_settings ? write_settings(export) : outcome;
+}
+
 enum exits export_run(struct args *args) {
     static struct export export;
     const char *path = args->word_count > 0 ? args->words[0] : NULL;
@@ -160,11 +221,11 @@ enum exits export_run(struct args *args) {
     if (outcome == EXIT_DONE) outcome = begin(&export, path, args->format);
     if (outcome == EXIT_DONE) {
         progress_begin(&export.progress, "identities", clock_monotonic_ms());
-        outcome = write_all(&export);
-        if (outcome == EXIT_DONE && args->with_settings) outcome = write_settings(&export);
+        outcome = write_file(&export);
         progress_hide(&export.progress);
         outcome = place_deliver(&export.out, args->with_secrets, outcome);
         if (outcome == EXIT_DONE && export.out.path[0]) report(&export, path);
+        if (outcome == EXIT_DONE) say_left_out(&export);
     }
     api_close(&export.api);
     return outcome;

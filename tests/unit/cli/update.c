@@ -20,6 +20,8 @@ static void assert_change(const struct given *given, const char *identity, const
     static struct import import;
     static struct slot slot;
     struct err err;
+    static struct args args = {.update = true};
+    import.api.args = &args;
     import.plain = given->plain;
     slot.record.named = given->name != NULL;
     slot.record.disabled = given->disabled;
@@ -46,12 +48,12 @@ static void only_what_is_other_is_changed(void **state) {
     assert_change(&(struct given){.name = "Ann", .email = "a@x.example"}, ANN, "");
     assert_change(&(struct given){.name = "Anna", .email = "b@x.example"}, ANN,
                   "{\"name\":\"Anna\",\"email\":\"b@x.example\"}");
-    assert_change(&(struct given){.name = ""}, ANN, "{\"name\":\"\"}");
 }
 
 static void what_a_list_does_not_have_stays(void **state) {
     (void)state;
     assert_change(&(struct given){0}, ANN, "");
+    assert_change(&(struct given){.name = ""}, ANN, "");
     assert_change(&(struct given){.name = "Ann", .email = ""}, ANN, "");
 }
 

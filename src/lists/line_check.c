@@ -1,0 +1,92 @@
+// The checks that one line of an import must pass. See line_check.h.
+#include "lists/line_check.h"
+
+#include "wire/change.h"
+
+#include <string.h>
+
+// Finds a field in the request body and returns what follows `field`, or NULL. Quotes inside values are escaped, so a value
+// never matches.
+static const char *find_field(const struct list_record *record, const char *field) {
+    const char *at = memmem(record->body.data, record->body.len, field, strlen(field));
+    return at ? at + strlen(field) : NULL;
+}
+
+bool line_is_admin(const struct list_record *record) {
+    return find_field(record, ",\"admin\":true") != NULL;
+}
+
+static int check_name(struct str name, struct err *err) {
+    if (name.len > CHANGE_NAME_MAX)
+        return err_set(err, ERR_INVALID, "name: it is longer than %u bytes", (unsigned)CHANGE_NAME_MAX);
+    for (size_t i = 0; i < name.len; i++)
+        if ((unsigned char)name.ptr[i] < 0x20 || name.ptr[i] == 0x7f)
+            return err_set(err, ERR_INVALID, "name: it contains a line break or other control characters");
+    return 0;
+}
+
+static int check_groups(const struct buf *groups, struct err *err) {
+    struct login parsed;
+    struct err why;
+    unsigned count = 0;
+    for (size_t at = 0; at < groups->len; at += strlen(groups->data + at) + 1) {
+        count++;
+        if (group_name_parse(str_of(groups->data + at), &parsed, &why) != 0)
+            return err_set(err, ERR_INVALID, "the name of group %u on this line is invalid: %s", count,
+                           why.text);
+    }
+    return 0;
+}
+
+int line_check(const struct list_record *record, enum importer importer, struct err *err) {
+    struct login login;
+    struct email email;
+    struct err why;
+    if (login_parse(buf_str(&record->login), &login, &why) != 0)
+        return err_set(err, ERR_INVALID, "login: %s", why.text);
+    if (login_is_anonymous(&login))
+        return err_set(err, ERR_INVALID, "login: \"anonymous\" is reserved; choose another login");
+    if (check_name(buf_str(&record->name), err) != 0) return -1;
+    if (record->email.len > 0 && email_parse(buf_str(&record->email), &email, err) != 0) return -1;
+    return importer == IMPORTER_ANONYMOUS ? 0 : check_groups(&record->groups, err);
+}
+
+static bool is_verified(const struct list_record *record) {
+    return find_field(record, ",\"email_verified\":true") != NULL;
+}
+
+int line_check_new(const struct list_record *record, enum importer importer, struct err *err) {
+    if (importer == IMPORTER_TOKEN && line_is_admin(record))
+        return err_set(err, ERR_INVALID,
+                       "an admin token cannot create an admin; import as an admin user (--user), or import "
+                       "admins as ordinary users (--columns admin=) and run herald admin add");
+    if (importer == IMPORTER_ANONYMOUS && (record->disabled || line_is_admin(record) || is_verified(record) ||
+                                           find_field(record, ",\"password_hash\":")))
+        return err_set(
+            err, ERR_INVALID,
+            "only an admin can import a password hash, a verified address, a disabled account or an "
+            "admin; use an admin token (herald help admin)");
+    return 0;
+}
+
+static int check_once(struct seen *unique, struct str value, uint64_t line, const char *what,
+                      struct err *err) {
+    bool same;
+    if (unique->places == 0) seen_init(unique);
+    int64_t before = seen_add(unique, value, STR(""), line, &same);
+    if (before < 0) return err_set(err, ERR_MEMORY, "out of memory");
+    if (before == 0) return 0;
+    return err_set(err, ERR_EXISTS, "line %lld has the same %s", (long long)before, what);
+}
+
+int line_check_unique(const struct list_record *record, uint64_t line, struct seen *unique, struct err *err) {
+    const char *text = find_field(record, ",\"uuid\":\""), *end = record->body.data + record->body.len;
+    const char *quote = text ? memchr(text, '"', (size_t)(end - text)) : NULL;
+    struct uuid uuid;
+    struct email email;
+    if (quote && uuid_parse((struct str){text, (size_t)(quote - text)}, &uuid) &&
+        check_once(unique, (struct str){(const char *)uuid.bytes, sizeof uuid.bytes}, line, "uuid", err) != 0)
+        return -1;
+    if (!is_verified(record) || email_parse(buf_str(&record->email), &email, NULL) != 0) return 0;
+    return check_once(unique, str_of(email.fold), line, "verified e-mail address", err);
+}

@@ -1,0 +1,327 @@
+"""What an import does to existing accounts, whether its dry run and preview predict it, and what an export carries over."""
+
+import csv
+import json
+import re
+import subprocess
+
+import pytest
+from herald_harness import Http, Server, admin, control, eventually, new_name
+from herald_harness.command import DONE, REFUSED, Command, herald_run, url
+from herald_harness.server import ROOT
+
+OLD, NEW = "old owner's password", "new owner's password"
+SAME_ORIGIN = {"Sec-Fetch-Site": "same-origin"}
+
+
+class Site:
+    """A server with an admin token, used through the command and over HTTP."""
+
+    def __init__(self, server, home):
+        self.server, self.home, self.token = server, home, admin(server)
+        self.environment = {"HERALD_SERVERS": url(server), "HERALD_TOKEN": self.token}
+
+    def run(self, *words, **more):
+        return herald_run(self.home, *words, **{**self.environment, **more})
+
+    def load(self, text, *words, name="users.csv", **more):
+        (self.home / name).write_text(text)
+        return self.run("import", self.home / name, *words, **more)
+
+    def request(self, method, path, body=None, **more):
+        with Http(self.server) as http:
+            return http.request(method, path, body, **more)
+
+    def api(self, method, path, body=None):
+        response = self.request(method, path, body, token=self.token)
+        assert response.status < 300, response
+        return response.json if response.body else None
+
+    def add(self, groups=(), **fields):
+        login = new_name()
+        self.api("POST", "/v1/identities", {"login": login, **fields})
+        for group in groups:
+            assert self.run("group", "add", group, login).returncode == DONE
+        return login
+
+    def add_admin(self, **fields):
+        login = self.add(password=OLD, **fields)
+        assert control(self.server, command="admin_add", login=login)["ok"]
+        return login
+
+    def user(self, login):
+        response = self.request("GET", f"/v1/identities?groups=true&login={login}", token=self.token)
+        return response.json if response.status == 200 else None
+
+    def groups(self, login):
+        return set(self.user(login).get("groups", []))
+
+    def accepts(self, login, password):
+        return self.request("GET", "/v1/groups", user=(login, password)).status == 200
+
+
+@pytest.fixture(scope="module")
+def server(tmp_path_factory):
+    server = Server(tmp_path_factory.mktemp("import") / "data", login_failures=1000, password_min=8)
+    yield server
+    server.finish()
+
+
+@pytest.fixture
+def site(server, home):
+    return Site(server, home)
+
+
+def refused_lines(done):
+    return {int(line) for line in re.findall(r"^herald: lines? (\d+)(?: to \d+)?: ", done.stderr, re.M)}
+
+
+# --- a login that passes to another person ------------------------------------------------------------------------
+
+
+def test_an_update_refuses_to_give_an_account_to_another_person(site):
+    old, new = new_name("class"), new_name("class")
+    leaver = site.add([old], name="Ida Roth", email="ida@example.org", password=OLD)
+    visitor = site.add(name="Visitor")
+    disabled = site.add(name="Ole Brandt", disabled=True)
+    before = [site.user(login) for login in (leaver, visitor, disabled)]
+    text = (f"login,name,email,groups\n{leaver},Ivo Roth,ivo@example.org,{new}\n{visitor},Eva Kern,eva@example.org,{new}\n"
+            f"{disabled},Ola Brandt,,{new}\n{new_name()},Uta Lenz,,{old}\n")
+    for flags in (["--update", "--dry-run"], ["--update"], ["--replace-groups", "--enable-listed"]):
+        done = site.load(text, *flags)
+        assert done.returncode == REFUSED and refused_lines(done) == {2, 3, 4}, done
+        assert f'{leaver}, "Ida Roth" to "Ivo Roth": refused' in done.stderr and "--reassign" in done.stderr
+        assert leaver not in done.stdout
+        assert [site.user(login) for login in (leaver, visitor, disabled)] == before
+
+
+def test_enabling_a_renamed_account_counts_as_a_new_owner(site):
+    login = site.add(name="Ida Roth", disabled=True)
+    done = site.load(f"login,name,disabled\n{login},Ivo Roth,no\n", "--update")
+    assert done.returncode == REFUSED and "--reassign" in done.stderr and site.user(login)["disabled"]
+
+
+@pytest.mark.parametrize("source", ["file", "generated", "none"])
+def test_reassigning_ends_the_password_the_sessions_and_the_links(site, source):
+    login, group, sheet = site.add(name="Ida Roth", password=OLD), new_name("class"), site.home / "sheet.csv"
+    session = site.request("POST", "/v1/sessions", {"login": login, "password": OLD}, headers=SAME_ORIGIN)
+    cookie = {**SAME_ORIGIN, "Cookie": session.header("Set-Cookie").split(";")[0]}
+    link = site.api("POST", f"/v1/identities/{site.user(login)['uuid']}/links", {})["address"].split("#link=")[1]
+    text = f"login,name,email,groups,password\n{login},Ivo Roth,ivo@example.org,{group},{NEW if source == 'file' else ''}\n"
+    dry = site.load(text, "--reassign", "--dry-run")
+    assert dry.returncode == DONE and NEW not in dry.stdout + dry.stderr
+    assert site.request("GET", "/v1/sessions/self", headers=cookie).status == 200
+
+    done = site.load(text, "--reassign", *(["--passwords", sheet] if source == "generated" else []))
+    assert done.returncode == DONE and "a new owner" in done.stderr, done
+    assert site.groups(login) == {group} and not site.accepts(login, OLD)
+    assert site.request("GET", "/v1/sessions/self", headers=cookie).status == 401
+    assert site.request("POST", "/v1/sessions", {"link": link, "password": OLD}, headers=SAME_ORIGIN).status == 401
+    if source == "generated":
+        (row,) = csv.DictReader(sheet.read_text(encoding="utf-8-sig").splitlines())
+        assert site.accepts(login, row["password"])
+    assert site.accepts(login, NEW) == (source == "file")
+
+
+def test_an_account_whose_password_cannot_be_replaced_gets_neither_the_name_nor_the_group(site):
+    """Otherwise the next run would find the new name in place, and add the group with the old password still valid."""
+    login = site.add(name="Ida Roth", password=OLD)
+    before = site.user(login)
+    done = site.load(f"login,name,email,groups,password\n{login},Ivo Roth,ivo@example.org,{new_name()},short\n", "--reassign")
+    assert done.returncode == REFUSED and "line 2: password" in done.stderr and site.user(login) == before, done
+
+
+def test_an_admin_account_is_never_reassigned(site):
+    importer, other = site.add_admin(), site.add_admin(name="Ida Roth")
+    done = site.load(f"login,name,email,groups\n{other},Ivo Roth,ivo@example.org,{new_name()}\n", "--reassign",
+                     "--user", importer, "--password", OLD, HERALD_TOKEN=None)
+    assert done.returncode == REFUSED and "never gives an admin's account" in done.stderr, done
+    assert site.user(other)["name"] == "Ida Roth"
+
+
+def test_other_renames_are_reported_and_keep_the_password(site):
+    group = new_name("class")
+    login = site.add([group], name="Ida Roth", email="ida@example.org", password=OLD)
+    done = site.load(f"login,name,email,groups\n{login},Ida Kern,kern@example.org,{group.upper()}\n", "--update")
+    assert done.returncode == DONE and f'line 2: {login}, "Ida Roth" to "Ida Kern": a new name' in done.stderr, done
+    assert site.accepts(login, OLD)
+
+
+def test_the_command_and_the_preview_name_existing_accounts_that_get_a_group(site):
+    group = new_name("staff")
+    member, namesake = site.add([group], name="Eva Kern"), site.add(name="Ida Roth")
+    text = f"login,name,groups\n{member},Eva Kern,{group}\n{namesake},Ida Roth,{group}\n"
+    preview = site.api("POST", "/v1/import?preview=true", text.encode())
+    assert preview["joined"] == 1 and [note["login"] for note in preview["notes"]] == [namesake]
+    for flags in (["--dry-run"], []):
+        assert f"get new groups and keep their passwords: {namesake};" in site.load(text, *flags).stderr
+
+
+# --- next year's list -----------------------------------------------------------------------------------------------
+
+
+def test_next_years_list_reports_old_groups_and_disabled_users_and_names_the_flags(site):
+    old, new = new_name("class"), new_name("class")
+    moves, returns, unlisted = site.add([old], name="Tim Aas"), site.add(disabled=True), site.add([old])
+    blocked = site.add(disabled=True)
+    text = f"login,name,groups,disabled\n{moves},,{new},\n{returns},,{new},\n{blocked},,{new},yes\n"
+    for flags in (["--dry-run"], []):
+        done = site.load(text, "--update", *flags)
+        assert done.returncode == DONE and f": {moves} ({old}); --replace-groups" in done.stderr, done
+        assert f"stay disabled: {returns}; --enable-listed" in done.stderr
+    assert site.groups(moves) == {old, new} and site.user(returns)["disabled"]
+    assert site.user(moves)["name"] == "Tim Aas", "An empty cell keeps the name."
+    notes = site.api("POST", "/v1/import?preview=true", text.encode())["notes"]
+    assert [(note["login"], "--enable-listed" in note["why"]) for note in notes] == [(returns, True)]
+
+    assert f"leave   {moves}  {old}" in site.load(text, "--replace-groups", "--dry-run").stdout
+    done = site.load(text, "--replace-groups", "--enable-listed")
+    assert done.returncode == DONE and "stay" not in done.stderr, done
+    assert site.groups(moves) == {new} and site.groups(unlisted) == {old}
+    assert "disabled" not in site.user(returns) and site.user(blocked)["disabled"]
+
+
+# --- the same checks in the import, the dry run and the preview -------------------------------------------------------
+
+
+def test_an_admin_in_the_file_is_named_and_the_import_continues(site):
+    boss, logins = site.add_admin(name="Ida Roth"), [new_name() for _ in range(20)]
+    text = (f"login,name,admin\n{boss},Ida Kern,yes\n{new_name()},New Admin,yes\n" +
+            "".join(f"{login},User,\n" for login in logins))
+    for flags in (["--dry-run"], []):
+        done = site.load(text, "--update", "--columns", "admin=admin", *flags)
+        assert done.returncode == REFUSED and refused_lines(done) == {2, 3} and "admin token cannot" in done.stderr, done
+    assert all(site.user(login) for login in logins)
+    assert site.load(f"login,name,admin\n{boss},Ida Roth,yes\n", "--columns", "admin=admin").returncode == DONE
+
+
+def test_a_line_that_needs_an_admin_does_not_stop_an_import_without_one(site):
+    login = new_name()
+    for flags in (["--dry-run"], []):
+        done = site.load(f"login,disabled\n{new_name()},yes\n{login},\n", *flags, HERALD_TOKEN=None)
+        assert done.returncode == REFUSED and "line 2: only an admin" in done.stderr, done
+    assert site.user(login)
+
+
+@pytest.mark.parametrize("way", ["command", "HTTP"])
+def test_the_dry_run_and_the_preview_refuse_the_lines_that_the_import_refuses(site, way):
+    taken, twice = f"{new_name()}@example.org", f"{new_name()}@example.org"
+    uuid = site.user(site.add(email=taken, email_verified=True))["uuid"]
+    past = {"created_at": "2020-01-01T00:00:00.000Z", "modified_at": "2020-01-01T00:00:00.000Z", "created_from": ""}
+    fresh = uuid[:-8] + "0000000"
+    good = [{"uuid": fresh + "1", **past, "email": twice, "email_verified": True}]
+    bad = [{"name": "Line\nbreak"}, {"name": "n" * 257}, {"login": "anonymous"}, {"login": "two words"}, {"email": "nobody"},
+           {"groups": ["two  spaces"]}, {"password": "short"}, {"password_hash": "$9$unknown"},
+           {"email": taken, "email_verified": True}, {"uuid": uuid, **past}, {"uuid": "no uuid", **past},
+           {"uuid": fresh + "1", **past}, {"uuid": fresh + "2", **past, "admin": True},
+           {"uuid": fresh + "3", **past, "email": twice, "email_verified": True}]
+    lines = [{"login": new_name(), **fields} for fields in good + bad + [{}]]
+    text, expected = "".join(json.dumps(line) + "\n" for line in lines), set(range(2, len(bad) + 2))
+    for trial in (True, False):
+        if way == "command":
+            done = site.load(text, "--json", *(["--dry-run"] if trial else []), name="users.jsonl")
+            created, refused = json.loads(done.stdout)["created"], refused_lines(done)
+        else:
+            created, refused, after = 0, set(), ""
+            while after is not None:
+                query = "&preview=true" if trial else after and f"&after={after}"
+                result = site.api("POST", f"/v1/import?file=users.jsonl{query}", text.encode())
+                created, after = created + result["made"], result["next"]
+                refused |= {line["line"] for line in result["lines"]}
+        assert (created, refused) == (2, expected), trial
+    assert [bool(site.user(line["login"])) for line in lines[5:]] == [False] * (len(lines) - 6) + [True]
+
+
+def test_a_dry_run_lists_the_groups_and_a_preview_the_status(site):
+    login, group = new_name(), new_name("class")
+    text = f"login,groups,disabled\n{login},{group},yes\n"
+    assert f"join    {login}  {group}" in site.load(text, "--dry-run").stdout
+    preview = site.api("POST", "/v1/import?preview=true", text.encode())
+    assert preview["disabled"] == 1 and preview["first"][0]["disabled"]
+
+
+def test_the_preview_of_a_file_without_a_heading_shows_no_password(site):
+    preview = site.api("POST", "/v1/import?preview=true", b"iroth,Ida Roth,quiet harbour\nekern,Eva Kern,quiet meadow\n")
+    assert "quiet" not in json.dumps(preview) and "first line" in preview["trouble"]
+
+
+# --- exports --------------------------------------------------------------------------------------------------------
+
+
+def test_a_csv_export_and_the_mirror_have_a_column_for_every_value_in_use(start, home):
+    here, there = Site(start(), home), Site(start(), home)
+    usual = "login,name,uuid,created_at,modified_at,created_from"
+
+    def heading():
+        return here.run("export", "--format", "csv").stdout.splitlines()[0]
+    here.add()
+    assert heading() == usual
+    mirror, table = start.keep(Command(home, "mirror", home / "mirror", **here.environment)), home / "mirror" / "accounts.csv"
+    eventually(table.exists, "the mirror is written")
+    here.add(disabled=True)
+    assert heading() == usual + ",disabled"
+    here.add(["7b"], email="ida@example.org", email_verified=True)
+    assert heading() == usual + ",email,email_verified,disabled,groups"
+    assert here.run("export", home / "all.csv").returncode == there.run("import", home / "all.csv").returncode == DONE
+    assert there.run("export").stdout == here.run("export").stdout
+    eventually(lambda: table.read_bytes() == (home / "all.csv").read_bytes(), "the mirror has the same columns")
+    mirror.close()
+
+    here.add_admin()
+    assert "have a value: admin;" in here.run("export", "--format", "csv").stderr
+    assert "have a value: email_verified, disabled, admin, groups;" in here.run(
+        "export", "--format", "csv", "--columns", "login,email").stderr
+    assert "creates every user enabled" in here.run("export", HERALD_TOKEN=None).stderr
+
+
+def test_an_export_with_settings_carries_mutes_speakers_and_empty_groups(start, home):
+    here, there = Site(start(), home), Site(start(), home)
+    muted, lead = here.add(["7b", "news", "closed"], password=OLD), here.add(["7b", "news", "leads"], password=OLD)
+    clash = here.add(["7b"], name="Ida Roth")
+    for words in (["mute", "7b", muted, clash], ["speakers", "news", "leads"], ["add", "next year"], ["add", "gone"],
+                  ["speakers", "closed", "gone"], ["delete", "gone"]):
+        assert here.run("group", *words).returncode == DONE
+    plain = here.run("export")
+    assert all("login" in json.loads(line) for line in plain.stdout.splitlines())
+    assert "left out: mutes, speakers and empty groups" in plain.stderr and "--settings" in plain.stderr
+    done = here.run("export", home / "all.jsonl", "--settings", "--with-secrets")
+    assert done.returncode == DONE and "left out" not in done.stderr
+
+    there.api("POST", "/v1/identities", {"login": clash, "name": "Someone else"})
+    assert "would apply group settings: 5" in there.run("import", home / "all.jsonl", "--dry-run").stderr
+    assert there.api("GET", "/v1/groups")["groups"] == []
+    for _ in range(2):
+        done = there.run("import", home / "all.jsonl")
+        assert "applied group settings: 4" in done.stderr and "the muted user is not a member" in done.stderr, done
+    assert there.groups(clash) == set()
+    assert {group["name"] for group in there.api("GET", "/v1/groups")["groups"]} == {"7b", "news", "closed", "leads", "next year"}
+
+    def may_post(login, group):
+        return there.request("POST", f"/v1/activities?to={group}", {"type": "Note"}, user=(login, OLD)).status < 300
+    assert [may_post(muted, group) for group in ("7b", "news", "closed")] == [False] * 3
+    assert may_post(lead, "7b") and may_post(lead, "news")
+
+
+# --- generated passwords ----------------------------------------------------------------------------------------------
+
+
+def passwords_of_the_command(site):
+    sheet = site.home / "sheet.csv"
+    assert site.load("login\n" + "".join(f"{new_name()}\n" for _ in range(12)), "--passwords", sheet).returncode == DONE
+    return [row["password"] for row in csv.DictReader(sheet.read_text(encoding="utf-8-sig").splitlines())]
+
+
+def passwords_of_the_web_ui(_):
+    source = re.search(r"function newPassword\(.*?\n}", (ROOT / "src/web/person.js").read_text(), re.S)[0]
+    script = f"{source}; for (let i = 0; i < 2000; i++) console.log(newPassword());"
+    return subprocess.run(["node", "-e", script], capture_output=True, text=True, check=True, timeout=60).stdout.split()
+
+
+@pytest.mark.parametrize("generate, pairs", [(passwords_of_the_command, 40), (passwords_of_the_web_ui, 56)])
+def test_generated_passwords_have_no_letters_and_57_bits(site, generate, pairs):
+    """Five independent groups of 8 * 7 * 7 * 7 values are 57 bits. A digit can be followed by any of the seven others, which
+    makes 56 pairs; the command's smaller sample shows about 54 of them."""
+    passwords = generate(site)
+    assert all(re.fullmatch(r"[2-9]{4}(-[2-9]{4}){4}", one) and not re.search(r"(.)\1", one) for one in passwords), passwords[:5]
+    assert len(set(passwords)) == len(passwords) and all(len(set(one.split("-"))) > 2 for one in passwords)
+    assert len({pair for one in passwords for pair in re.findall(r"(?=(\d\d))", one)}) >= pairs
