@@ -39,10 +39,10 @@
 #define NODE_GREETING_MS 500u   // silence after our AUTHENTICATE that means: accepted, by a plain server
 #define NODE_MEMBER_MS   2000u  // the same for a member, which always says something: then it hangs
 #define NODE_MUTE_MS     15000u // or three intervals: a parent that has not said a word by then hangs
-#define NODE_KIND_MS     5000u  // a new plain server is asked how it answers locks (node_kind.c)
-#define NODE_ASKED_SIZE  (LOGIN_MAX_CHARS + 2)
-#define NODE_GONE_MAX    1024u // for each link: more are ignored
-#define NODE_UNANSWERED  2u    // registrations in a row without its answer: then a server is not waited for
+#define NODE_KIND_MS     5000u  // a new plain server is asked how it answers locks (node_probe.c)
+#define NODE_PROBES_MAX  64u    // per link, because each probe leaves a name on the third-party servers
+#define NODE_GONE_MAX    1024u  // for each link: more are ignored
+#define NODE_UNANSWERED  2u     // registrations in a row without its answer: then a server is not waited for
 #define NODE_ORIGINS_MAX 65536u
 #define NODE_OURS        0u    // the origin of what we publish ourselves
 #define NODE_LIST_MS     2000u // so long a neighbour may take to say again what we lack
@@ -50,19 +50,26 @@
 
 enum node_link_state { NODE_LINK_GREETING, NODE_LINK_UP };
 
+struct node_probe {                 // See node_probe.c.
+    char name[LOGIN_MAX_CHARS + 2]; // requested by the latest probe
+    unsigned sent, answers;         // probes on this link; answers to the latest probe
+    bool pending;                   // The answers are counted at count_at_ms.
+    uint64_t count_at_ms;
+    enum { NODE_ANSWERS_UNKNOWN, NODE_ANSWERS_ONCE, NODE_ANSWERS_EACH } style; // for several servers
+};
+
 struct node_link {
     uint32_t id; // given by the owner, never reused
     enum node_link_state state;
     bool dialled, herald, quiet;
-    bool greeted_herald;         // our AUTHENTICATE declared us Herald
-    bool announced;              // any announce was heard on it
-    bool mute;                   // its silence was taken for consent, and it has not said a word since
-    bool leaving;                // it said goodbye
-    bool signs;                  // LOCK_ALLOWED with "server" has come by it
-    bool bare;                   // and without
-    char asked[NODE_ASKED_SIZE]; // the name that it was asked for to learn that; empty: none yet
-    bool has_port,
-        one_answer; // it has said where it listens; it wants one LOCK_ALLOWED for all (node_kind.c)
+    bool greeted_herald;     // our AUTHENTICATE declared us Herald
+    bool announced;          // any announce was heard on it
+    bool mute;               // its silence was taken for consent, and it has not said a word since
+    bool leaving;            // it said goodbye
+    bool signs;              // LOCK_ALLOWED with "server" has come by it
+    bool bare;               // and without
+    bool first_port_is_text; // of the first announcement, which on a child's link is the child's own
+    struct node_probe probe;
     char (*gone)[PEER_ID_MAX + 1]; // servers that were announced to it, and will not answer it any more
     size_t gone_count;
     bool no_secrets;     // its lock messages have come without "secret"

@@ -1,23 +1,15 @@
 // How a server of others takes the answers to its LOCK_REQUESTs. We cannot ask; what it says tells:
 //
-//  - One closes at a LOCK_ALLOWED that has no `server`, another at one that has: each is answered as it answers. A peer that
-//    registers a name before it has answered anything would be the first to get one, so a newcomer is asked for a name:
-//
-//      up ──NODE_KIND_MS, it has announced itself──► LOCK_REQUEST ──► LOCK_ALLOWED
-//
-//    The name stays with it. To take it back takes LOCK_DENIED, after which some hear nothing any more. So it is one
-//    that is too long to be anybody's: no Herald behind it keeps it. Who took the member `herald` in our greeting minds
-//    no member, and is given `server` unless it answers without.
+//  - Some servers close the link when LOCK_ALLOWED lacks `server`, and others when it has that field. Each gets the form that
+//    it uses itself, which a probe (node_probe.c) finds out. A parent that accepted the field `herald` in our handshake
+//    tolerates unknown fields, so it gets `server` until it answers without it.
 //  - Most want a permission of each server that was ever announced to them. Those that are gone cannot give it: we do.
 //  - One wants a single permission of each link, and hears nothing after a second one. It is the one that announces its port
 //    as a text. It gets ours, when all behind us have given theirs.
 #include "tree/node_private.h"
 
-#include "base/log.h"
 #include "tree/lock_seen.h"
 
-#include <assert.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -36,64 +28,46 @@ bool node_kind_signs(const struct node *node, const struct node_link *link) {
     return link->herald || link->signs || (!link->bare && link_minds_nothing(link));
 }
 
-bool node_kind_heard(struct node_link *link, const struct message *message) {
+bool node_kind_is_known(const struct node *node, const struct node_link *link) {
+    return link->signs || link->bare || link_minds_nothing(link) ||
+           node->settings->lock_allowed_server != LOCK_SERVER_AUTO;
+}
+
+void node_kind_heard(struct node_link *link, const struct message *message) {
     if (message->command == COMMAND_LOCK_ALLOWED)
         *(message->server.ptr != NULL ? &link->signs : &link->bare) = true;
-    return link->asked[0] != '\0' && str_equal_text(message->username, link->asked);
-}
-
-static void kind_ask(struct node *node, struct node_link *link) {
-    static const char question[] = "herald-asks-how-you-allow-a-name-";
-    static_assert(sizeof question - 1 + NODE_MADE_SIZE - 1 == LOGIN_MAX_CHARS + 1, "a login");
-    char made[NODE_MADE_SIZE], number[16];
-    snprintf(number, sizeof number, "%u", link->id);
-    node_made_secret(node, str_of(number), made);
-    snprintf(link->asked, sizeof link->asked, "%s%s", question, made);
-    log_debug(L_MSG("asking a server for a name, to see how it answers"), L_STR("peer", link->address),
-              L_STR("login", link->asked));
-    node_made_secret(node, str_of(link->asked), made);
-    buf_truncate(&node->line, 0);
-    if (message_write_lock(&node->line, COMMAND_LOCK_REQUEST, str_of(link->asked), str_of(made),
-                           (struct str){0}) == 0)
-        node_send(node, link);
-}
-
-static uint64_t kind_deadline(const struct node *node, const struct node_link *link) {
-    bool settled = link->herald || link->signs || link->bare || link_minds_nothing(link) ||
-                   node->settings->lock_allowed_server != LOCK_SERVER_AUTO;
-    if (settled || link->state != NODE_LINK_UP || !link->announced || link->asked[0] != '\0')
-        return UINT64_MAX;
-    return link->since_ms + NODE_KIND_MS;
-}
-
-void node_kinds_tick(struct node *node, uint64_t now_ms) {
-    struct node_link *link, *next;
-    HASH_ITER(hh, node->links, link, next) {
-        if (kind_deadline(node, link) <= now_ms) kind_ask(node, link);
-    }
-}
-
-uint64_t node_kinds_deadline(const struct node *node) {
-    uint64_t soonest = UINT64_MAX;
-    struct node_link *link, *next;
-    HASH_ITER(hh, node->links, link, next) {
-        uint64_t deadline = kind_deadline(node, link);
-        if (deadline < soonest) soonest = deadline;
-    }
-    return soonest;
 }
 
 // --- one for each, or one for all --------------------------------------------------------------------------
 
-// A child announces itself before others; of a parent we know where it listens.
-void node_kind_announced(struct node_link *link, const struct message *message) {
-    if (link->has_port) return;
+// Decides whether the parent is a server that announces its port as a string. An announcement does not reveal whether it is
+// the parent's own or was forwarded. The dialled port is only a hint, because it may be a forwarded port, and because
+// servers on different hosts may use the same port.
+static bool parent_port_is_text(const struct node *node, const struct node_link *link) {
     struct str host, port;
-    uint64_t number;
+    uint64_t dialled = 0;
+    size_t all = 0, all_text = 0, matching = 0, matching_text = 0;
     address_cut(str_of(link->address), &host, &port);
-    if (link->dialled && (!text_parse_u64(port, &number) || number != message->port)) return;
-    link->has_port = true;
-    link->one_answer = message->port_is_text;
+    if (!text_parse_u64(port, &dialled)) dialled = 0;
+    struct peer *peer, *next;
+    HASH_ITER(hh, node->peers.table, peer, next) {
+        if (peer->link != link->id) continue;
+        all++;
+        all_text += peer->port_is_text;
+        matching += peer->port == dialled;
+        matching_text += peer->port == dialled && peer->port_is_text;
+    }
+    if (all_text == 0 || all_text == all) return all_text > 0;
+    if (matching > 0 && matching_text == matching) return true;
+    // A server that wants one answer also sends one answer.
+    if (link->probe.style != NODE_ANSWERS_UNKNOWN) return link->probe.style == NODE_ANSWERS_ONCE;
+    // In doubt, send one answer. Too few answers fail one registration, but too many silence the parent for good.
+    return matching == 0 || matching_text > 0;
+}
+
+bool node_kind_wants_one_answer(const struct node *node, const struct node_link *link) {
+    if (link->herald) return false;
+    return link->dialled ? parent_port_is_text(node, link) : link->first_port_is_text;
 }
 
 // How many permissions a registration waits for from behind the link.
@@ -109,7 +83,7 @@ static size_t link_owes(const struct node *node, const struct node_link *link) {
 }
 
 bool node_kind_is_told(struct node *node, const struct node_link *link, const struct lock_answer *answer) {
-    if (!link->one_answer || link->herald) return true;
+    if (!node_kind_wants_one_answer(node, link)) return true;
     struct node_link *other, *next;
     HASH_ITER(hh, node->links, other, next) {
         if (other != link && lock_seen_permissions(&node->locks, answer, other->id) < link_owes(node, other))

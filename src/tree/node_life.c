@@ -165,7 +165,7 @@ void node_tick(struct node *node, uint64_t now_ms) {
     if (node->catching_up) node_lists_turn(node, now_ms);
     peers_expire(&node->peers, now_ms, peer_forgotten, node);
     locks_tick(&node->locks, now_ms);
-    node_kinds_tick(node, now_ms);
+    node_probes_tick(node, now_ms);
     node_rounds_tick(node, now_ms);
     node_circle_tick(node, now_ms);
     const struct settings_target *target = tree_dial(&node->tree, target_refused, node, now_ms);
@@ -184,7 +184,7 @@ uint64_t node_deadline(const struct node *node) {
     when = least(when, node->lists_ms);
     when = least(when, peers_deadline(&node->peers));
     when = least(when, node_rounds_deadline(node));
-    when = least(when, node_kinds_deadline(node));
+    when = least(when, node_probes_deadline(node));
     if (node->circle.cut_ms != 0) when = least(when, node->circle.cut_ms);
     return least(when, locks_deadline(&node->locks));
 }

@@ -93,7 +93,8 @@ static void node_allow(void *context, uint32_t to, const struct lock_answer *ans
     else if (!ours && !link->herald)
         said.server = answer->signer;
     link_tell(node, link, COMMAND_LOCK_ALLOWED, &said);
-    if (ours && !link->herald && !link->one_answer) link_allow_for_gone(node, link, answer);
+    if (ours && !link->herald && !node_kind_wants_one_answer(node, link))
+        link_allow_for_gone(node, link, answer);
 }
 
 // --- what we hear ------------------------------------------------------------------------------------------
@@ -110,15 +111,14 @@ static bool is_made(const struct node *node, const struct message *message) {
 enum node_result node_lock_heard(struct node *node, struct node_link *link, const struct message *message,
                                  uint64_t now_ms) {
     if (message->username.ptr == NULL) return NODE_TAKEN; // a peer sends such for each activity
-    if (node_kind_heard(link, message)) return NODE_TAKEN;
+    node_kind_heard(link, message);
+    if (node_probe_heard(node, link, message, now_ms)) return NODE_TAKEN;
     if (message->secret.ptr == NULL) link->no_secrets = true;
-    if (is_made(node, message)) {
-        struct message bare = *message;
-        bare.secret = (struct str){0};
-        locks_message(&node->locks, link->id, &bare, now_ms);
-    } else {
-        locks_message(&node->locks, link->id, message, now_ms);
-    }
+    struct message taken = *message;
+    if (is_made(node, message)) taken.secret = (struct str){0};
+    locks_message(&node->locks, link->id, &taken, now_ms);
+    if (taken.command == COMMAND_LOCK_ALLOWED && !link->herald)
+        node_probe_allowed(node, link, &taken, now_ms);
     return NODE_TAKEN;
 }
 

@@ -62,7 +62,7 @@ static enum node_result on_announce(struct node *node, struct node_link *link, c
         node_circle_seen(node, link, NULL, now_ms);
         return NODE_TAKEN;
     }
-    node_kind_announced(link, message);
+    if (!link->announced) link->first_port_is_text = message->port_is_text;
     link->announced = true;
     link->heard_ms = now_ms;
     struct peer *peer;
@@ -80,6 +80,7 @@ static enum node_result on_announce(struct node *node, struct node_link *link, c
     if (heard == PEERS_NEW && link->herald) node_must_speak(node, peer);
     if (heard == PEERS_NEW) node_is_back(node, peer);
     peer->herald = link->herald;
+    peer->port_is_text = message->port_is_text;
     announce_check_way(node, link, peer, message->resumes != 0);
     node->ops->server_heard(node->context, peer, now_ms);
     announce_check_circle(node, link, peer, now_ms);

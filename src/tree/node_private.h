@@ -1,5 +1,5 @@
 // Shared by the files of the node, from below: node.c (what all need), node_link.c (links), node_circle.c, node_hint.c, node_resume.c,
-// node_lock.c, node_kind.c, node_message.c (what links say), node_life.c (itself and time).
+// node_lock.c, node_kind.c, node_probe.c, node_message.c (what links say), node_life.c (itself and time).
 #pragma once
 
 #include "base/log.h"
@@ -58,15 +58,25 @@ void node_made_secret(const struct node *node, struct str username, char made[NO
 // --- node_kind.c
 bool node_kind_signs(const struct node *node,
                      const struct node_link *link); // it is sent LOCK_ALLOWED with `server`
-void node_kind_announced(struct node_link *link, const struct message *message); // by `link`
-// A lock message came by `link`. True: it is about our question, and done with.
-bool node_kind_heard(struct node_link *link, const struct message *message);
+bool node_kind_is_known(const struct node *node,
+                        const struct node_link *link); // node_kind_signs needs no probe
+bool node_kind_wants_one_answer(const struct node *node, const struct node_link *link);
+void node_kind_heard(struct node_link *link, const struct message *message); // for each lock message
 // Whether a permission, ours or another's, is to be told to `link`, which has asked for it.
 bool node_kind_is_told(struct node *node, const struct node_link *link, const struct lock_answer *answer);
 void node_is_gone(struct node *node, const struct peer *peer); // forgotten; node_forget tells it
 void node_is_back(struct node *node, const struct peer *peer);
-void node_kinds_tick(struct node *node, uint64_t now_ms);
-uint64_t node_kinds_deadline(const struct node *node);
+
+// --- node_probe.c
+// Returns true if the lock message belongs to the probe of `link` and needs no further handling.
+bool node_probe_heard(struct node *node, struct node_link *link, const struct message *message,
+                      uint64_t now_ms);
+// Call this after locks_message has handled a LOCK_ALLOWED from a third-party server. It adds the answers of the servers
+// that this answer represents.
+void node_probe_allowed(struct node *node, struct node_link *link, const struct message *message,
+                        uint64_t now_ms);
+void node_probes_tick(struct node *node, uint64_t now_ms);
+uint64_t node_probes_deadline(const struct node *node);
 
 // --- node_circle.c
 void node_circle_init(struct node *node);

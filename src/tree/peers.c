@@ -85,6 +85,7 @@ enum peers_heard peers_hear(struct peers *peers, uint32_t link, struct str id, u
         heard = PEERS_CHANGED;
     }
     peer_heard_by_turns(peers, peer, link, now_ms);
+    if (peer->link != link) peer->answer = PEER_ANSWER_UNKNOWN;
     peer->link = link;
     peer->load = load;
     peer->port = port;

@@ -19,10 +19,15 @@
 #define PEERS_MAX_PER_LINK     (PEERS_MAX / 2) // by one link: one that invents servers leaves room for the others
 #define PEERS_FORGET_INTERVALS 3u
 
+// Whether the LOCK_ALLOWED of a server behind a third-party server reaches us. See node_probe.c.
+enum peer_answer { PEER_ANSWER_UNKNOWN, PEER_ANSWER_PROBING, PEER_ANSWER_ARRIVES, PEER_ANSWER_REPRESENTED };
+
 struct peer {
     char id[PEER_ID_MAX + 1];
     char hostname[ADDRESS_HOST_MAX + 1];
     uint16_t port;
+    bool port_is_text; // The announcement had the port as a JSON string.
+    enum peer_answer answer;
     uint64_t load;
     uint32_t link;      // it was heard through
     bool herald;        // that link is a Herald's

@@ -247,3 +247,47 @@ def test_who_wants_one_answer_is_given_one_when_all_have_allowed(start, dial, ki
     assert east.registers(new_name(), new_secret())
     assert not east.registers(taken, new_secret())
     assert server.registers(new_name(), new_secret())
+
+
+def test_a_parent_behind_a_forwarded_port_gets_one_answer(start, dial, parent):
+    """Registration locks: the parent announces port "4001", and Herald has dialled another port."""
+    up = parent()
+    server = start(parent=up)
+    west, east = Foreign("one answer"), Foreign("strict")
+    west.join(up.accept(server.secret))
+    east.join(dial(server))
+    all_know_each_other(server, west, east)
+    name = new_name()
+    assert west.registers(name, new_secret())
+    assert server.registers(new_name(), new_secret())
+    assert west.told.count(("LOCK_ALLOWED", name)) == 1
+
+
+def answer_for_subtree(link, other):
+    """Acts as a third-party server that forwards a lock request and returns only the verdict of the server behind it."""
+    try:
+        while wait_for(link.sock, select.POLLIN, 60) and (message := Connection.receive(link)) is not None:
+            if message["command"] == "LOCK_ALLOWED":
+                other.allow(message["username"], message["secret"])
+            else:
+                other.send(dict(message))
+    except (AssertionError, OSError, ValueError):  # The test has closed the link.
+        pass
+
+
+def test_one_answer_for_a_subtree_completes_the_first_registration(start, dial, parent):
+    """Registration locks: in the chain Herald, third-party server, Herald, both ends register at the first attempt."""
+    up = parent()
+    top, bottom = start(register_timeout="12s"), start(parent=up, register_timeout="12s")
+    upper, lower = dial(top), up.accept(bottom.secret)
+    lower.id = upper.id
+    for link, other in ((upper, lower), (lower, upper)):
+        link.is_asked = True
+        link.keep_announcing(load=1000, port="4001")
+        threading.Thread(target=answer_for_subtree, args=(link, other), daemon=True).start()
+    for server in (top, bottom):
+        server.wait_log(msg="server heard", count=2)
+    for server, other in ((top, bottom), (bottom, top)):
+        name, secret = new_name(), new_secret()
+        assert server.registers(name, secret)
+        other.client().login(name, secret)

@@ -239,6 +239,131 @@ static void who_wants_one_answer_is_told_when_all_have_allowed(void **state) {
     end(stage);
 }
 
+// --- a server that answers for the servers behind it -------------------------------------------------------
+
+// Copies the name of the probe that was sent on link 1.
+static void probe_name(struct stage *stage, char name[80]) {
+    const char *at = strstr(stage->transcript, "herald-asks-");
+    assert_non_null(at);
+    assert_true(str_copy((struct str){at, strcspn(at, "\"")}, name, 80));
+    forget_acts(stage);
+}
+
+static void allow_probe(struct stage *stage, const char *name) {
+    char line[256];
+    snprintf(line, sizeof line, ALLOWED("%s"), name);
+    say(stage, 1, line);
+}
+
+static void wait_for_the_count(struct stage *stage) {
+    pass(stage, stage->settings.register_timeout_ms / 4);
+}
+
+// Link 1 leads to "x" and "far", and link 2 to a Herald server. The probe on link 1 has had one answer.
+static struct stage *probed_subtree(char name[80]) {
+    struct stage *stage = begin();
+    plain_child(stage, 1);
+    herald_child(stage, 2, "herald");
+    say(stage, 1, ANNOUNCE("x"));
+    say(stage, 1, ANNOUNCE("far"));
+    pass(stage, NODE_KIND_MS);
+    probe_name(stage, name);
+    allow_probe(stage, name);
+    return stage;
+}
+
+// Returns how many answers the Herald server on link 2 gets for one answer from link 1.
+static size_t answers_forwarded(struct stage *stage, const char *name) {
+    char line[256];
+    snprintf(line, sizeof line, REQUEST("%s"), name);
+    say(stage, 2, line);
+    forget_acts(stage);
+    allow_probe(stage, name);
+    return (size_t)acts_with(stage, "send 2 {\"command\":\"LOCK_ALLOWED\"");
+}
+
+static void one_answer_counts_for_the_subtree_after_the_probe(void **state) {
+    (void)state;
+    char name[80];
+    struct stage *stage = probed_subtree(name);
+    assert_int_equal(answers_forwarded(stage, "al"), 1);
+    wait_for_the_count(stage);
+    assert_int_equal(answers_forwarded(stage, "bo"), 2);
+    assert_int_equal(acts_with(stage, "send 2 " SIGNED("bo", "far")), 1);
+    end(stage);
+}
+
+static void a_server_that_forwards_answers_represents_no_other_server(void **state) {
+    (void)state;
+    for (int late = 0; late < 2; late++) {
+        char name[80];
+        struct stage *stage = probed_subtree(name);
+        if (late) wait_for_the_count(stage);
+        allow_probe(stage, name);
+        if (!late) wait_for_the_count(stage);
+        assert_int_equal(answers_forwarded(stage, "al"), 1);
+        end(stage);
+    }
+}
+
+static void a_represented_server_that_answers_is_waited_for_again(void **state) {
+    (void)state;
+    char name[80];
+    struct stage *stage = probed_subtree(name);
+    wait_for_the_count(stage);
+    assert_int_equal(answers_forwarded(stage, "al"), 2);
+    say(stage, 1, ALLOWED("al"));
+    assert_int_equal(answers_forwarded(stage, "bo"), 1);
+    end(stage);
+}
+
+static void a_server_that_joins_later_is_waited_for_until_it_was_probed(void **state) {
+    (void)state;
+    char name[80];
+    struct stage *stage = probed_subtree(name);
+    wait_for_the_count(stage);
+    say(stage, 1, ANNOUNCE("later"));
+    assert_int_equal(answers_forwarded(stage, "al"), 1);
+    pass(stage, 0);
+    probe_name(stage, name);
+    allow_probe(stage, name);
+    wait_for_the_count(stage);
+    assert_int_equal(answers_forwarded(stage, "bo"), 3);
+    end(stage);
+}
+
+// Returns how many answers the parent on link 1 gets when the child on link 2 allows the name too.
+static size_t answers_to_parent(struct stage *stage, const char *name) {
+    char line[256];
+    forget_acts(stage);
+    snprintf(line, sizeof line, REQUEST("%s"), name);
+    say(stage, 1, line);
+    snprintf(line, sizeof line, ALLOWED("%s"), name);
+    say(stage, 2, line);
+    return (size_t)acts_with(stage, "send 1 {\"command\":\"LOCK_ALLOWED\"");
+}
+
+static void a_parent_behind_a_forwarded_port_gets_the_answers_that_it_expects(void **state) {
+    (void)state;
+    for (size_t answers = 1; answers <= 2; answers++) {
+        char name[80];
+        struct stage *stage = begin_with("p");
+        pass(stage, 0);
+        node_linked_out(&stage->node, 1, "192.0.2.2:9000", stage->now);
+        say(stage, 1, ANNOUNCE("number"));
+        say(stage, 1, ANNOUNCE_TEXT("text"));
+        plain_child(stage, 2);
+        say(stage, 2, ANNOUNCE("child"));
+        assert_int_equal(answers_to_parent(stage, "al"), 1);
+        pass(stage, NODE_KIND_MS);
+        probe_name(stage, name);
+        for (size_t i = 0; i < answers; i++) allow_probe(stage, name);
+        wait_for_the_count(stage);
+        assert_int_equal(answers_to_parent(stage, "bo"), answers);
+        end(stage);
+    }
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(who_signs_is_told_who_allowed),
@@ -253,6 +378,11 @@ int main(void) {
         cmocka_unit_test(one_that_refused_our_greeting_is_not),
         cmocka_unit_test(we_allow_for_those_who_were_announced_and_are_gone),
         cmocka_unit_test(who_wants_one_answer_is_told_when_all_have_allowed),
+        cmocka_unit_test(one_answer_counts_for_the_subtree_after_the_probe),
+        cmocka_unit_test(a_server_that_forwards_answers_represents_no_other_server),
+        cmocka_unit_test(a_represented_server_that_answers_is_waited_for_again),
+        cmocka_unit_test(a_server_that_joins_later_is_waited_for_until_it_was_probed),
+        cmocka_unit_test(a_parent_behind_a_forwarded_port_gets_the_answers_that_it_expects),
     };
     return cmocka_run_group_tests_name("node's kinds", tests, NULL, NULL);
 }
