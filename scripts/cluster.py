@@ -86,6 +86,14 @@ class Member:
             time.sleep(0.02)
 
 
+def report(text: str) -> None:
+    """Prints a line. If the reader has closed the pipe, as `head` does, the command still finishes its work."""
+    try:
+        print(text, flush=True)
+    except BrokenPipeError:
+        os.dup2(os.open(os.devnull, os.O_WRONLY), sys.stdout.fileno())
+
+
 def etcd() -> str:
     """The program to name, when the path has none."""
     given = os.environ.get("HERALD_ETCD", "")
@@ -132,7 +140,7 @@ def join(member: Member) -> None:
 def let_in(member: Member) -> None:
     join(member)
     member.await_ready()
-    print(f"member {member.number} serves at {member.http}")
+    report(f"member {member.number} serves at {member.http}")
 
 
 def up(count: int, data: str) -> None:
@@ -184,13 +192,13 @@ def await_voters(member: Member) -> None:
 def tell() -> None:
     """How to talk to them."""
     servers = ",".join(member.http for member in members())
-    print(f"""
+    report(f"""
 {len(members())} members serve, each everything: accounts that one has made are at all of them. Open any in a browser, or:
 
     export HERALD_SERVERS={servers}
-    ./scripts/env build/herald create alice --password wonder
+    build/herald create alice --password wonder
     ./scripts/cluster kill 1
-    ./scripts/env build/herald lookup alice
+    build/herald lookup alice
     ./scripts/cluster status
     ./scripts/cluster heal
 """)
@@ -210,12 +218,12 @@ def add() -> None:
 def status() -> None:
     for member in members():
         pid = member.pid()
-        print(f"member {member.number}: {member.http}, {f'process {pid}' if pid else 'not running'}")
+        report(f"member {member.number}: {member.http}, {f'process {pid}' if pid else 'not running'}")
     for member in members():
         if member.pid():
             said = herald("cluster", "status", "--server", member.http)
             if said.returncode == 0:
-                print(said.stdout, end="")
+                report(said.stdout.removesuffix("\n"))
                 return
 
 
@@ -225,7 +233,7 @@ def kill(number: int) -> None:
         sys.exit(f"member {number} is not running")
     os.kill(pid, signal.SIGKILL)
     await_end([pid])
-    print(f"member {number} is dead; scripts/cluster heal starts it again")
+    report(f"member {number} is dead; scripts/cluster heal starts it again")
 
 
 def heal() -> None:
@@ -234,7 +242,7 @@ def heal() -> None:
         member.start()
     for member in away:
         member.await_ready()
-        print(f"member {member.number} {'was taken out meanwhile' if member.is_out() else 'is back'}")
+        report(f"member {member.number} {'was taken out meanwhile' if member.is_out() else 'is back'}")
 
 
 def await_end(pids: list[int]) -> None:

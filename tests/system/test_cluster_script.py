@@ -25,11 +25,12 @@ def play(tmp_path):
     environment = os.environ | {"CLUSTER_FOLDER": str(tmp_path / "cluster"), "CLUSTER_PORT": str(reserve_ports(60)),
                                 "HERALDD": str(binary())}
 
-    def command(*words, status=0):
+    def command(*words, status=0, stdout=subprocess.PIPE):
         done = subprocess.run([sys.executable, "-B", str(ROOT / "scripts" / "cluster.py"), *words], env=environment,
-                              text=True, capture_output=True, timeout=120, check=False)
-        assert done.returncode == status, done.stdout + done.stderr
-        return done.stdout + done.stderr
+                              text=True, stdout=stdout, stderr=subprocess.PIPE, timeout=120, check=False)
+        output = (done.stdout or "") + done.stderr
+        assert done.returncode == status, output
+        return output
     yield command
     command("down")
     assert not (tmp_path / "cluster").exists()
@@ -80,3 +81,12 @@ def test_more_members_than_the_first_token_lets_in(play):
     assert "at least one member" in play("up", "0", status=1)
     assert "4 members serve" in play("up", "4")
     assert play("status").count("process ") == 4
+
+
+def test_a_closed_pipe_causes_no_traceback_and_the_work_is_finished(play):
+    reader, writer = os.pipe()
+    os.close(reader)
+    with open(writer, "wb") as pipe:
+        assert play("up", "1", stdout=pipe) == ""
+        assert play("status", stdout=pipe) == ""
+    assert "process " in play("status")

@@ -6,6 +6,7 @@
 
 import os
 import re
+import shlex
 import shutil
 import sys
 from collections.abc import Iterator
@@ -19,9 +20,11 @@ from herald_harness.server import REPORTS, reserve_ports
 
 PAGE = ROOT / "docs" / "demonstrations.md"
 PATIENCE = 90.0
+# The page may call only these programs, which every Linux system has, besides Herald's own.
+HOST_TOOLS = ["base32", "bash", "cat", "grep", "head", "sleep", "sort", "tail", "timeout", "tr"]
 
-pytestmark = pytest.mark.skipif(not (os.environ.get("HERALD_ETCD") or shutil.which("etcd")) or not shutil.which("nc"),
-                                reason="there is no etcd (tests/house/etcd.py fetches one), or no nc")
+pytestmark = pytest.mark.skipif(not (os.environ.get("HERALD_ETCD") or shutil.which("etcd")),
+                                reason="there is no etcd (tests/house/etcd.py fetches one)")
 
 
 def steps() -> list[Step]:
@@ -43,8 +46,14 @@ class Place:
         self.build.mkdir()
         self.members = reserve_ports(60)
         self.ports = {"3780": str(reserve_port()), "3790": str(reserve_port())}
-        self.programs = {"./scripts/cluster": f"{sys.executable} -B scripts/cluster.py",
-                         "./scripts/env build/heraldd": str(binary()), "./scripts/env build/herald": str(herald())}
+        self.tools = folder / "tools"
+        self.tools.mkdir()
+        for name in HOST_TOOLS:
+            (self.tools / name).symlink_to(shutil.which(name) or name)
+        (self.tools / "heraldd").symlink_to(binary())
+        (self.tools / "herald").symlink_to(herald())
+        self.programs = {"./scripts/cluster": f"PATH={shlex.quote(os.environ['PATH'])} {sys.executable} -B scripts/cluster.py",
+                         "$PWD/build:$PATH": str(self.tools)}
 
     def here(self, text: str) -> str:
         for name, program in self.programs.items():
