@@ -2220,6 +2220,8 @@ components:
       required: [name, version, registration, anonymous, max_message, has_admin]
       properties:
         name: {type: string}
+        stream_port: {type: integer, description: The TCP port of the stream protocol.}
+        stream_tls: {type: boolean, description: Whether that port accepts TLS.}
         version: {type: string}
         registration: {enum: [open, admin], description: "This and the next two: as the options of these names say."}
         anonymous: {enum: [accept, refuse]}

@@ -26,7 +26,7 @@ struct walk {
     bool named;      // the command was
     bool only_words; // after `--`
     char **suspect;  // the word after a secret, perhaps a part of it: it is not shown
-    const char *host, *port;
+    const char *host, *port, *numport;
 };
 
 static bool is_suspect(const struct walk *walk) {
@@ -158,9 +158,9 @@ static int take_room(struct walk *walk, const char *value) {
                : 0;
 }
 
-static int take_port(struct walk *walk, const char *name, const char *value) {
+static int take_port(struct walk *walk, const char *name, const char *value, const char **text) {
     uint64_t port;
-    walk->port = value;
+    *text = value;
     if (text_parse_u64(str_of(value), &port) && port > 0 && port <= 65535) return 0;
     return wrong(walk, name, "needs a port, 1 to 65535");
 }
@@ -172,14 +172,19 @@ static int take_fingerprint(struct walk *walk, const char *value) {
     return wrong(walk, "--tls-fingerprint", "needs what heraldd prints at its start, SHA256: and 44 letters");
 }
 
-static int take_secret(struct walk *walk, char *value) {
-    walk->args->ask_secret = !value;
-    if (!value) return 0;
-    int status = args_set_secret(walk->args, str_of(value));
-    if (!value[0]) return wrong(walk, "--secret", "must not be empty; leave it out to be asked for it");
+// The password of a messaging command. `--secret=-` gives the password "-".
+static int take_secret(struct walk *walk, const char *name, char *value) {
+    struct args *args = walk->args;
+    bool literal = strcmp(name, "--secret") == 0 && value != walk->at[-1];
+    args->secret_option = name;
+    args->ask_secret = !value;
+    args->secret_on_stdin = value && !literal && strcmp(value, "-") == 0;
+    if (args->ask_secret || args->secret_on_stdin) return 0;
+    int status = args_set_secret(args, str_of(value));
+    if (!value[0]) return wrong(walk, name, "must not be empty; leave it out to be asked for it");
     secret_wipe(value, strlen(value)); // ps shows argv
     walk->suspect = walk->at;
-    return status ? wrong(walk, "--secret", "memory is out") : 0;
+    return status ? wrong(walk, name, "out of memory") : 0;
 }
 
 static int take_password(struct walk *walk, const char *name, char *value, struct args_password *password) {
@@ -205,6 +210,15 @@ static int take_password_file(struct walk *walk, const char *name, const char *v
     if (password->given || password->ask || password->line || password->file)
         return wrong(walk, name, "there can be one password only");
     password->file = value;
+    return 0;
+}
+
+static int take_own_password_file(struct walk *walk, const char *name, const char *value) {
+    struct args *args = walk->args;
+    if (!(CLI_IN_STREAM & (1u << args->command)))
+        return take_password_file(walk, name, value, &args->password);
+    args->secret_file = value;
+    args->secret_file_option = name;
     return 0;
 }
 
@@ -266,8 +280,9 @@ static int apply(struct walk *walk, enum cli_option option, const char *name, ch
     case CLI_OPTION_server:
     case CLI_OPTION_url: return add_servers(walk, value);
     case CLI_OPTION_remote_host: walk->host = value; return 0;
-    case CLI_OPTION_remote_port:
-    case CLI_OPTION_numport: return take_port(walk, name, value);
+    case CLI_OPTION_remote_port: return take_port(walk, name, value, &walk->port);
+    case CLI_OPTION_stream_port:
+    case CLI_OPTION_numport: return take_port(walk, name, value, &walk->numport);
     case CLI_OPTION_tls: args->tls = true; return 0;
     case CLI_OPTION_fingerprint: return take_fingerprint(walk, value);
     case CLI_OPTION_discover: args->discover = true; return 0;
@@ -275,10 +290,12 @@ static int apply(struct walk *walk, enum cli_option option, const char *name, ch
     case CLI_OPTION_authority: args->ca = value; return 0;
     case CLI_OPTION_user:
     case CLI_OPTION_asker: args->user = value; return 0;
-    case CLI_OPTION_secret: return take_secret(walk, value);
-    case CLI_OPTION_secret_file: args->secret_file = value; return 0;
+    case CLI_OPTION_stream_password:
+    case CLI_OPTION_secret: return take_secret(walk, name, value);
+    case CLI_OPTION_http_secret:
     case CLI_OPTION_password: return take_password(walk, name, value, &args->password);
-    case CLI_OPTION_password_file: return take_password_file(walk, name, value, &args->password);
+    case CLI_OPTION_secret_file:
+    case CLI_OPTION_password_file: return take_own_password_file(walk, name, value);
     case CLI_OPTION_new_password: return take_password(walk, name, value, &args->new_password);
     case CLI_OPTION_new_password_file: return take_password_file(walk, name, value, &args->new_password);
     case CLI_OPTION_login: args->login = value; return 0;
@@ -331,11 +348,11 @@ static int apply(struct walk *walk, enum cli_option option, const char *name, ch
 }
 
 // Whether `next` is the value of the option before it.
-static bool is_value(const struct cli_option_row *row, const char *next) {
+static bool is_value(enum cli_command command, enum cli_option option, const char *next) {
     if (next[0] != '-') return true;
     if (next[1] != '\0') return false;
-    // `post -s -` asks for the secret and posts lines; a password has no such neighbour.
-    return row->value == CLI_VALUE_ONE || row->commands & CLI_IN_HTTP;
+    // `post -s -` prompts for the password and posts the lines of standard input.
+    return command != CLI_post || option != CLI_OPTION_secret;
 }
 
 // `given` gathers what each option was typed as; the command is asked about them when it is known.
@@ -354,7 +371,8 @@ static int take_option(struct walk *walk, char *argument, const char **given) {
     char *value = equals ? equals + 1 : NULL;
     given[option] = row->short_form && str_equal_text(typed, row->short_form) ? row->short_form : name;
     if (row->value == CLI_VALUE_NONE && value) return wrong(walk, name, "takes no value");
-    if (row->value != CLI_VALUE_NONE && !value && walk->at < walk->end && is_value(row, *walk->at))
+    if (row->value != CLI_VALUE_NONE && !value && walk->at < walk->end &&
+        is_value(walk->args->command, option, *walk->at))
         value = *walk->at++;
     if (row->value == CLI_VALUE_ONE && !value)
         return wrong(walk, name, "needs a value: %s %s", name, row->word);
@@ -376,7 +394,7 @@ static enum cli_command foresee(char **at, char **end) {
         }
         if (find_command(typed, true, &command)) break;
         if (!find_option(typed, CLI_course, &option) || cli_option(option)->value == CLI_VALUE_NONE) continue;
-        if (at + 1 < end && is_value(cli_option(option), at[1])) at++;
+        if (at + 1 < end && is_value(CLI_course, option, at[1])) at++;
     }
     return command;
 }
@@ -431,6 +449,8 @@ static int check_options(struct walk *walk, const char *const *given) {
     for (unsigned i = 0; i < CLI_OPTION_COUNT; i++) {
         const struct cli_option_row *option = cli_option((enum cli_option)i);
         if (!given[i] || option->commands & (1u << walk->args->command)) continue;
+        if (i == CLI_OPTION_password && CLI_IN_SESSION & (1u << walk->args->command))
+            return wrong(walk, given[i], "is not available here; use --password");
         if (walk->args->command == CLI_course)
             return wrong(walk, given[i], "needs a command; herald --help lists them");
         return wrong(walk, given[i], "is not for %s; see herald %s --help", row->name, row->name);
@@ -445,7 +465,7 @@ static int check_servers(struct walk *walk) {
         return wrong(walk, "--tls-fingerprint", "says whom to trust, and so does --ca; give one of them");
     if (args->discover && args->ca)
         return wrong(walk, "--discover", "goes by keys, and not by --ca; give --tls-fingerprint");
-    if (args->discover && (args->server_count > 0 || walk->host || walk->port))
+    if (args->discover && (args->server_count > 0 || walk->host || walk->port || walk->numport))
         return wrong(walk, "--discover", "finds a server, and another option names one; give one of them");
     return 0;
 }
@@ -478,12 +498,13 @@ int args_parse(struct args *args, int argc, char **argv, const char *servers, st
     if (check_words(&walk) || check_options(&walk, given) || check_servers(&walk)) return -1;
     if (args->to && args_is_anonymous(args))
         return wrong(&walk, "--to", "anonymous is in no group; say who you are with -u USER");
-    args->servers_given = args->server_count > 0 || walk.host || walk.port || args->discover;
+    args->servers_given = args->server_count > 0 || walk.host || walk.port || walk.numport || args->discover;
     if (args->discover) return 0;
-    return args_settle_servers(args, walk.host, walk.port, servers, err);
+    return args_settle_servers(args, walk.host, walk.port, walk.numport, servers, err);
 }
 
 void args_fini(struct args *args) {
+    buf_free(&args->api_urls);
     buf_wipe(&args->secret);
     buf_wipe(&args->password.text);
     buf_wipe(&args->new_password.text);

@@ -30,15 +30,19 @@ struct args {
     bool servers_given;                           // by options
     bool named_only; // it is about the server that is named: no other member of its cluster will do
     // After args_parse at least one, but for those that are found. Of a command that speaks HTTP: "http://host:port" or
-    // "https://host:port"; of others "host:port" or "host".
+    // "https://host:port"; of others "host:port" or "host", or such a URL until locate_streams has replaced it.
     char servers[ARGS_SERVERS][ARGS_SERVER_MAX + 1];
     size_t server_count;
+    struct buf
+        api_urls; // the URLs that locate_streams has replaced: comma-separated and terminated, or empty
     size_t
         unsure; // which server of the options, from 1, has neither dot nor port: it may be a password; 0: none
     const char *user; // NULL: anonymous
     bool has_secret, ask_secret, made_secret;
-    struct buf secret; // terminated, when there is one
-    const char *secret_file, *file;
+    bool secret_on_stdin;      // It is the first line of standard input.
+    const char *secret_option; // "--secret" or "--password", as it was typed
+    struct buf secret;         // terminated, when there is one
+    const char *secret_file, *secret_file_option, *file;
     struct args_password password, new_password;
     const char *login, *name, *email; // new ones
     const char *disabled, *is_admin;  // "true", "false"; NULL: not given
@@ -56,8 +60,8 @@ struct args {
     size_t word_count;
 };
 
-// Of the values of HERALD_SERVERS, URLs are for commands that speak HTTP and the others for those that speak
-// the activity stream. Where none is of the kind that is needed, their hosts are taken, with the usual ports.
+// From HERALD_SERVERS, commands that use HTTP take the URLs, and messaging commands take the other entries. If there is no
+// entry of the preferred kind, the command takes the entries of the other kind.
 //
 // Reads the command line; `servers` is the value of HERALD_SERVERS, or NULL. Secrets in argv are wiped. The
 // words are moved to the end of argv. -1: `err` says what is wrong and what to write instead; the arguments are for
@@ -66,13 +70,14 @@ int args_parse(struct args *args, int argc, char **argv, const char *servers, st
 void args_fini(struct args *args); // wipes
 
 bool args_is_anonymous(const struct args *args);
+bool args_is_url(const char *server);
 int args_set_secret(struct args *args, struct str secret); // copies; -1: memory is out
 int args_set_password(struct args_password *password, struct str text);
 
 // args_servers.c: settles args->servers, which holds what was given with options; `host` and `port` are those
-// of the course's flags, or NULL. -1: `err`.
-int args_settle_servers(struct args *args, const char *host, const char *port, const char *servers,
-                        struct err *err);
+// of -rh and -rp, and `numport` is that of --numport, or NULL. -1: `err`.
+int args_settle_servers(struct args *args, const char *host, const char *port, const char *numport,
+                        const char *servers, struct err *err);
 
 #define CLI_COMMAND_RUN(name, run, typed, long_form, short_form, words, least, most, does, more)             \
     enum exits run(struct args *args);

@@ -22,6 +22,10 @@ static const char *after_scheme(const char *server) {
     return NULL;
 }
 
+bool args_is_url(const char *server) {
+    return after_scheme(server) != NULL;
+}
+
 // "[::1]:5" ──► "[::1]" and "5"; "::1" ──► "[::1]" and "". False: it has no host, or what no host has.
 static bool split(const char *text, char host[MOST], const char **port) {
     struct str name, digits;
@@ -94,7 +98,7 @@ static bool of_environment(const char **at, struct str *server) {
     return server->len > 0;
 }
 
-// Those of the kind that is wanted, or the hosts of the others; with their port, if it is not the other kind's own.
+// Adds the entries of the preferred kind, or else the others. An HTTP command replaces the stream's default port with its own.
 static int add_environment(struct args *args, const char *servers, bool http, struct err *err) {
     struct str server;
     char text[MOST], host[MOST], path[MOST];
@@ -111,8 +115,8 @@ static int add_environment(struct args *args, const char *servers, bool http, st
         const char *rest = after_scheme(text);
         if (rest) cut_path(text, path);
         if (!split(rest ? rest : text, host, &port)) return wrong(err, text, "is no server");
-        if (http && *port && strcmp(port, STREAM_PORT) != 0 && add(args, server, err) == 0) continue;
-        if (add(args, str_of(host), err)) return -1;
+        bool whole = !http || (*port && strcmp(port, STREAM_PORT) != 0);
+        if (add(args, whole ? server : str_of(host), err)) return -1;
     }
     return 0;
 }
@@ -131,17 +135,32 @@ static bool is_unsure(const char *server, const char *port) {
     return !port && !strpbrk(server, ".:/[") && !is_here(server);
 }
 
-int args_settle_servers(struct args *args, const char *host, const char *port, const char *servers,
-                        struct err *err) {
+// Completes a server of a messaging command in place.
+static int settle_stream(char server[MOST], const char *numport, struct err *err) {
+    char host[MOST];
+    const char *port;
+    if (args_is_url(server)) return make_url(server, numport, false, err);
+    if (!numport || !split(server, host, &port) || *port) return 0;
+    if (snprintf(server, MOST, "%s:%s", host, numport) < MOST) return 0;
+    return wrong(err, host, "is too long for a host name");
+}
+
+int args_settle_servers(struct args *args, const char *host, const char *port, const char *numport,
+                        const char *servers, struct err *err) {
     bool http = CLI_IN_HTTP & (1u << args->command);
     for (size_t i = 0; http && i < args->server_count; i++)
-        if (is_unsure(args->servers[i], port)) args->unsure = i + 1;
-    if (!http && (host || port) && add_course(args, host, port, err)) return -1;
+        if (is_unsure(args->servers[i], numport)) args->unsure = i + 1;
+    if (!http && (host || port) && add_course(args, host, port ? port : numport, err)) return -1;
     if (args->server_count == 0 && servers && servers[0] && add_environment(args, servers, http, err))
         return -1;
-    if (args->server_count == 0 && add(args, http ? STR("127.0.0.1") : STR("127.0.0.1:" STREAM_PORT), err))
+    if (args->server_count == 0 &&
+        add(args, http || numport ? STR("127.0.0.1") : STR("127.0.0.1:" STREAM_PORT), err))
         return -1;
-    for (size_t i = 0; http && i < args->server_count; i++)
-        if (make_url(args->servers[i], port, args->fingerprint, err)) return -1;
+    for (size_t i = 0; i < args->server_count; i++) {
+        char *server = args->servers[i];
+        if (http && args->tls && !args->fingerprint && strncasecmp(server, "http://", 7) == 0)
+            return wrong(err, server, "does not use TLS; write https://, or leave out --tls");
+        if (http ? make_url(server, numport, args->tls, err) : settle_stream(server, numport, err)) return -1;
+    }
     return 0;
 }

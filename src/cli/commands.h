@@ -91,7 +91,7 @@
       "Ctrl-C ends it. Where the output is no terminal: what happened within a second, once.")               \
     X(register, enter_register, "register", NULL, NULL, "[USER]", 0, 1,                                      \
       "make an account for the activity stream",                                                             \
-      "Without a secret, one is made and printed, once. --save keeps it for later commands.")                \
+      "Without a password, one is made and printed, once. --save keeps it for later commands.")              \
     X(login, enter_login, "login", NULL, NULL, "[USER]", 0, 1, "try out whether one can log in",             \
       "Logs in, prints where and as whom, and logs out. Without a user: as anonymous.\n"                     \
       "Every other command logs in by itself.")                                                              \
@@ -105,11 +105,11 @@
       "Goes on after a server was lost. Ctrl-C ends it, or a limit: timeout 1m herald follow -n 1")          \
     X(chat, chat_run, "chat", NULL, NULL, "", 0, 0, "see what everyone posts, and type what to post",        \
       "Needs a terminal. /help in it lists what can be typed; /quit, Ctrl-D and Ctrl-C end it.")             \
-    X(logout, enter_logout, "logout", NULL, NULL, "[USER]", 0, 1, "forget a saved secret",                   \
+    X(logout, enter_logout, "logout", NULL, NULL, "[USER]", 0, 1, "forget a saved password",                 \
       "No connection outlives its command, so there is nothing to end at a server.")                         \
     X(course, chat_course, "", NULL, NULL, "", 0, 0, "",                                                     \
       "On a terminal this is herald chat; else lines on standard input are posted and activities printed.\n" \
-      "A user without a secret is registered first.")
+      "A user without a password is registered first.")
 
 enum cli_command {
 #define CLI_COMMAND_ENUM(name, run, typed, long_form, short_form, words, least, most, does, more) CLI_##name,

@@ -70,7 +70,7 @@ static void help_all(struct buf *out) {
     buf_append_text(
         out, "herald keeps the roll of identities, and carries your activity to everyone who listens.\n\n"
              "use: herald COMMAND [OPTION...]\n"
-             "     herald [-u USER [-s SECRET]] [-rh HOST] [-rp PORT]\n\n"
+             "     herald [-u USER [-s PASSWORD]] [-rh HOST] [-rp PORT]\n\n"
              "Identities and settings:\n");
     help_commands(CLI_IN_ROLL, out);
     buf_append_text(out, "\nThe activity stream:\n");
@@ -81,7 +81,7 @@ static void help_all(struct buf *out) {
     buf_append_text(out,
                     "Further ones belong to a command: herald help COMMAND.\n\n"
                     "Servers: --server, else HERALD_SERVERS (with commas), else 127.0.0.1: port 3781 for\n"
-                    "identities and settings, port 3780 for the stream.\n"
+                    "identities and settings, port 3780 for the stream. A URL works for every command.\n"
                     "Exit status: 0 done, 1 refused, 2 wrong options, 3 no server reachable, "
                     "4 outcome unknown.\n");
 }

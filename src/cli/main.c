@@ -1,5 +1,6 @@
 // herald: the command line read, one command run, its outcome the exit status.
 #include "cli/args.h"
+#include "cli/live/locate.h"
 #include "cli/roll/discover.h"
 
 #include <signal.h>
@@ -29,7 +30,7 @@ static enum exits run(struct args *args) {
         return print(&text, 0);
     }
     if (args->version) return print(&text, buf_append_text(&text, "herald " HERALD_VERSION "\n"));
-    enum exits outcome = args->discover ? discover_servers(args) : EXIT_DONE;
+    enum exits outcome = args->discover ? discover_servers(args) : locate_streams(args);
     return outcome == EXIT_DONE ? commands[args->command](args) : outcome;
 }
 

@@ -7,31 +7,36 @@
 // option or nothing follows), for which commands, help. Two options may have a form in common when no command
 // has both.
 #define CLI_OPTIONS(X)                                                                                       \
-    X(server, "--server", NULL, "HOST:PORT", ONE, CLI_IN_STREAM,                                             \
-      "a server; several, repeated or with commas, are of one tree")                                         \
-    X(url, "--server", "-s", "URL", ONE, CLI_IN_HTTP,                                                        \
-      "a server; several, repeated or with commas, have one roll")                                           \
+    X(server, "--server", NULL, "SERVER", ONE, CLI_IN_STREAM,                                                \
+      "a URL, or HOST:PORT of the stream; repeat it or use commas")                                          \
+    X(url, "--server", "-s", "SERVER", ONE, CLI_IN_HTTP,                                                     \
+      "a URL, or HOST:PORT of the HTTP API; repeat it or use commas")                                        \
     X(numport, "--numport", "-n", "PORT", ONE, CLI_IN_HTTP, "the port of --server when it has none (3781)")  \
+    X(stream_port, "--numport", NULL, "PORT", ONE, CLI_IN_STREAM,                                            \
+      "the port of --server when it has none (3780)")                                                        \
     X(ca, "--ca", NULL, "FILE", ONE, CLI_IN_HTTP,                                                            \
       "who vouches for servers (PEM); else they are known by their keys")                                    \
-    X(fingerprint, "--tls-fingerprint", NULL, "SHA256:...", ONE, CLI_IN_HTTP | CLI_IN_SESSION,               \
+    X(fingerprint, "--tls-fingerprint", NULL, "SHA256:...", ONE, CLI_IN_HTTP | CLI_IN_STREAM,                \
       "speak TLS; the key that servers must have, as heraldd prints it")                                     \
     X(discover, "--discover", NULL, NULL, NONE, CLI_IN_HTTP | CLI_IN_SESSION,                                \
       "find a cluster on this network: known, or by --tls-fingerprint")                                      \
     X(remote_host, NULL, "-rh", "HOST", ONE, CLI_IN_STREAM, "the host of --server (localhost)")              \
     X(remote_port, NULL, "-rp", "PORT", ONE, CLI_IN_STREAM, "the port of --server (3780)")                   \
-    X(tls, "--tls", NULL, NULL, NONE, CLI_IN_SESSION, "speak TLS; unknown servers are known by their keys")  \
-    X(authority, "--ca", NULL, "FILE", ONE, CLI_IN_SESSION, "speak TLS; who vouches for servers (PEM)")      \
+    X(tls, "--tls", NULL, NULL, NONE, CLI_IN_HTTP | CLI_IN_STREAM,                                           \
+      "speak TLS; unknown servers are known by their keys")                                                  \
+    X(authority, "--ca", NULL, "FILE", ONE, CLI_IN_STREAM, "speak TLS; who vouches for servers (PEM)")       \
     X(user, "--user", "-u", "USER", ONE, CLI_IN_STREAM, "who to be; else anonymous")                         \
-    X(secret, "--secret", "-s", "[SECRET]", MAYBE, CLI_IN_SESSION,                                           \
-      "the user's secret; asked for when it is left out")                                                    \
-    X(secret_file, "--secret-file", NULL, "FILE", ONE, CLI_IN_SESSION,                                       \
-      "file that holds the user's secret; mode 0600")                                                        \
     X(asker, "--user", "-u", "LOGIN", ONE, CLI_IN_ASKING, "whose password it is: who looks up, or an admin") \
     X(password, "--password", "-p", "[PASSWORD]", MAYBE, CLI_IN_PASSWORD,                                    \
       "asked for when it is left out; -: a line of standard input")                                          \
-    X(password_file, "--password-file", NULL, "FILE", ONE, CLI_IN_PASSWORD,                                  \
+    X(stream_password, "--password", NULL, "[PASSWORD]", MAYBE, CLI_IN_SESSION,                              \
+      "asked for when it is left out; -: a line of standard input")                                          \
+    X(password_file, "--password-file", NULL, "FILE", ONE, CLI_IN_PASSWORD | CLI_IN_SESSION,                 \
       "file that holds the password; mode 0600")                                                             \
+    X(secret, "--secret", "-s", "[PASSWORD]", MAYBE, CLI_IN_SESSION, "the same as --password")               \
+    X(http_secret, "--secret", NULL, "[PASSWORD]", MAYBE, CLI_IN_PASSWORD, "the same as --password")         \
+    X(secret_file, "--secret-file", NULL, "FILE", ONE, CLI_IN_PASSWORD | CLI_IN_SESSION,                     \
+      "the same as --password-file")                                                                         \
     X(login, "--login", NULL, "NEW", ONE, CLI_IN(modify), "the new login")                                   \
     X(name, "--name", NULL, "NAME", ONE, CLI_IN(modify), "the new real name")                                \
     X(email, "--email", NULL, "ADDRESS", ONE, CLI_IN(modify), "the new e-mail address; '' for none")         \
@@ -47,7 +52,7 @@
       "the server's data directory (cluster: of recover and conflicts)")                                     \
     X(yes, "--yes", NULL, NULL, NONE, CLI_IN(cluster), "recover: go on, whatever may be missing")            \
     X(save, "--save", NULL, NULL, NONE, CLI_IN(register) | CLI_IN(login) | CLI_IN(course),                   \
-      "keep the secret in ~/.config/herald/secrets")                                                         \
+      "keep the password in ~/.config/herald/secrets")                                                       \
     X(timeout, "--timeout", NULL, "TIME", ONE, CLI_IN_SESSION,                                               \
       "how long to look for a server, such as 30s; else each is tried once")                                 \
     X(once, "--once", NULL, NULL, NONE, CLI_IN(mirror), "write the files as they are to be now, and end")    \

@@ -40,6 +40,8 @@ void about_get(struct call *call) {
                      settings->registration == REGISTRATION_OPEN ? "open" : "admin",
                      settings->anonymous ? "accept" : "refuse", settings->max_message,
                      has_admin ? "true" : "false");
+    rc |= buf_printf(body, ",\"stream_port\":%u,\"stream_tls\":%s", (unsigned)stream_port(worker->stream),
+                     settings->tls != NULL ? "true" : "false");
     if (settings->metrics == DIRECTORY_PUBLIC)
         rc |= buf_printf(body, ",\"accounts\":%" PRIu64 ",\"connections\":%u", meta.accounts,
                          visitors_now(worker->server->on.visitors));

@@ -252,6 +252,7 @@ static void stream_hostname(const struct stream *stream, char hostname[ADDRESS_T
 static void node_open(struct stream *stream, const struct ident *ident) {
     struct address address;
     (void)door_address(stream->door, 0, &address);
+    stream->port = address_port(&address);
     char hostname[ADDRESS_TEXT_SIZE];
     const char *announced = stream->settings.advertise;
     if (announced[0] == '\0') {
@@ -345,6 +346,10 @@ struct stream *stream_open(const struct serving *on, const struct stream_setting
 
 bool stream_address(const struct stream *stream, size_t index, struct address *address) {
     return door_address(stream->door, index, address);
+}
+
+uint16_t stream_port(const struct stream *stream) {
+    return stream->port;
 }
 
 const char *stream_id(const struct stream *stream) {

@@ -12,6 +12,7 @@ struct stream;
 struct stream *stream_open(const struct serving *on, const struct stream_settings *settings, struct err *err);
 // Where it listens: 0 is `listen`, then come those of listen_more. False: there are no more.
 bool stream_address(const struct stream *stream, size_t index, struct address *address);
+uint16_t stream_port(const struct stream *stream);  // of the first address; callable from any thread
 const char *stream_id(const struct stream *stream); // its SERVER_ANNOUNCE id
 
 // In a cluster, whenever something may have changed: the members that live, with whom the stream's tree is formed. `visitor`

@@ -26,6 +26,7 @@ struct stream {
     struct shard *shards; // hub.shard_count of them
     unsigned shards_open;
     char id[PEER_ID_MAX + 1];
+    uint16_t port; // of the first listening address; constant after stream_open
     bool node_ready;
     bool holds_logins; // see stream_hold_logins
     bool linked;       // to another Herald since the start

@@ -51,6 +51,7 @@ def test_anybody_is_told_what_the_server_is(start):
     with Http(server) as http:
         assert make(http, admin(server))[0]["name"] == ""
         about = http.get("/v1/about").json
+        assert (about.pop("stream_port"), about.pop("stream_tls")) == (server.port, False)
         assert about == {"name": "school", "version": about["version"], "registration": "admin", "anonymous": "refuse",
                          "max_message": 65536, "has_admin": False, "accounts": 1, "connections": 1}
     with Http(start()) as http:

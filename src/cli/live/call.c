@@ -26,17 +26,25 @@
 
 static enum exits take_file(struct args *args) {
     struct buf text = {0};
-    bool usable = password_file(args->secret_file, "--secret-file", &text) == 0 &&
+    bool usable = password_file(args->secret_file, args->secret_file_option, &text) == 0 &&
                   args_set_secret(args, buf_str(&text)) == 0;
     buf_wipe(&text);
+    return usable ? EXIT_DONE : EXIT_USAGE;
+}
+
+static enum exits take_line(struct args *args) {
+    struct args_password line = {.line = true};
+    bool usable = password_settle(&line, args->secret_option, "", false) &&
+                  args_set_secret(args, str_of(line.text.data)) == 0;
+    buf_wipe(&line.text);
     return usable ? EXIT_DONE : EXIT_USAGE;
 }
 
 // A new secret is asked for twice.
 static enum exits ask(struct args *args, bool twice) {
     struct buf answer = {0}, question = {0};
-    int status = buf_printf(&question, "secret of %s: %c", args->user, 0);
-    if (!status) status = password_ask("--secret", question.data, twice, &answer);
+    int status = buf_printf(&question, "%s of %s: %c", args->secret_option + strlen("--"), args->user, 0);
+    if (!status) status = password_ask(args->secret_option, question.data, twice, &answer);
     if (!status) status = args_set_secret(args, buf_str(&answer));
     buf_wipe(&answer);
     buf_free(&question);
@@ -60,14 +68,15 @@ static enum exits make(struct args *args) {
 static enum exits find_secret(struct args *args, bool registers) {
     struct err err = {0};
     if (args_is_anonymous(args)) {
-        if (!registers && !args->has_secret && !args->ask_secret && !args->secret_file) return EXIT_DONE;
+        if (!registers && !args->has_secret && !args->secret_option && !args->secret_file) return EXIT_DONE;
         say(registers ? "%s is everyone's; name the user to register, such as: herald register alice"
-                      : "%s has no secret; name a user with -u USER",
+                      : "%s has no password; name a user with -u USER",
             LOGIN_ANONYMOUS);
         return EXIT_USAGE;
     }
     if (args->has_secret) return EXIT_DONE;
     if (args->secret_file) return take_file(args);
+    if (args->secret_on_stdin) return take_line(args);
     if (args->ask_secret) return ask(args, registers);
     if (registers) return make(args);
     int found = saved_find(args, &err);
@@ -75,7 +84,8 @@ static enum exits find_secret(struct args *args, bool registers) {
     if (found < 0)
         say("%s", err.text);
     else
-        say("no secret of %s is saved here; give it with -s or --secret-file, or make an account: "
+        say("no password of %s is saved here; give it with --password or --password-file, or make an "
+            "account: "
             "herald register %s --save",
             args->user, args->user);
     return EXIT_USAGE;

@@ -44,9 +44,10 @@ void room_watch_fini(struct room_watch *room) {
 // The secret goes to no address that is guessed, and nowhere in the clear when TLS was asked for.
 static bool find_roll(const struct args *args, struct args *asker) {
     struct err err;
-    const char *servers = getenv("HERALD_SERVERS");
-    if (args->servers_given || (servers && servers[0] && !strstr(servers, "://"))) return false;
-    if (args_settle_servers(asker, NULL, NULL, servers, &err)) return false;
+    bool located = args->api_urls.len > 0;
+    const char *servers = located ? args->api_urls.data : getenv("HERALD_SERVERS");
+    if (!located && (args->servers_given || (servers && servers[0] && !strstr(servers, "://")))) return false;
+    if (args_settle_servers(asker, NULL, NULL, NULL, servers, &err)) return false;
     for (size_t i = 0; i < asker->server_count; i++)
         if (strncmp(asker->servers[i], "https://", 8) != 0 &&
             (args->tls || !members_is_here(asker->servers[i])))
@@ -115,6 +116,7 @@ static bool look(struct room_watch *room) {
         *asker = (struct args){.command = CLI_group,
                                .timeout_ms = args->timeout_ms ? args->timeout_ms : ASK_MS,
                                .ca = args->ca,
+                               .tls = args->fingerprint != NULL,
                                .fingerprint = args->fingerprint};
     bool known = asker && find_roll(args, asker);
     buf_truncate(&room->others, 0);

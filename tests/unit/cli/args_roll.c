@@ -82,7 +82,7 @@ static void a_form_of_another_command_is_no_option(void **state) {
     assert_wrong("herald lookup --create alice", "--create: unknown option; herald --help lists them");
     assert_wrong("herald lookup alice --new-password x",
                  "--new-password: is not for lookup; see herald lookup --help");
-    assert_wrong("herald lookup alice --secret x", "--secret: is not for lookup; see herald lookup --help");
+    assert_wrong("herald lookup alice --raw", "--raw: is not for lookup; see herald lookup --help");
     assert_wrong("herald lookup", "lookup: something is missing; use: herald lookup LOGIN");
     assert_wrong("herald lookup alice bob", "bob: is too much; use: herald lookup LOGIN");
     assert_wrong("herald modify a b --login c", "--login: is given twice");
@@ -173,7 +173,7 @@ static void the_environment_names_servers_for_both(void **state) {
     assert_environment("herald follow", both, "a:3780", 2);
     assert_environment("herald lookup alice", "localhost:3780", "http://localhost:3781", 1); // the host alone
     assert_environment("herald lookup alice", "localhost:4711", "http://localhost:4711", 1); // as --server
-    assert_environment("herald follow", "http://localhost:3781", "localhost", 1);
+    assert_environment("herald follow", "http://localhost:3781", "http://localhost:3781", 1);
     assert_environment("herald lookup alice", "", "http://127.0.0.1:3781", 1);
 }
 
@@ -215,6 +215,58 @@ static void no_mistake_gives_a_password_away(void **state) {
     }
 }
 
+static void every_command_with_a_password_accepts_both_spellings(void **state) {
+    (void)state;
+    static const char *const spellings[] = {"--password", "--secret"};
+    char line[120];
+    for (unsigned i = 0; i < 2 * CLI_COMMAND_COUNT; i++) {
+        enum cli_command command = (enum cli_command)(i / 2);
+        const struct cli_command_row *row = cli_command(command);
+        const char *word = row->least > 0 ? "x" : "", *option = spellings[i % 2];
+        bool http = CLI_IN_PASSWORD & (1u << command);
+        if (!http && !(CLI_IN_SESSION & (1u << command))) continue;
+        (void)snprintf(line, sizeof line, "herald %s hush %s %s", option, row->name, word);
+        parse(line);
+        assert_int_equal(args.command, command);
+        assert_string_equal(http ? args.password.text.data : args.secret.data, "hush");
+        assert_memory_equal(copies[2], "\0\0\0\0", 4);
+        (void)snprintf(line, sizeof line, "herald %s %s %s-file f", row->name, word, option);
+        parse(line);
+        assert_string_equal(http ? args.password.file : args.secret_file, "f");
+        (void)snprintf(line, sizeof line, "herald %s %s %s", row->name, word, option);
+        parse(line);
+        assert_true(http ? args.password.ask : args.ask_secret);
+        if (command == CLI_post && i % 2 == 1) continue; // The next test covers `post --secret -`.
+        (void)snprintf(line, sizeof line, "herald %s - %s %s", option, row->name, word);
+        parse(line);
+        assert_true(http ? args.password.line : args.secret_on_stdin);
+    }
+}
+
+static void short_flags_and_dashes_keep_their_meaning(void **state) {
+    (void)state;
+    parse("herald post -u ann --secret -");
+    assert_true(args.ask_secret);
+    assert_string_equal(args.words[0], "-");
+    parse("herald login ann --secret=-");
+    assert_string_equal(args.secret.data, "-");
+    assert_wrong("herald post -u ann -p hush hello", "-p: is not available here; use --password");
+}
+
+static void every_command_accepts_each_way_to_name_a_server(void **state) {
+    (void)state;
+    assert_environment("herald post --server HTTP://h:1/ x", NULL, "http://h:1", 1);
+    assert_environment("herald post --server h:1 x", NULL, "h:1", 1);
+    assert_environment("herald post --server h --numport 7 x", NULL, "h:7", 1);
+    assert_environment("herald post --server https://h --numport 7 x", NULL, "https://h:7", 1);
+    assert_environment("herald post --numport 7 x", NULL, "127.0.0.1:7", 1);
+    assert_environment("herald lookup x --server localhost:7 --tls", NULL, "https://localhost:7", 1);
+    assert_wrong("herald lookup x --server http://h --tls",
+                 "http://h: does not use TLS; write https://, or leave out --tls");
+    assert_wrong("herald follow --server http://h:0",
+                 "http://h:0: has a port that is none; it is 1 to 65535");
+}
+
 static int finish(void **state) {
     (void)state;
     args_fini(&args);
@@ -235,6 +287,9 @@ int main(void) {
         cmocka_unit_test(a_password_is_taken_out_of_argv),
         cmocka_unit_test(a_password_left_out_is_asked_for),
         cmocka_unit_test(no_mistake_gives_a_password_away),
+        cmocka_unit_test(every_command_with_a_password_accepts_both_spellings),
+        cmocka_unit_test(short_flags_and_dashes_keep_their_meaning),
+        cmocka_unit_test(every_command_accepts_each_way_to_name_a_server),
     };
     return cmocka_run_group_tests(tests, NULL, finish);
 }

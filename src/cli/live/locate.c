@@ -1,0 +1,170 @@
+// Finds the stream port that belongs to the URL of an HTTP API. See locate.h.
+//
+// A server that is offline or too old does not report its port. The default port is then assumed only where it is the
+// obvious one, because a wrong guess would send the password and the messages to a different server.
+#include "cli/live/locate.h"
+
+#include "base/address.h"
+#include "base/clock.h"
+#include "cli/own/known.h"
+#include "cli/roll/api.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define STREAM_PORT 3780u
+#define ASK_MS      5000u // for one server
+#define PAUSE_MS    250u  // between two rounds, while --timeout lasts
+
+struct lookup {
+    struct args *args;
+    struct args request; // the settings for asking one server
+    char streams[ARGS_SERVERS][ARGS_SERVER_MAX + 1];
+    size_t count;
+    bool last_round;
+    struct buf failures; // of this round, for the user
+};
+
+static struct str host_of(const char *url, struct str *port) {
+    const char *start = strstr(url, "://") + 3;
+    struct str host;
+    address_cut((struct str){start, strcspn(start, "/")}, &host, port);
+    return host;
+}
+
+static const char *add_stream(struct lookup *lookup, const char *url, unsigned port) {
+    struct str http_port;
+    char *stream = lookup->streams[lookup->count];
+    if (!address_join(host_of(url, &http_port), port, stream, sizeof lookup->streams[0])) return NULL;
+    lookup->count++;
+    return stream;
+}
+
+// A server uses one certificate for both ports, so a key that is pinned for the URL also holds for the stream.
+static void inherit_key(const struct api *api, const char *stream) {
+    char key[HTTP_KEY_SIZE];
+    struct err err = {0};
+    const char *pinned = api->servers.list[0].key;
+    if (stream && pinned[0] && known_find(stream, key, &err) == 0) (void)known_add(stream, pinned, &err);
+}
+
+// Returns the port from the response, or 0 if it has none.
+static unsigned read_port(const struct value *about) {
+    uint64_t port = 0;
+    struct str digits = value_member_text(about, "stream_port");
+    return text_parse_u64(digits, &port) && port <= UINT16_MAX ? (unsigned)port : 0;
+}
+
+static enum exits take_response(struct lookup *lookup, struct api *api, const struct ask *ask) {
+    struct err err = {0};
+    struct str http_port;
+    const char *url = api->urls[0];
+    bool answered = ask->end == ASK_ANSWERED && ask->status == 200;
+    const struct value *about = answered ? value_read(api->parser, buf_str(&ask->answer), &err) : NULL;
+    unsigned port = read_port(about);
+    bool https = strncmp(url, "https://", 8) == 0;
+    bool lacks_tls = port > 0 && !value_is_true(value_member(about, "stream_tls"));
+    if (https && lacks_tls && !members_is_here(url)) {
+        say("%s has no TLS on its stream port %u; start heraldd with --tls auto, or give --server HOST:PORT "
+            "to connect unencrypted",
+            url, port);
+        return EXIT_REFUSED;
+    }
+    if (https && !lacks_tls) lookup->args->tls = true;
+    (void)host_of(url, &http_port);
+    if (port == 0 && (http_port.len == 0 || str_equal_text(http_port, "3781"))) port = STREAM_PORT;
+    if (port > 0) {
+        const char *stream = add_stream(lookup, url, port);
+        if (https && answered && !lacks_tls) inherit_key(api, stream);
+    } else if (ask->end != ASK_ANSWERED && ask->why.len > 0) {
+        (void)buf_printf(&lookup->failures, "%s; ", ask->why.data);
+    } else {
+        (void)buf_printf(&lookup->failures, "%s does not report it; ", url);
+    }
+    return EXIT_DONE;
+}
+
+static enum exits ask_server(struct lookup *lookup, const char *url) {
+    const struct args *args = lookup->args;
+    struct args *request = &lookup->request;
+    struct api api;
+    struct ask ask;
+    enum exits outcome;
+    bool https = strncmp(url, "https://", 8) == 0;
+    *request = (struct args){.command = CLI_top,
+                             .named_only = true,
+                             .server_count = 1,
+                             .ca = https ? args->ca : NULL,
+                             .fingerprint = https ? args->fingerprint : NULL};
+    (void)str_copy(str_of(url), request->servers[0], sizeof request->servers[0]);
+    if (!api_open(&api, request, &outcome)) return outcome;
+    api.servers.clock = (struct stamp){0}; // The port does not depend on the database revision.
+    api_fill(&api, &ask, "GET", "/v1/about", (struct str){0});
+    ask.timeout_ms = args->timeout_ms > 0 && args->timeout_ms < ASK_MS ? (unsigned)args->timeout_ms : ASK_MS;
+    bool usable = api_wait(&api, &ask) && ask.end != ASK_DISTRUSTED;
+    outcome = usable ? take_response(lookup, &api, &ask) : refusal_say(&api, &ask);
+    if (outcome == EXIT_DONE && lookup->count == 0 && !lookup->last_round && api_rest(&api, PAUSE_MS)) {
+        say("interrupted");
+        outcome = EXIT_REFUSED;
+    }
+    ask_fini(&ask);
+    api_close(&api);
+    return outcome;
+}
+
+static enum exits ask_all(struct lookup *lookup) {
+    const struct args *args = lookup->args;
+    enum exits outcome = EXIT_DONE;
+    buf_truncate(&lookup->failures, 0);
+    for (size_t i = 0; i < args->server_count && outcome == EXIT_DONE; i++) {
+        if (args_is_url(args->servers[i]))
+            outcome = ask_server(lookup, args->servers[i]);
+        else
+            memcpy(lookup->streams[lookup->count++], args->servers[i], sizeof args->servers[i]);
+    }
+    return outcome;
+}
+
+static enum exits locate(struct lookup *lookup) {
+    struct args *args = lookup->args;
+    const uint64_t deadline_ms = clock_monotonic_ms() + args->timeout_ms;
+    enum exits outcome;
+    do {
+        lookup->last_round = !args->servers_given || clock_monotonic_ms() >= deadline_ms;
+        outcome = ask_all(lookup);
+    } while (outcome == EXIT_DONE && lookup->count == 0 && !lookup->last_round);
+    if (outcome != EXIT_DONE) return outcome;
+    // Existing scripts rely on the default port of the hosts in HERALD_SERVERS.
+    bool use_default = lookup->count == 0 && !args->servers_given;
+    for (size_t i = 0; use_default && i < args->server_count; i++)
+        (void)add_stream(lookup, args->servers[i], STREAM_PORT);
+    if (lookup->count == 0) {
+        say("cannot find the stream port: %.*scheck the URL, or give the stream's address as --server "
+            "HOST:PORT",
+            (int)lookup->failures.len, lookup->failures.len > 0 ? lookup->failures.data : "");
+        return EXIT_UNREACHABLE;
+    }
+    memcpy(args->servers, lookup->streams, sizeof args->servers);
+    args->server_count = lookup->count;
+    return EXIT_DONE;
+}
+
+enum exits locate_streams(struct args *args) {
+    int status = 0;
+    if (!(CLI_IN_STREAM & (1u << args->command))) return EXIT_DONE;
+    for (size_t i = 0; i < args->server_count; i++)
+        if (args_is_url(args->servers[i])) status |= buf_printf(&args->api_urls, "%s,", args->servers[i]);
+    if (status == 0 && args->api_urls.len == 0) return EXIT_DONE;
+    struct lookup *lookup = status == 0 ? calloc(1, sizeof *lookup) : NULL;
+    if (!lookup) {
+        say("out of memory");
+        return EXIT_REFUSED;
+    }
+    args->api_urls.data[args->api_urls.len - 1] = '\0';
+    lookup->args = args;
+    enum exits outcome = locate(lookup);
+    buf_free(&lookup->failures);
+    free(lookup);
+    return outcome;
+}
