@@ -23,6 +23,9 @@ from shared.common import BUILD, QUIET, ROOT, Failed, build, describe, run_load,
 from shared.servers import heraldds
 from stream import fanout
 
+sys.path.append(str(ROOT / "tests" / "house"))
+import closed_pipe  # noqa: E402
+
 
 @dataclasses.dataclass
 class Mode:
@@ -163,4 +166,4 @@ def main():
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    sys.exit(closed_pipe.run(main))

@@ -159,3 +159,5 @@ if __name__ == "__main__":
         sys.exit(f"herald.py: {reason}")
     except KeyboardInterrupt:
         pass
+    except BrokenPipeError:  # The reader of the output, such as `head`, has exited.
+        del sys.stdout  # Otherwise Python reports the same error when it flushes at exit.

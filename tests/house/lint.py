@@ -15,6 +15,7 @@ import sys
 from xml.sax.saxutils import escape, quoteattr
 
 import checkers
+import closed_pipe
 from sources import CODE, NAMED, ROOT, files, includes, is_named, lines
 
 # A folder includes itself and the floors below it; folders of one floor do not include each other.
@@ -297,4 +298,4 @@ def main():
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    sys.exit(closed_pipe.run(main))

@@ -28,6 +28,7 @@ import sys
 import time
 import xml.etree.ElementTree as ElementTree
 
+import closed_pipe
 import etcd
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
@@ -352,4 +353,4 @@ def main():
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    sys.exit(closed_pipe.run(main))

@@ -12,6 +12,8 @@ import subprocess
 import sys
 
 ROOT = pathlib.Path(__file__).resolve().parents[3]
+sys.path.append(str(ROOT / "tests" / "house"))
+import closed_pipe  # noqa: E402
 BUILD = ROOT / "build-soak"
 PROGRAMS = ("sim_tree", "sim_register", "sim_announce", "sim_clients", "sim_activity", "sim_rooms", "sim_roll",
             "sim_generations", "sim_survivors")
@@ -56,4 +58,4 @@ def main() -> int:
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    sys.exit(closed_pipe.run(main))
