@@ -52,7 +52,8 @@ def test_a_private_server_refuses_unauthenticated_clients_on_every_route(private
                 statuses[f"{method.upper()} {path}"] = http.request(method.upper(), path.format(**values), body_of(operation)).status
     assert statuses == dict.fromkeys(statuses, 401) | dict.fromkeys(PUBLIC, 200)
     with Http(private) as http:
-        assert set(http.get("/v1/about").json) == {"name", "version", "registration", "anonymous", "max_message", "has_admin"}
+        assert set(http.get("/v1/about").json) == {"name", "version", "registration", "anonymous", "max_message", "has_admin",
+                                                   "stream_port", "stream_tls"}
         assert http.request("HEAD", "/metrics").status == 401
         assert http.get("/v1/stream", connection="Upgrade", upgrade="websocket", sec_websocket_version="13",
                         sec_websocket_key="AAAAAAAAAAAAAAAAAAAAAA==").status == 401
