@@ -22,7 +22,7 @@ struct http_settings {
     enum registration registration;          // who may create accounts
     enum directory directory;                // who may look up
     enum addresses addresses;                // who sees where accounts were made from
-    enum directory metrics;                  // who may read /metrics
+    enum directory metrics;                  // the clients that may read /metrics
     enum self_service self_service;          // what users may change in their own account
     unsigned password_min;                   // characters in a new password
     enum web web;                            // whether the page is served

@@ -74,7 +74,7 @@ void node_cluster_changed(struct node *node, const struct cluster_peers *cluster
         struct str id = str_of(link->herald_id);
         const char *why = wrong_parent(node, cluster, link);
         if (cluster_peer_find(&node->cluster, id) != NULL && cluster_peer_find(cluster, id) == NULL)
-            why = "the other members do not hear of it any more";
+            why = "the cluster reports that node as offline";
         if (why != NULL) node_cut(node, link, why, now_ms);
     }
     node->cluster = *cluster;
