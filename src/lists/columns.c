@@ -2,8 +2,17 @@
 #include "lists/columns.h"
 
 #include "base/glyph.h"
+#include "lists/standing.h"
 
+#include <stdlib.h>
 #include <string.h>
+
+// Herald 0.1.0 knew only FIRST_LOGINS, FIRST_IDS, "id" and EMAILS as logins, so these lists must not change.
+#define FIRST_LOGINS "login, username, user_login, login name, login id, userPrincipalName, sAMAccountName"
+#define FIRST_IDS    "uid, user id"
+#define EMAILS       "email, email address, mail, user_email, primary email"
+
+#define TRANSLATED_EMAILS "E-Mail-Adresse, courriel, adresse e-mail, correo electrónico, correo"
 
 // Of each column all names, Herald's own first. The earlier one counts where a file has several.
 // Moodle: username, firstname, lastname. Google: Email Address, First Name, Last Name. Microsoft:
@@ -14,28 +23,32 @@
 static const struct {
     const char *key, *names;
 } known[COLUMN_COUNT] = {
-    [COLUMN_LOGIN] =
-        {"login",
-         "login, username, user_login, login name, login id, userPrincipalName, sAMAccountName, uid, "
-         "user id"},
-    [COLUMN_NAME] = {"name", "name, display name, full name, real name, common name, cn, gecos"},
-    [COLUMN_FIRST] = {"first_name", "first name, given name, forename"},
-    [COLUMN_LAST] = {"last_name", "last name, surname, family name, sn"},
+    [COLUMN_LOGIN] = {"login", FIRST_LOGINS
+                      ", preferred username, screen name, handle, Benutzername, Nutzername, "
+                      "Anmeldename, Benutzerkennung, nom d'utilisateur, nombre de usuario, usuario"},
+    [COLUMN_NAME] = {"name",
+                     "name, full name, real name, display name, common name, cn, gecos, vollständiger Name, "
+                     "Anzeigename, nom complet, nombre completo, nom, nombre"},
+    [COLUMN_FIRST] = {"first_name", "first name, given name, forename, Vorname, prénom, prenom"},
+    [COLUMN_LAST] = {"last_name",
+                     "last name, surname, family name, sn, Nachname, Familienname, nom de famille, "
+                     "apellidos, apellido"},
     [COLUMN_PASSWORD] = {"password",
-                         "password, user_pass, user password, initial password, password profile"},
+                         "password, user_pass, user password, initial password, password profile, "
+                         "Passwort, Kennwort, mot de passe, contraseña"},
     [COLUMN_HASH] = {"password_hash", "password hash, hashed password, encrypted password, crypt"},
-    [COLUMN_EMAIL] = {"email", "email, email address, mail, user_email, primary email, official email"},
+    [COLUMN_EMAIL] = {"email", EMAILS ", official email, " TRANSLATED_EMAILS},
     [COLUMN_VERIFIED] = {"email_verified", "email verified"},
     [COLUMN_DISABLED] = {"disabled",
-                         "disabled, suspended, is suspended, blocked, is blocked, locked, is locked, "
-                         "archived, deactivated, suspended at, block sign in, "
-                         "block sign in (yes/no), nsAccountLock, pwdAccountLockedTime, "
+                         "disabled, suspended, blocked, locked, archived, deactivated, delete_at, "
+                         "block sign in, block sign in (yes/no), nsAccountLock, pwdAccountLockedTime, "
                          "userAccountControl"},
-    [COLUMN_ENABLED] = {"enabled", "enabled, is enabled, active, is active, account enabled"},
-    [COLUMN_DELETED] = {"deleted", "deleted, is deleted, deleted at"},
-    [COLUMN_STATUS] = {"status", "status, account status, state"},
-    [COLUMN_GROUPS] = {"groups", "groups, group, group names, groups_obj, cohort, cohort1, cohort2, cohort3, "
-                                 "cohort4, cohort5, memberOf"},
+    [COLUMN_ENABLED] = {"enabled", "enabled, active, account enabled"},
+    [COLUMN_DELETED] = {"deleted", "deleted"},
+    [COLUMN_STATUS] = {"status", "status, account status, statut, state, estado"},
+    [COLUMN_GROUPS] = {"groups",
+                       "groups, group, group names, groups_obj, cohort, class, memberOf, Gruppen, Gruppe, "
+                       "Klasse, groupes, groupe, classe, grupos, grupo, clase"},
     [COLUMN_ADMIN] = {"admin", "admin"},
     [COLUMN_UUID] = {"uuid", "uuid"},
     [COLUMN_CREATED] = {"created_at", "created_at"},
@@ -45,7 +58,13 @@ static const struct {
 // Passwords in lists that people make for these products, hashes in what the products give.
 static const char mixed_passwords[] = "user_pass, user password";
 // Logins only where there is no better one, and none beside another: which of them it is, a person says.
-static const char weak_logins[] = "id, email, email address, mail, user_email, primary email";
+static const char weak_logins[] = "id, " EMAILS ", " TRANSLATED_EMAILS;
+// These columns hold the login in some products and an internal ID in others.
+static const char id_logins[] = FIRST_IDS ", identifiant";
+// Beside a column for the first or the last name, these columns may hold the other part.
+static const char partial_names[] = "name, nom, nombre";
+// These columns hold a status in some products and a part of the address in others.
+static const char loose_statuses[] = "state, estado";
 
 #define NAME_MAX_BYTES 128 // longer ones are nobody's
 
@@ -114,19 +133,28 @@ static void forms_of(struct str text, struct name forms[FORMS]) {
     forms[2] = fold((struct str){text.ptr, before});
 }
 
+// The headings of a file, each with its folded forms.
+struct headings {
+    const struct str *texts;
+    struct name (*forms)[FORMS];
+    size_t count;
+};
+
 // As "Block sign in (Yes/No) [accountEnabled]" of Microsoft, in any language.
-static bool is_inside(struct str text, const char *wanted) {
-    struct name forms[FORMS];
-    forms_of(text, forms);
-    return strcmp(forms[1].text, wanted) == 0;
+static bool is_inside(const struct headings *all, size_t at, const char *wanted) {
+    return strcmp(all->forms[at][1].text, wanted) == 0;
+}
+
+static bool has_form(const struct name forms[FORMS], const char *wanted) {
+    for (size_t i = 0; i < FORMS; i++)
+        if (wanted[0] && strcmp(forms[i].text, wanted) == 0) return true;
+    return false;
 }
 
 static bool is_named(struct str text, const char *wanted) {
     struct name forms[FORMS];
     forms_of(text, forms);
-    for (size_t i = 0; i < FORMS; i++)
-        if (wanted[0] && strcmp(forms[i].text, wanted) == 0) return true;
-    return false;
+    return has_form(forms, wanted);
 }
 
 // The next name of a list with commas; false: there are no more.
@@ -138,55 +166,73 @@ static bool next_name(const char **list, struct name *name) {
     return true;
 }
 
+static bool is_listed(const struct headings *all, size_t at, const char *list) {
+    struct name name;
+    while (at != COLUMN_ABSENT && next_name(&list, &name))
+        if (has_form(all->forms[at], name.text)) return true;
+    return false;
+}
+
 // --- which is what --------------------------------------------------------------------------------------
 
 // 0: none, or the one at *at; -1: `err`: there are several.
-static int find(const char *wanted, const struct str *names, size_t count, size_t *at, struct err *err) {
-    for (size_t i = 0; i < count; i++) {
-        if (!is_named(names[i], wanted)) continue;
+static int find(const char *wanted, const struct headings *all, size_t *at, struct err *err) {
+    for (size_t i = 0; i < all->count; i++) {
+        if (!has_form(all->forms[i], wanted)) continue;
         if (*at != COLUMN_ABSENT)
             return err_set(err, ERR_INVALID,
                            "the column \"%.*s\" is there twice, as number %zu and %zu; give one another name",
-                           (int)names[i].len, names[i].ptr, *at + 1, i + 1);
+                           (int)all->texts[i].len, all->texts[i].ptr, *at + 1, i + 1);
         *at = i;
     }
     return 0;
 }
 
-static int find_chosen(enum column column, struct str chosen, const struct str *names, size_t count,
-                       size_t *at, struct err *err) {
+static int find_chosen(enum column column, struct str chosen, const struct headings *all, size_t *at,
+                       struct err *err) {
     struct name wanted = fold(chosen);
     if (chosen.len == 0) return 0;
-    if (find(wanted.text, names, count, at, err)) return -1;
+    if (find(wanted.text, all, at, err)) return -1;
     if (*at != COLUMN_ABSENT) return 0;
     return err_set(err, ERR_ABSENT, "there is no column \"%.*s\" that could be the %s (--columns)",
                    (int)chosen.len, chosen.ptr, known[column].key);
 }
 
-static int find_known(const char *list, const struct str *names, size_t count, size_t *at, struct err *err) {
+static int find_known(const char *list, const struct headings *all, size_t *at, struct err *err) {
     struct name name;
     while (*at == COLUMN_ABSENT && next_name(&list, &name))
-        if (find(name.text, names, count, at, err)) return -1;
+        if (find(name.text, all, at, err)) return -1;
     return 0;
 }
 
-// One that nobody needs: where it is there twice, it is not used.
-static void find_one(const char *list, const struct str *names, size_t count, size_t *at) {
-    if (find_known(list, names, count, at, NULL)) *at = COLUMN_ABSENT;
+// Returns the first column of the list that the file has. A column that appears twice is not used.
+static size_t find_one(const char *list, const struct headings *all) {
+    size_t at = COLUMN_ABSENT;
+    return find_known(list, all, &at, NULL) ? COLUMN_ABSENT : at;
 }
 
 static bool says_more(enum column column) {
-    return column == COLUMN_DISABLED || column == COLUMN_GROUPS;
+    return (column >= COLUMN_DISABLED && column <= COLUMN_DELETED) || column == COLUMN_GROUPS;
 }
 
-// All columns of any of these names, in their order.
-static void find_all(enum column column, const struct str *names, size_t count,
-                     struct column_places *columns) {
-    for (size_t i = 0; i < count; i++) {
-        const char *list = known[column].names;
-        struct name name;
-        bool is = false;
-        while (!is && next_name(&list, &name)) is = is_named(names[i], name.text);
+// Matches "group1" and "Cohort 2".
+static bool is_numbered(const char *heading, const char *name) {
+    size_t len = strlen(name);
+    return strncmp(heading, name, len) == 0 && !heading[len + strspn(heading + len, "0123456789")];
+}
+
+// Finds every column of a kind that a file may have several times, in the order of the file.
+static void find_all(enum column column, const struct headings *all, struct column_places *columns) {
+    const char *list = known[column].names;
+    struct name names[32];
+    size_t count = 0;
+    while (count < sizeof names / sizeof *names && next_name(&list, &names[count])) count++;
+    for (size_t i = 0; i < all->count; i++) {
+        const struct name *forms = all->forms[i];
+        bool is = column != COLUMN_GROUPS && standing_column(forms[forms[2].text[0] ? 2 : 0].text) == column;
+        for (size_t k = 0; k < count && !is; k++)
+            is = has_form(forms, names[k].text) ||
+                 (column == COLUMN_GROUPS && is_numbered(forms[0].text, names[k].text));
         if (is && columns->at[column] == COLUMN_ABSENT) {
             columns->at[column] = i;
         } else if (is && columns->more_count < COLUMN_MORE) {
@@ -196,12 +242,33 @@ static void find_all(enum column column, const struct str *names, size_t count,
     }
 }
 
-static int find_weak_login(const struct str *names, size_t count, size_t *at, struct err *err) {
+static void add_candidate(struct column_places *columns, enum column column, size_t at,
+                          enum candidate_kind kind) {
+    if (at != COLUMN_ABSENT && columns->candidate_count < COLUMN_CANDIDATES)
+        columns->candidates[columns->candidate_count++] = (struct column_candidate){column, at, kind};
+}
+
+// Adds the columns of `list` as candidates, in the order of the list. Returns how many there are.
+static size_t add_candidates(const char *list, const struct headings *all, enum column column,
+                             struct column_places *columns) {
+    size_t before = columns->candidate_count;
+    struct name name;
+    while (next_name(&list, &name)) {
+        size_t at = COLUMN_ABSENT;
+        if (find(name.text, all, &at, NULL)) continue;
+        bool partial = column == COLUMN_NAME && is_listed(all, at, partial_names);
+        add_candidate(columns, column, at, partial ? CANDIDATE_PARTIAL_NAME : CANDIDATE_PLAIN);
+    }
+    return columns->candidate_count - before;
+}
+
+static int find_weak_login(const struct headings *all, size_t *at, struct err *err) {
     const char *list = weak_logins;
+    const struct str *names = all->texts;
     struct name name;
     while (next_name(&list, &name)) {
         size_t other = COLUMN_ABSENT;
-        if (find(name.text, names, count, &other, err)) return -1;
+        if (find(name.text, all, &other, err)) return -1;
         if (other == COLUMN_ABSENT || other == *at) continue;
         if (*at != COLUMN_ABSENT)
             return err_set(
@@ -214,78 +281,125 @@ static int find_weak_login(const struct str *names, size_t count, size_t *at, st
 }
 
 // In a list of Unix accounts the uid is a number, beside that of the group.
-static bool is_number(const struct str *names, size_t count, size_t at) {
-    size_t group = COLUMN_ABSENT;
-    return at != COLUMN_ABSENT && is_named(names[at], "uid") &&
-           find("gid", names, count, &group, NULL) == 0 && group != COLUMN_ABSENT;
+static bool is_number(const struct headings *all, size_t at) {
+    return is_listed(all, at, "uid") && find_one("gid", all) != COLUMN_ABSENT;
+}
+
+// Records the columns from which Herald 0.1.0 may have taken the login.
+static void find_former_logins(const struct headings *all, struct column_places *columns) {
+    size_t *former = columns->former_logins;
+    former[0] = find_one(FIRST_LOGINS ", " FIRST_IDS, all);
+    if (former[0] != COLUMN_ABSENT && !is_number(all, former[0])) return;
+    former[0] = find_one("id", all);
+    former[1] = find_one(EMAILS, all);
+}
+
+// Lists the candidates for the login. An ID or an e-mail address is a candidate only if no column is a real login.
+static int find_logins(const struct columns_choice *args, const struct headings *all,
+                       struct column_places *columns, struct err *err) {
+    size_t *login = &columns->at[COLUMN_LOGIN];
+    find_former_logins(all, columns);
+    if (add_candidates(known[COLUMN_LOGIN].names, all, COLUMN_LOGIN, columns) > 0) return 0;
+    if (find_known(id_logins, all, login, err)) return -1;
+    if (is_number(all, *login)) *login = COLUMN_ABSENT;
+    if (*login == COLUMN_ABSENT && args->prefers_id) *login = find_one("id", all);
+    if (*login == COLUMN_ABSENT && find_weak_login(all, login, err)) return -1;
+    if (!is_listed(all, *login, id_logins) && !is_listed(all, *login, "id")) return 0;
+    add_candidate(columns, COLUMN_LOGIN, *login, CANDIDATE_ID);
+    // Beside a full name, "name" is the username, as in Slack.
+    if (find_one("real name, full name", all) != COLUMN_ABSENT && !args->given[COLUMN_NAME])
+        add_candidate(columns, COLUMN_LOGIN, find_one("name", all), CANDIDATE_REPLACES_ID);
+    add_candidate(columns, COLUMN_LOGIN, find_one(known[COLUMN_EMAIL].names, all), CANDIDATE_REPLACES_ID);
+    return 0;
 }
 
 // A column that was said to hold hashes holds no passwords, whatever it is called.
-static void settle_hashes(const struct columns_choice *args, const struct str *names,
+static void settle_hashes(const struct columns_choice *args, const struct headings *all,
                           struct column_places *columns) {
     size_t *password = &columns->at[COLUMN_PASSWORD];
-    const char *list = mixed_passwords;
-    struct name name;
     if (*password == columns->at[COLUMN_HASH] && !args->given[COLUMN_PASSWORD]) *password = COLUMN_ABSENT;
-    columns->mixed = false;
-    while (*password != COLUMN_ABSENT && !args->given[COLUMN_PASSWORD] && next_name(&list, &name))
-        columns->mixed |= is_named(names[*password], name.text);
+    columns->mixed = !args->given[COLUMN_PASSWORD] && is_listed(all, *password, mixed_passwords);
 }
 
 // Others have columns of these names, too, and in other forms: together they are Herald's.
-static void find_past(const struct columns_choice *args, const struct str *names, size_t count,
+static void find_past(const struct columns_choice *args, const struct headings *all,
                       struct column_places *columns) {
     bool ours = args->moves;
     size_t *admin = &columns->at[COLUMN_ADMIN];
     for (enum column i = COLUMN_UUID; i < COLUMN_COUNT; i++)
         if (!args->given[i])
-            ours &= find_known(known[i].names, names, count, &columns->at[i], NULL) == 0 &&
+            ours &= find_known(known[i].names, all, &columns->at[i], NULL) == 0 &&
                     columns->at[i] != COLUMN_ABSENT;
     for (enum column i = COLUMN_UUID; i < COLUMN_COUNT && !ours; i++)
         if (!args->given[i]) columns->at[i] = COLUMN_ABSENT;
-    if (ours && !args->given[COLUMN_ADMIN]) (void)find_known("admin", names, count, admin, NULL);
+    if (ours && !args->given[COLUMN_ADMIN]) (void)find_known("admin", all, admin, NULL);
 }
 
 // There Microsoft says yes of who is blocked.
-static void settle_standing(const struct columns_choice *args, const struct str *names,
+static void settle_standing(const struct columns_choice *args, const struct headings *all,
                             struct column_places *columns) {
     size_t *enabled = &columns->at[COLUMN_ENABLED], *disabled = &columns->at[COLUMN_DISABLED];
     size_t status = columns->at[COLUMN_STATUS];
-    columns->loose =
-        status != COLUMN_ABSENT && !args->given[COLUMN_STATUS] && is_named(names[status], "state");
-    if (columns->loose && is_inside(names[status], "state")) // "State or province [state]"
+    columns->loose = !args->given[COLUMN_STATUS] && is_listed(all, status, loose_statuses);
+    if (columns->loose && is_inside(all, status, "state")) // "State or province [state]"
         columns->at[COLUMN_STATUS] = COLUMN_ABSENT;
     if (*enabled == COLUMN_ABSENT || args->given[COLUMN_ENABLED]) return;
-    if (*disabled == COLUMN_ABSENT && is_inside(names[*enabled], "accountenabled")) *disabled = *enabled;
+    if (*disabled == COLUMN_ABSENT && is_inside(all, *enabled, "accountenabled")) *disabled = *enabled;
     if (*enabled == *disabled) *enabled = COLUMN_ABSENT;
+}
+
+// Lists the unused columns whose heading suggests a status, unless the admin has chosen the column of that kind.
+static void find_suspects(const struct columns_choice *args, const struct headings *all,
+                          struct column_places *columns) {
+    for (size_t i = 0; i < all->count && columns->suspect_count < COLUMN_MORE; i++) {
+        enum column is = columns_is(columns, i) ? COLUMN_COUNT : standing_suspect(all->forms[i][0].text);
+        if (is != COLUMN_COUNT && !args->given[is])
+            columns->suspects[columns->suspect_count++] = (struct column_candidate){.is = is, .at = i};
+    }
+}
+
+static int find_columns(const struct columns_choice *args, const struct headings *all,
+                        struct column_places *columns, struct err *err) {
+    for (enum column i = 0; i < COLUMN_COUNT; i++) {
+        size_t *at = &columns->at[i];
+        if (!args->given[i] && says_more(i))
+            find_all(i, all, columns);
+        else if (!args->given[i] && (i == COLUMN_EMAIL || i == COLUMN_VERIFIED))
+            *at = find_one(known[i].names, all);
+        else if (args->given[i] ? find_chosen(i, args->names[i], all, at, err)
+                                : i < COLUMN_ADMIN && find_known(known[i].names, all, at, err))
+            return -1;
+    }
+    settle_standing(args, all, columns);
+    find_past(args, all, columns);
+    if (!args->given[COLUMN_LOGIN] && find_logins(args, all, columns, err)) return -1;
+    bool parts = args->given[COLUMN_FIRST] || args->given[COLUMN_LAST];
+    if (parts && !args->given[COLUMN_NAME]) columns->at[COLUMN_NAME] = COLUMN_ABSENT;
+    if (args->given[COLUMN_NAME] && columns->at[COLUMN_NAME] != COLUMN_ABSENT)
+        columns->at[COLUMN_FIRST] = columns->at[COLUMN_LAST] = COLUMN_ABSENT;
+    for (enum column i = COLUMN_NAME; i <= COLUMN_EMAIL; i++)
+        if ((i <= COLUMN_LAST || i == COLUMN_EMAIL) && !args->given[i] && columns->at[i] != COLUMN_ABSENT)
+            (void)add_candidates(known[i].names, all, i, columns);
+    settle_hashes(args, all, columns);
+    find_suspects(args, all, columns);
+    return columns->at[COLUMN_LOGIN] != COLUMN_ABSENT ? 0
+                                                      : err_set(err, ERR_ABSENT, "no column is the login");
 }
 
 int columns_find(const struct columns_choice *args, const struct str *names, size_t count,
                  struct column_places *columns, struct err *err) {
-    columns->more_count = 0;
+    struct headings all = {.texts = names, .forms = calloc(count + 1, sizeof *all.forms), .count = count};
+    *columns = (struct column_places){.former_logins = {COLUMN_ABSENT, COLUMN_ABSENT}};
     for (enum column i = 0; i < COLUMN_COUNT; i++) columns->at[i] = COLUMN_ABSENT;
-    for (enum column i = 0; i < COLUMN_COUNT; i++) {
-        size_t *at = &columns->at[i];
-        if (!args->given[i] && says_more(i))
-            find_all(i, names, count, columns);
-        else if (!args->given[i] && (i == COLUMN_EMAIL || i == COLUMN_VERIFIED))
-            find_one(known[i].names, names, count, at);
-        else if (args->given[i] ? find_chosen(i, args->names[i], names, count, at, err)
-                                : i < COLUMN_ADMIN && find_known(known[i].names, names, count, at, err))
-            return -1;
-    }
-    settle_standing(args, names, columns);
-    find_past(args, names, count, columns);
-    size_t *login = &columns->at[COLUMN_LOGIN];
-    if (!args->given[COLUMN_LOGIN] && is_number(names, count, *login)) *login = COLUMN_ABSENT;
-    if (!args->given[COLUMN_LOGIN] && *login == COLUMN_ABSENT && find_weak_login(names, count, login, err))
-        return -1;
-    bool parts = args->given[COLUMN_FIRST] || args->given[COLUMN_LAST];
-    if (parts && !args->given[COLUMN_NAME]) columns->at[COLUMN_NAME] = COLUMN_ABSENT;
-    if (columns->at[COLUMN_NAME] != COLUMN_ABSENT)
-        columns->at[COLUMN_FIRST] = columns->at[COLUMN_LAST] = COLUMN_ABSENT;
-    settle_hashes(args, names, columns);
-    return *login != COLUMN_ABSENT ? 0 : err_set(err, ERR_ABSENT, "no column is the login");
+    if (!all.forms) return err_set(err, ERR_MEMORY, "out of memory");
+    for (size_t i = 0; i < count; i++) forms_of(names[i], all.forms[i]);
+    int status = find_columns(args, &all, columns, err);
+    free(all.forms);
+    return status;
+}
+
+const char *columns_key(enum column column) {
+    return known[column].key;
 }
 
 unsigned columns_known(const struct column_places *columns) {
@@ -314,6 +428,9 @@ const char *columns_is(const struct column_places *columns, size_t at) {
         if (columns->at[i] == at) return known[i].key;
     for (size_t i = 0; i < columns->more_count; i++)
         if (columns->more[i].at == at) return known[columns->more[i].is].key;
+    for (size_t i = 0; i < columns->candidate_count; i++)
+        if (columns->candidates[i].at == at && columns->candidates[i].is != COLUMN_LOGIN)
+            return known[columns->candidates[i].is].key;
     return NULL;
 }
 
@@ -331,6 +448,12 @@ int columns_tell(const struct column_places *columns, const struct str *names, s
     if (!status) status = buf_append_str(out, buf_str(&found));
     if (!status && unused.len > 0)
         status = buf_printf(out, "%snot used: %.*s", found.len > 0 ? "; " : "", (int)unused.len, unused.data);
+    for (size_t i = 0; i < columns->suspect_count && !status; i++) {
+        struct str name = names[columns->suspects[i].at];
+        status = buf_printf(out, "%s\"%.*s\"",
+                            i > 0 ? ", " : "; check these unused columns, which look like a status: ",
+                            (int)name.len, name.ptr);
+    }
     buf_free(&found);
     buf_free(&unused);
     return status ? -1 : 0;
@@ -355,6 +478,7 @@ static void help_row(struct buf *out, const char *key, const char *names) {
 
 void columns_help(struct buf *out) {
     for (size_t i = 0; i < COLUMN_COUNT; i++) help_row(out, known[i].key, known[i].names);
+    help_row(out, "", id_logins);
     help_row(out, "", weak_logins);
 }
 

@@ -54,10 +54,16 @@ static const char *find_sign(struct str text, const struct sign *signs, size_t c
     return NULL;
 }
 
+bool decode_is_zip(struct str text) {
+    return text.len >= 4 && memcmp(text.ptr, "PK\x03\x04", 4) == 0;
+}
+
 static int refuse_other_files(struct str text, struct err *err) {
     static const struct sign signs[] = {
         {"PK\x03\x04", 4, "it is a spreadsheet; save it as CSV, and take that"},
-        {"\xd0\xcf\x11\xe0", 4, "it is a spreadsheet; save it as CSV, and take that"},
+        {"\xd0\xcf\x11\xe0", 4,
+         "this is an xls spreadsheet or a password-protected one; save it as xlsx without a password, or as "
+         "CSV"},
         {"\x1f\x8b", 2, "it is compressed; gunzip it first"},
         {"%PDF", 4, "it is a PDF, and text is wanted"},
     };
@@ -76,6 +82,7 @@ static int begin(struct decode *decode, struct err *err) {
     decode->begun = true;
     if (!marked && text.len >= 2 && !text.ptr[0] != !text.ptr[1])
         marked = text.ptr[0] ? "UTF-16LE" : "UTF-16BE";
+    if (decode->passes_zip && decode_is_zip(text)) return set_encoding(decode, NULL, err);
     if (refuse_other_files(text, err)) return -1;
     return marked ? set_encoding(decode, marked, err) : 0;
 }
@@ -135,7 +142,7 @@ static int read_more(struct decode *decode, struct err *err) {
 static bool tells_enough(const struct decode *decode) {
     const unsigned char *raw = (const unsigned char *)decode->raw.data;
     return decode->ended || decode->raw.len >= 4 ||
-           (decode->raw.len >= 2 && raw[0] > 0 && raw[0] < 0x80 && raw[1] > 0);
+           (decode->raw.len >= 2 && raw[0] > 0 && raw[0] < 0x80 && raw[1] > 0 && memcmp(raw, "PK", 2) != 0);
 }
 
 static int give(struct decode *decode, struct buf *out, struct err *err) {

@@ -20,6 +20,7 @@ struct decode {
     struct buf raw;       // read, and not decoded yet
     uint64_t in, out;     // bytes taken from the file and given
     bool begun, ended;    // nothing more comes
+    bool passes_zip;      // A ZIP archive is passed on unchanged instead of being refused.
 };
 
 // `encoding`: a name that iconv knows, or NULL. -1: it does not know it; `err`.
@@ -32,5 +33,7 @@ void decode_close(struct decode *decode); // wipes; zeroed is fine
 int decode_more(struct decode *decode, struct buf *out, struct err *err);
 
 int decode_whole(struct buf *text, struct err *err); // the same of a file that was read; -1: `text` is empty
+
+bool decode_is_zip(struct str text); // Returns true if the text begins like a ZIP archive.
 
 struct str decode_unmarked(struct str text); // without the byte order mark that it may begin with

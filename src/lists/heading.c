@@ -81,6 +81,8 @@ static bool is_spaced(struct list *reader, struct str text) {
 static int tell(struct list *reader, const struct str *names) {
     struct buf *words = &reader->words, columns = {0};
     int status = columns_tell(&reader->columns, names, reader->fields, &columns);
+    if (!status && words->len > 0 && (reader->tries > 0 || columns.len > 0))
+        status = buf_append_text(words, "; ");
     if (!status && reader->tries > 0)
         status = buf_printf(words, "line %llu names the columns, and what stands above it is left out%s",
                             (unsigned long long)reader->line, columns.len > 0 ? "; " : "");

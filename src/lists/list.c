@@ -1,10 +1,12 @@
 // The records of a list of people. See list.h.
-#include "lists/record.h"
+#include "lists/cells.h"
+#include "lists/detect.h"
 #include "lists/row.h"
 
 #include <errno.h>
 #include <string.h>
 #include <strings.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 // --- opening --------------------------------------------------------------------------------------------
@@ -30,19 +32,30 @@ static void begin_chain(struct list *reader, const struct list_source *source) {
     secret_digest2(&key, str_of(source->columns), str_of(source->encoding), &reader->chain);
 }
 
+static void detect_once(struct list *reader) {
+    const char *name = reader->undetected;
+    reader->undetected = NULL;
+    if (name && !reader->failure.code) detect_format(reader, name);
+}
+
 static int begin(struct list *reader, const struct list_source *source, struct parser *parser,
                  struct err *err) {
+    struct stat file;
     *reader = (struct list){.format = list_format_of(source->name, source->format),
                             .chosen = &source->chosen,
                             .makes_passwords = source->makes_passwords,
+                            .undetected = source->name,
                             .form = {.quote = '"', .spaced = true},
                             .parser = parser};
-    if (!reader->format)
-        return err_set(err, ERR_INVALID, "%s: say what it is with --format csv, jsonl or ldif", source->name);
     seen_init(&reader->seen);
     begin_chain(reader, source);
     if (decode_open(&reader->source, source->fd, source->encoding, err)) return -1;
-    return source->fd < 0 ? decode_put(&reader->source, source->text, err) : 0;
+    if (source->fd < 0 && decode_put(&reader->source, source->text, err)) return -1;
+    // A pipe or a terminal may never send anything, so its format must be given.
+    if (!reader->format && (source->fd < 0 || (fstat(source->fd, &file) == 0 && S_ISREG(file.st_mode))))
+        detect_once(reader);
+    if (reader->format || reader->failure.code) return 0;
+    return err_set(err, ERR_INVALID, "%s: say what it is with --format csv, jsonl or ldif", source->name);
 }
 
 static int take_record(struct list *reader, struct str *record, struct err *err);
@@ -73,9 +86,46 @@ static int gather_groups(struct list *reader, const struct list_source *source, 
     return status;
 }
 
+// Reads the first records ahead, so that a doubt about the login column stops the import before it creates anything.
+static int check_logins(struct list *reader, const struct list_source *source, off_t start, struct err *err) {
+    off_t resume = source->fd < 0 ? 0 : lseek(source->fd, 0, SEEK_CUR);
+    // A pipe cannot be read ahead. It is refused at the first row that would need a lookup.
+    reader->checks_logins = start < 0;
+    if (start < 0) return 0;
+    if (source->fd >= 0 && lseek(source->fd, start, SEEK_SET) < 0)
+        return err_system(err, errno, "cannot read %s again", source->name);
+    struct list first;
+    struct list_record record = {0};
+    struct err ignored;
+    enum list_result result = LIST_RECORD;
+    int status = begin(&first, source, reader->parser, err);
+    first.checks_logins = true;
+    first.accounts = source->accounts;
+    for (unsigned i = 0; i < LIST_CHECKED_MAX && !status && result != LIST_END && result != LIST_FAILED; i++)
+        result = list_next(&first, &record, &ignored);
+    if (first.failure.code == ERR_EXISTS) {
+        // The preview lists the columns, so that the admin can choose the login.
+        reader->failure = first.failure;
+        reader->columns = first.columns;
+        reader->columns.at[COLUMN_LOGIN] = COLUMN_ABSENT;
+        buf_free(&reader->names);
+        reader->names = first.names;
+        first.names = (struct buf){0};
+    }
+    if (!status && source->fd >= 0 && lseek(source->fd, resume, SEEK_SET) < 0)
+        status = err_system(err, errno, "cannot read %s again", source->name);
+    list_record_fini(&record);
+    list_close(&first);
+    return status;
+}
+
 int list_open(struct list *reader, const struct list_source *source, struct parser *parser, struct err *err) {
+    off_t start = source->fd < 0 ? 0 : lseek(source->fd, 0, SEEK_CUR);
     if (begin(reader, source, parser, err)) return -1;
-    return reader->format == LIST_LDIF ? gather_groups(reader, source, err) : 0;
+    if (reader->format == LIST_LDIF) return gather_groups(reader, source, err);
+    return source->accounts.exists && !source->chosen.given[COLUMN_LOGIN]
+               ? check_logins(reader, source, start, err)
+               : 0;
 }
 
 void list_close(struct list *reader) {
@@ -136,6 +186,8 @@ static size_t measure(struct list *reader, struct str left, bool *passed) {
         len = csv_measure(&reader->form, text, last);
     } else if (reader->format == LIST_LDIF) {
         len = ldif_measure(text);
+    } else if (reader->format == LIST_HTPASSWD) {
+        len = measure_line(text);
     } else if (reader->document.kind == DOCUMENT_INSIDE) {
         len = document_pass(&reader->document, text);
         *passed = len > 0;
@@ -171,7 +223,8 @@ static void count_lines(struct list *reader, struct str record, bool passed) {
     while (!lines && !passed && i < record.len && (is_space(record.ptr[i]) || strchr(",[", record.ptr[i])))
         reader->lines += ends_line(record, i++);
     if (!passed) reader->line = reader->lines + 1;
-    for (; i < record.len; i++) reader->lines += ends_line(record, i) || (i + 1 == record.len && lines);
+    for (; i < record.len; i++)
+        reader->lines += (ends_line(record, i) && !reader->converted) || (i + 1 == record.len && lines);
 }
 
 // What is passed over is no part of the chain: its pieces are as long as what was read at once.
@@ -217,6 +270,7 @@ static bool is_empty(const struct csv_row *row, size_t from) {
 }
 
 static int check_fields(const struct list *reader, struct err *err) {
+    if (reader->converted) return 0; // The cells of a sheet cannot slip into another column.
     for (size_t i = 0; i < COLUMN_COUNT; i++)
         if (reader->columns.at[i] != COLUMN_ABSENT && reader->columns.at[i] >= reader->row.count)
             return err_set(err, ERR_INVALID, "it has fewer fields than the first line");
@@ -231,9 +285,13 @@ static int check_fields(const struct list *reader, struct err *err) {
 }
 
 static enum list_result take_csv(struct list *reader, struct list_record *record, struct err *err) {
-    const struct column_places *columns = &reader->columns;
+    struct str cells[CSV_FIELDS];
+    struct column_places row;
+    const struct column_places *columns = &row;
     struct texts texts = {0};
     if (check_fields(reader, err)) return LIST_WRONG;
+    for (size_t i = 0; i < reader->fields; i++) cells[i] = row_plain(csv_field(&reader->row, i));
+    cells_choose(reader, cells, &row, &texts);
     for (size_t i = 0; i < COLUMN_COUNT + columns->more_count; i++) {
         enum column column = i < COLUMN_COUNT ? (enum column)i : columns->more[i - COLUMN_COUNT].is;
         size_t at = i < COLUMN_COUNT ? columns->at[i] : columns->more[i - COLUMN_COUNT].at;
@@ -241,7 +299,8 @@ static enum list_result take_csv(struct list *reader, struct list_record *record
         struct str text = csv_field(&reader->row, at);
         if (column != COLUMN_PASSWORD) text = row_plain(text);
         if (column != COLUMN_GROUPS)
-            record_add(&texts, column, text, reader->row.quoted[at]);
+            record_add(&texts, column, text,
+                       at < reader->row.count && reader->row.quoted[at] && !reader->converted);
         else if (record_add_groups(record, text))
             return record_no_memory(err);
     }
@@ -278,16 +337,24 @@ static enum list_result read_record(struct list *reader, struct list_record *rec
         if (taken == 0) return reader->tries > 0 && !reader->headed ? LIST_FAILED : LIST_END;
         if (is_blank(reader, text)) continue;
         record_clear(record);
-        if (reader->format == LIST_JSON)
-            return record_take_object(
-                reader, reader->document.kind > DOCUMENT_LINES ? without_commas(text) : record_trim(text),
-                record, err);
+        if (reader->format == LIST_JSON) {
+            text = reader->document.kind > DOCUMENT_LINES ? without_commas(text) : record_trim(text);
+            enum list_result result = record_take_object(reader, text, record, err);
+            if (result != LIST_END) return result;
+            reader->others++;
+            continue;
+        }
         if (reader->format == LIST_LDIF) {
             struct members members;
             int person = ldif_read(reader, text, &members, record, err);
             if (person > 0) return record_take_members(reader, &members, record, err);
             if (person < 0) return LIST_WRONG;
             reader->others++;
+            continue;
+        }
+        if (reader->format == LIST_HTPASSWD) {
+            enum list_result result = detect_take_htpasswd(reader, text, record, err);
+            if (result != LIST_END) return result;
             continue;
         }
         if (!reader->headed) {
@@ -301,6 +368,7 @@ static enum list_result read_record(struct list *reader, struct list_record *rec
 }
 
 enum list_result list_next(struct list *reader, struct list_record *record, struct err *err) {
+    detect_once(reader);
     enum list_result result = read_record(reader, record, err);
     if (!reader->failure.code) return result;
     *err = reader->failure;

@@ -14,11 +14,18 @@
 
 #define LIST_RECORD_MAX  (16u * 1024)       // bytes
 #define LIST_ENTRY_MAX   (4u * 1024 * 1024) // the same of LDIF, with pictures that are passed over
+#define LIST_CHECKED_MAX 1000u              // list_open looks up the accounts of this many records.
 #define LIST_SETTING_MAX (512u * 1024) // the same of a setting: each of its 64 KiB may be written with six
 
-enum list_format { LIST_ANY, LIST_CSV, LIST_JSON, LIST_LDIF };
+enum list_format { LIST_ANY, LIST_CSV, LIST_JSON, LIST_LDIF, LIST_HTPASSWD };
 // What a file is: `format`, or else what the ending of its name says, in any case.
 enum list_format list_format_of(const char *path, enum list_format format);
+
+// Looks up accounts on the server. `exists` returns 1 or 0, or -1 if it cannot tell.
+struct list_accounts {
+    int (*exists)(void *context, struct str login);
+    void *context;
+};
 
 // Where a list comes from, and what was said of it. All but `text` outlives the reader.
 struct list_source {
@@ -30,6 +37,8 @@ struct list_source {
         *columns;                 // as they were typed, or NULL: a list that is read otherwise is another one
     bool makes_passwords;         // for who has none: "changeme" is none then, either
     struct columns_choice chosen; // what `columns` says
+    // If set, list_open refuses a file whose users already exist under the values of another column.
+    struct list_accounts accounts;
 };
 
 // What is taken to mean something, and told once, at the end: of how many lines, and which was the first.
@@ -41,6 +50,8 @@ struct list {
     enum list_format format;
     const struct columns_choice *chosen;
     bool makes_passwords;
+    const char *undetected; // The name of the file until detect_format has run, and then NULL.
+    bool converted;         // The file was converted to CSV, and each record counts as one line.
     struct decode source;
     struct buf held;
     size_t at;       // of `held`: what is not taken yet
@@ -70,6 +81,9 @@ struct list {
         bool gathers, gathered;                   // the file is read for them now; it was
         struct list_doubt unread;                 // it could not be read twice
     } groups;
+    bool fell_back;     // A row has taken its login from a fallback column, and `words` has reported it.
+    bool checks_logins; // Each row is checked against `accounts`.
+    struct list_accounts accounts;
     struct seen seen;
     struct parser *parser; // not ours
 };

@@ -1,8 +1,10 @@
 lists_lib = static_library('herald-lists',
   files(
+    'cells.c',
     'columns.c',
     'csv.c',
     'decode.c',
+    'detect.c',
     'document.c',
     'heading.c',
     'ldif.c',
@@ -13,8 +15,11 @@ lists_lib = static_library('herald-lists',
     'record.c',
     'row.c',
     'seen.c',
+    'sheet_ods.c',
+    'sheet_xlsx.c',
     'standing.c',
+    'workbook.c',
   ),
   include_directories: src,
-  dependencies: [wire])
+  dependencies: [wire, dependency('expat'), dependency('minizip')])
 lists = declare_dependency(link_with: lists_lib, include_directories: src, dependencies: [wire])

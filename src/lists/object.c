@@ -3,6 +3,7 @@
 
 #include "base/base64.h"
 #include "base/uuid.h"
+#include "lists/cells.h"
 #include "wire/change.h"
 
 #include <string.h>
@@ -20,6 +21,15 @@ int members_add(struct members *members, struct str name, const struct value *va
     return 0;
 }
 
+// Slack has "real_name" both in the user and in the user's profile.
+static bool is_repeated(const struct members *members, struct str name, const struct value *value) {
+    for (size_t i = 0; i < members->count && value_kind(value) == VALUE_TEXT; i++)
+        if (str_equal(members->names[i], name) &&
+            str_equal(value_text(members->values[i]), value_text(value)))
+            return true;
+    return false;
+}
+
 // Google, Okta and SCIM have names in an object of their own.
 static int read_members(const struct value *object, struct members *members, struct err *err) {
     struct value_walk walk = value_walk(object);
@@ -27,6 +37,7 @@ static int read_members(const struct value *object, struct members *members, str
     while ((value = value_next(&walk))) {
         bool inner = value_kind(value) == VALUE_OBJECT &&
                      (str_equal_text(walk.name, "name") || str_equal_text(walk.name, "profile"));
+        if (is_repeated(members, walk.name, value)) continue;
         if (inner ? read_members(value, members, err)
                   : members_add(members, walk.name, value, (struct str){0}, err))
             return -1;
@@ -54,10 +65,9 @@ static int find_columns(struct list *reader, const struct members *members, stru
         names[i] = members->names[i];
         if (!str_equal_text(names[i], "id")) continue;
         again = true;
-        choice.given[COLUMN_LOGIN] = is_word(members->values[i]);
-        if (!choice.given[COLUMN_LOGIN]) names[i] = STR("");
+        choice.prefers_id = is_word(members->values[i]);
+        if (!choice.prefers_id) names[i] = STR("");
     }
-    choice.names[COLUMN_LOGIN] = STR("id");
     return again ? columns_find(&choice, names, members->count, &reader->columns, err) : status;
 }
 
@@ -78,7 +88,7 @@ static int find_members(struct list *reader, const struct members *members, stru
     for (size_t i = 0; i < members->count && !status; i++)
         status = buf_append_str(&names, members->names[i]) || buf_append(&names, "", 1);
     if (status) err_set(err, ERR_MEMORY, "memory is out");
-    bool known = reader->headed && str_equal(buf_str(&names), buf_str(&reader->names));
+    bool known = reader->headed && names.len > 0 && str_equal(buf_str(&names), buf_str(&reader->names));
     if (!status && !known) {
         status = find_columns(reader, members, err);
         if (!status && !reader->headed) status = tell_columns(reader, members);
@@ -213,8 +223,15 @@ static int take_credentials(struct list *reader, const struct members *members, 
 enum list_result record_take_members(struct list *reader, const struct members *members,
                                      struct list_record *record, struct err *err) {
     struct texts texts = {0};
+    struct str cells[MEMBERS_MOST];
+    struct column_places row;
+    const struct column_places *columns = &row;
     if (find_members(reader, members, err)) return LIST_WRONG;
-    const struct column_places *columns = &reader->columns;
+    for (size_t i = 0; i < members->count; i++) {
+        const struct value *value = members->values[i];
+        cells[i] = !value ? members->texts[i] : value_is_true(value) ? STR("1") : value_text(value);
+    }
+    cells_choose(reader, cells, &row, &texts);
     for (size_t i = 0; i < COLUMN_COUNT + columns->more_count; i++) {
         enum column column = i < COLUMN_COUNT ? (enum column)i : columns->more[i - COLUMN_COUNT].is;
         size_t at = i < COLUMN_COUNT ? columns->at[i] : columns->more[i - COLUMN_COUNT].at;
@@ -261,17 +278,31 @@ static enum list_result take_group_settings(struct str text, struct list_record 
     return buf_append_str(&record->body, text) ? record_no_memory(err) : LIST_RECORD;
 }
 
+// A bulk export wraps each item as {"type": T, T: ITEM}, as Mattermost does. Returns the item, or NULL.
+static const struct value *wrapped_item(const struct value *object) {
+    char type[32];
+    if (value_count(object) != 2 || !str_copy(value_member_text(object, "type"), type, sizeof type))
+        return NULL;
+    const struct value *item = value_member(object, type);
+    return value_kind(item) == VALUE_OBJECT || strcmp(type, "version") == 0 ? item : NULL;
+}
+
 enum list_result record_take_object(struct list *reader, struct str text, struct list_record *record,
                                     struct err *err) {
     struct members members = {.count = 0};
     enum list_result result = LIST_WRONG;
     const struct value *object = value_read(reader->parser, text, err);
+    const struct value *item = wrapped_item(object);
+    bool other = item && !str_equal_text(value_member_text(object, "type"), "user");
+    if (item) object = item;
     record->setting =
         value_kind(value_member(object, "setting")) == VALUE_TEXT && !value_member(object, "login");
     if (!text_is_utf8(text))
         err_set(err, ERR_INVALID, "it is not UTF-8; is the file from Windows? --encoding windows-1252");
     else if (value_member(object, "group_settings") && !value_member(object, "login"))
         result = take_group_settings(text, record, err);
+    else if (other)
+        result = LIST_END;
     else if (record->setting)
         result = take_setting(reader, object, record, err);
     else if (object && value_kind(object) != VALUE_OBJECT)

@@ -3,6 +3,7 @@
 
 #include "base/clock.h"
 #include "base/uuid.h"
+#include "lists/cells.h"
 #include "lists/password_field.h"
 #include "lists/standing.h"
 
@@ -69,7 +70,10 @@ struct str record_trim(struct str text) {
 }
 
 void record_add(struct texts *texts, enum column column, struct str text, bool literal) {
-    if (column == COLUMN_DISABLED && texts->of[column].ptr && standing_truth(record_trim(text)) == 0) return;
+    // Of several status columns, a column that lets the user sign in never overrides an earlier one.
+    if (column >= COLUMN_DISABLED && column <= COLUMN_DELETED && texts->of[column].len > 0 &&
+        (record_trim(text).len == 0 || standing_truth(record_trim(text)) == (column == COLUMN_ENABLED)))
+        return;
     texts->of[column] = text.ptr ? text : STR("");
     texts->literal[column] = literal;
 }
@@ -250,7 +254,16 @@ static int add_member(struct buf *body, const char *name, struct str text) {
 
 // There may be no such column.
 static int add_text(struct buf *out, struct str text) {
-    return text.ptr ? buf_append_str(out, text) : 0;
+    int status = 0;
+    // A line break inside a cell becomes one space.
+    for (size_t i = 0; i < text.len && !status; i++) {
+        if (text.ptr[i] != '\r' && text.ptr[i] != '\n')
+            status = buf_append(out, text.ptr + i, 1);
+        else if (out->len > 0 && out->data[out->len - 1] != ' ' &&
+                 record_trim((struct str){text.ptr + i, text.len - i}).len > 0)
+            status = buf_append_text(out, " ");
+    }
+    return status;
 }
 
 static int write_name(struct list_record *record, const struct texts *texts) {
@@ -337,6 +350,8 @@ static int settle(struct list *reader, struct texts *texts, enum standing *stand
             texts->of[i] = record_trim(texts->of[i]);
     if (standing_of(texts->of, reader->columns.loose, standing, err)) return -1;
     if (*standing == STANDING_DELETED) return 0;
+    if (*standing == STANDING_FREE && texts->suspect)
+        return cells_refuse_suspect(reader, texts->suspect, err);
     if (texts->of[COLUMN_LOGIN].len == 0) return err_set(err, ERR_INVALID, "it has no login");
     if (is_shortened(texts->of[COLUMN_LOGIN]))
         return err_set(err, ERR_INVALID,
@@ -358,8 +373,7 @@ enum list_result record_take(struct list *reader, struct texts *texts, struct li
     record->disabled = standing == STANDING_DISABLED;
     record->told = texts->of[COLUMN_DISABLED].len > 0 || texts->of[COLUMN_ENABLED].len > 0 ||
                    (texts->of[COLUMN_STATUS].len > 0 && !reader->columns.loose);
-    bool is_login = reader->columns.at[COLUMN_EMAIL] == reader->columns.at[COLUMN_LOGIN]; // of any kind
-    if (is_login && !memchr(texts->of[COLUMN_LOGIN].ptr, '@', texts->of[COLUMN_LOGIN].len))
+    if (texts->login_is_email && !memchr(texts->of[COLUMN_LOGIN].ptr, '@', texts->of[COLUMN_LOGIN].len))
         texts->of[COLUMN_EMAIL] = STR("");
     if (write_body(record, texts)) return record_no_memory(err);
     enum list_result result = check_once(reader, record, err);

@@ -5,9 +5,11 @@
 #include "lists/list.h"
 
 struct texts {
-    struct str of[COLUMN_COUNT];       // without a pointer: there is no such column
-    bool literal[COLUMN_COUNT];        // there were quotes around it
-    char times[2][CLOCK_RFC3339_SIZE]; // room for those that were written otherwise
+    struct str of[COLUMN_COUNT];            // without a pointer: there is no such column
+    bool literal[COLUMN_COUNT];             // there were quotes around it
+    char times[2][CLOCK_RFC3339_SIZE];      // room for those that were written otherwise
+    bool login_is_email;                    // The login comes from the e-mail column.
+    const struct column_candidate *suspect; // An unused column suggests that the user is blocked; or NULL.
 };
 
 const char *record_thing(enum column column); // as sentences call it
@@ -43,7 +45,7 @@ int members_add(struct members *members, struct str name, const struct value *va
 
 enum list_result record_take_members(struct list *reader, const struct members *members,
                                      struct list_record *record, struct err *err);
-// Of a JSON object, also a setting.
+// Reads a JSON object as a user or a setting. Returns LIST_END for an object that describes something else.
 enum list_result record_take_object(struct list *reader, struct str text, struct list_record *record,
                                     struct err *err);
 

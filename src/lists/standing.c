@@ -46,15 +46,24 @@ int standing_truth(struct str text) {
 // 0: `standing`; -1: no word for any.
 static int read_status(struct str text, bool loose, enum standing *standing) {
     // Of Google, GitLab, Okta, Canvas, Zammad and others.
-    static const char *const free[] = {"active",           "enabled",   "ok",          "normal", "current",
-                                       "unlocked",         "unblocked", "provisioned", "staged", "recovery",
-                                       "password_expired", "aktiv",     "actif"};
+    static const char *const free[] = {
+        "active", "enabled", "ok", "normal", "current", "unlocked", "unblocked", "provisioned", "staged",
+        "recovery", "password_expired", "aktiv", "actif", "activo",
+        // Slack writes the role of an active user.
+        "member", "full member", "admin", "owner", "primary owner", "workspace admin", "workspace owner",
+        "workspace primary owner", "org admin", "org owner", "guest", "single-channel guest",
+        "multi-channel guest", "bot"};
     static const char *const disabled[] = {
-        "suspended",   "blocked",  "inactive", "disabled",      "locked",       "locked_out",
-        "deactivated", "banned",   "archived", "deprovisioned", "ldap_blocked", "blocked_pending_approval",
-        "not active",  "gesperrt", "inaktiv",  "suspendu",      "inactif"};
-    static const char *const deleted[] = {"deleted", "removed", "gel\u00f6scht", "supprim\u00e9"};
-    int truth = loose ? -1 : standing_truth(text);
+        "suspended",   "blocked",     "inactive", "disabled",      "locked",       "locked_out",
+        "deactivated", "banned",      "archived", "deprovisioned", "ldap_blocked", "blocked_pending_approval",
+        "not active",  "gesperrt",    "inaktiv",  "suspendu",      "inactif",      "terminated",
+        "expired",     "deaktiviert", "bloqué",   "désactivé",     "inactivo",     "bloqueado",
+        "suspendido",  "desactivado"};
+    static const char *const deleted[] = {"deleted",       "removed",   "gel\u00f6scht",
+                                          "supprim\u00e9", "eliminado", "tobedeleted"};
+    uint64_t code;
+    // Each product has its own numeric codes, so only 0 and 1 are understood.
+    int truth = loose || (text_parse_u64(text, &code) && code > 1) ? -1 : standing_truth(text);
     if (IS_ONE_OF(text, deleted))
         *standing = STANDING_DELETED;
     else if (IS_ONE_OF(text, disabled) || (text.len > 0 && truth == 0))
@@ -65,6 +74,78 @@ static int read_status(struct str text, bool loose, enum standing *standing) {
         return -1;
     return 0;
 }
+
+bool standing_blocks(enum column column, struct str text) {
+    enum standing standing;
+    if (column == COLUMN_STATUS) return read_status(text, true, &standing) == 0 && standing != STANDING_FREE;
+    return column == COLUMN_DISABLED && standing_truth(text) == 1;
+}
+
+// --- headings -----------------------------------------------------------------------------------------------
+
+// The lists have a space between words. "inactive" comes before "active", which it contains.
+static const struct {
+    enum column column;
+    const char *words;
+} heading_words[] = {
+    {COLUMN_DISABLED,
+     "disabled suspended blocked lockedout locked banned archived deactivated inactive prohibited prohibit "
+     "gesperrt deaktiviert inaktiv bloqué désactivé suspendu inactif bloqueado suspendido desactivado "
+     "inactivo"},
+    {COLUMN_DELETED, "deleted removed gelöscht supprimé eliminado"},
+    {COLUMN_ENABLED, "enabled activated active aktiviert aktiv activé actif activo habilitado"},
+    {COLUMN_STATUS, "status statut"},
+};
+#define SUBJECTS                                                                                             \
+    "is user account login signin flag msds dspwp benutzer konto utilisateur compte usuario cuenta"
+#define TIMES " at on date time since"
+
+// Returns true if the text is a sequence of the given words.
+static bool consists_of(struct str text, const char *words) {
+    while (text.len > 0) {
+        size_t len = text.len < 16 ? text.len : 16;
+        while (len > 0 && !text_has(words, (struct str){text.ptr, len})) len--;
+        if (len == 0) return false;
+        text = (struct str){text.ptr + len, text.len - len};
+    }
+    return true;
+}
+
+// Finds the first status word in a heading. *plain tells whether the rest of the heading leaves its meaning unchanged.
+static enum column find_word(const char *heading, bool *plain) {
+    size_t heading_len = strlen(heading);
+    for (size_t i = 0; i < sizeof heading_words / sizeof *heading_words; i++) {
+        enum column column = heading_words[i].column;
+        for (const char *word = heading_words[i].words; *word; word += strspn(word, " ")) {
+            size_t len = strcspn(word, " ");
+            const char *found = memmem(heading, heading_len, word, len);
+            word += len;
+            if (!found) continue;
+            *plain = consists_of((struct str){heading, (size_t)(found - heading)}, SUBJECTS) &&
+                     consists_of(str_of(found + len), column == COLUMN_ENABLED ? SUBJECTS : SUBJECTS TIMES);
+            return column;
+        }
+    }
+    return COLUMN_COUNT;
+}
+
+enum column standing_column(const char *heading) {
+    bool plain = false;
+    enum column column = find_word(heading, &plain);
+    // "user_status" is 0 for every user of WordPress, so a status needs one of its exact headings.
+    return plain && column != COLUMN_STATUS ? column : COLUMN_COUNT;
+}
+
+enum column standing_suspect(const char *heading) {
+    bool plain;
+    enum column column = find_word(heading, &plain);
+    if (column == COLUMN_DELETED) return COLUMN_DISABLED;
+    if (column != COLUMN_COUNT) return column;
+    if (strcmp(heading, "state") == 0) return COLUMN_STATUS;
+    return strstr(heading, "expir") ? COLUMN_ENABLED : COLUMN_COUNT;
+}
+
+// --- rows ---------------------------------------------------------------------------------------------------
 
 static int unclear(struct err *err, const char *column, const char *wanted) {
     return err_set(err, ERR_INVALID, "its %s is %s; mend it, or say --columns %s= and it does not count",

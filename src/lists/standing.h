@@ -15,3 +15,13 @@ int standing_truth(struct str text);
 // What all the columns say together, whose texts are empty where there are none. `loose`: an unknown status says
 // nothing. -1: `err`: one of them cannot be understood.
 int standing_of(const struct str texts[COLUMN_COUNT], bool loose, enum standing *standing, struct err *err);
+
+// The next two functions take a heading in lower case, without whitespace or punctuation.
+// Returns COLUMN_DISABLED, COLUMN_ENABLED or COLUMN_DELETED for a heading such as "isbanned" or "enableduser", and
+// COLUMN_COUNT for any other heading.
+enum column standing_column(const char *heading);
+// Returns COLUMN_DISABLED, COLUMN_ENABLED or COLUMN_STATUS for a heading that merely contains a status word, such as
+// "mailblocked", and COLUMN_COUNT for any other heading.
+enum column standing_suspect(const char *heading);
+// Returns true if this value in a column of standing_suspect suggests that the user must not sign in.
+bool standing_blocks(enum column column, struct str text);

@@ -4,7 +4,9 @@ tests/unit/lists covers the rules for single values. These tests cover what need
 """
 
 import base64
+import io
 import urllib.parse
+import zipfile
 
 import pytest
 from herald_harness import Http, admin, new_name
@@ -80,3 +82,126 @@ def test_a_referral_is_skipped_and_a_permanent_lock_disables(importer):
         login, "pwdAccountLockedTime: 000001010000Z\n") + "search: 2\nresult: 0 Success\n")
     assert accepted, report
     assert importer.user(login)["disabled"]
+
+
+def test_accounts_under_an_internal_id_stop_the_import_until_the_column_is_chosen(importer):
+    newcomer, known, old_id = f"{new_name()}@x.example", f"{new_name()}@x.example", "idp|" + new_name()
+    assert importer("old.csv", f"login\n{old_id}\n")[0]
+    text = f"user_id,email\nidp|{new_name()},{newcomer}\n{old_id},{known}\n"
+    accepted, report = importer("users.csv", text)
+    assert not accepted and "line 3: an account exists" in report and "--columns 'login=user_id'" in report
+    assert importer.user(newcomer) is None and importer.user(known) is None
+    if importer.way == "command":
+        piped = importer.command("-", "--format", "csv", input=text)
+        assert piped.returncode != DONE and "line 2: an account may exist" in piped.stderr
+    assert importer("first.csv", text[:text.index(old_id)])[0] and importer.user(newcomer)
+    assert importer("users.csv", text, columns="login=email")[0] and importer.user(known)
+
+
+def test_an_unused_status_column_is_reported(shared, home, tmp_path):
+    accepted, report = Importer("command", shared, home, tmp_path)("users.csv", f"login,seat_active\n{new_name()},no\n")
+    assert accepted and 'look like a status: "seat_active"' in report
+
+
+def test_htpasswd_users_keep_their_passwords(importer):
+    login = new_name()
+    accepted, report = importer("users", f"{login}:$apr1$pepper12$Xj4T3bTugGHJgrFdwjKiw/\n")
+    assert accepted, report
+    assert not importer.signs_in(login, "Tulip-4472") and importer.signs_in(login, "Tulip-4471")
+
+
+def test_unsupported_formats_are_named_with_a_way_out(importer):
+    for name, content, expected in (
+        ("passwd", "ida:x:1000:1000:Ida Moss,,,:/home/ida:/bin/sh\n", "Unix passwd file"),
+        ("shadow", "ida:*:20000:0:99999:7:::\n", "Unix shadow file"),
+        ("users.yml", "---\n# users\nusers:\n  ida:\n    displayname: Ida Moss\n", "convert it to JSON"),
+        ("users.xls", b"\xd0\xcf\x11\xe0" + bytes(60), "save it as xlsx"),
+    ):
+        accepted, report = importer(name, content)
+        assert not accepted and expected in report
+
+
+def archive(files):
+    content = io.BytesIO()
+    with zipfile.ZipFile(content, "w", zipfile.ZIP_DEFLATED) as output:
+        for name, text in files.items():
+            output.writestr(name, text)
+    return content.getvalue()
+
+
+def xlsx(rows, strings=""):
+    """The rows are on the second of three sheets. The first sheet is hidden."""
+    return archive({
+        "xl/workbook.xml": '<workbook xmlns:r="r"><sheets><sheet state="hidden" r:id="a"/><sheet r:id="b"/><sheet r:id="c"/>'
+                           "</sheets></workbook>",
+        "xl/_rels/workbook.xml.rels": '<Relationships><Relationship Id="a" Target="worksheets/sheet1.xml"/>'
+                                      '<Relationship Id="b" Target="worksheets/users.xml"/></Relationships>',
+        "xl/styles.xml": '<styleSheet><numFmts><numFmt numFmtId="164" formatCode="00000"/></numFmts>'
+                         '<cellStyleXfs><xf numFmtId="0"/></cellStyleXfs>'
+                         '<cellXfs><xf numFmtId="0"/><xf numFmtId="14"/><xf numFmtId="164"/></cellXfs></styleSheet>',
+        "xl/sharedStrings.xml": f"<sst>{strings}</sst>",
+        "xl/worksheets/users.xml": f"<worksheet><sheetData>{rows}</sheetData></worksheet>",
+    })
+
+
+def inline(*texts):
+    return "".join(f'<c t="inlineStr"><is><t>{text}</t></is></c>' for text in texts)
+
+
+def ods(rows, prolog=""):
+    return archive({"content.xml": f'{prolog}<o:document-content xmlns:o="o" xmlns:t="t" xmlns:x="x"><o:body><o:spreadsheet>'
+                                   f"<t:table>{rows}</t:table></o:spreadsheet></o:body></o:document-content>"})
+
+
+def paragraphs(*texts):
+    return "".join(f"<t:table-cell><x:p>{text}</x:p></t:table-cell>" for text in texts)
+
+
+def test_an_xlsx_workbook_is_imported(importer):
+    ida, jon, kay = new_name(), new_name(), new_name()
+    accepted, report = importer("class.xlsx", xlsx(
+        f'<row r="2">{inline("Login", "Name", "Disabled", "Class")}</row>'
+        f'<row r="3">{inline(f" {ida} ")}<c r="B3" t="s"><v>0</v></c><c r="D3" s="2"><v>42</v></c></row>'
+        f'<row><c t="str"><f>LOWER(Z4)</f><v>{jon}</v></c><c r="C4" t="b"><v>1</v></c></row>'
+        f'<row>{inline(kay)}<c r="C5" s="1"><v>46053</v></c></row>'
+        f'<row r="9">{inline("", "No Login")}</row>',
+        '<si><r><t>Ida &quot;I&quot;\n</t></r><r><t>Möß</t></r><rPh><t>hint</t></rPh></si>'))
+    assert not accepted and "line 9: it has no login" in report
+    assert importer.way == "http" or "only the first of 2 sheets" in report
+    user = importer.user(ida)
+    assert (user["name"], user["groups"], bool(user.get("disabled"))) == ('Ida "I" Möß', ["00042"], False)
+    assert importer.user(jon)["disabled"] and importer.user(kay)["disabled"]
+
+
+def test_an_ods_workbook_is_imported(importer):
+    ida, jon = new_name(), new_name()
+    accepted, report = importer("class.ods", ods(
+        f'<t:table-row>{paragraphs("Login", "Name", "Notes", "Room", "Enabled")}</t:table-row>'
+        f'<t:table-row><t:table-cell><o:annotation><x:p>new</x:p></o:annotation><x:p>{ida}</x:p></t:table-cell>'
+        f'{paragraphs("<x:span>Ida</x:span><x:s/>Moss")}<t:table-cell t:number-columns-repeated="16000"/></t:table-row>'
+        f'<t:table-row><t:table-cell t:number-columns-repeated="2"><x:p>{jon}</x:p></t:table-cell>'
+        '<t:table-cell t:number-columns-repeated="2"/><t:table-cell o:boolean-value="false"><x:p>HAMIS</x:p></t:table-cell>'
+        '</t:table-row><t:table-row t:number-rows-repeated="1048000"><t:table-cell/></t:table-row>'))
+    assert accepted, report
+    assert importer.user(ida)["name"] == "Ida Moss" and not importer.user(ida).get("disabled")
+    assert importer.user(jon)["name"] == jon and importer.user(jon)["disabled"]
+
+
+def test_a_damaged_or_oversized_workbook_creates_no_account(shared, home, tmp_path):
+    importer, login = Importer("http", shared, home, tmp_path), new_name()
+    rows = f'<t:table-row>{paragraphs("login")}</t:table-row><t:table-row>{paragraphs(login)}</t:table-row>'
+    for content, expected in (
+        (ods(rows + " " * (33 << 20)), "more than 32 MiB when it is unpacked"),
+        (ods(rows + f'<t:table-row t:number-rows-repeated="4000000000">{paragraphs("x" * 999)}</t:table-row>'), "16 MiB of text"),
+        (ods(rows + '<t:table-row><t:table-cell t:number-columns-repeated="513"><x:p>x</x:p></t:table-cell></t:table-row>'),
+         "more than 512 columns"),
+        (ods(rows + "<a>" * 200_000 + "</a>" * 200_000), "damaged"),
+        (ods(rows, prolog='<!DOCTYPE d [<!ENTITY e "text">]>'), "damaged"),
+        (ods(rows)[:-30], "damaged"),
+        (xlsx(f'<row>{inline("login")}</row><row>{inline(login)}</row><row><c t="s"><v>7</v></c></row>'), "damaged"),
+        (archive({"word/document.xml": "<document/>"}), "no xlsx or ods"),
+        (ods(""), "is empty"),
+    ):
+        accepted, report = importer("class.ods", content)
+        assert not accepted and expected in report
+    assert importer.user(login) is None

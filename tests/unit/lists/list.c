@@ -95,7 +95,7 @@ static void any_line_end_is_read(void **state) {
     (void)state;
     CSV("login,name,password\rmokafor,Maya Okafor,Tulip-4471\rjnunez,José Núñez,Lily-20", MAYA JOSE);
     CSV("login,name\r\rx,\"a\rb\"\ry\rz",
-        "{\"login\":\"x\",\"name\":\"a\\rb\"}\n5: it has fewer fields than the first "
+        "{\"login\":\"x\",\"name\":\"a b\"}\n5: it has fewer fields than the first "
         "line\n6: it has fewer fields than the first line\n");
     JSONL("{\"login\":\"x\"}\r{\"login\":7}\r\r{\"login\":\"y\"}",
           "{\"login\":\"x\"}\n2: its login must be a text\n{\"login\":\"y\"}\n");
@@ -170,7 +170,8 @@ static void an_encoding_that_nobody_knows_is_said(void **state) {
 
 static void what_is_no_text_is_named(void **state) {
     (void)state;
-    CSV("PK\x03\x04rest", "failed: it is a spreadsheet; save it as CSV, and take that\n");
+    CSV("PK\x03\x04rest", "failed: the file is damaged or is no xlsx or ods spreadsheet; save the sheet as "
+                          "CSV and import that file\n");
     JSONL("\x1f\x8b\x08rest", "failed: it is compressed; gunzip it first\n");
 }
 

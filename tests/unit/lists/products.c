@@ -54,10 +54,10 @@ static void moodle(void **state) {
         "ann,Fir-1,Ann,Lee,ann@x.example,M1,A,year1,choir,0,0\n"
         "bob,Fir-2,Bob,Ray,bob@x.example,M1,A,year1,,0,1\n"
         "cid,Fir-3,Cid,Fox,cid@x.example,M1,A,,,1,0\n",
-        "{\"login\":\"ann\",\"name\":\"Ann Lee\",\"password\":\"Fir-1\",\"email\":\"ann@x.example\"} year1 "
+        "{\"login\":\"ann\",\"name\":\"Ann Lee\",\"password\":\"Fir-1\",\"email\":\"ann@x.example\"} A year1 "
         "choir\n"
         "{\"login\":\"bob\",\"name\":\"Bob Ray\",\"password\":\"Fir-2\",\"email\":\"bob@x.example\","
-        "\"disabled\":true} off year1\n"
+        "\"disabled\":true} off A year1\n"
         "4: deleted\n");
 }
 
@@ -216,7 +216,7 @@ static void nextcloud(void **state) {
                 "\"email\":\"ann@x.example\",\"displayname\":\"Ann Lee\",\"groups\":[\"staff\"]}}}}}",
                 "{\"login\":\"ann\",\"name\":\"Ann Lee\",\"email\":\"ann@x.example\"} staff\n");
     assert_list("names.json", NULL, "{\"ann\":\"Ann Lee\",\"bob\":\"Bob Ray\"}",
-                "1: no column is the login\n");
+                "{\"login\":\"ann\",\"name\":\"Ann Lee\"}\n{\"login\":\"bob\",\"name\":\"Bob Ray\"}\n");
 }
 
 static void a_document_without_people_is_refused(void **state) {
@@ -331,6 +331,151 @@ static void a_line_for_each_group_is_not_taken_for_the_same_line(void **state) {
         "4: its login is that of line 2, which counts; several groups stand in one field: \"7b; choir\"\n");
 }
 
+// --- general rules ------------------------------------------------------------------------------------------
+
+static void status_columns_are_recognized_by_their_words(void **state) {
+    (void)state;
+    assert_list("a.csv", NULL,
+                "login,enabledUser,active\n"
+                "ann,true,1\n"
+                "bob,true,0\n"
+                "cid,false,1\n",
+                "{\"login\":\"ann\"}\n"
+                "{\"login\":\"bob\",\"disabled\":true} off\n"
+                "{\"login\":\"cid\",\"disabled\":true} off\n");
+    assert_list("a.jsonl", NULL,
+                "{\"login\":\"ann\",\"prohibit_login\":true}\n"
+                "{\"login\":\"bob\",\"delete_at\":1767000000000}\n"
+                "{\"login\":\"cid\",\"delete_at\":0,\"isBanned\":false}\n"
+                "{\"login\":\"dot\",\"banned_at\":\"2026-03-01\"}\n",
+                "{\"login\":\"ann\",\"disabled\":true} off\n"
+                "{\"login\":\"bob\",\"disabled\":true} off\n"
+                "{\"login\":\"cid\"}\n"
+                "{\"login\":\"dot\",\"disabled\":true} off\n");
+    assert_list("a.csv", NULL,
+                "login,user_status,mfa_enabled,status\n"
+                "ann,0,no,Member\n"
+                "bob,0,no,Deactivated\n"
+                "cid,0,no,2\n",
+                "{\"login\":\"ann\"}\n"
+                "{\"login\":\"bob\",\"disabled\":true} off\n"
+                "4: its status is no word that tells whether it may log in; mend it, or say --columns "
+                "status= and it does not count\n");
+}
+
+static void an_unknown_column_that_suggests_a_block_refuses_the_row(void **state) {
+    (void)state;
+    assert_list("a.csv", NULL,
+                "login,HR status\n"
+                "ann,full time\n"
+                "bob,terminated\n",
+                "{\"login\":\"ann\"}\n"
+                "3: the column \"HR status\" suggests that this user is blocked; use it with --columns "
+                "'status=HR status', or ignore it with --columns 'status='\n");
+    assert_list("a.csv", NULL,
+                "login,locked,mail_blocked\n"
+                "ann,1,1\n"
+                "bob,0,1\n",
+                "{\"login\":\"ann\",\"disabled\":true} off\n"
+                "3: the column \"mail_blocked\" suggests that this user is blocked; use it with --columns "
+                "'disabled=mail_blocked', or ignore it with --columns 'disabled=locked'\n");
+    assert_list("a.csv", "disabled=locked",
+                "login,locked,mail_blocked\n"
+                "ann,1,1\n"
+                "bob,0,1\n",
+                "{\"login\":\"ann\",\"disabled\":true} off\n"
+                "{\"login\":\"bob\"}\n");
+}
+
+static void an_internal_id_is_the_login_only_if_nothing_better_exists(void **state) {
+    (void)state;
+    assert_list("a.csv", NULL,
+                "user_id,email\n"
+                "idp|77,ann@x.example\n"
+                "bob,bob@x.example\n"
+                "1027,\n",
+                "{\"login\":\"ann@x.example\",\"email\":\"ann@x.example\"}\n"
+                "{\"login\":\"bob\",\"email\":\"bob@x.example\"}\n"
+                "{\"login\":\"1027\"}\n");
+    assert_list("a.json", NULL,
+                "[{\"id\":\"U7XY42\",\"name\":\"ann\",\"real_name\":\"Ann "
+                "Lee\",\"profile\":{\"real_name\":\"Ann Lee\"}}]",
+                "{\"login\":\"ann\",\"name\":\"Ann Lee\"}\n");
+    assert_list("a.csv", NULL,
+                "uid,Benutzername\n"
+                "s17,ann\n"
+                "s18,\n",
+                "{\"login\":\"ann\"}\n"
+                "3: it has no login\n");
+    assert_list("a.ldif", NULL,
+                "dn: uid=1027\n"
+                "uid: 1027\n"
+                "mail: ann@x.example\n",
+                "{\"login\":\"1027\",\"email\":\"ann@x.example\"}\n");
+}
+
+static void an_empty_cell_falls_back_to_the_next_column(void **state) {
+    (void)state;
+    assert_list("a.csv", NULL,
+                "userPrincipalName,sAMAccountName,displayName,givenName,sn,email,mail\n"
+                "ann@x.example,ann,Annie,Ann,Lee,,\n"
+                ",bob,,Bob,Ray,,bob@x.example\n",
+                "{\"login\":\"ann@x.example\",\"name\":\"Annie\"}\n"
+                "{\"login\":\"bob\",\"name\":\"Bob Ray\",\"email\":\"bob@x.example\"}\n");
+}
+
+static void german_french_and_spanish_headings_are_known(void **state) {
+    (void)state;
+    assert_list("a.csv", NULL,
+                "Name;Vorname;Benutzername;Klasse;Passwort;Gesperrt\n"
+                "Lee;Ann;ann;7b;Fir-1;nein\n"
+                "Bob Ray;Bob;bob;;;ja\n",
+                "{\"login\":\"ann\",\"name\":\"Ann Lee\",\"password\":\"Fir-1\"} 7b\n"
+                "{\"login\":\"bob\",\"name\":\"Bob Ray\",\"disabled\":true} off\n");
+    assert_list("a.csv", NULL,
+                "NOM;PRÉNOM;Nom d’utilisateur;Classe;Actif\n"
+                "Lee;Ann;ann;5e;non\n",
+                "{\"login\":\"ann\",\"name\":\"Ann Lee\",\"disabled\":true} off 5e\n");
+    assert_list("a.csv", NULL,
+                "Nombre,Apellidos,Correo electrónico,Grupo 2,Estado\n"
+                "Ana,Gil Paz,ana@x.example,B,Jalisco\n",
+                "{\"login\":\"ana@x.example\",\"name\":\"Ana Gil Paz\",\"email\":\"ana@x.example\"} B\n");
+}
+
+static void a_bulk_export_wraps_its_users(void **state) {
+    (void)state;
+    assert_list("a.jsonl", NULL,
+                "{\"type\":\"version\",\"version\":1}\n"
+                "{\"type\":\"team\",\"team\":{\"name\":\"x\"}}\n"
+                "{\"type\":\"user\",\"user\":{\"username\":\"ann\"}}\n",
+                "{\"login\":\"ann\"}\n"
+                "others: 2\n");
+}
+
+static void only_an_object_of_names_becomes_a_list(void **state) {
+    (void)state;
+    assert_list("a.json", NULL, "{\"error\":\"Bad token\",\"hint\":\"Sign in again\"}",
+                "1: no column is the login\n");
+    assert_list("a.json", NULL, "{\"ann\":\"Fir-1\",\"bob\":\"Fir-2\"}", "1: no column is the login\n");
+    assert_list("a.json", "login=key", "{\"ann\":\"Ann\",\"bob\":\"Bob\"}",
+                "{\"login\":\"ann\",\"name\":\"Ann\"}\n"
+                "{\"login\":\"bob\",\"name\":\"Bob\"}\n");
+}
+
+static void htpasswd_values_are_hashes_or_placeholders(void **state) {
+    (void)state;
+    assert_list("users", NULL,
+                "# staff\n"
+                "ann:{SHA}c2hvcnQ=:a comment\r\n"
+                "bob:*\n"
+                "cid:Fir-1\n"
+                "dot\n",
+                "{\"login\":\"ann\",\"password_hash\":\"{SHA}c2hvcnQ=\"}\n"
+                "{\"login\":\"bob\"}\n"
+                "{\"login\":\"cid\",\"password_hash\":\"Fir-1\"}\n"
+                "5: the line has no colon; htpasswd lines have the form login:hash\n");
+}
+
 static int prepare(void **state) {
     (void)state;
     struct err err;
@@ -363,6 +508,14 @@ int main(void) {
         cmocka_unit_test(authentik),
         cmocka_unit_test(openldap),
         cmocka_unit_test(directories),
+        cmocka_unit_test(status_columns_are_recognized_by_their_words),
+        cmocka_unit_test(an_unknown_column_that_suggests_a_block_refuses_the_row),
+        cmocka_unit_test(an_internal_id_is_the_login_only_if_nothing_better_exists),
+        cmocka_unit_test(an_empty_cell_falls_back_to_the_next_column),
+        cmocka_unit_test(german_french_and_spanish_headings_are_known),
+        cmocka_unit_test(a_bulk_export_wraps_its_users),
+        cmocka_unit_test(only_an_object_of_names_becomes_a_list),
+        cmocka_unit_test(htpasswd_values_are_hashes_or_placeholders),
     };
     return cmocka_run_group_tests(tests, prepare, finish);
 }

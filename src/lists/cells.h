@@ -1,0 +1,13 @@
+// Chooses, row by row, which cells give the login, the name and the e-mail address. docs/import-formats.md has the rules.
+#pragma once
+
+#include "lists/record.h"
+
+// `cells` has one value for each column of the file. Fills `row` with the columns to read for this row, and
+// texts->suspect if an unused column suggests that the user is blocked.
+// Sets reader->failure if the login might belong to an account that was imported from another column.
+void cells_choose(struct list *reader, const struct str *cells, struct column_places *row,
+                  struct texts *texts);
+
+// Fills `err` with the reason to refuse a row that has texts->suspect, and returns -1.
+int cells_refuse_suspect(const struct list *reader, const struct column_candidate *suspect, struct err *err);

@@ -1,0 +1,223 @@
+// Recognizes files by their content. See detect.h.
+#include "lists/detect.h"
+
+#include "lists/password_field.h"
+#include "lists/record.h"
+#include "lists/workbook.h"
+
+#include <string.h>
+#include <strings.h>
+
+#define PASSWD_COLONS 6
+#define SHADOW_COLONS 8
+
+// Reads more of the file. Returns false at its end and after a failure.
+static bool read_more(struct list *reader) {
+    if (reader->source.ended || reader->failure.code) return false;
+    if (decode_more(&reader->source, &reader->held, &reader->failure)) return false;
+    if (reader->held.len <= DETECT_WHOLE_MAX) return true;
+    err_set(&reader->failure, ERR_LIMIT,
+            "a spreadsheet or a JSON object of names may have at most %u MiB; import CSV instead",
+            DETECT_WHOLE_MAX >> 20);
+    return false;
+}
+
+// Makes the reader read `csv`, which it takes, instead of the file.
+static void replace_with_csv(struct list *reader, struct buf *csv) {
+    buf_wipe(&reader->held);
+    reader->held = *csv;
+    reader->source.out = csv->len;
+    reader->format = LIST_CSV;
+    reader->form.separator = ',';
+    reader->converted = true;
+}
+
+static void convert_workbook(struct list *reader) {
+    struct buf csv = {0};
+    unsigned sheets = 0;
+    while (read_more(reader)) continue;
+    if (!reader->failure.code &&
+        workbook_read(buf_str(&reader->held), &csv, &sheets, &reader->failure) == 0 && sheets > 1 &&
+        buf_printf(&reader->words, "only the first of %u sheets is imported", sheets))
+        err_set(&reader->failure, ERR_MEMORY, "out of memory");
+    replace_with_csv(reader, &csv);
+}
+
+// --- {"ann": "Ann Lee", "bob": "Bob Ray"} ---------------------------------------------------------------------
+
+enum scan { SCAN_NO, SCAN_MORE, SCAN_YES };
+
+// Takes one of the given punctuation marks off *text.
+static enum scan take_mark(struct str *text, const char *marks, char *mark) {
+    while (text->len > 0 && text->ptr[0] && strchr(" \t\r\n", text->ptr[0]))
+        *text = (struct str){text->ptr + 1, text->len - 1};
+    if (text->len == 0) return SCAN_MORE;
+    *mark = text->ptr[0];
+    *text = (struct str){text->ptr + 1, text->len - 1};
+    return *mark && strchr(marks, *mark) ? SCAN_YES : SCAN_NO;
+}
+
+// Takes a JSON string and the mark after it off *text. The string lives until the parser is used again.
+static enum scan take_string(struct list *reader, struct str *text, struct str *string, const char *marks,
+                             char *mark) {
+    struct err ignored;
+    enum scan scan = take_mark(text, "\"", mark);
+    size_t len = 0;
+    if (scan != SCAN_YES) return scan;
+    while (len < text->len && text->ptr[len] != '"') len += text->ptr[len] == '\\' ? 2 : 1;
+    if (len > LIST_RECORD_MAX) return SCAN_NO;
+    if (len >= text->len) return SCAN_MORE;
+    const struct value *value = value_read(reader->parser, (struct str){text->ptr - 1, len + 2}, &ignored);
+    *string = value_text(value);
+    *text = (struct str){text->ptr + len + 1, text->len - len - 1};
+    return value ? take_mark(text, marks, mark) : SCAN_NO;
+}
+
+// An object with a key that is a column, or that belongs to an error response, is not a list of names.
+static bool is_field_name(struct str key) {
+    struct column_places columns;
+    return text_has("setting group_settings type error message code detail title description", key) ||
+           columns_find(&(struct columns_choice){0}, &key, 1, &columns, NULL) == 0 ||
+           columns_known(&columns) > 0;
+}
+
+// Writes the object as CSV. SCAN_YES means that the file is one such object, and that most of its values look like names.
+static enum scan scan_names(struct list *reader, struct buf *csv) {
+    struct str text = decode_unmarked(buf_str(&reader->held)), string = {0};
+    struct buf key = {0};
+    size_t count = 0, names = 0;
+    bool chosen =
+        reader->chosen->given[COLUMN_LOGIN] && str_equal_text(reader->chosen->names[COLUMN_LOGIN], "key");
+    char mark = 0;
+    buf_truncate(csv, 0);
+    int failed = buf_append_text(csv, chosen ? "key,name\n" : "login,name\n");
+    enum scan scan = take_mark(&text, "{", &mark);
+    while (scan == SCAN_YES && mark != '}' && !failed) {
+        scan = take_string(reader, &text, &string, ":", &mark);
+        // One user has at most MEMBERS_MOST fields, so later keys need no check.
+        if (scan == SCAN_YES && count < MEMBERS_MOST &&
+            (chosen ? str_equal_text(string, "key") : is_field_name(string)))
+            scan = SCAN_NO;
+        if (scan != SCAN_YES) break;
+        buf_truncate(&key, 0);
+        failed = buf_append_str(&key, string) || csv_write(csv, string, true);
+        scan = take_string(reader, &text, &string, ",}", &mark);
+        if (scan != SCAN_YES) break;
+        failed = failed || csv_write(csv, string, false) || buf_append_text(csv, "\n");
+        names += str_equal(string, buf_str(&key)) || (string.len > 0 && memchr(string.ptr, ' ', string.len));
+        count++;
+    }
+    parser_forget(reader->parser);
+    buf_free(&key);
+    if (failed) err_set(&reader->failure, ERR_MEMORY, "out of memory");
+    if (scan != SCAN_YES || failed) return failed ? SCAN_NO : scan;
+    if (record_trim(text).len > 0 ||
+        (!chosen && (columns_chosen(reader->chosen) || count < 2 || 2 * names <= count)))
+        return SCAN_NO;
+    return reader->source.ended ? SCAN_YES : SCAN_MORE;
+}
+
+static void convert_names(struct list *reader) {
+    struct buf csv = {0};
+    enum scan scan;
+    while ((scan = scan_names(reader, &csv)) == SCAN_MORE) {
+        // Doubling a large buffer between scans keeps the total work linear.
+        size_t wanted = reader->held.len > LIST_RECORD_MAX ? 2 * reader->held.len : 0;
+        if (!read_more(reader)) break;
+        while (reader->held.len < wanted && read_more(reader)) continue;
+    }
+    if (scan == SCAN_YES)
+        replace_with_csv(reader, &csv);
+    else
+        buf_wipe(&csv);
+}
+
+// --- lines with colons --------------------------------------------------------------------------------------
+
+// Takes the text before the next colon, and the colon, off *line.
+static struct str take_field(struct str *line) {
+    const char *colon = line->len > 0 ? memchr(line->ptr, ':', line->len) : NULL;
+    struct str field = {line->ptr, colon ? (size_t)(colon - line->ptr) : line->len};
+    *line = colon ? (struct str){colon + 1, line->len - field.len - 1} : STR("");
+    return field;
+}
+
+static size_t count_bytes(struct str text, const char *bytes) {
+    size_t count = 0;
+    for (size_t i = 0; i < text.len; i++) count += text.ptr[i] && strchr(bytes, text.ptr[i]);
+    return count;
+}
+
+// Returns the first line that is neither blank nor a comment, or nothing if the beginning of the file has no such line.
+static struct str first_line(struct list *reader) {
+    do {
+        struct str text = decode_unmarked(buf_str(&reader->held));
+        for (size_t start = 0, i = 0; i <= text.len && text.len > 0; i++) {
+            if (i < text.len ? text.ptr[i] != '\n' && text.ptr[i] != '\r' : !reader->source.ended) continue;
+            struct str line = record_trim((struct str){text.ptr + start, i - start});
+            if (line.len > 0 && line.ptr[0] != '#' && !str_equal_text(line, "---")) return line;
+            start = i + 1;
+        }
+    } while (reader->held.len <= LIST_RECORD_MAX && read_more(reader));
+    return STR("");
+}
+
+static void begin_htpasswd(struct list *reader) {
+    static const char names[] = "login\0password_hash";
+    const struct str headings[] = {STR("login"), STR("password_hash")};
+    reader->format = LIST_HTPASSWD;
+    if (buf_append(&reader->names, names, sizeof names))
+        err_set(&reader->failure, ERR_MEMORY, "out of memory");
+    else
+        (void)columns_find(reader->chosen, headings, 2, &reader->columns, &reader->failure);
+}
+
+static void detect_lines(struct list *reader, const char *name) {
+    struct str line = first_line(reader), rest = line, login = take_field(&rest), hash = take_field(&rest);
+    struct str third = take_field(&rest); // In passwd this is the user ID, and in shadow a day.
+    size_t colons = count_bytes(line, ":");
+    bool named = strlen(name) >= 8 && strcasecmp(name + strlen(name) - 8, "htpasswd") == 0;
+    if (reader->failure.code || colons == 0 || count_bytes(login, CSV_SEPARATORS "\" ") > 0) return;
+    if (str_equal_text(line, "users:"))
+        err_set(&reader->failure, ERR_INVALID,
+                "this is YAML, such as Authelia's user database, which Herald does not read; convert it to "
+                "JSON with "
+                "a login field for each user, as docs/import-formats.md shows");
+    else if (colons >= PASSWD_COLONS && colons <= SHADOW_COLONS + 1 &&
+             count_bytes(third, "0123456789") == third.len)
+        err_set(&reader->failure, ERR_INVALID,
+                "this is a Unix %s file, which includes system accounts; extract the users who have a "
+                "password with: "
+                "grep '^[^:]*:[$]' /etc/shadow | cut -d: -f1,2 > users.htpasswd",
+                colons == SHADOW_COLONS ? "shadow" : "passwd");
+    else if (named || (colons <= 2 && password_field_classify(&hash, PASSWORD_COLUMN_PLAIN) == PASSWORD_HASH))
+        begin_htpasswd(reader);
+}
+
+enum list_result detect_take_htpasswd(struct list *reader, struct str line, struct list_record *record,
+                                      struct err *err) {
+    struct texts texts = {0};
+    line = record_trim(line);
+    if (line.len == 0 || line.ptr[0] == '#') return LIST_END;
+    if (count_bytes(line, ":") == 0) {
+        err_set(err, ERR_INVALID, "the line has no colon; htpasswd lines have the form login:hash");
+        return LIST_WRONG;
+    }
+    record_add(&texts, COLUMN_LOGIN, take_field(&line), false);
+    // A third field is a comment.
+    if (reader->columns.at[COLUMN_HASH] != COLUMN_ABSENT)
+        record_add(&texts, COLUMN_HASH, take_field(&line), false);
+    return record_take(reader, &texts, record, err);
+}
+
+void detect_format(struct list *reader, const char *name) {
+    reader->source.passes_zip = true;
+    while (reader->held.len == 0 && read_more(reader)) continue;
+    if (reader->failure.code) return;
+    if (decode_is_zip(buf_str(&reader->held)))
+        convert_workbook(reader);
+    else if (reader->format == LIST_JSON)
+        convert_names(reader);
+    else if (reader->format != LIST_LDIF)
+        detect_lines(reader, name);
+}

@@ -1,0 +1,43 @@
+// The interface between workbook.c and the readers of its two formats.
+#pragma once
+
+#include "lists/workbook.h"
+
+struct workbook {
+    void *archive;
+    size_t unpacked; // The bytes of XML that were read so far.
+    struct err err;  // Once this is set, parsing stops and all functions below do nothing.
+    unsigned sheets; // The visible sheets that were seen so far.
+    struct buf cell; // The text of the current cell.
+    bool collects;   // While this is true, character data is appended to `cell`.
+    struct buf row;  // The current row, as CSV.
+    uint64_t commas; // The separators that `row` has so far.
+    uint64_t rows;   // The rows that `csv` has so far.
+    struct buf *csv;
+};
+
+// The handlers get the names of elements without their namespace prefix. `end` may be NULL.
+struct sheet_handlers {
+    void (*start)(void *context, const char *name, const char **attributes);
+    void (*end)(void *context, const char *name);
+};
+
+bool workbook_has(struct workbook *book, const char *path);
+// Parses one XML file of the archive. A missing file is an error.
+void workbook_parse(struct workbook *book, const char *path, const struct sheet_handlers *handlers,
+                    void *context);
+// Returns the value of an attribute, whatever its namespace prefix is, or "".
+const char *workbook_attribute(const char **attributes, const char *name);
+// Returns the value of a numeric attribute, or `otherwise`.
+uint64_t workbook_number(const char **attributes, const char *name, uint64_t otherwise);
+// Appends to a buffer that may hold at most WORKBOOK_TEXT_MAX bytes.
+void workbook_append(struct workbook *book, struct buf *out, struct str text);
+void workbook_damaged(struct workbook *book);
+
+// Writes `cell` into `count` columns of the current row. Columns count from 0 and must ascend.
+void workbook_put_cell(struct workbook *book, uint64_t column, uint64_t count);
+// Writes the current row `count` times and starts a new row. Rows count from 0 and must ascend.
+void workbook_put_row(struct workbook *book, uint64_t row, uint64_t count);
+
+void sheet_read_xlsx(struct workbook *book);
+void sheet_read_ods(struct workbook *book);

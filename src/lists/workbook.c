@@ -1,0 +1,192 @@
+// Unpacks and parses the XML files of a workbook within fixed limits. This is the only file that uses minizip and Expat.
+#include "lists/sheet.h"
+
+#include "base/secret.h"
+#include "lists/csv.h"
+
+#include <expat.h>
+#include <minizip/unzip.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define WAY_OUT "; save the sheet as CSV and import that file"
+
+void workbook_damaged(struct workbook *book) {
+    if (!book->err.code)
+        err_set(&book->err, ERR_INVALID, "the file is damaged or is no xlsx or ods spreadsheet" WAY_OUT);
+}
+
+static void too_large(struct workbook *book, const char *what, unsigned limit) {
+    if (!book->err.code)
+        err_set(&book->err, ERR_LIMIT, "the spreadsheet has more than %u %s" WAY_OUT, limit, what);
+}
+
+// --- writing CSV --------------------------------------------------------------------------------------------
+
+void workbook_append(struct workbook *book, struct buf *out, struct str text) {
+    if (out->len + text.len > WORKBOOK_TEXT_MAX) too_large(book, "MiB of text", WORKBOOK_TEXT_MAX >> 20);
+    if (!book->err.code && buf_append_str(out, text)) err_set(&book->err, ERR_MEMORY, "out of memory");
+}
+
+void workbook_put_cell(struct workbook *book, uint64_t column, uint64_t count) {
+    struct str text = buf_str(&book->cell);
+    // Empty cells are never written, because formatting extends them to the edge of the sheet.
+    for (uint64_t i = 0; i < count && text.len > 0 && !book->err.code; i++) {
+        if (column + i >= CSV_FIELDS) too_large(book, "columns", CSV_FIELDS);
+        if (book->row.len > 0 && column + i <= book->commas) workbook_damaged(book);
+        for (; book->commas < column + i && !book->err.code; book->commas++)
+            workbook_append(book, &book->row, STR(","));
+        workbook_append(book, &book->row, STR("\""));
+        for (size_t at = 0; at < text.len; at++)
+            workbook_append(book, &book->row,
+                            text.ptr[at] == '"' ? STR("\"\"") : (struct str){text.ptr + at, 1});
+        workbook_append(book, &book->row, STR("\""));
+    }
+    buf_truncate(&book->cell, 0);
+}
+
+void workbook_put_row(struct workbook *book, uint64_t row, uint64_t count) {
+    if (book->row.len == 0) return;
+    if (row < book->rows) workbook_damaged(book);
+    for (; book->rows < row && !book->err.code; book->rows++) workbook_append(book, book->csv, STR("\n"));
+    for (uint64_t i = 0; i < count && !book->err.code; i++, book->rows++) {
+        workbook_append(book, book->csv, buf_str(&book->row));
+        workbook_append(book, book->csv, STR("\n"));
+    }
+    buf_truncate(&book->row, 0);
+    book->commas = 0;
+}
+
+// --- XML ----------------------------------------------------------------------------------------------------
+
+static const char *local_name(const char *name) {
+    const char *colon = strrchr(name, ':');
+    return colon ? colon + 1 : name;
+}
+
+const char *workbook_attribute(const char **attributes, const char *name) {
+    for (; *attributes; attributes += 2)
+        if (strcmp(local_name(attributes[0]), name) == 0) return attributes[1];
+    return "";
+}
+
+uint64_t workbook_number(const char **attributes, const char *name, uint64_t otherwise) {
+    uint64_t number = otherwise;
+    (void)text_parse_u64(str_of(workbook_attribute(attributes, name)), &number);
+    return number < UINT32_MAX ? number : UINT32_MAX; // Sums of these numbers cannot overflow.
+}
+
+// Expat's allocator takes no context. One budget bounds the nesting depth, the longest tag and the number of names.
+static _Thread_local size_t budget;
+
+static void *resize(void *block, size_t size) {
+    budget = size < budget ? budget - size : 0;
+    return budget > 0 ? realloc(block, size) : NULL;
+}
+
+static void *allocate(size_t size) {
+    return resize(NULL, size);
+}
+
+struct parsing {
+    struct workbook *book;
+    const struct sheet_handlers *handlers;
+    void *context;
+    XML_Parser parser;
+};
+
+static void on_start(void *data, const char *name, const char **attributes) {
+    const struct parsing *parsing = data;
+    if (!parsing->book->err.code) parsing->handlers->start(parsing->context, local_name(name), attributes);
+}
+
+static void on_end(void *data, const char *name) {
+    const struct parsing *parsing = data;
+    if (!parsing->book->err.code && parsing->handlers->end)
+        parsing->handlers->end(parsing->context, local_name(name));
+}
+
+static void on_text(void *data, const char *text, int len) {
+    struct workbook *book = ((struct parsing *)data)->book;
+    if (book->collects) workbook_append(book, &book->cell, (struct str){text, (size_t)len});
+}
+
+// No spreadsheet program writes a DOCTYPE, and its entities could expand past the limits.
+static void on_doctype(void *data, const char *name, const char *system, const char *public, int has_subset) {
+    const struct parsing *parsing = data;
+    (void)name, (void)system, (void)public, (void)has_subset;
+    workbook_damaged(parsing->book);
+    (void)XML_StopParser(parsing->parser, XML_FALSE);
+}
+
+// Counts the bytes that really come out of the archive, because the size in its directory may be false.
+static void feed(struct workbook *book, XML_Parser parser) {
+    char piece[16 * 1024];
+    for (int len = 1; len > 0 && !book->err.code;) {
+        len = unzReadCurrentFile(book->archive, piece, sizeof piece);
+        book->unpacked += len > 0 ? (size_t)len : 0;
+        if (book->unpacked > WORKBOOK_XML_MAX)
+            too_large(book, "MiB when it is unpacked", WORKBOOK_XML_MAX >> 20);
+        else if (len < 0 || XML_Parse(parser, piece, len, len == 0) != XML_STATUS_OK)
+            workbook_damaged(book);
+    }
+    secret_wipe(piece, sizeof piece);
+}
+
+bool workbook_has(struct workbook *book, const char *path) {
+    return unzLocateFile(book->archive, path, 2) == UNZ_OK; // 2 ignores case.
+}
+
+void workbook_parse(struct workbook *book, const char *path, const struct sheet_handlers *handlers,
+                    void *context) {
+    static const XML_Memory_Handling_Suite memory = {allocate, resize, free};
+    if (book->err.code || !workbook_has(book, path) || unzOpenCurrentFile(book->archive) != UNZ_OK) {
+        workbook_damaged(book);
+        return;
+    }
+    budget = WORKBOOK_PARSER_MAX;
+    book->collects = false;
+    struct parsing parsing = {book, handlers, context, XML_ParserCreate_MM(NULL, &memory, NULL)};
+    if (parsing.parser) {
+        XML_SetUserData(parsing.parser, &parsing);
+        XML_SetElementHandler(parsing.parser, on_start, on_end);
+        XML_SetCharacterDataHandler(parsing.parser, on_text);
+        XML_SetStartDoctypeDeclHandler(parsing.parser, on_doctype);
+        feed(book, parsing.parser);
+        XML_ParserFree(parsing.parser);
+    } else {
+        err_set(&book->err, ERR_MEMORY, "out of memory");
+    }
+    if (unzCloseCurrentFile(book->archive) != UNZ_OK) workbook_damaged(book); // This checks the CRC.
+}
+
+// --- the archive --------------------------------------------------------------------------------------------
+
+// minizip passes the "path" of unzOpen2_64 through, so it can point to the archive in memory.
+static void *open_memory(void *opaque, const void *path, int mode) {
+    const struct str *archive = path;
+    (void)opaque, (void)mode;
+    return fmemopen((void *)archive->ptr, archive->len, "rb");
+}
+
+int workbook_read(struct str archive, struct buf *csv, unsigned *sheets, struct err *err) {
+    zlib_filefunc64_def files;
+    fill_fopen64_filefunc(&files);
+    files.zopen64_file = open_memory;
+    struct workbook book = {.archive = unzOpen2_64(&archive, &files), .csv = csv};
+    if (book.archive && workbook_has(&book, "xl/workbook.xml"))
+        sheet_read_xlsx(&book);
+    else if (book.archive)
+        sheet_read_ods(&book);
+    if (book.archive) (void)unzClose(book.archive);
+    if (book.sheets == 0) workbook_damaged(&book);
+    if (!book.err.code && book.rows == 0)
+        err_set(&book.err, ERR_INVALID,
+                "the first sheet of the spreadsheet is empty; move the sheet with the users to the front");
+    buf_wipe(&book.cell);
+    buf_wipe(&book.row);
+    *sheets = book.sheets;
+    if (book.err.code) *err = book.err;
+    return book.err.code ? -1 : 0;
+}
