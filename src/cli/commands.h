@@ -43,7 +43,7 @@
       "admin's --user and --password; for an admin, those.")                                                 \
     X(import, import_run, "import", NULL, NULL, "FILE.csv | FILE.jsonl | FILE.ldif | -", 1, 1,               \
       "make identities from a file",                                                                         \
-      "FILE is a list of people as a spreadsheet or another product saves it: CSV, JSON or LDIF. What is\n"  \
+      "FILE is a list of users in one of these formats: CSV, xlsx, ods, JSON, LDIF or htpasswd. What is\n"   \
       "there already with the same name stays as it is. Given again after an end before its time, it\n"      \
       "goes on where it was. For many people it needs an admin token (herald help admin), or an admin's\n"   \
       "--user and --password.\n\n"                                                                           \

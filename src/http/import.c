@@ -75,6 +75,16 @@ static bool take_place(struct call *call, struct import *import) {
     return false;
 }
 
+// The callback of struct list_accounts.
+static int account_exists(void *context, struct str text) {
+    struct account account;
+    struct login login;
+    struct err err;
+    return login_parse(text, &login, &err) == 0
+               ? store_find(worker_store(context), login.fold, &account, NULL, &err)
+               : 0;
+}
+
 static bool begin(struct call *call) {
     struct import *import = calloc(1, sizeof *import);
     struct list_source *source;
@@ -96,6 +106,7 @@ static bool begin(struct call *call) {
                                    .encoding = import->encoding[0] ? import->encoding : NULL};
     if (source->format == LIST_ANY) source->format = LIST_CSV;
     source->chosen.moves = true;
+    if (import->after == 0) source->accounts = (struct list_accounts){account_exists, call->worker};
     if (import->columns[0] && columns_choose(import->columns, &source->chosen, &err) != 0) {
         call_problem(call, PROBLEM_PARAMETER, err.text, "columns");
         return false;
@@ -144,7 +155,7 @@ static void answer(struct call *call, bool more) {
     struct buf *out = &call->worker->body;
     call_fresh(call);
     int rc = buf_append_text(out, "{");
-    if (import->reader.format == LIST_CSV && import->reader.headed)
+    if (import->reader.format == LIST_CSV && import->reader.headed && !import->reader.converted)
         rc |= buf_append_text(out, "\"separator\":") |
               value_write_text(out, (struct str){&import->reader.form.separator, 1}) |
               buf_append_text(out, ",");

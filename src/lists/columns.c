@@ -12,6 +12,7 @@
 #define FIRST_IDS    "uid, user id"
 #define EMAILS       "email, email address, mail, user_email, primary email"
 
+#define IDS               FIRST_IDS ", identifiant"
 #define TRANSLATED_EMAILS "E-Mail-Adresse, courriel, adresse e-mail, correo electrónico, correo"
 
 // Of each column all names, Herald's own first. The earlier one counts where a file has several.
@@ -60,7 +61,7 @@ static const char mixed_passwords[] = "user_pass, user password";
 // Logins only where there is no better one, and none beside another: which of them it is, a person says.
 static const char weak_logins[] = "id, " EMAILS ", " TRANSLATED_EMAILS;
 // These columns hold the login in some products and an internal ID in others.
-static const char id_logins[] = FIRST_IDS ", identifiant";
+static const char id_logins[] = IDS;
 // Beside a column for the first or the last name, these columns may hold the other part.
 static const char partial_names[] = "name, nom, nombre";
 // These columns hold a status in some products and a part of the address in others.
@@ -478,8 +479,7 @@ static void help_row(struct buf *out, const char *key, const char *names) {
 
 void columns_help(struct buf *out) {
     for (size_t i = 0; i < COLUMN_COUNT; i++) help_row(out, known[i].key, known[i].names);
-    help_row(out, "", id_logins);
-    help_row(out, "", weak_logins);
+    help_row(out, "", IDS ", id, " EMAILS ", " TRANSLATED_EMAILS);
 }
 
 // --- --columns ------------------------------------------------------------------------------------------

@@ -37,10 +37,10 @@ export const open = (root, { herald }) => {
   let chosen = {};
   const about = make("p", "soft");
   const body = make("div", { className: "form", "aria-live": "polite" });
-  const input = make("input", { type: "file", accept: ".csv,.tsv,.txt,.json,.jsonl,.ndjson,.ldif" });
+  const input = make("input", { type: "file", accept: ".xlsx,.ods,.csv,.tsv,.txt,.json,.jsonl,.ndjson,.ldif,.ldf,.htpasswd" });
   root.className = "admin";
   root.append(make("main", {}, make("div", "head", make("div", "grow", make("h1", {}, "Import"), about)), make("div", "form", make("div", "sheet form", make("label", {}, "File", input),
-    make("p", "soft", "From a spreadsheet, saved as CSV, or from another server. First you see what it is taken for.")), body)));
+    make("p", "soft", "Choose a spreadsheet (xlsx, ods or CSV), or a JSON, LDIF or htpasswd file. You see a preview first.")), body)));
 
   /** @param {Record<string, string>} more @returns {Promise<Read>} */
   const ask = (more) => {
@@ -80,6 +80,7 @@ export const open = (root, { herald }) => {
     if (seen.trouble) fill(what, make("p", "wrong", !all && seen.columns.length ? "Which column is the login? Choose it above, or name it “login” in the first line of the file." : seen.trouble), ...what.childNodes);
     const label = seen.made ? `Make ${people(seen.made)}` : `Add ${people(seen.joined)} to groups`;
     if (seen.made || seen.joined) what.append(inRow(make("button", { className: "main", onclick: () => work(seen, what) }, label)));
+    if (!all && seen.trouble?.includes("an account exists")) what.append(make("p", "soft", seen.trouble));
     fill(body, seen.columns.length && picks, seen.first.length && table, what);
     about.textContent = [file.name, seen.separator && `${{ ",": "commas", ";": "semicolons", "|": "bars" }[seen.separator] || "tabs"} between fields`].filter(Boolean).join(", ");
   };

@@ -70,11 +70,11 @@ def test_an_encoding_or_a_column_that_nobody_knows_is_a_wrong_option(run, tmp_pa
 
 def test_columns_are_named_by_a_person_where_others_have_their_own(run, bring):
     login = new_name()
-    text = f"Kürzel,Anzeige,Klasse\n{login},Maya Okafor,7b\n"
+    text = f"Kürzel,Anzeige,Haus\n{login},Maya Okafor,7b\n"
     counts, said = bring(text)
     assert counts == (0, 0, 0) and "--columns login=NAME" in said
     counts, said = bring(text, "--columns", "login=kürzel,name=Anzeige")
-    assert counts == (1, 0, 0) and name_of(run, login) == "Maya Okafor" and 'not used: "Klasse"' in said
+    assert counts == (1, 0, 0) and name_of(run, login) == "Maya Okafor" and 'not used: "Haus"' in said
 
 
 def test_who_was_deleted_or_renamed_since_is_made_again(run, bring):

@@ -32,7 +32,7 @@ ALL = {("-h", "--help"), ("--version",)}
 def parts(manual):
     """{heading: its lines}, as mandoc shows it, without the space that all lines of a part have; a part of a part is
     "HEADING/Heading"."""
-    done = subprocess.run(["mandoc", "-Tutf8", "-Owidth=250", FOLDER / manual], capture_output=True, text=True, check=True)
+    done = subprocess.run(["mandoc", "-Tutf8", "-Owidth=500", FOLDER / manual], capture_output=True, text=True, check=True)
     found, section, place = {}, None, None
     for line in re.sub(r".\x08", "", done.stdout).splitlines():
         if re.match(r"\S", line):
@@ -329,7 +329,7 @@ def test_herald_1_has_every_name_of_a_column_and_no_other(helps):
     rows = re.sub(r",\n +", ", ", helps["import"].partition("\nColumns ")[2])  # a row may go on in the next line
     listed = re.findall(r"(?m)^  (\w*) +(.*)$", rows)
     written = re.findall(r"(?m)^ {6}(\w+) {2,}(.*)$", "\n".join(parts("herald.1")["LISTS OF PEOPLE"]))
-    names = {what: names.replace("; else the only one of:", ",") for what, names in written}
+    names = {what: names.replace("; otherwise:", ",") for what, names in written}
     assert names == {what: names for what, names in listed if what} | {"login": f"{listed[0][1]}, {listed[-1][1]}"}
 
 

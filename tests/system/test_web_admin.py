@@ -75,7 +75,7 @@ def test_a_list_is_seen_and_then_its_people_are_made_and_exported(window, roll, 
     ann, bo, here, group = new_name("ann"), new_name("bo"), new_name("here"), new_name("7b")
     ask(roll, "POST", "/v1/identities", {"login": here, "name": "Here"})
     file = tmp_path / "class.csv"
-    file.write_bytes(f"Kürzel;Name;Password;Class;groups\r\n{ann};Ann Lee;Secret-7;N;{group}\r\n"
+    file.write_bytes(f"Kürzel;Name;Password;House;groups\r\n{ann};Ann Lee;Secret-7;N;{group}\r\n"
                      f"{bo};=Bo;;P;\r\n{here};Here;;P;\r\nvan der Berg;Jan;;P;\r\n".encode("cp1252"))
     window.press("People")
     window.press("Import a list")

@@ -11,6 +11,19 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+// The callback of struct list_accounts.
+static int account_exists(void *context, struct str login) {
+    struct api *api = context;
+    struct ask ask = {0};
+    api_fill(api, &ask, "GET", "/v1/identities?login=", login);
+    bool answered = api_wait(api, &ask) && ask.end == ASK_ANSWERED;
+    // The server responds with 400 to a value that cannot be a login.
+    int exists = !answered ? -1 : ask.status == 200 ? 1 : ask.status == 404 || ask.status == 400 ? 0 : -1;
+    if (exists < 0) (void)refusal_say(api, &ask);
+    ask_fini(&ask);
+    return exists;
+}
+
 int work_open(struct import *import, struct err *err) {
     const struct args *args = import->api.args;
     const char *path = args->words[0];
@@ -22,6 +35,7 @@ int work_open(struct import *import, struct err *err) {
                              .encoding = args->encoding,
                              .columns = args->columns,
                              .makes_passwords = args->passwords != NULL,
+                             .accounts = {account_exists, &import->api},
                              .chosen = args->chosen};
     if (import->source.fd < 0 && list_format_of(path, args->format) == LIST_ANY)
         return err_set(err, ERR_INVALID, "cannot read %s; is it FILE.csv, or something else, with --format?",
