@@ -1,7 +1,7 @@
 """pack.py OUT FILE...: writes the files as a table in C (src/http/web.h); the first is the page itself.
 
-Lines of the page's scripts that are only a comment are sent empty, and types within a line are left out; all else, and the number
-of each line, is as in the source."""
+The page's scripts are sent without comment lines, inline types and indentation. Everything else, including the line numbers,
+is the same as in the source."""
 
 import hashlib
 import pathlib
@@ -20,7 +20,10 @@ def content(file: pathlib.Path) -> bytes:
     whole = file.read_bytes()
     if file.suffix != ".js" or file.name == "herald.js":
         return whole
-    return TYPE.sub(b"", COMMENT.sub(lambda found: b"\n" * found[0].count(b"\n"), whole))
+    code = TYPE.sub(b"", COMMENT.sub(lambda found: b"\n" * found[0].count(b"\n"), whole))
+    if any(line.count(b"`") % 2 for line in code.splitlines()):
+        return code  # A template literal spans lines, so its indentation is text.
+    return re.sub(rb"(?m)^ +", b"", code)
 
 
 def main() -> None:
