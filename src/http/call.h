@@ -158,6 +158,8 @@ void credentials_scope(const struct call *call, struct secret_digest *scope);
 bool call_cookie(struct call *call, struct str *value);
 // Does the browser say that it was a page of this server? False: has answered.
 bool guard_cookie(struct call *call);
+// Whether the cookie of a GET must be ignored, because a page of another origin made the request.
+bool cookie_is_foreign(const struct call *call);
 bool guard_page(struct call *call); // likewise of a WebSocket, whoever it lets in
 // Is it still one? Nobody tells when a session ends: what stays open by one asks every SESSION_LOOK_MS.
 #define SESSION_LOOK_MS 5000u

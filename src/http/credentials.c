@@ -38,7 +38,7 @@ static bool read_basic(struct credentials *credentials, struct str encoded) {
 static bool read_cookie(struct call *call) {
     struct str value;
     if (!call_cookie(call, &value)) return false;
-    if (value.len == 0) return true;
+    if (value.len == 0 || cookie_is_foreign(call)) return true;
     if (!guard_cookie(call)) return false;
     call->credentials.kind = CREDENTIALS_COOKIE;
     token_digest(value, &call->credentials.token);

@@ -107,6 +107,20 @@ bool guard_cookie(struct call *call) {
     return false;
 }
 
+// Browsers attach the cookie to requests from other ports and subdomains, and a WebSocket cannot leave it out.
+bool cookie_is_foreign(const struct call *call) {
+    struct str site = header_of(call, "sec-fetch-site"), mode = header_of(call, "sec-fetch-mode");
+    struct str origin = header_of(call, "origin");
+    if (call->route->method != METHOD_GET) return false; // guard_cookie refuses these.
+    if (str_equal_text(site, "same-origin") || str_equal_text(site, "none")) return false;
+    if (site.len == 0 && mode.len > 0) return false; // This is Node's fetch: browsers send both or neither.
+    if (origin.len == 0) // An image or a script is foreign, but a link that the user follows is not.
+        return str_equal_text(site, "same-site") && mode.len > 0 && !str_equal_text(mode, "navigate");
+    if (str_equal_text(site, "cross-site")) // guard_cookie refuses origins that are not allowed.
+        return cors_allows(call->worker->settings.allow_origin, origin);
+    return site.len > 0 || !is_of_host(call, origin);
+}
+
 // Browsers let any page open a WebSocket, and leave it to the server whose pages may.
 bool guard_page(struct call *call) {
     struct str site = header_of(call, "sec-fetch-site"), origin = header_of(call, "origin");
