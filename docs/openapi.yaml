@@ -1248,6 +1248,10 @@ paths:
           in: query
           schema: {type: boolean, default: false}
           description: "Also what is said to the groups of who asks."
+        - name: heartbeat
+          in: query
+          schema: {type: integer, minimum: 1, maximum: 60}
+          description: "The server sends a heartbeat that scripts can see after this many seconds of silence."
         - name: lastEventId
           in: query
           schema: {type: string}
@@ -1341,6 +1345,10 @@ paths:
           in: query
           schema: {type: boolean, default: false}
           description: "Also what is said to the groups of who asks."
+        - name: heartbeat
+          in: query
+          schema: {type: integer, minimum: 1, maximum: 60}
+          description: "The server sends a heartbeat that scripts can see after this many seconds of silence."
         - name: lastEventId
           in: query
           schema: {type: string}

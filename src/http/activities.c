@@ -22,8 +22,9 @@
 
 #include "wire/value.h"
 
-#define TRIES_MAX    1000u        // turns of the loop in which the reel may be busy
-#define LISTEN_PIECE (64u * 1024) // bytes that a listener is given at a time
+#define TRIES_MAX       1000u        // turns of the loop in which the reel may be busy
+#define LISTEN_PIECE    (64u * 1024) // bytes that a listener is given at a time
+#define HEARTBEAT_MAX_S 60u          // The parameter `heartbeat` may ask for at most this interval.
 
 // --- saying something -----------------------------------------------------------------------------------
 
@@ -42,6 +43,7 @@ static void answer_said(struct call *call, enum said said, uint64_t wait_ms) {
     switch (said) {
     case SAID_HEARD:
     case SAID_INVALID:
+    case SAID_MISADDRESSED:
     case SAID_LONG: break; // the caller's
     case SAID_ENDED:
         call_problem(call, PROBLEM_CREDENTIALS_WRONG,
@@ -212,19 +214,40 @@ static bool take_last(struct call *call, uint64_t *last) {
     return false;
 }
 
+// Reads the parameter `heartbeat`. Returns false if it has sent an error response.
+static bool take_heartbeat(struct call *call, uint64_t *seconds) {
+    struct str value;
+    bool found;
+    *seconds = 0;
+    if (!call_parameter(call, "heartbeat", &found, &value)) return false;
+    if (!found ||
+        (value.len > 0 && text_parse_u64(value, seconds) && *seconds >= 1 && *seconds <= HEARTBEAT_MAX_S))
+        return true;
+    call_problem(call, PROBLEM_PARAMETER, "give the interval in whole seconds, from 1 to 60", "heartbeat");
+    return false;
+}
+
 struct follow *activities_follow(struct call *call, listen_write *write) {
     struct http_worker *worker = call->worker;
     struct listen_ask ask = {.write = write, .more = on_more, .context = call->conn};
     const char *field;
+    uint64_t heartbeat_s;
     bool rooms;
-    if (!take_last(call, &ask.last) || !call_switch(call, "rooms", &rooms) ||
-        !follow_since(call, &ask.since, &field) || !credentials_hold(call))
+    if (!take_last(call, &ask.last) || !take_heartbeat(call, &heartbeat_s) ||
+        !call_switch(call, "rooms", &rooms) || !follow_since(call, &ask.since, &field) ||
+        !credentials_hold(call))
         return NULL;
+    if (rooms && call->lapsed) { // As a guest, the client would silently lose its room messages.
+        call_problem(call, PROBLEM_CREDENTIALS_MISSING,
+                     "your session has ended; sign in again to receive room messages", "Cookie");
+        return NULL;
+    }
     struct follow *follow = follow_begin(call);
     if (follow == NULL) return NULL;
     struct speaker who = {.as_of = follow->as_of};
     if (follow->asker == ASKER_ACCOUNT) who.uuid = follow->who;
     follow->rooms = rooms;
+    follow->heartbeat_ms = heartbeat_s * 1000;
     follow->listen = stream_listen(worker->stream, worker->index, &ask, rooms ? &who : NULL);
     if (follow->listen == NULL) call->conn->doomed = true;
     return follow;

@@ -93,20 +93,26 @@ void follow_end(struct conn *conn) {
 }
 
 // Who it is may not follow any more.
-static void dismiss(struct conn *conn) {
+static void dismiss(struct conn *conn, const char *reason) {
     if (conn->talks)
-        websocket_dismiss(conn);
+        websocket_dismiss(conn, reason);
     else
         conn->doomed = true;
     conn_settle(conn);
 }
 
-static void say_we_are_there(struct conn *conn) {
-    if (conn->talks)
-        websocket_beat(conn);
-    else
-        (void)conn_stream(conn, STR(": still here\n\n"));
-    conn_settle(conn);
+// Sends a heartbeat if the stream has been silent for long enough. Returns true if it sent one.
+static bool send_heartbeat(struct follow *follow, uint64_t now) {
+    struct conn *conn = follow->conn;
+    bool visible = follow->heartbeat_ms != 0;
+    if (now - follow->spoke_ms < (visible ? follow->heartbeat_ms : FOLLOW_HEARTBEAT_MS)) return false;
+    follow->spoke_ms = now;
+    if (conn->out.len > 0) return false; // it does not even take what it is sent
+    if (!conn->talks)
+        (void)conn_stream(conn, visible ? STR("event: heartbeat\ndata: true\n\n") : STR(": still here\n\n"));
+    else if (visible)
+        websocket_heartbeat(conn);
+    return true;
 }
 
 void follow_tick(struct http_worker *worker) {
@@ -117,19 +123,14 @@ void follow_tick(struct http_worker *worker) {
         if (follow->signed_in && now - follow->looked_ms >= SESSION_LOOK_MS) {
             follow->looked_ms = now;
             if (!session_lasts(worker, &follow->session)) {
-                dismiss(conn);
+                dismiss(conn, "your session has ended; sign in again");
                 continue;
             }
         }
-        if (conn->rests) {
-            websocket_retry(conn);
-            conn_settle(conn);
-            continue;
-        }
-        if (now - follow->spoke_ms < FOLLOW_HEARTBEAT_MS) continue;
-        follow->spoke_ms = now;
-        if (conn->out.len > 0) continue; // it does not even take what it is sent
-        say_we_are_there(conn);
+        bool changed = send_heartbeat(follow, now) || conn->rests;
+        if (conn->talks && websocket_tick(conn)) changed = true;
+        if (conn->rests && conn->follow != NULL) websocket_retry(conn);
+        if (changed) conn_settle(conn);
     }
 }
 
@@ -146,7 +147,7 @@ void follow_told(struct http_worker *worker, const struct ended *ended) {
         struct conn *conn = follow->conn;
         // Of another history it is told when it comes again.
         if (has_ended(follow, ended) || (is_log(follow) && follow->epoch != epoch))
-            dismiss(conn);
+            dismiss(conn, FOLLOW_ACCOUNT_CHANGED);
         else if (is_log(follow))
             conn_settle(conn);
     }
@@ -160,7 +161,7 @@ void follow_reload(struct http_worker *worker) {
         if (is_log(follow) ? permit_readers(settings, follow->asker, follow->admin)
                            : permit_listeners(settings, follow->asker))
             continue;
-        dismiss(conn);
+        dismiss(conn, "the server no longer accepts anonymous clients; sign in");
     }
 }
 

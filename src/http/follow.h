@@ -9,7 +9,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#define FOLLOW_HEARTBEAT_MS 15000u
+#define FOLLOW_HEARTBEAT_MS    15000u
+#define FOLLOW_ACCOUNT_CHANGED "your account or token was changed or removed; sign in again"
 
 struct follow {
     struct conn *conn;
@@ -20,6 +21,7 @@ struct follow {
     uint64_t clock;           // of the change log: all up to it has been sent
     uint64_t epoch;           // of it
     uint64_t spoke_ms;        // when something was sent last
+    uint64_t heartbeat_ms;    // The client asked for visible heartbeats at this interval, or it is 0.
     enum asker asker;
     bool admin;      // a person who is one, or a token
     struct uuid who; // the account, or the admin token; nil: nobody in particular

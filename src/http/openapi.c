@@ -56,6 +56,8 @@ static const struct {
      "Without `since`: so many of the latest come first."},
     {"to", "query", "{type: string}", "A group, by its name or uuid: only its members hear it."},
     {"rooms", "query", "{type: boolean, default: false}", "Also what is said to the groups of who asks."},
+    {"heartbeat", "query", "{type: integer, minimum: 1, maximum: 60}",
+     "The server sends a heartbeat that scripts can see after this many seconds of silence."},
     {"lastEventId", "query", "{type: string}", "As the header, of scripts that cannot send it."},
     {"with", "query", "{enum: [key]}",
      "`key`: with the TLS key and certificate that the server has made itself."},

@@ -123,8 +123,8 @@ static const struct route routes[] = {
      .body = "Activity", .gives = "202 Accepted,403,404"},
 
     {METHOD_GET, "/v1/activities", WHO_LISTENER, TAKES_NOTHING, JSON_MAX, .handle = activities_hear,
-     .query = "since last rooms lastEventId", .headers = "Last-Event-ID", .operation = "hearActivities",
-     .tag = "activities",
+     .query = "since last rooms heartbeat lastEventId", .headers = "Last-Event-ID",
+     .operation = "hearActivities", .tag = "activities",
      .about =
          "Activities as Server-Sent Events. Whoever comes again with the `id` of the last event, at any "
          "server of the tree, hears what came meanwhile, or how much of it is gone. `since` may also say "
@@ -139,7 +139,7 @@ static const struct route routes[] = {
      .gives = "204,404"},
 
     {METHOD_GET, "/v1/stream", WHO_LISTENER, TAKES_NOTHING, JSON_MAX, .handle = websocket_open,
-     .query = "since last rooms lastEventId", .headers = "Last-Event-ID", .operation = "openStream",
+     .query = "since last rooms heartbeat lastEventId", .headers = "Last-Event-ID", .operation = "openStream",
      .tag = "activities",
      .about = "A WebSocket. Its text messages are lines of the stream's protocol: what is said is heard as "
               "by a client that goes on by cursors, and `ACTIVITY_MESSAGE` needs no secret.",

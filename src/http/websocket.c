@@ -2,21 +2,25 @@
 //
 //   messages ──► wslay ──► `said` ──line──► stream_say_line ──► the reel
 //   frames   ◄── listen_more ◄── write_frame: a line in a frame, made once for all who stand there
-//            ◄── wslay: pings, pongs, the end
+//            ◄── wslay: pings and pongs
+//            ◄── send_close: the close frame, after the messages that were received before it have been published
 #include "http/websocket.h"
 
 #include "base/base64.h"
 #include "base/foreign.h"
 #include "http/handlers.h"
 
+#include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <strings.h>
 #include <sys/types.h>
 #include <wslay/wslay.h>
 
-#define HEAD_MOST 10u // bytes before what is in a frame
-#define KEY_LEN   24u // of 16 bytes, in base 64
+#define HEAD_MOST   10u  // bytes before what is in a frame
+#define KEY_LEN     24u  // of 16 bytes, in base 64
+#define CONTROL_MAX 125u // The payload of a control frame has at most this many bytes.
 
 struct websocket {
     struct conn *conn;
@@ -24,8 +28,13 @@ struct websocket {
     struct str *input; // that is being taken
     struct buf said;   // lines, `whole` bytes of them; then the message that is arriving
     size_t whole;
-    uint64_t count; // of lines that were taken or refused
-    bool text;      // so is the frame that is arriving
+    uint64_t count;         // of lines that were taken or refused
+    bool text;              // so is the frame that is arriving
+    uint16_t code;          // The server is closing the connection with this code, or it is 0.
+    const char *reason;     // This static string goes into the close frame.
+    struct buf control;     // wslay writes its frames here during a flush.
+    uint64_t ping_ms;       // The last ping was sent, or the last input arrived, at this time.
+    uint64_t unanswered_ms; // The first unanswered ping was sent at this time, or it is 0.
     char user[LOGIN_MAX_BYTES + 1];
 };
 
@@ -55,8 +64,10 @@ static int write_frame(struct buf *out, const struct listen_thing *thing) {
 
 // --- what is said ---------------------------------------------------------------------------------------
 
-static void end(struct websocket *socket, uint16_t why) {
-    (void)wslay_event_queue_close(socket->frames, why, NULL, 0); // unless it is ending already
+// Stops reading. flush sends the close frame.
+static void end(struct websocket *socket, uint16_t code, const char *reason) {
+    socket->code = code;
+    socket->reason = reason;
     wslay_event_shutdown_read(socket->frames);
 }
 
@@ -67,7 +78,9 @@ static void refuse(struct websocket *socket, enum command command, const char *i
         socket->conn->doomed = true;
     (void)conn_stream(socket->conn, buf_str(&line));
     buf_free(&line);
-    end(socket, WSLAY_CODE_POLICY_VIOLATION);
+    end(socket, WSLAY_CODE_POLICY_VIOLATION,
+        command == COMMAND_INVALID_MESSAGE ? "a message was invalid; see the preceding INVALID_MESSAGE"
+                                           : "you may not publish; see the preceding AUTHENTICATION_FAIL");
 }
 
 // Who has asked for rooms knows refusals that end nothing.
@@ -103,6 +116,7 @@ static bool say_line(struct websocket *socket, struct str line) {
     case SAID_HEARD: socket->count++; return true;
     case SAID_NO_ROOM:
     case SAID_NO_SPEAKER:
+    case SAID_MISADDRESSED:
     case SAID_BEHIND: return decline(socket, said);
     case SAID_BUSY:
         conn->rests = true;
@@ -110,7 +124,7 @@ static bool say_line(struct websocket *socket, struct str line) {
         break;
     case SAID_INVALID: refuse(socket, COMMAND_INVALID_MESSAGE, err.text); break;
     case SAID_LONG: refuse(socket, COMMAND_INVALID_MESSAGE, "the line is longer than max_message"); break;
-    case SAID_ENDED: end(socket, WSLAY_CODE_POLICY_VIOLATION); break;
+    case SAID_ENDED: end(socket, WSLAY_CODE_POLICY_VIOLATION, FOLLOW_ACCOUNT_CHANGED); break;
     case SAID_MEMORY: conn->doomed = true; break;
     }
     return false;
@@ -150,9 +164,7 @@ static ssize_t on_output(wslay_event_context_ptr frames, const uint8_t *data, si
                          void *context) {
     (void)frames;
     (void)flags;
-    return conn_stream(((struct websocket *)context)->conn, (struct str){(const char *)data, len})
-               ? (ssize_t)len
-               : -1;
+    return buf_append(&((struct websocket *)context)->control, data, len) == 0 ? (ssize_t)len : -1;
 }
 
 static void on_frame(wslay_event_context_ptr frames, const struct wslay_event_on_frame_recv_start_arg *frame,
@@ -162,9 +174,9 @@ static void on_frame(wslay_event_context_ptr frames, const struct wslay_event_on
     (void)frames;
     socket->text = !wslay_is_ctrl_frame(frame->opcode);
     if (frame->opcode == WSLAY_BINARY_FRAME)
-        end(socket, WSLAY_CODE_UNSUPPORTED_DATA);
+        end(socket, WSLAY_CODE_UNSUPPORTED_DATA, "binary messages are not supported; send JSON as text");
     else if (socket->text && frame->payload_length > room)
-        end(socket, WSLAY_CODE_MESSAGE_TOO_BIG);
+        end(socket, WSLAY_CODE_MESSAGE_TOO_BIG, "the message is longer than max_message; send a shorter one");
 }
 
 static void on_piece(wslay_event_context_ptr frames, const struct wslay_event_on_frame_recv_chunk_arg *piece,
@@ -175,27 +187,94 @@ static void on_piece(wslay_event_context_ptr frames, const struct wslay_event_on
         socket->conn->doomed = true;
 }
 
+// Whether `text` holds exactly one JSON object or array, judging by its brackets. The parser checks the rest later.
+static bool is_one_json_text(struct str text) {
+    size_t depth = 0;
+    bool quoted = false, escaped = false, closed = false;
+    for (size_t i = 0; i < text.len; i++) {
+        char c = text.ptr[i];
+        if (quoted) {
+            if (c == '\n') return false;
+            quoted = escaped || c != '"';
+            escaped = !escaped && c == '\\';
+        } else if (c != ' ' && c != '\t' && c != '\r' && c != '\n') {
+            if (c == '{' || c == '[') depth++;
+            if (closed || depth == 0) return false;
+            if (c == '}' || c == ']') closed = --depth == 0;
+            quoted = c == '"';
+        }
+    }
+    return closed;
+}
+
+// Turns a message that is one indented JSON text into one line.
+static void join_lines(char *text, size_t len) {
+    if (memchr(text, '\n', len - 1) == NULL || !is_one_json_text((struct str){text, len})) return;
+    for (size_t i = 0; i < len; i++)
+        if (text[i] == '\n') text[i] = ' ';
+}
+
 static void on_message(wslay_event_context_ptr frames, const struct wslay_event_on_msg_recv_arg *message,
                        void *context) {
     struct websocket *socket = context;
     struct buf *said = &socket->said;
     (void)frames;
-    if (message->opcode != WSLAY_TEXT_FRAME) return;
+    if (message->opcode != WSLAY_TEXT_FRAME || socket->code != 0) return;
+    if (said->len > socket->whole) join_lines(said->data + socket->whole, said->len - socket->whole);
     bool ended = said->len > socket->whole && said->data[said->len - 1] == '\n';
     if (!ended && buf_append_text(said, "\n") != 0) socket->conn->doomed = true;
     socket->whole = said->len;
 }
 
-// What wslay has to say. After its end the connection is a closing one, and `socket` is gone.
+// wslay gives the close frames for its own protocol errors no reason, so the server writes all but the reply to a close.
+static void send_close(struct websocket *socket) {
+    unsigned char frame[2 + CONTROL_MAX] = {0x80 | WSLAY_CONNECTION_CLOSE};
+    size_t len = strlen(socket->reason);
+    assert(2 + len <= CONTROL_MAX);
+    frame[1] = (unsigned char)(2 + len);
+    frame[2] = (unsigned char)(socket->code >> 8);
+    frame[3] = (unsigned char)socket->code;
+    memcpy(frame + 4, socket->reason, len);
+    (void)conn_stream(socket->conn, (struct str){(const char *)frame, 4 + len});
+}
+
+// Sends the pending control frames. After a close frame the connection is closing, and `socket` has been freed.
 static void flush(struct websocket *socket) {
     struct conn *conn = socket->conn;
-    if (wslay_event_send(socket->frames) != 0) conn->doomed = true;
-    if (wslay_event_get_close_sent(socket->frames)) conn_finish(conn);
+    wslay_event_context_ptr frames = socket->frames;
+    if (conn->rests && !wslay_event_get_read_enabled(frames)) return; // Waiting messages are published first.
+    if (wslay_event_send(frames) != 0) conn->doomed = true;
+    bool closed = wslay_event_get_close_sent(frames);
+    if (closed && socket->code == 0 && !wslay_event_get_close_received(frames)) {
+        uint16_t code = wslay_event_get_status_code_sent(frames);
+        end(socket, code,
+            code == WSLAY_CODE_INVALID_FRAME_PAYLOAD_DATA ? "the text is not valid UTF-8"
+                                                          : "a frame violates RFC 6455");
+    }
+    if (socket->code != 0)
+        send_close(socket);
+    else if (socket->control.len > 0)
+        (void)conn_stream(conn, buf_str(&socket->control));
+    buf_free(&socket->control);
+    if (closed || socket->code != 0) conn_finish(conn);
+}
+
+// Closes the connection at once, and drops the messages that are waiting.
+static void close_now(struct websocket *socket, uint16_t code, const char *reason) {
+    socket->conn->rests = false;
+    end(socket, code, reason);
+    flush(socket);
+}
+
+static void note_alive(struct websocket *socket) {
+    socket->ping_ms = loop_now(socket->conn->worker->loop);
+    socket->unanswered_ms = 0;
 }
 
 void websocket_talk(struct conn *conn, struct str *input) {
     struct websocket *socket = conn->follow->socket;
     socket->input = input;
+    if (input->len > 0) note_alive(socket);
     if (wslay_event_recv(socket->frames) == WSLAY_ERR_NOMEM) conn->doomed = true;
     if (!conn->doomed) say_lines(socket);
     flush(socket);
@@ -206,20 +285,40 @@ void websocket_retry(struct conn *conn) {
     flush(conn->follow->socket);
 }
 
-void websocket_beat(struct conn *conn) {
+bool websocket_tick(struct conn *conn) {
     struct websocket *socket = conn->follow->socket;
+    uint64_t now = loop_now(conn->worker->loop), timeout_ms = conn->worker->settings.idle_timeout_ms;
+    // The server may not be reading the pong. The connection has its own deadline while its output is blocked.
+    if (conn->rests || conn->out.len > 0) socket->unanswered_ms = 0;
+    if (socket->unanswered_ms != 0 && now - socket->unanswered_ms >= timeout_ms) {
+        close_now(socket, WSLAY_CODE_GOING_AWAY,
+                  "a ping was not answered within http_idle_timeout; reconnect");
+        return true;
+    }
+    uint64_t interval_ms = timeout_ms < FOLLOW_HEARTBEAT_MS ? timeout_ms : FOLLOW_HEARTBEAT_MS;
+    if (now - socket->ping_ms < interval_ms || conn->out.len > 0) return false;
+    socket->ping_ms = now;
+    if (socket->unanswered_ms == 0) socket->unanswered_ms = now;
     (void)wslay_event_queue_msg(socket->frames, &(struct wslay_event_msg){.opcode = WSLAY_PING});
     flush(socket);
+    return true;
+}
+
+void websocket_heartbeat(struct conn *conn) {
+    struct buf line = {0};
+    if (buf_append_text(&line, "{\"command\":\"HERALD\",\"heartbeat\":true}\n") != 0 ||
+        put_in_frame(&line, 0) != 0)
+        conn->doomed = true;
+    (void)conn_stream(conn, buf_str(&line));
+    buf_free(&line);
 }
 
 void websocket_part(struct conn *conn) {
-    end(conn->follow->socket, WSLAY_CODE_GOING_AWAY);
-    flush(conn->follow->socket);
+    close_now(conn->follow->socket, WSLAY_CODE_GOING_AWAY, "the server is stopping; reconnect");
 }
 
-void websocket_dismiss(struct conn *conn) {
-    end(conn->follow->socket, WSLAY_CODE_POLICY_VIOLATION);
-    flush(conn->follow->socket);
+void websocket_dismiss(struct conn *conn, const char *reason) {
+    close_now(conn->follow->socket, WSLAY_CODE_POLICY_VIOLATION, reason);
 }
 
 // --- life -----------------------------------------------------------------------------------------------
@@ -233,6 +332,7 @@ static struct websocket *websocket_new(struct call *call) {
     struct websocket *socket = calloc(1, sizeof *socket);
     if (socket == NULL) return NULL;
     socket->conn = call->conn;
+    note_alive(socket);
     str_copy(str_of(call->asker == ASKER_ACCOUNT ? call->account.login : LOGIN_ANONYMOUS), socket->user,
              sizeof socket->user);
     if (wslay_event_context_server_init(&socket->frames, &callbacks, socket) != 0) {
@@ -247,6 +347,7 @@ void websocket_free(struct websocket *socket) {
     if (socket == NULL) return;
     wslay_event_context_free(socket->frames);
     buf_free(&socket->said);
+    buf_free(&socket->control);
     free(socket);
 }
 

@@ -8,12 +8,24 @@
 
 // --- saying something -----------------------------------------------------------------------------------
 
+// Whether a request body is a protocol message for a room, sent by mistake in place of an activity.
+static bool is_room_envelope(const struct value *body) {
+    struct str command = value_member_text(body, "command");
+    return (str_equal_text(command, "ROOM_MESSAGE") || str_equal_text(command, "ACTIVITY_MESSAGE")) &&
+           value_kind(value_member(body, "to")) > VALUE_NULL && value_member(body, "activity") != NULL;
+}
+
 // The activity as a client would have sent it. It is read by itself first: what is one value cannot break
 // out of the line.
-static int say_line(struct parser *parser, struct str activity, struct buf *line, struct err *err) {
+static int say_line(struct parser *parser, struct str activity, bool public, struct buf *line,
+                    struct err *err) {
     const struct value *value = value_read(parser, activity, err);
     if (value == NULL) return -1;
     if (value_kind(value) != VALUE_OBJECT) return err_set(err, ERR_INVALID, "an activity is a JSON object");
+    if (public && is_room_envelope(value))
+        return err_set(
+            err, ERR_INVALID,
+            "this message for a room would be public; post only its activity, with ?to=ROOM in the URL");
     if (buf_append_text(line, "{\"command\":\"ACTIVITY_MESSAGE\",\"username\":\"" LOGIN_ANONYMOUS
                               "\",\"activity\":") != 0 ||
         value_write(parser, value, line) != 0 || buf_append_text(line, "}") != 0)
@@ -59,7 +71,7 @@ enum said stream_say(struct stream *stream, unsigned index, const struct speaker
     struct shard *shard = &stream->shards[index];
     struct buf line = {0};
     enum said said = SAID_INVALID;
-    if (say_line(shard->parser, activity, &line, err) == 0)
+    if (say_line(shard->parser, activity, to == NULL, &line, err) == 0)
         said = say_text(shard, speaker, to, buf_str(&line), wait_ms, err);
     else if (err->code == ERR_MEMORY)
         said = SAID_MEMORY;

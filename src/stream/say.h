@@ -19,6 +19,8 @@ enum said {
     SAID_NO_ROOM,    // there is no such group, or the speaker is not in it
     SAID_NO_SPEAKER, // muted, or only others speak there
     SAID_BEHIND,     // the roll is not as far here as the speaker has seen it elsewhere
+    // A client that asked for rooms sent ACTIVITY_MESSAGE with a `to` field.
+    SAID_MISADDRESSED,
 };
 // Of such a refusal: why, for a person; and its line for who has asked for rooms (room_write_refused). NULL: it is none.
 const char *said_why(enum said said);

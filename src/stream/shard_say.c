@@ -23,6 +23,9 @@ static const struct {
     [SAID_BEHIND] =
         {"clock_not_reached",
          "this server does not know yet what you have seen elsewhere; try again, or at another one"},
+    [SAID_MISADDRESSED] =
+        {"field_invalid",
+         "ACTIVITY_MESSAGE is public and has no `to` field; send ROOM_MESSAGE to publish to a room"},
 };
 
 const char *said_why(enum said said) {
@@ -132,6 +135,8 @@ static enum said publish_in_room(struct shard *shard, const struct speaker *spea
 enum said shard_publish(struct shard *shard, const struct speaker *speaker, const struct message *message) {
     if (!shard_is_told(shard)) return SAID_BUSY;
     if (message->command == COMMAND_ROOM_MESSAGE) return publish_in_room(shard, speaker, message);
+    // Clients that do not know rooms may send any extra field, as the protocol allows.
+    if (message->has_to && room_listener_of(speaker->listen) != NULL) return SAID_MISADDRESSED;
     enum said said = may_speak_to_all(shard, speaker);
     return said == SAID_HEARD ? publish(shard, speaker, message, NULL) : said;
 }

@@ -435,6 +435,8 @@ static int decode(struct parser *parser, struct str line, struct message *messag
     if (!yyjson_is_str(command)) return err_set(err, ERR_INVALID, "the field command must be a string");
     message->command = command_of(json_text(command));
     if (message->command == COMMAND_COUNT) return err_set(err, ERR_INVALID, "unknown command");
+    yyjson_val *to = message->command == COMMAND_ACTIVITY_MESSAGE ? yyjson_obj_get(root, "to") : NULL;
+    message->has_to = to && !yyjson_is_null(to);
     return take_fields(parser, root, message, err) || settle(message, err) ? -1 : 0;
 }
 

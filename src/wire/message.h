@@ -118,6 +118,7 @@ struct message {
     struct message_runs missed; // `last`: how many; 0: that is not known
     bool missed_rooms;          // it is of rooms, and then empty
     struct str to;              // a group: its name, or its uuid
+    bool has_to;                // An ACTIVITY_MESSAGE has a `to` field of any type but null.
     uint64_t clock, of;         // of the roll, as struct room_word (room.h) has them
     struct str rooms;           // the generation of the roll that a list or a loss of rooms belongs to
     struct str roll;            // which one the server has

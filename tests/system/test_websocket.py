@@ -80,15 +80,17 @@ class WebSocket:
     def say(self, activity, username="anonymous", **more):
         self.send(TEXT, json.dumps({"command": "ACTIVITY_MESSAGE", "username": username, "activity": activity}).encode(), **more)
 
-    def ended(self, code):
-        """The server's close frame, and the end of the connection."""
-        assert self.frame() == (CLOSE, struct.pack("!H", code))
+    def ended(self, code, reason=""):
+        """Expects a close frame whose reason contains `reason`, and then the end of the connection."""
+        opcode, payload = self.frame()
+        assert (opcode, payload[:2]) == (CLOSE, struct.pack("!H", code)), payload
+        assert reason in payload[2:].decode() and (code == 1000 or payload[2:]), payload
         assert self.file.read() == b""
 
     def refused(self, why):
         line = self.line()
         assert line["command"] == "INVALID_MESSAGE" and why in line["info"], line
-        self.ended(1008)
+        self.ended(1008, "INVALID_MESSAGE")
 
     def close(self):
         self.file.close()
@@ -159,6 +161,38 @@ def test_who_says_more_than_its_share_is_taken_later(start, connect):
     assert [socket.heard()["n"] for _ in range(30)] == list(range(30))
 
 
+@pytest.mark.parametrize("opcode, payload, code", [(CLOSE, struct.pack("!H", 1000), 1000), (BINARY, b"{}", 1003),
+                                                   (TEXT, b"\xff", 1007)])
+def test_waiting_messages_are_published_before_the_connection_closes(start, connect, opcode, payload, code):
+    """The first message exceeds the limit, so the others wait while the server has already read the last frame."""
+    server = start(publish_limit="64KiB")
+    publisher = connect(server).begun()
+    publisher.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_CORK, 1)
+    for number in range(5):
+        publisher.say({"n": number, "text": "x" * (80_000 if number == 0 else 1)})
+    publisher.send(opcode, payload)
+    publisher.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_CORK, 0)
+    while (frame := publisher.frame())[0] != CLOSE:
+        pass
+    assert frame[1][:2] == struct.pack("!H", code)
+    history = connect(server, "?last=5").begun()
+    server.anonymous().publish({"n": "end"})
+    assert [*iter(lambda: history.heard()["n"], "end")] == list(range(5))
+
+
+def test_a_frame_is_one_indented_message_or_one_message_per_line(shared, connect):
+    def message(number, **layout):
+        activity = {"n": number, "text": 'a "}}" and a \\', "list": [{}, "\n"]}
+        return json.dumps({"command": "ACTIVITY_MESSAGE", "username": "anonymous", "activity": activity}, **layout)
+    socket = connect(shared).begun()
+    for text in (message(1, indent=2), "\n" + message(2, indent="\t").replace("\n", "\r\n") + "\n\n",
+                 f"{message(3)}\n{message(4)}", f"{message(5)}\n"):
+        socket.send(TEXT, text.encode())
+    assert [socket.heard()["n"] for _ in range(5)] == [1, 2, 3, 4, 5]
+    socket.send(TEXT, message(6).replace(" and ", "\n").encode())  # A raw newline in a string is not JSON.
+    socket.refused("JSON parse error")
+
+
 # --- what is wrong ----------------------------------------------------------------------------------------------
 @pytest.mark.parametrize("line, why", [
     (b"[]", "not a JSON object"), (b"", "is empty"), (b'{"command":"LOGIN","username":"anonymous"}', "only ACTIVITY_MESSAGE"),
@@ -222,7 +256,11 @@ def test_pages_of_other_sites_do_not_come_in(start, connect):
         _, user = create(http)
         cookie = http.post("/v1/sessions", {"login": user[0], "password": user[1]}).header("set-cookie").split(";")[0]
     cookie = cookie.replace("herald=", f"herald_{server.http_port}=")
-    assert connect(server, Cookie=cookie, Origin="https://app.example").status == 403
+    assert connect(server, Cookie=cookie, Origin="https://evil.example").status == 403
+    for site in ("", "same-site", "cross-site"):  # The cookie is ignored, so the client cannot publish as its user.
+        socket = connect(server, Cookie=cookie, Origin="https://app.example", Sec_Fetch_Site=site).begun()
+        socket.say({}, username=user[0])
+        socket.refused("username")
 
 
 def test_what_is_no_websocket_is_told_so(shared):
@@ -239,7 +277,7 @@ def test_an_account_that_changes_is_sent_away(start, connect):
         path, user = create(http)
         socket, bystander = connect(server, Authorization=basic(user)).begun(), connect(server).begun()
         assert http.request("PATCH", path, {"password": new_secret()}, user=user).status == 200
-        socket.ended(1008)
+        socket.ended(1008, "account")
         bystander.say({"n": 1})
         assert bystander.heard()["n"] == 1
 
@@ -250,7 +288,7 @@ def test_a_server_that_stops_says_goodbye(start, connect):
     listeners = [connect(server).begun() for _ in range(3)]
     server.signal(signal.SIGTERM)
     for listener in listeners:
-        listener.ended(1001)
+        listener.ended(1001, "stopping")
     assert server.wait_exit() == 0
 
 
@@ -266,11 +304,34 @@ def test_who_does_not_read_is_closed_and_harms_nobody(start, connect):
     slow.close()
 
 
-def test_idle_ones_are_asked_whether_they_are_there(start, connect):
-    server = start()
-    idle = connect(server).begun()
-    idle.socket.settimeout(60)  # after a quarter of a minute
-    assert idle.frame() == (PING, b"")
+def test_a_peer_that_does_not_answer_pings_is_closed(start, connect):
+    """The peer keeps receiving heartbeats, which must not postpone its pings."""
+    dead = connect(start(http_idle_timeout="1500ms"), "?heartbeat=1").begun()
+    deadline, opcodes = Deadline(), set()
+    while (frame := dead.frame())[0] != CLOSE:
+        assert not deadline.passed(), "the dead peer is still connected"
+        opcodes.add(frame[0])
+    assert opcodes == {TEXT, PING} and frame[1][:2] == struct.pack("!H", 1001) and b"ping" in frame[1]
+
+
+def test_a_peer_that_answers_pings_stays_connected(start, connect):
+    socket = connect(start(http_idle_timeout="2s")).begun()
+    for _ in range(3):
+        assert socket.frame() == (PING, b"")
+        socket.send(PONG)
+
+
+def test_a_client_can_ask_for_visible_heartbeats(shared, connect):
+    socket = connect(shared, "?heartbeat=1").begun()
+    with Http(shared) as events, Http(shared) as http:
+        events.send("GET /v1/activities?heartbeat=1 HTTP/1.1\r\nHost: herald\r\n\r\n")
+        assert events.head().status == 200 and events.chunk().startswith(b"id: ")
+        for _ in range(2):
+            assert socket.line() == {"command": "HERALD", "heartbeat": True}
+            assert events.chunk() == b"event: heartbeat\ndata: true\n\n"
+        for wrong in ("0", "61", "true", ""):
+            assert connect(shared, f"?heartbeat={wrong}").body["field"] == "heartbeat"
+            assert http.get(f"/v1/activities?heartbeat={wrong}").status == 400
 
 
 # --- others -----------------------------------------------------------------------------------------------------
