@@ -2,7 +2,7 @@
 // a browser and in Node; Herald's own page uses it.
 //
 //     import { Herald } from "./herald.js";
-//     const herald = new Herald("http://127.0.0.1:3781"); // in a page of that server: new Herald()
+//     const herald = new Herald("http://127.0.0.1:3781"); // or "https://example.org/herald/"; on the same origin: new Herald()
 //     await herald.signIn("carol", "her password");
 //     herald.hear({ heard: ({ activity }) => console.log(activity.authenticated_user, activity) });
 //     await herald.say("The north gate opens at six.");
@@ -26,7 +26,17 @@
  * @property {() => void} [connected] Also after each cut.
  * @property {(why: Error) => void} [cut] Not connected; it goes on trying.
  */
-/** @typedef {{activity: Activity, to?: string, posted: boolean, done: () => void, failed: (why: Error) => void}} Waiting */
+/**
+ * @typedef {object} Waiting A message that has not been confirmed yet.
+ * @property {Activity} activity
+ * @property {string} [to]
+ * @property {boolean} generated This client generated the `id`, so no other message has it.
+ * @property {boolean} posted
+ * @property {boolean} [accepted] The server accepted the last POST.
+ * @property {"" | "id" | "copy"} [echo] What arrived during the last POST: a message with the same `id`, or an exact copy.
+ * @property {() => void} done
+ * @property {(why: Error) => void} failed
+ */
 
 const SILENCE_MS = 40_000; // the server says something each 15 s
 const ANSWER_MS = 60_000; // many who sign in at once wait for each other
@@ -51,8 +61,11 @@ async function refusal(response) {
   return new Refused(response.status, problem, Number(response.headers.get("retry-after")) || 0);
 }
 
-/** @param {number} ms */
-const after = (ms) => new Promise((resolve) => setTimeout(resolve, ms));
+/** @param {number} ms @param {AbortSignal} [signal] Ends the wait early. @returns {Promise<void>} */
+const after = (ms, signal) => new Promise((resolve) => {
+  const timer = setTimeout(resolve, ms);
+  signal?.addEventListener("abort", () => resolve(clearTimeout(timer)));
+});
 
 /** An id that nobody else has; crypto.randomUUID is there only with TLS. */
 function newId() {
@@ -74,6 +87,16 @@ export function note(text, login) {
     published: new Date().toISOString(),
     object: { type: "Note", mediaType: "text/plain", content: text },
   };
+}
+
+/**
+ * Whether a received message has the content, the room and the author of a waiting message.
+ * @param {Waiting} waiting @param {{activity: Activity, to?: string, group?: string}} received @param {Me | null} me
+ */
+function isCopy({ activity, to }, received, me) {
+  const content = (/** @type {Activity} */ one) => JSON.stringify({ ...one, authenticated_user: undefined });
+  return [received.group, received.to].some((room) => room?.toLowerCase() === to?.toLowerCase())
+    && (!me || me.login === received.activity.authenticated_user) && content(activity) === content(received.activity);
 }
 
 /**
@@ -102,7 +125,10 @@ async function* events(body, alive) {
 }
 
 export class Herald {
-  #cookie = ""; // a browser keeps it by itself
+  /** @type {Map<string, string>} */
+  #cookies = new Map(); // Node has no cookie store. This holds the session cookie and the cookies of proxies.
+  #basic = ""; // A page on another origin cannot use cookies, so it sends this Authorization header.
+  #resubscribe = () => {};
   /** @type {Listener | null} */
   #hearing = null;
   #connected = false;
@@ -113,9 +139,9 @@ export class Herald {
   #quiet;
   #names = { heard: new Set(), room: new Set() }; // of what was heard last, so that nothing is heard twice
 
-  /** @param {string} address None: the server that the page came from. */
+  /** @param {string | URL} address The server's base URL, which may have a path. The default is the root of the page's origin. */
   constructor(address = "") {
-    this.address = address.replace(/\/+$/, "");
+    this.address = String(address).replace(/\/*([?#].*)?$/, "");
     /** @type {Me | null} */
     this.me = null; // who is signed in
     /** @type {Waiting[]} */
@@ -132,7 +158,11 @@ export class Herald {
   /** @param {string} method @param {string} path @param {unknown} body @param {Record<string, string>} headers @param {AbortSignal} signal */
   async #fetch(method, path, body, headers, signal) {
     const sent = { ...headers };
-    if (this.#cookie) Object.assign(sent, { Cookie: this.#cookie, Origin: new URL(this.address).origin });
+    if (this.#basic) sent.Authorization ??= this.#basic;
+    if (this.#cookies.size > 0) { // Sec-Fetch-Site tells the server that no other site caused this request.
+      const Cookie = Array.from(this.#cookies, (pair) => pair.join("=")).join("; ");
+      Object.assign(sent, { Cookie, Origin: new URL(this.address).origin, "Sec-Fetch-Site": "none" });
+    }
     const plain = body === undefined || body instanceof Blob;
     if (!plain) Object.assign(sent, { "Content-Type": "application/json" });
     const response = await fetch(this.address + path, {
@@ -140,8 +170,11 @@ export class Herald {
     }).catch(() => {
       throw new Error("The server does not answer.");
     });
-    const cookie = response.headers.get("set-cookie"); // browsers do not show it
-    if (cookie) this.#cookie = cookie.split(";")[0];
+    for (const [header, text] of response.headers) { // Browsers hide Set-Cookie.
+      const [, name, value] = (header === "set-cookie" && /^([^=;]+)=([^;]*)/.exec(text)) || [];
+      if (value) this.#cookies.set(name, value);
+      else if (name) this.#cookies.delete(name);
+    }
     const clock = response.headers.get("herald-clock");
     const [[epoch, count], ours] = [clock || "", this.clock].map((one) => one.split("."));
     if (clock && (epoch !== ours[0] || Number(count) > Number(ours[1]))) this.clock = clock;
@@ -179,19 +212,36 @@ export class Herald {
     return this.me !== me || this.signedOut();
   }
 
-  /** @param {string} login @param {string} password @param {boolean} [keep] For weeks. @returns {Promise<Me>} */
+  /**
+   * Signs in. An open subscription then reconnects from its cursor, as this user. A page on another origin gets no session:
+   * it keeps the password in memory until it signs out or is closed, `keep` has no effect, and `until` is empty.
+   * @param {string} login @param {string} password @param {boolean} [keep] Keep the session for 30 days. @returns {Promise<Me>}
+   */
   async signIn(login, password, keep = false) {
-    this.me = await this.request("POST", "/v1/sessions", { login, password, keep });
+    const page = globalThis.location;
+    if (page && new URL(this.address, page.href).origin !== page.origin) {
+      const Authorization = `Basic ${btoa(String.fromCharCode(...new TextEncoder().encode(`${login}:${password}`)))}`;
+      const user = await this.request("GET", `/v1/identities?login=${encodeURIComponent(login)}`, undefined, { Authorization });
+      this.#basic = Authorization;
+      this.me = { login: user.login, uuid: user.uuid, admin: Boolean(user.admin), until: "" };
+    } else {
+      this.me = await this.request("POST", "/v1/sessions", { login, password, keep });
+    }
+    this.#resubscribe();
     this.#post();
     return /** @type {Me} */ (this.me);
   }
 
   async signOut() {
-    await this.request("DELETE", "/v1/sessions/self").catch((why) => {
-      if (!(why instanceof Refused)) throw why; // refused: we were signed out already
-    });
+    if (!this.#basic) {
+      await this.request("DELETE", "/v1/sessions/self").catch((why) => {
+        if (!(why instanceof Refused)) throw why; // refused: we were signed out already
+      });
+    }
     this.me = null;
-    this.#cookie = "";
+    this.#cookies.clear();
+    if (this.#basic) this.#resubscribe(); // Without a session to end, the server would keep sending the user's rooms.
+    this.#basic = "";
     for (const one of this.waiting) this.#forget(one).failed(new Error("You have signed out.")); // or the next one would say it
   }
 
@@ -219,27 +269,41 @@ export class Herald {
 
   /** @param {Listener} on @param {{place: string}} at @param {AbortSignal} stop */
   async #hearAll(on, at, stop) {
-    for (let failures = 0; !stop.aborted;) {
-      const { me } = this;
+    for (let failures = 0, rooms = true; !stop.aborted;) {
+      const { me } = this, renewed = new AbortController();
+      const renew = () => renewed.abort();
+      this.#resubscribe = () => {
+        if (stop.aborted) return;
+        this.#connected = this.#open = false;
+        clearTimeout(this.#quiet);
+        rooms = true;
+        renew();
+      };
+      stop.addEventListener("abort", renew);
       try {
-        if (await this.#hearOnce(on, at, stop, () => (failures = 0))) continue;
+        if (await this.#hearOnce(on, at, rooms && Boolean(on.room), renewed.signal, () => (failures = 0))) continue;
         throw new Error("The connection has ended.");
       } catch (why) {
-        if (stop.aborted) return;
+        if (renewed.signal.aborted) continue;
         this.#connected = this.#open = false;
         clearTimeout(this.#quiet);
         const refused = why instanceof Refused ? why : null;
         if (refused?.status === 401 && this.me && (await this.#again(me))) continue;
+        if (renewed.signal.aborted) continue;
+        // A stale cookie must not lock a guest out of the public stream.
+        if (refused?.status === 401 && !this.me) rooms = false;
         if (failures++ > 0) on.cut?.(/** @type {Error} */ (why)); // the first time it may only have been a restart
         const pause = Math.min(PAUSE_MS, 250 * 2 ** failures);
-        await after((refused?.wait || 0) * 1000 + pause * (0.5 + Math.random() / 2)); // not all at once
+        await after((refused?.wait || 0) * 1000 + pause * (0.5 + Math.random() / 2), renewed.signal); // not all at once
+      } finally {
+        stop.removeEventListener("abort", renew);
       }
     }
   }
 
   // True: the server does not know our place, so it is asked for all that it still has.
-  /** @param {Listener} on @param {{place: string}} at @param {AbortSignal} stop @param {() => void} well */
-  async #hearOnce(on, at, stop, well) {
+  /** @param {Listener} on @param {{place: string}} at @param {boolean} rooms @param {AbortSignal} stop @param {() => void} well */
+  async #hearOnce(on, at, rooms, stop, well) {
     const line = new AbortController();
     const end = () => line.abort();
     let silence = setTimeout(end, SILENCE_MS);
@@ -249,9 +313,15 @@ export class Herald {
     };
     stop.addEventListener("abort", end);
     try {
+      // A browser drops an expired cookie. The server would then see a guest, whose cursor passes over room messages.
+      if (rooms && this.me && !this.#basic && this.#cookies.size === 0) {
+        const session = await this.#fetch("GET", "/v1/sessions/self", undefined, {}, line.signal);
+        if (!session.ok) throw await refusal(session);
+        await session.text();
+      }
       const again = this.#names.heard.size + this.#names.room.size > 0;
       const query = at.place ? `since=${encodeURIComponent(at.place)}` : `last=${again ? NAMES : 50}`;
-      const response = await this.#fetch("GET", `/v1/activities?${query}${on.room ? "&rooms=true" : ""}`, undefined, {}, line.signal);
+      const response = await this.#fetch("GET", `/v1/activities?${query}${rooms ? "&rooms=true" : ""}`, undefined, {}, line.signal);
       if (!response.ok || !response.body) throw await refusal(response);
       const now = Date.parse(response.headers.get("date") || "");
       well();
@@ -259,6 +329,7 @@ export class Herald {
       on.connected?.();
       this.#goOn();
       for await (const { event, id, data } of events(response.body, alive)) {
+        stop.throwIfAborted();
         const said = data ? JSON.parse(data) : null;
         if (id) at.place = id;
         if (event === "gone") on.gone?.(said);
@@ -287,26 +358,40 @@ export class Herald {
       if (names.size <= NAMES) break;
       names.delete(oldest);
     }
-    const id = said.activity.id;
-    const ours = id && this.waiting.find(({ activity }) => activity.id === id);
-    if (ours) this.#forget(ours).done();
+    this.#confirm(said);
     on[kind]?.(said);
     if (!this.#open && !(said.at >= now)) this.#goOn(); // still from before
+  }
+
+  // Confirms the waiting message that was received. An equal `id` alone proves nothing if the caller chose it.
+  /** @param {Heard} received */
+  #confirm(received) {
+    const id = JSON.stringify(received.activity.id);
+    for (const one of this.waiting.filter(({ activity }) => JSON.stringify(activity.id) === id)) {
+      const copy = isCopy(one, received, this.me), inFlight = one === this.#posting;
+      if (one.generated || one.accepted || (copy && (one.activity.published || (one.posted && !inFlight)))) {
+        this.#forget(one).done();
+        return;
+      }
+      if (inFlight) one.echo = copy ? "copy" : one.echo || "id";
+    }
   }
 
   // --- saying ---------------------------------------------------------------------------------------------
 
   /**
    * Says a text, or an activity. It waits while there is no connection; done when it is heard, or, if nobody here hears,
-   * when the server has it.
+   * when the server has it. An `id` may be used again. Only an activity with a `published` time is not posted if the history
+   * already has an exact copy of it, so that a program can repeat its unconfirmed messages after a restart.
    * @param {string | Activity} what
    * @param {string} [to] A room: the name of its group, or its uuid, which no renaming gives to another. None: everybody.
    * @returns {Promise<void>}
    */
   say(what, to) {
-    const activity = typeof what === "string" ? note(what, this.me?.login || "") : { id: newId(), ...what };
+    const generated = typeof what === "string" || what.id === undefined;
+    const activity = typeof what === "string" ? note(what, this.me?.login || "") : { ...what, id: generated ? newId() : what.id };
     return new Promise((done, failed) => {
-      this.waiting.push({ activity, to, posted: false, done, failed });
+      this.waiting.push({ activity, to, generated, posted: false, done, failed });
       this.changed();
       this.#post();
     });
@@ -342,14 +427,15 @@ export class Herald {
     if (this.#posting) return;
     for (let next; (this.#open || !this.#hearing) && (next = this.waiting.find(({ posted }) => !posted));) {
       this.#posting = next;
-      next.posted = true;
+      Object.assign(next, { posted: true, accepted: false, echo: "" });
       this.changed();
       const { activity, to } = next;
       const comesBack = () => (to === undefined ? this.#hearing : this.#hearing?.room);
       try {
         if (to === undefined) await this.request("POST", "/v1/activities", activity);
         else await this.request("POST", `/v1/activities?to=${encodeURIComponent(to)}`, activity, this.clock ? { "Herald-Clock": this.clock } : {});
-        if (!comesBack()) this.#forget(next).done();
+        next.accepted = true;
+        if (next.echo || !comesBack()) this.#forget(next).done();
       } catch (why) {
         const refused = why instanceof Refused ? why : null;
         if (refused && (refused.status === 429 || refused.status === 503)) {
@@ -359,6 +445,8 @@ export class Herald {
           next.posted = false;
           this.changed();
           break; // signIn goes on
+        } else if (!refused && next.echo === "copy") {
+          this.#forget(next).done(); // Only the response was lost.
         } else if (refused || !comesBack()) {
           this.#forget(next).failed(/** @type {Error} */ (why));
         } else if (this.#connected) {

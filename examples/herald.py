@@ -2,7 +2,7 @@
 """Herald from Python: sign in, say something, hear everybody, go on after a cut. This one file is all it takes.
 
     from herald import Herald
-    herald = Herald("http://127.0.0.1:3781", "carol", "her password")
+    herald = Herald("http://127.0.0.1:3781", "carol", "her password")  # or "https://example.org/herald/"
     herald.say("The north gate opens at six.")
     herald.say("Page 12, please.", to="7b")  # a room: the members of that group
     for heard in herald.hear(last=50, rooms=True):  # without an end
@@ -29,18 +29,27 @@ SILENCE_S = 40  # the server says something each 15 s
 PAUSE_S = 10  # between two tries, at most
 
 
+def _integer(digits: str) -> int | str:
+    """Returns an integer that is too long for Python to convert (by default, over 4,300 digits) as a string."""
+    try:
+        return int(digits)
+    except ValueError:
+        return digits
+
+
 class Refused(Exception):
     """By the server, with its reason."""
 
     def __init__(self, answer: urllib.error.HTTPError) -> None:
         try:
-            problem = json.loads(answer.read())
-        except ValueError:
+            problem = dict(json.loads(answer.read()))
+        except (ValueError, TypeError):  # A proxy sends its own error pages.
             problem = {}
         super().__init__(problem.get("detail") or f"the server answers {answer.code}")
         self.code = problem.get("code", "")
         self.later = answer.code in (429, 502, 503, 504)  # the same may be let through then
-        self.wait = float(answer.headers.get("Retry-After") or 1)
+        wait = answer.headers.get("Retry-After", "")
+        self.wait = float(wait) if wait.isdecimal() else 1.0  # A proxy may send a date.
 
 
 class Herald:
@@ -69,7 +78,7 @@ class Herald:
     def request(self, method: str, path: str, body: Any = None, headers: dict[str, str] | None = None) -> Any:
         """Any request of the HTTP API. Gives what it answers, or raises Refused, or OSError when there is no answer."""
         with self._open(method, path, body, ANSWER_S, headers) as answer:
-            return json.loads(answer.read() or "null")
+            return json.loads(answer.read() or "null", parse_int=_integer)
 
     def say(self, what: str | dict[str, Any], to: str | None = None) -> None:
         """A text, or an activity; to everybody, or `to` a room: the name or the uuid of its group. Waits for a server that is
@@ -115,13 +124,13 @@ class Herald:
     def _events(self, answer: Any) -> Iterator[tuple[str, Any]]:
         event: dict[str, str] = {}
         for line in answer:
-            name, _, value = line.decode().rstrip("\n").partition(": ")
+            name, _, value = line.decode(errors="replace").rstrip("\n").partition(": ")  # The last line may be cut off.
             event[name] = value
             if line != b"\n":
                 continue
             self.place = event.get("id", self.place)  # it is whole
             if "data" in event:
-                yield event.get("event", ""), json.loads(event["data"])
+                yield event.get("event", ""), json.loads(event["data"], parse_int=_integer)
             event = {}
 
 
@@ -132,7 +141,9 @@ def show(heard: dict[str, Any]) -> None:
     said = activity.get("object")
     text = said.get("content") if isinstance(said, dict) else None
     line = f"{activity.get('authenticated_user', 'herald')}{where}: {text or json.dumps(activity or heard)}"
-    print("".join(letter if letter.isprintable() else " " for letter in line), flush=True)  # nothing that moves a terminal
+    line = "".join(letter if letter.isprintable() else " " for letter in line)  # Control characters could alter the terminal.
+    encoding = sys.stdout.encoding or "utf-8"
+    print(line.encode(encoding, "replace").decode(encoding), flush=True)
 
 
 def chat(login: str = "", address: str = "http://127.0.0.1:3781", room: str | None = None) -> None:

@@ -1,0 +1,189 @@
+"""examples/herald.js in Node and Chromium, and examples/herald.py."""
+
+import http.server
+import json
+import os
+import subprocess
+import sys
+import threading
+from http.client import HTTPConnection
+
+import pytest
+from browser import Driver
+from herald_harness import Deadline
+from herald_harness.server import ROOT
+from test_web_rooms import SECRET, School, program, shows, sign_in, speaks_to
+
+HERALD_JS = ROOT / "examples" / "herald.js"
+# Each script starts with a client, and with functions that wait for a condition and send a request as mara.
+PRELUDE = """
+    const herald = new Herald(address), received = [], counts = { connected: 0 };
+    const until = async (done) => { while (!done()) await new Promise((next) => setTimeout(next, 10)); };
+    const take = ({ activity, to }) => received.push([to, activity.t].filter(Boolean).join(" "));
+    const subscribe = () => herald.hear({ heard: take, room: take, connected: () => counts.connected++ });
+    const asMara = (method, path, body) => new Herald(address).request(method, path, body,
+        { Authorization: `Basic ${btoa(`mara:${password}`)}` });
+"""
+
+
+def run_node(school, script, address=None):
+    """Returns the value that the script returns."""
+    text = f"""import {{ Herald }} from "{HERALD_JS}";
+        const address = "{address or school.address}", password = "{SECRET}"; {PRELUDE}
+        console.log(JSON.stringify(await (async () => {{ {script} }})()));
+        process.exit();"""
+    done = subprocess.run(["node", "--input-type=module", "-e", text], stdout=subprocess.PIPE, timeout=Deadline().seconds * 2,
+                          check=True)
+    return json.loads(done.stdout)
+
+
+class Handler(http.server.BaseHTTPRequestHandler):
+    """Serves herald.js and an empty page, and forwards /herald/ like a load balancer with sticky sessions."""
+
+    def do_GET(self):
+        if self.path.startswith("/herald/v1/"):
+            return self.forward()
+        self.send_response(200)
+        self.send_header("Content-Type", "text/javascript" if self.path == "/herald.js" else "text/html")
+        self.end_headers()
+        self.wfile.write(HERALD_JS.read_bytes() if self.path == "/herald.js" else b"<title>An application</title>")
+
+    do_POST = do_DELETE = do_GET
+
+    def forward(self):
+        cookies = self.headers.get("Cookie", "")
+        self.server.cookies.append(cookies)
+        upstream = HTTPConnection("127.0.0.1", self.server.upstream)
+        body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
+        headers = {name: value for name, value in self.headers.items() if name.lower() != "host"}
+        upstream.request(self.command, self.path.removeprefix("/herald"), body or None, headers)
+        response = upstream.getresponse()
+        self.send_response_only(response.status)
+        self.send_header("Set-Cookie", "route=a; Expires=Fri, 01 Jan 2100 00:00:00 GMT")
+        for name, value in response.getheaders():
+            if name.lower() != "transfer-encoding":
+                self.send_header(name, value)
+        self.send_header("Set-Cookie", f"visit={len(self.server.cookies)}")
+        self.send_header("Connection", "close")
+        self.end_headers()
+        while data := response.read1():
+            self.wfile.write(data)
+
+    def log_message(self, *_):
+        pass
+
+
+class Site(http.server.ThreadingHTTPServer):
+    def __init__(self):
+        super().__init__(("127.0.0.1", 0), Handler)
+        self.address, self.upstream, self.cookies = f"http://127.0.0.1:{self.server_port}", 0, []
+        threading.Thread(target=self.serve_forever, args=(0.05,), daemon=True).start()
+
+    def close(self):
+        self.shutdown()
+        self.server_close()
+
+
+@pytest.fixture
+def site(start):
+    return start.keep(Site())
+
+
+@pytest.fixture
+def school(start, site):
+    made = School(start, allow_origin=site.address)
+    site.upstream = made.server.http_port
+    return made
+
+
+def test_js_works_under_a_path_behind_a_proxy_that_sets_cookies(school, site):
+    assert run_node(school, """
+        await herald.request("GET", "/v1/about");
+        await herald.signIn("carol", password);
+        subscribe();
+        await herald.say({ t: "hello" }, "7b");
+        return [received, (await herald.request("GET", "/v1/sessions/self")).login];
+    """, f"{site.address}/herald/") == [["7b hello"], "carol"]
+    assert all("route=a" in cookies for cookies in site.cookies[1:])
+
+
+def test_js_publishes_a_message_whose_id_was_used_before(school):
+    history = ["on", "off", "sent before a restart"]
+    assert run_node(school, """
+        const dated = { id: "dated", published: "2030-01-01T00:00:00Z", t: "sent before a restart" };
+        await herald.signIn("carol", password);
+        for (const activity of [{ id: "lamp", t: "on" }, { id: "lamp", t: "off" }, dated]) await herald.say(activity);
+        subscribe(); // The history arrives while the following messages wait.
+        await Promise.all([herald.say(dated, "7b"), herald.say(dated), herald.say({ id: "lamp", t: "on" }),
+            herald.say({ id: "lamp", t: "dim" }), herald.say({ id: 0, t: "zero" }), herald.say({ id: undefined, t: "none" })]);
+        const refused = herald.say({ id: "lamp", t: "on" }, "Teachers").catch((why) => why.code);
+        await until(() => received.includes("none") && received.some((text) => text.startsWith("7b")));
+        return [received.filter((text) => !text.startsWith("7b")), await refused];
+    """) == [[*history, "on", "dim", "zero", "none"], "group_absent"]
+
+
+def test_js_resubscribes_from_its_cursor_after_each_sign_in(school):
+    assert run_node(school, """
+        subscribe();
+        await until(() => counts.connected === 1);
+        const { uuid } = await herald.signIn("carol", password);
+        await until(() => counts.connected === 2);
+        await asMara("POST", "/v1/activities?to=7b", { t: "before" });
+        await until(() => received.length === 1);
+        let asked = false;
+        herald.signedOut = async () => !(asked = true);
+        await asMara("DELETE", `/v1/identities/${uuid}/sessions`);
+        await until(() => asked);
+        await asMara("POST", "/v1/activities?to=7b", { t: "between" });
+        await herald.signIn("carol", password);
+        await herald.say({ t: "after" }, "7b");
+        return received;
+    """) == ["7b before", "7b between", "7b after"]
+
+
+def test_rooms_of_the_web_ui_and_of_another_origin_in_one_browser(school, site, start):
+    window = start.keep(Driver()).open(f"{school.address}/#stream?room={school.uuids['7b']}")
+    sign_in(window, "carol")
+    speaks_to(window, "7b")
+    texts = ["before"]
+    school.say("before", "7b")
+    shows(window, *texts)
+    for lose_session in (lambda: school.ask("DELETE", f"/v1/identities/{school.uuids['carol']}/sessions"),
+                         lambda: window.ask("DELETE", "/cookie")):  # A browser also drops a cookie when it expires.
+        lose_session()
+        school.server.kill()
+        school.restart()
+        window.find("dialog [name=password]")
+        texts.append(f"while signed out {len(texts)}")
+        school.say(texts[-1], "7b")
+        window.type("dialog [name=password]", SECRET)
+        window.click("dialog .main")
+        shows(window, *texts)
+
+    window.go(site.address)  # The browser still has carol's cookie, and sends it to every port of the host.
+    found = window.wait("""(window.started ??= import("/herald.js").then(async ({ Herald }) => {
+        const [address, password] = a; %s
+        const socket = new WebSocket(address.replace("http", "ws") + "/v1/stream");
+        const reply = await new Promise((done) => {
+            socket.onopen = () => socket.send('{"command":"ACTIVITY_MESSAGE","username":"carol","activity":{}}');
+            socket.onclose = ({ code, reason }) => done([code, reason.includes("INVALID_MESSAGE")]);
+        });
+        const about = await herald.ask("GET", "/v1/about", undefined, { "Cache-Control": "no-cache", "X-Requested-With": "x" });
+        const wrong = await herald.signIn("mara", "wrong").catch((why) => why.status);
+        const { login, admin } = await herald.signIn("MARA", password);
+        subscribe();
+        await herald.say({ t: "hello" }, "Teachers");
+        await herald.signOut();
+        const after = await herald.request("POST", "/v1/activities", {}).catch((why) => why.status);
+        return [reply, about.headers.has("date"), wrong, login, admin, received.at(-1), after];
+    }).catch(String).then((result) => window.result = result)) && window.result""" % PRELUDE, school.address, SECRET)
+    assert found == [[1008, True], True, 401, "mara", True, "Teachers hello", 401]
+
+
+def test_no_message_ends_the_python_client_under_a_path(school, site):
+    digits, publisher = "1" * 4301, school.server.anonymous()
+    publisher.publish(f'{{"n":{digits}}}'.encode(), {"object": {"content": "a \N{SNOWMAN}"}})
+    lines = program(school, sys.executable, "-B", ROOT / "examples" / "herald.py", "", f"{site.address}/herald/",
+                    stdin=subprocess.DEVNULL, env=os.environ | {"PYTHONIOENCODING": "ascii"}).stdout
+    assert digits in lines.readline()
+    assert lines.readline() == "anonymous: a ?\n"
