@@ -332,22 +332,19 @@ static void count_new(struct import *import) {
     import->disabled += import->record.disabled;
 }
 
-static bool note_verified(const struct account *account, void *context) {
-    *(bool *)context |= account->verified;
-    return true;
-}
-
 // The preview predicts the conflicts that the store would find when it applies the change. Returns -1 with `err`.
 static int check_conflicts(struct call *call, const struct change *change, struct err *err) {
     struct import *import = call->kept;
     struct store *store = worker_store(call->worker);
     struct account account;
-    bool taken = false;
     if (change->moved && store_find_uuid(store, &change->uuid, &account, NULL, NULL) == 1)
         return err_set(err, ERR_EXISTS, "the account %s has this uuid; it may have been renamed",
                        account.login);
-    if (change->verified) (void)store_email(store, change->email.fold, 1, note_verified, &taken, NULL);
-    if (taken) return err_set(err, ERR_EXISTS, "another account has this verified e-mail address");
+    if (change->verified && store_find_verified(store, change->email.fold, &account, NULL) == 1)
+        return err_set(err, ERR_EXISTS, "the account %s has this verified e-mail address", account.login);
+    if (store_find_verified(store, change->login.fold, &account, NULL) == 1)
+        return err_set(err, ERR_EXISTS, "the login is the verified e-mail address of the account %s",
+                       account.login);
     return line_check_unique(&import->record, import->reader.line, &import->unique, err);
 }
 

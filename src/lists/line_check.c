@@ -84,6 +84,9 @@ int line_check_unique(const struct list_record *record, uint64_t line, struct se
     const char *quote = text ? memchr(text, '"', (size_t)(end - text)) : NULL;
     struct uuid uuid;
     struct email email;
+    struct login login;
+    if (login_parse(buf_str(&record->login), &login, NULL) == 0 && seen_has(unique, str_of(login.fold)))
+        return err_set(err, ERR_EXISTS, "the login is the verified e-mail address of an earlier line");
     if (quote && uuid_parse((struct str){text, (size_t)(quote - text)}, &uuid) &&
         check_once(unique, (struct str){(const char *)uuid.bytes, sizeof uuid.bytes}, line, "uuid", err) != 0)
         return -1;

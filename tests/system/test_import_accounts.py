@@ -195,12 +195,22 @@ def test_an_admin_in_the_file_is_named_and_the_import_continues(site):
     assert site.load(f"login,name,admin\n{boss},Ida Roth,yes\n", "--columns", "admin=admin").returncode == DONE
 
 
+def test_an_exported_admin_can_be_imported_as_an_ordinary_user(site):
+    boss, _ = site.add_admin(), site.add_admin()
+    line = site.run("lookup", boss, "--json").stdout
+    assert control(site.server, command="admin_remove", login=boss)["ok"] and site.run("delete", boss).returncode == DONE
+    assert "--columns admin=" in site.load(line, name="users.jsonl").stderr
+    assert site.load(line, "--columns", "admin=", name="users.jsonl").returncode == DONE and "admin" not in site.user(boss)
+
+
 def test_a_line_that_needs_an_admin_does_not_stop_an_import_without_one(site):
     login = new_name()
     for flags in (["--dry-run"], []):
         done = site.load(f"login,disabled\n{new_name()},yes\n{login},\n", *flags, HERALD_TOKEN=None)
         assert done.returncode == REFUSED and "line 2: only an admin" in done.stderr, done
     assert site.user(login)
+    done = site.load(f"login,name\n{login},Ida Roth\n", "--update", "--dry-run", HERALD_TOKEN=None)
+    assert done.returncode == REFUSED and "line 2: only an admin" in done.stderr, done
 
 
 @pytest.mark.parametrize("way", ["command", "HTTP"])
@@ -214,7 +224,8 @@ def test_the_dry_run_and_the_preview_refuse_the_lines_that_the_import_refuses(si
            {"groups": ["two  spaces"]}, {"password": "short"}, {"password_hash": "$9$unknown"},
            {"email": taken, "email_verified": True}, {"uuid": uuid, **past}, {"uuid": "no uuid", **past},
            {"uuid": fresh + "1", **past}, {"uuid": fresh + "2", **past, "admin": True},
-           {"uuid": fresh + "3", **past, "email": twice, "email_verified": True}]
+           {"uuid": fresh + "3", **past, "email": twice, "email_verified": True},
+           {"login": taken}, {"uuid": fresh + "4", **past, "login": twice}]
     lines = [{"login": new_name(), **fields} for fields in good + bad + [{}]]
     text, expected = "".join(json.dumps(line) + "\n" for line in lines), set(range(2, len(bad) + 2))
     for trial in (True, False):

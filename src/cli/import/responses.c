@@ -139,6 +139,11 @@ static void take_difference(struct import *import, const struct value *identity,
         work_refuse(import, slot, "out of memory");
         return;
     }
+    if (slot->change.len > 0 && !import->api.is_admin) {
+        work_refuse(import, slot,
+                    "only an admin can update an account; use an admin token (herald help admin)");
+        return;
+    }
     if (slot->change.len > 0 && import->api.is_token && value_is_true(value_member(identity, "admin"))) {
         work_refuse(
             import, slot,
