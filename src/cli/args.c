@@ -274,6 +274,28 @@ static int take_choice(struct walk *walk, const char *name, const char *value, c
     return 0;
 }
 
+static int apply_import_export(struct walk *walk, enum cli_option option, char *value) {
+    struct args *args = walk->args;
+    switch (option) {
+    case CLI_OPTION_dry_run: args->dry_run = true; return 0;
+    case CLI_OPTION_update: args->update = true; return 0;
+    case CLI_OPTION_replace_groups: args->update = args->replace_groups = true; return 0;
+    case CLI_OPTION_enable_listed: args->update = args->enable_listed = true; return 0;
+    case CLI_OPTION_reassign: args->update = args->reassign = true; return 0;
+    case CLI_OPTION_disable_missing: args->disable_missing = true; return 0;
+    case CLI_OPTION_passwords: args->passwords = value; return 0;
+    case CLI_OPTION_format: return take_format(walk, value);
+    case CLI_OPTION_encoding: args->encoding = value; return 0;
+    case CLI_OPTION_columns: return take_columns(walk, value);
+    case CLI_OPTION_table: args->columns = value; return 0;
+    case CLI_OPTION_with_secrets: args->with_secrets = true; return 0;
+    case CLI_OPTION_with_settings: args->with_settings = true; return 0;
+    default: break;
+    }
+    assert(false);
+    return -1;
+}
+
 static int apply(struct walk *walk, enum cli_option option, const char *name, char *value) {
     struct args *args = walk->args;
     switch (option) {
@@ -312,28 +334,15 @@ static int apply(struct walk *walk, enum cli_option option, const char *name, ch
     case CLI_OPTION_exec: args->exec = value; return 0;
     case CLI_OPTION_yes:
     case CLI_OPTION_sure: args->yes = true; return 0;
-    case CLI_OPTION_dry_run: args->dry_run = true; return 0;
-    case CLI_OPTION_update: args->update = true; return 0;
-    case CLI_OPTION_replace_groups: args->update = args->replace_groups = true; return 0;
-    case CLI_OPTION_enable_listed: args->update = args->enable_listed = true; return 0;
-    case CLI_OPTION_reassign: args->update = args->reassign = true; return 0;
-    case CLI_OPTION_disable_missing: args->disable_missing = true; return 0;
-    case CLI_OPTION_passwords: args->passwords = value; return 0;
     case CLI_OPTION_timeout:
     case CLI_OPTION_deadline:
     case CLI_OPTION_patience: return take_time(walk, value);
     case CLI_OPTION_forget: args->forget = true; return 0;
     case CLI_OPTION_json:
     case CLI_OPTION_objects: args->json = true; return 0;
-    case CLI_OPTION_format: return take_format(walk, value);
-    case CLI_OPTION_encoding: args->encoding = value; return 0;
-    case CLI_OPTION_columns: return take_columns(walk, value);
-    case CLI_OPTION_table: args->columns = value; return 0;
     case CLI_OPTION_file:
     case CLI_OPTION_value_file: args->file = value; return 0;
     case CLI_OPTION_expect: return take_expected(walk, value);
-    case CLI_OPTION_with_secrets: args->with_secrets = true; return 0;
-    case CLI_OPTION_with_settings: args->with_settings = true; return 0;
     case CLI_OPTION_raw: args->raw = true; return 0;
     case CLI_OPTION_to: return take_room(walk, value);
     case CLI_OPTION_since: return take_since(walk, value);
@@ -341,10 +350,8 @@ static int apply(struct walk *walk, enum cli_option option, const char *name, ch
     case CLI_OPTION_count: return take_number(walk, name, value, &args->count);
     case CLI_OPTION_help: args->help = true; return 0;
     case CLI_OPTION_version: args->version = true; return 0;
-    case CLI_OPTION_COUNT: break;
+    default: return apply_import_export(walk, option, value);
     }
-    assert(false);
-    return -1;
 }
 
 // Whether `next` is the value of the option before it.
