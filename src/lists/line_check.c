@@ -21,7 +21,7 @@ static int check_name(struct str name, struct err *err) {
         return err_set(err, ERR_INVALID, "name: it is longer than %u bytes", (unsigned)CHANGE_NAME_MAX);
     for (size_t i = 0; i < name.len; i++)
         if ((unsigned char)name.ptr[i] < 0x20 || name.ptr[i] == 0x7f)
-            return err_set(err, ERR_INVALID, "name: it contains a line break or other control characters");
+            return err_set(err, ERR_INVALID, "name: it contains control characters");
     return 0;
 }
 

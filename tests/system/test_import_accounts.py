@@ -220,7 +220,7 @@ def test_the_dry_run_and_the_preview_refuse_the_lines_that_the_import_refuses(si
     past = {"created_at": "2020-01-01T00:00:00.000Z", "modified_at": "2020-01-01T00:00:00.000Z", "created_from": ""}
     fresh = uuid[:-8] + "0000000"
     good = [{"uuid": fresh + "1", **past, "email": twice, "email_verified": True}]
-    bad = [{"name": "Line\nbreak"}, {"name": "n" * 257}, {"login": "anonymous"}, {"login": "two words"}, {"email": "nobody"},
+    bad = [{"name": "Bell\a"}, {"name": "n" * 257}, {"login": "anonymous"}, {"login": "two words"}, {"email": "nobody"},
            {"groups": ["two  spaces"]}, {"password": "short"}, {"password_hash": "$9$unknown"},
            {"email": taken, "email_verified": True}, {"uuid": uuid, **past}, {"uuid": "no uuid", **past},
            {"uuid": fresh + "1", **past}, {"uuid": fresh + "2", **past, "admin": True},
