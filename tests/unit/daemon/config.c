@@ -130,30 +130,6 @@ static void origins_are_as_browsers_send_them(void **state) {
     }
 }
 
-static void an_address_is_where_a_browser_finds_the_server(void **state) {
-    (void)state;
-    static const char *const given[] = {"https://herald.example.org",
-                                        "http://[::1]:3781",
-                                        "https://a/",
-                                        "https://a:8443/apps/herald-1.0/",
-                                        "herald.example.org",
-                                        "https:///herald",
-                                        "https://a/b;Domain=c",
-                                        "https://a/b?c",
-                                        "https://a/b#c",
-                                        "https://a//b",
-                                        "https://a/b/../c",
-                                        "null://a",
-                                        "https://a,https://b",
-                                        "*"};
-    for (size_t i = 0; i < sizeof given / sizeof *given; i++) {
-        struct told told;
-        tell(&told, "--address", given[i], NULL);
-        assert_int_equal(told.rc, i < 4 ? 0 : -1);
-        told_free(&told);
-    }
-}
-
 // --- flags ----------------------------------------------------------------------------------------------
 
 static void unknown_flags_ask_what_was_meant_and_hide_what_follows(void **state) {
@@ -577,7 +553,6 @@ int main(void) {
         cmocka_unit_test(a_list_in_the_file_may_be_repeated),
         cmocka_unit_test(files_that_cannot_be_read_say_why),
         cmocka_unit_test(origins_are_as_browsers_send_them),
-        cmocka_unit_test(an_address_is_where_a_browser_finds_the_server),
         cmocka_unit_test(unknown_flags_ask_what_was_meant_and_hide_what_follows),
         cmocka_unit_test(stray_words_and_missing_values_are_told),
         cmocka_unit_test(what_was_typed_is_shown_without_doing_harm),

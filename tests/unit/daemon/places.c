@@ -37,10 +37,47 @@ static void others_may_be_told_another_port(void **state) {
     }
 }
 
+static void the_public_address_is_a_base_url(void **state) {
+    (void)state;
+    static const char *const given[] = {"https://herald.example.org",
+                                        "http://[::1]:3781",
+                                        "https://a/",
+                                        "https://a:8443/apps/herald-1.0/",
+                                        "herald.example.org",
+                                        "https:///herald",
+                                        "https://a/b;Domain=c",
+                                        "https://a/b?c",
+                                        "https://a/b#c",
+                                        "https://a//b",
+                                        "https://a/b/../c",
+                                        "null://a",
+                                        "https://a,https://b",
+                                        "*"};
+    for (size_t i = 0; i < sizeof given / sizeof *given; i++) {
+        struct told told;
+        tell(&told, "--address", given[i], NULL);
+        assert_int_equal(told.rc, i < 4 ? 0 : -1);
+        told_free(&told);
+    }
+}
+
+static void the_two_lists_of_proxies_are_independent(void **state) {
+    (void)state;
+    struct told told;
+    write_file("herald.conf", "proxy_from = 10.0.0.1\nforwarded_from = 10.0.0.2\n", 0600);
+    tell(&told, "-c", "herald.conf", "--forwarded-from", "10.0.0.3", "--forwarded-from", "::1", NULL);
+    assert_complaints(&told, "");
+    assert_prints(&told.config, OPTION_proxy_from, "10.0.0.1");
+    assert_prints(&told.config, OPTION_forwarded_from, "10.0.0.3, ::1");
+    told_free(&told);
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_server_may_listen_at_several_addresses),
         cmocka_unit_test(others_may_be_told_another_port),
+        cmocka_unit_test(the_public_address_is_a_base_url),
+        cmocka_unit_test(the_two_lists_of_proxies_are_independent),
     };
     return cmocka_run_group_tests_name("places", tests, own_folder, own_folder_gone);
 }
