@@ -157,6 +157,10 @@ def test_the_command_line_accepts_the_public_url(site, home):
     assert known == f"{HOST}:{site.proxy.port} {fingerprint(site.proxy.certificate)}\n"
     lookup = herald_run(home, "lookup", "ida", HERALD_SERVERS=site.url)
     assert lookup.returncode == DONE and site.school["ida"].uuid in lookup.stdout, lookup
+    subscriber = site.server.anonymous()
+    post = herald_run(home, "post", "--server", site.url, "Hello")
+    assert post.returncode == DONE, post
+    assert subscriber.expect("ACTIVITY_BROADCAST")["activity"]["object"]["content"] == "Hello"
 
 
 # --- in a browser -----------------------------------------------------------------------------------------------
