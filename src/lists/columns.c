@@ -383,8 +383,9 @@ static int find_columns(const struct columns_choice *args, const struct headings
             (void)add_candidates(known[i].names, all, i, columns);
     settle_hashes(args, all, columns);
     find_suspects(args, all, columns);
-    return columns->at[COLUMN_LOGIN] != COLUMN_ABSENT ? 0
-                                                      : err_set(err, ERR_ABSENT, "no column is the login");
+    return columns->at[COLUMN_LOGIN] != COLUMN_ABSENT
+               ? 0
+               : err_set(err, ERR_ABSENT, "no column is the login; choose one with --columns login=NAME");
 }
 
 int columns_find(const struct columns_choice *args, const struct str *names, size_t count,

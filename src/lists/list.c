@@ -288,7 +288,7 @@ static enum list_result take_csv(struct list *reader, struct list_record *record
     struct str cells[CSV_FIELDS];
     struct column_places row;
     const struct column_places *columns = &row;
-    struct texts texts = {0};
+    struct texts texts = {.wraps = true};
     if (check_fields(reader, err)) return LIST_WRONG;
     for (size_t i = 0; i < reader->fields; i++) cells[i] = row_plain(csv_field(&reader->row, i));
     cells_choose(reader, cells, &row, &texts);

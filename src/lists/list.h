@@ -50,8 +50,10 @@ struct list {
     enum list_format format;
     const struct columns_choice *chosen;
     bool makes_passwords;
-    const char *undetected; // The name of the file until detect_format has run, and then NULL.
     bool converted;         // The file was converted to CSV, and each record counts as one line.
+    bool fell_back;         // A row has taken its login from a fallback column, and `words` has reported it.
+    bool checks_logins;     // Each row is checked against `accounts`.
+    const char *undetected; // The name of the file until detect_format has run, and then NULL.
     struct decode source;
     struct buf held;
     size_t at;       // of `held`: what is not taken yet
@@ -81,8 +83,6 @@ struct list {
         bool gathers, gathered;                   // the file is read for them now; it was
         struct list_doubt unread;                 // it could not be read twice
     } groups;
-    bool fell_back;     // A row has taken its login from a fallback column, and `words` has reported it.
-    bool checks_logins; // Each row is checked against `accounts`.
     struct list_accounts accounts;
     struct seen seen;
     struct parser *parser; // not ours

@@ -253,11 +253,10 @@ static int add_member(struct buf *body, const char *name, struct str text) {
 }
 
 // There may be no such column.
-static int add_text(struct buf *out, struct str text) {
+static int add_text(struct buf *out, struct str text, const struct texts *texts) {
     int status = 0;
-    // A line break inside a cell becomes one space.
-    for (size_t i = 0; i < text.len && !status; i++) {
-        if (text.ptr[i] != '\r' && text.ptr[i] != '\n')
+    for (size_t i = 0; text.ptr && i < text.len && !status; i++) {
+        if (!texts->wraps || (text.ptr[i] != '\r' && text.ptr[i] != '\n'))
             status = buf_append(out, text.ptr + i, 1);
         else if (out->len > 0 && out->data[out->len - 1] != ' ' &&
                  record_trim((struct str){text.ptr + i, text.len - i}).len > 0)
@@ -269,9 +268,9 @@ static int add_text(struct buf *out, struct str text) {
 static int write_name(struct list_record *record, const struct texts *texts) {
     struct str first = texts->of[COLUMN_FIRST], last = texts->of[COLUMN_LAST];
     record->named = texts->of[COLUMN_NAME].ptr || first.ptr || last.ptr;
-    return add_text(&record->name, texts->of[COLUMN_NAME]) || add_text(&record->name, first) ||
+    return add_text(&record->name, texts->of[COLUMN_NAME], texts) || add_text(&record->name, first, texts) ||
            buf_append_text(&record->name, first.len > 0 && last.len > 0 ? " " : "") ||
-           add_text(&record->name, last);
+           add_text(&record->name, last, texts);
 }
 
 // Also an address that is empty: else it would be that of whoever imports.

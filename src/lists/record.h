@@ -5,10 +5,11 @@
 #include "lists/list.h"
 
 struct texts {
-    struct str of[COLUMN_COUNT];            // without a pointer: there is no such column
-    bool literal[COLUMN_COUNT];             // there were quotes around it
-    char times[2][CLOCK_RFC3339_SIZE];      // room for those that were written otherwise
-    bool login_is_email;                    // The login comes from the e-mail column.
+    struct str of[COLUMN_COUNT];       // without a pointer: there is no such column
+    bool literal[COLUMN_COUNT];        // there were quotes around it
+    char times[2][CLOCK_RFC3339_SIZE]; // room for those that were written otherwise
+    bool wraps;          // The texts are cells of a table, so a line break in a name becomes a space.
+    bool login_is_email; // The login comes from the e-mail column.
     const struct column_candidate *suspect; // An unused column suggests that the user is blocked; or NULL.
 };
 

@@ -455,8 +455,9 @@ static void a_bulk_export_wraps_its_users(void **state) {
 static void only_an_object_of_names_becomes_a_list(void **state) {
     (void)state;
     assert_list("a.json", NULL, "{\"error\":\"Bad token\",\"hint\":\"Sign in again\"}",
-                "1: no column is the login\n");
-    assert_list("a.json", NULL, "{\"ann\":\"Fir-1\",\"bob\":\"Fir-2\"}", "1: no column is the login\n");
+                "1: no column is the login; choose one with --columns login=NAME\n");
+    assert_list("a.json", NULL, "{\"ann\":\"Fir-1\",\"bob\":\"Fir-2\"}",
+                "1: no column is the login; choose one with --columns login=NAME\n");
     assert_list("a.json", "login=key", "{\"ann\":\"Ann\",\"bob\":\"Bob\"}",
                 "{\"login\":\"ann\",\"name\":\"Ann\"}\n"
                 "{\"login\":\"bob\",\"name\":\"Bob\"}\n");
