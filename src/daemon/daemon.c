@@ -25,6 +25,7 @@
 #include "net/handed.h"
 #include "serve/workers.h"
 #include "store/cache.h"
+#include "store/people.h"
 #include "stream/stream.h"
 
 #include <errno.h>

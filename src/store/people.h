@@ -106,3 +106,6 @@ int store_find_session(struct store *store, const struct secret_digest *secret, 
 int store_sessions(struct store *store, const struct uuid *account,
                    bool (*each)(const struct session *session, void *context), void *context,
                    struct err *err);
+
+// Returns 1 if an enabled admin has a password, 0 if none has, and -1 on error.
+int store_has_admin(struct store *store, struct err *err);

@@ -127,8 +127,6 @@ struct store_meta {
 int store_meta(struct store *store, struct store_meta *meta, struct err *err); // cheap: one row
 int store_clock(struct store *store, uint64_t *clock, struct err *err);
 int store_count(struct store *store, uint64_t *accounts, struct err *err);
-// Returns 1 if an enabled admin has a password, 0 if none has, and -1 on error.
-int store_has_admin(struct store *store, struct err *err);
 
 // BLAKE2b over every row: equal states, and no others, have equal digests. Reads everything.
 int store_digest(struct store *store, struct secret_digest *digest, struct err *err);

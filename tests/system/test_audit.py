@@ -96,7 +96,8 @@ def test_every_privileged_action_is_logged_with_actor_target_and_change(start, a
         act("DELETE", member, None, "member_removed", group="team", **target)
         act("POST", "/v1/import", b"login,groups\nivo,team\n", "member_set", login="ivo", group="team")
         act("DELETE", f"/v1/groups/{group}", None, "group_deleted", group="team")
-        act("PUT", "/v1/settings/motd", new_secret().encode(), "setting_changed", key="motd")  # The harness fails on logged secrets.
+        # The harness fails the test if this value appears in the log.
+        act("PUT", "/v1/settings/motd", new_secret().encode(), "setting_changed", key="motd")
         act("DELETE", "/v1/settings/motd", None, "setting_deleted", key="motd")
         http.post("/v1/activities", {"type": "Note"}, user=ulla)
         origin, number = latest_message_id(server)

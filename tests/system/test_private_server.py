@@ -44,12 +44,14 @@ def body_of(operation):
 def test_a_private_server_refuses_unauthenticated_clients_on_every_route(private):
     with Http(private) as http:
         account = add_user(http, admin(private))[0].rsplit("/", 1)[1]
-    values = {"uuid": account, "member": account, "session": uuid.uuid4(), "key": "motd", "origin": "x", "number": 1, "name": "s1"}
+    values = {"uuid": account, "member": account, "session": uuid.uuid4(), "key": "motd",
+              "origin": "x", "number": 1, "name": "s1"}
     statuses = {}
     for path, operations in openapi()["paths"].items():
         for method, operation in operations.items():
             with Http(private) as http:
-                statuses[f"{method.upper()} {path}"] = http.request(method.upper(), path.format(**values), body_of(operation)).status
+                answer = http.request(method.upper(), path.format(**values), body_of(operation))
+            statuses[f"{method.upper()} {path}"] = answer.status
     assert statuses == dict.fromkeys(statuses, 401) | dict.fromkeys(PUBLIC, 200)
     with Http(private) as http:
         assert set(http.get("/v1/about").json) == {"name", "version", "registration", "anonymous", "max_message", "has_admin",
