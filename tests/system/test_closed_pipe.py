@@ -12,10 +12,11 @@ from herald_harness.server import ROOT
 
 
 def run_into_closed_pipe(script, *words):
+    """Runs Python with -E, so that its output is buffered even if PYTHONUNBUFFERED is set."""
     reader, writer = os.pipe()
     os.close(reader)
     with open(writer, "wb") as pipe:
-        done = subprocess.run([sys.executable, "-B", ROOT / script, *words], stdin=subprocess.DEVNULL, stdout=pipe,
+        done = subprocess.run([sys.executable, "-BE", ROOT / script, *words], stdin=subprocess.DEVNULL, stdout=pipe,
                               stderr=subprocess.PIPE, text=True, timeout=Deadline().seconds, check=False)
     assert done.stderr == ""
     return done.returncode
