@@ -1,8 +1,8 @@
-"""The demonstrations, docs/demonstrations.md, played: typed into one shell in their order, on other ports and with other data.
+"""Runs the commands of docs/demonstrations.md in order in one shell, with other ports and data directories.
 
-    ```sh               what to type
-    ```text             what it shows; `…` is anything, alone on a line any lines
-    <!-- until: … -->   the next block is typed again until it shows that"""
+    ```sh               commands to run
+    ```text             their expected output; `…` matches any text, or any lines if it is alone on a line
+    <!-- until: … -->   the next block is repeated until its output matches"""
 
 import os
 import re
@@ -24,11 +24,11 @@ PATIENCE = 90.0
 HOST_TOOLS = ["base32", "bash", "cat", "grep", "head", "sleep", "sort", "tail", "timeout", "tr"]
 
 pytestmark = pytest.mark.skipif(not (os.environ.get("HERALD_ETCD") or shutil.which("etcd")),
-                                reason="there is no etcd (tests/house/etcd.py fetches one)")
+                                reason="etcd is not installed (tests/house/etcd.py fetches it)")
 
 
 def steps() -> list[Step]:
-    """What to type, with what it shows."""
+    """Returns the blocks of commands, each with its expected output."""
     found: list[Step] = []
     for block in blocks_of(PAGE.read_text(encoding="utf-8"), "until"):
         if block.language == "sh":
@@ -39,7 +39,7 @@ def steps() -> list[Step]:
 
 
 class Place:
-    """The page's ports and places, and those that they are here."""
+    """Maps the ports and paths on the page to those that this test uses."""
 
     def __init__(self, folder: Path) -> None:
         self.build = folder / "build"
@@ -87,7 +87,7 @@ def play(shell: Shell, place: Place, step: Step) -> None:
         return seen(expected, shown) if expected else status == 0
 
     def story() -> str:
-        return "\n".join([step.text, "shows:", *last, "", "the page:", expected])
+        return "\n".join([step.text, "actual output:", *last, "", "expected output:", expected])
     if step.kind:
         eventually(shows, story, PATIENCE)
     else:
