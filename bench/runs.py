@@ -54,8 +54,8 @@ CPU = ("server CPU s per million deliveries", "{:.4f}", at("server_cpu_per_milli
 LATENCY = [(f"latency {name}, ms", "{:.3f}", at("latency", key))
            for name, key in [("p50", "p50"), ("p99", "p99"), ("p99.9", "p999"), ("max", "max")]]
 RSS = ("server RSS, MiB", "{:.1f}", lambda result: result["server_rss"] / 2**20)
-OWN = ("load program's CPU, processors", "{:.2f}", at("own_cpu_share"))
-OTHERS = ("other processes' CPU, processors", "{:.2f}", at("others_cpu"))
+OWN = ("load generator CPU, cores", "{:.2f}", at("own_cpu_share"))
+OTHERS = ("other processes' CPU, cores", "{:.2f}", at("others_cpu"))
 REDIRECTS = ("clients redirected 0, 1, 2... times", "{}", at("bounces"))
 SPREAD = ("clients at each server", "{}", lambda result: [one["clients"] for one in result["servers"]])
 
@@ -63,20 +63,20 @@ MODES = {
     "load": Mode(3, 1, ["--clients", 500, "--begin", 1, "--publishers", 10, "--rate", 50, "--size", 300,
                         "--seconds", 60, "--warmup", 2],
                  figures=[SPREAD, ("deliveries/s", "{:.0f}", at("deliveries_per_second")), *LATENCY, CPU,
-                          ("server CPU, processors", "{:.3f}", at("server_cpu_share")), RSS, OWN, OTHERS]),
+                          ("server CPU, cores", "{:.3f}", at("server_cpu_share")), RSS, OWN, OTHERS]),
     "fanout1": Mode(1, 5, ["--clients", 100, "--publishers", 1, "--rate", 0, "--window", 256, "--size", 300,
                            "--seconds", 10, "--warmup", 1],
                     heraldd=["--shards", 1, "--publish-limit", 0], pinned=True,
                     figures=[("million deliveries/s", "{:.2f}", lambda result: result["deliveries_per_second"] / 1e6),
-                             CPU, ("server CPU, processors", "{:.2f}", at("server_cpu_share")),
-                             ("bytes a delivery", "{:d}", at("wire")), LATENCY[0], LATENCY[1], RSS, OWN, OTHERS]),
+                             CPU, ("server CPU, cores", "{:.2f}", at("server_cpu_share")),
+                             ("bytes per delivery", "{:d}", at("wire")), LATENCY[0], LATENCY[1], RSS, OWN, OTHERS]),
     "idle": Mode(1, 3, ["--idle", "--clients", 10000, "--seconds", 10],
                  heraldd=["--connections-per-address", 0],
                  figures=[("server RSS bytes per connection", "{:.0f}", at("server_rss_per_connection")), RSS,
-                          ("server CPU while idle, processors", "{:.4f}", at("server_cpu_share")),
-                          ("until all were logged in, s", "{:.2f}", at("login_seconds")), OTHERS]),
+                          ("server CPU while idle, cores", "{:.4f}", at("server_cpu_share")),
+                          ("time to log in all clients, s", "{:.2f}", at("login_seconds")), OTHERS]),
     "storm": Mode(3, 5, ["--storm", "--clients", 5000], heraldd=["--connections-per-address", 0],
-                  figures=[("until all were logged in, s", "{:.3f}", at("seconds")), LATENCY[0], LATENCY[1],
+                  figures=[("time to log in all clients, s", "{:.3f}", at("seconds")), LATENCY[0], LATENCY[1],
                            REDIRECTS, SPREAD,
                            ("server CPU s", "{:.2f}", at("server_cpu_seconds")), OWN, OTHERS]),
 }
@@ -113,17 +113,17 @@ def show(mode, results):
         say(f"{name:<{width}}  median {form.format(int(median) if 'd' in form else median):<10} of {' '.join(texts)}")
     if "deliveries" in results[0]:
         every = [result["deliveries"] for result in results]
-        say(f"{'deliveries, every one checked':<{width}}  "
+        say(f"{'deliveries (all verified)':<{width}}  "
             + ", ".join(f"{sum(one[name] for one in every)} {name.replace('_', ' ')}" for name in every[0]))
     disturbed = [number for number, result in enumerate(results, 1) if result["others_cpu"] > QUIET]
     if disturbed:
-        say(f"Other processes used more than {QUIET} of a processor in run {', '.join(map(str, disturbed))}: "
-            "compare with care.")
+        say(f"Other processes used more than {QUIET} cores in run {', '.join(map(str, disturbed))}: "
+            "the results may be distorted.")
 
 
 def measure(mode, runs, words):
     if mode.pinned and len(os.sched_getaffinity(0)) < 2:
-        raise Failed("this needs two processors: one for the server, one for the load program")
+        raise Failed("two cores are required: one for the server, one for the load generator")
     results = []
     for run in range(1, (runs or mode.runs) + 1):
         say(f"run {run}")
@@ -134,11 +134,11 @@ def measure(mode, runs, words):
 
 
 def main():
-    parser = argparse.ArgumentParser(prog="scripts/bench", description="measures Herald on this machine")
+    parser = argparse.ArgumentParser(prog="scripts/bench", description="benchmarks Herald on this machine")
     parser.add_argument("mode", choices=[*MODES, *PARTS])
-    parser.add_argument("--runs", type=int, help="how many, of which the median is told")
+    parser.add_argument("--runs", type=int, help="number of runs; the median is reported")
     parser.add_argument("--urgent", action="store_true",
-                        help="go before all other processes (nice -20): for a machine that is not quiet; needs root")
+                        help="run at the highest priority (nice -20), for a busy machine; needs root")
     words = sys.argv[1:]
     pages = {"backup": backup, "cluster": cluster, "fanout": fanout, "identity": identity, "replicas": replicas}
     if words and words[0] in pages:
@@ -160,7 +160,7 @@ def main():
         print(f"scripts/bench: {failure}", file=sys.stderr)
         return 1
     except KeyboardInterrupt:
-        print("scripts/bench: interrupted; everything is stopped", file=sys.stderr)
+        print("scripts/bench: interrupted; all servers were stopped", file=sys.stderr)
         return 130
     return 0
 

@@ -103,10 +103,10 @@ def compare(image: pathlib.Path, restored: pathlib.Path, before: set[str]) -> in
         for table in TABLES:
             pairs = zip(*(each.execute(f"SELECT * FROM {table} ORDER BY rowid") for each in (one, other)), strict=True)
             if any(mine != its for mine, its in pairs):
-                raise Failed(f"the restored {table} are others")
+                raise Failed(f"the restored table {table} differs from the backup")
         logins = {login for login, in other.execute("SELECT login FROM accounts")}
     if missing := before - logins:
-        raise Failed(f"{len(missing)} accounts that were made before are not in the backup")
+        raise Failed(f"{len(missing)} accounts created before the backup are missing from it")
     return len(logins)
 
 
@@ -123,7 +123,7 @@ def fill(folder: pathlib.Path, count: int) -> None:
         begun = time.monotonic()
         _, failure = identity.inquire("herald", address, server.pid, "fill", "--records", count, patience=None)
         if failure:
-            raise Failed(f"the roll could not be filled: {failure}")
+            raise Failed(f"cannot fill the database: {failure}")
         say(f"fill      {count:,} accounts in {time.monotonic() - begun:.1f} s")
 
 
@@ -137,21 +137,21 @@ def run(folder: pathlib.Path, home: pathlib.Path, rate: int) -> float:
             written = (len(writers.made) - len(before)) / (time.monotonic() - begun)
             waits = sorted(writers.waits[len(before):])
         if writers.wrong:
-            raise Failed(f"an account could not be made: {writers.wrong.decode(errors='replace')}")
+            raise Failed(f"cannot create an account: {writers.wrong.decode(errors='replace')}")
     _, back = herald(home, "restore", file, "--data", restored)
     accounts = compare(file, restored / "state.db", before)
-    say(f"backup    {accounts:,} accounts, {file.stat().st_size / 2**20:,.0f} MiB: {seconds:.1f} s, while {written:,.0f}/s "
-        f"were made, each within {waits[len(waits) // 2] * 1e3:.0f} ms (p50), {waits[len(waits) * 99 // 100] * 1e3:.0f} ms "
-        f"(p99); restored in {back:.1f} s, all of it the same")
+    say(f"backup    {accounts:,} accounts, {file.stat().st_size / 2**20:,.0f} MiB: {seconds:.1f} s, at {written:,.0f} "
+        f"creates/s with latency {waits[len(waits) // 2] * 1e3:.0f} ms (p50), {waits[len(waits) * 99 // 100] * 1e3:.0f} ms "
+        f"(p99); restored in {back:.1f} s, all rows identical")
     return seconds
 
 
 def main(words: list[str]) -> int:
-    parser = argparse.ArgumentParser(prog="scripts/bench backup", description="how long a backup of a busy server takes")
-    parser.add_argument("--accounts", type=int, default=1_000_000, help="in the roll (1000000)")
-    parser.add_argument("--rate", type=int, default=5000, help="more made a second meanwhile (5000)")
-    parser.add_argument("--runs", type=int, default=3, help="of which the median is told (3)")
-    parser.add_argument("--urgent", action="store_true", help="go before all other processes (nice -20); needs root")
+    parser = argparse.ArgumentParser(prog="scripts/bench backup", description="measures a backup under write load")
+    parser.add_argument("--accounts", type=int, default=1_000_000, help="accounts in the database (default 1000000)")
+    parser.add_argument("--rate", type=int, default=5000, help="accounts created per second during the backup (default 5000)")
+    parser.add_argument("--runs", type=int, default=3, help="number of runs; the median is reported (default 3)")
+    parser.add_argument("--urgent", action="store_true", help="run at the highest priority (nice -20); needs root")
     arguments = parser.parse_args(words)
     try:
         build("heraldd", "herald", "bench/inquire")

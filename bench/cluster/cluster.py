@@ -24,18 +24,18 @@ def measure(kills: int) -> None:
     with tempfile.TemporaryDirectory(dir=ROOT / BUILD, prefix="cluster-") as folder:
         members = Members(pathlib.Path(folder) / "members")
         try:
-            say(f"{MEMBERS} empty members serve, from the first command on: {members.do('up', str(MEMBERS)):.2f} s")
+            say(f"time to bootstrap {MEMBERS} empty nodes: {members.do('up', str(MEMBERS)):.2f} s")
             waits = []
             for number in itertools.islice(itertools.cycle(range(1, MEMBERS + 1)), kills):
                 members.next_create(0)
                 members.kill(number)
                 waits.append(members.next_create(number))
                 members.do("heal")
-            say(f"the next account after a member was killed, {kills} times: median {statistics.median(waits):.2f} s, "
+            say(f"time to the next write after killing a node, {kills} kills: median {statistics.median(waits):.2f} s, "
                 f"worst {max(waits):.2f} s")
             for number in range(1, MEMBERS + 1):
                 members.kill(number)
-            say(f"all were killed, and serve again: {members.do('heal'):.2f} s")
+            say(f"time to restart after killing all nodes: {members.do('heal'):.2f} s")
         finally:
             members.do("down")
 
@@ -53,10 +53,11 @@ def measure_large(accounts: int, rate: int) -> None:
 
 
 def main(words: list[str]) -> int:
-    parser = argparse.ArgumentParser(prog="scripts/bench cluster", description="how long a cluster of three needs")
-    parser.add_argument("--kills", type=int, default=20, help="so many (20)")
-    parser.add_argument("--accounts", type=int, default=1_000_000, help="in the large roll (1000000); 0: that part is left out")
-    parser.add_argument("--rate", type=int, default=1000, help="accounts made a second meanwhile (1000)")
+    parser = argparse.ArgumentParser(prog="scripts/bench cluster", description="measures failover in a three-node cluster")
+    parser.add_argument("--kills", type=int, default=20, help="number of times to kill a node (default 20)")
+    parser.add_argument("--accounts", type=int, default=1_000_000,
+                        help="accounts for the replication test (default 1000000); 0 skips it")
+    parser.add_argument("--rate", type=int, default=1000, help="accounts created per second during that test (default 1000)")
     arguments = parser.parse_args(words)
     try:
         with stoppable():
@@ -70,6 +71,6 @@ def main(words: list[str]) -> int:
         print(f"scripts/bench: {failure}", file=sys.stderr)
         return 1
     except KeyboardInterrupt:
-        print("scripts/bench: interrupted; everything is stopped", file=sys.stderr)
+        print("scripts/bench: interrupted; all servers were stopped", file=sys.stderr)
         return 130
     return 0

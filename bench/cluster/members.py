@@ -60,5 +60,5 @@ class Members:
         login, began = f"user{next(self.logins)}", time.monotonic()
         while not self.create(next(others), login):
             if time.monotonic() - began > PATIENCE:
-                raise Failed(f"no account is made {PATIENCE:.0f} s after member {without} was killed")
+                raise Failed(f"no write succeeded within {PATIENCE:.0f} s after node {without} was killed")
         return time.monotonic() - began

@@ -1,4 +1,4 @@
-"""scripts/bench replicas: rolls that survive the loss of a machine make identities and look them up, in turn (campaign.py).
+"""scripts/bench replicas: compares account creation and lookups in replicated Herald, etcd and Redis.
 
     three Heralds, one Herald, three etcds, two Redis ──► processor 0      inquire, through one of them ──► processor 1
 
@@ -45,7 +45,7 @@ CASES = [
     Case("creates-16", "create", "Creates, 16 connections", 16, quick=False),
     Case("creates", "create", "Creates, 100 connections", 100),
     Case("creates-1000", "create", "Creates, 1,000 connections", 1000, quick=False),
-    Case("creates-spread", "create", "Creates at all members, 100 connections", 100, (HERALD, "etcd"), quick=False,
+    Case("creates-spread", "create", "Creates on all nodes, 100 connections", 100, (HERALD, "etcd"), quick=False,
          spread=True),
     Case("creates-hashed", "create", "Creates with passwords, 100 connections", 100, (HERALD, ALONE),
          quick=False, password="wonderland"),
@@ -107,7 +107,7 @@ def await_first(where: tuple[str, str, str]) -> None:
     end = time.monotonic() + PATIENCE
     while inquire(*where, "fill", "--records", 1, patience=PATIENCE)[1]:
         if time.monotonic() > end:
-            raise Failed(f"{where[0]} makes nothing {PATIENCE:.0f} s after its start")
+            raise Failed(f"{where[0]} accepts no writes {PATIENCE:.0f} s after starting")
 
 
 def run_once(system: str, case: Case, _variant: str, arguments: Any) -> dict[str, Any]:
@@ -133,13 +133,13 @@ def run_once(system: str, case: Case, _variant: str, arguments: Any) -> dict[str
 
 
 def brief(result: dict[str, Any]) -> str:
-    return ("{per_second:,.0f}/s, {server_cpu_us:.1f} CPU us each, ".format(**result) +
+    return ("{per_second:,.0f}/s, {server_cpu_us:.1f} us CPU per request, ".format(**result) +
             "p50 {p50:.3f} p99 {p99:.3f} ms".format(**result["latency"]))
 
 
 def more_options(parser: Any) -> None:
-    parser.add_argument("--records", type=int, default=1000, metavar="N", help="that are looked up (1000)")
-    parser.add_argument("--data", metavar="DIR", help="where everyone's data is kept meanwhile (build-bench)")
+    parser.add_argument("--records", type=int, default=1000, metavar="N", help="number of records to look up (default 1000)")
+    parser.add_argument("--data", metavar="DIR", help="directory for the servers' data (default build-bench)")
 
 
 CAMPAIGN = Campaign(

@@ -50,7 +50,7 @@ class Followers:
                 follower: Follower = key.data
                 told = follower.told.recv(1 << 20)
                 if not told:
-                    raise Failed("a member tells no more of its changes")
+                    raise Failed("a node closed its change feed")
                 now = time.monotonic()
                 lines, _, follower.rest = (follower.rest + told).rpartition(b"\n")
                 for clock in EVENT.findall(lines):
@@ -71,12 +71,12 @@ def spread(rate: int, seconds: float) -> None:
         followers.listen(seconds)
     followers.listen(1)
     if writers.wrong:
-        raise Failed(f"an account could not be made: {writers.wrong.decode(errors='replace')}")
+        raise Failed(f"cannot create an account: {writers.wrong.decode(errors='replace')}")
     behind = followers.close()
     if len(behind) < rate:
-        raise Failed(f"only {len(behind)} changes were told of by all members")
-    say(f"a change is at all members, {len(behind) / (seconds + 2):,.0f} a second: p50 {behind[len(behind) // 2] * 1e3:.1f} ms, "
-        f"p99 {behind[len(behind) * 99 // 100] * 1e3:.1f} ms after the first has it")
+        raise Failed(f"only {len(behind)} changes were reported by all nodes")
+    say(f"replication lag at {len(behind) / (seconds + 2):,.0f} changes/s: p50 {behind[len(behind) // 2] * 1e3:.1f} ms, "
+        f"p99 {behind[len(behind) * 99 // 100] * 1e3:.1f} ms")
 
 
 def wipe(members: Members, rate: int) -> None:
@@ -92,10 +92,10 @@ def wipe(members: Members, rate: int) -> None:
     with Writers(address(1), rate) as writers:
         taken = members.do("add")
     if writers.wrong:
-        raise Failed(f"an account could not be made: {writers.wrong.decode(errors='replace')}")
+        raise Failed(f"cannot create an account: {writers.wrong.decode(errors='replace')}")
     waits = sorted(writers.waits)
-    say(f"an empty machine in the place of a member serves all {count():,} accounts, while {rate:,} a second were made: "
-        f"{taken:.1f} s; each within {waits[len(waits) // 2] * 1e3:.0f} ms (p50), {waits[-1] * 1e3:.0f} ms at the most")
+    say(f"time until an empty replacement node serves all {count():,} accounts, at {rate:,} creates/s: "
+        f"{taken:.1f} s; write latency p50 {waits[len(waits) // 2] * 1e3:.0f} ms, max {waits[-1] * 1e3:.0f} ms")
 
 
 def name_of(home: pathlib.Path, members_port: str) -> str:
@@ -103,7 +103,7 @@ def name_of(home: pathlib.Path, members_port: str) -> str:
     said, _ = herald(home, "cluster", "status", "--json", "--server", f"http://{address(1)}")
     found = re.search(r'"name":"([^"]+)"[^{}]*"address":"' + re.escape(members_port) + '"', said)
     if not found:
-        raise Failed(f"no member is at {members_port}: {said}")
+        raise Failed(f"no node found at {members_port}: {said}")
     return found[1]
 
 
@@ -114,5 +114,5 @@ def count() -> int:
     told = re.search(r"^herald_accounts (\d+)", connection.getresponse().read().decode(), re.M)
     connection.close()
     if not told:
-        raise Failed("the member does not tell how many accounts it has")
+        raise Failed("the node does not report the herald_accounts metric")
     return int(told[1])

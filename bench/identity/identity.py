@@ -1,4 +1,4 @@
-"""scripts/bench identity: Herald, Redis, OpenLDAP and etcd look up and create identities, in turn (campaign.py).
+"""scripts/bench identity: compares account lookups and creation in Herald, Redis, OpenLDAP and etcd.
 
     its server, on an empty roll ──► processor 0      inquire: fill, then look up, create or log in ──► processor 1
 
@@ -54,14 +54,14 @@ class Case:
 
 CASES = [
     Case("lookups", "lookup", "Lookups, 100 connections", systems=LOOKED_UP),
-    Case("lookups-2", "lookup", "Lookups, 100 connections, two under way on each", depth=2, systems=LOOKED_UP,
+    Case("lookups-2", "lookup", "Lookups, 100 connections, pipeline depth 2", depth=2, systems=LOOKED_UP,
          quick=False),
     Case("lookups-1", "lookup", "Lookups, 1 connection", connections=1, systems=LOOKED_UP, quick=False),
     Case("creates", "create", "Creates, 100 connections"),
     Case("creates-1", "create", "Creates, 1 connection", connections=1, quick=False),
-    Case("logins", "login", "Logins, each hashed", connections=16, systems=(HERALD, ARGON2ID),
+    Case("logins", "login", "Logins, password hashed", connections=16, systems=(HERALD, ARGON2ID),
          heraldd=("--verified-ttl", 0)),
-    Case("logins-known", "login", "Logins, verified a moment ago", connections=16, systems=(HERALD,)),
+    Case("logins-known", "login", "Logins, password cached", connections=16, systems=(HERALD,)),
     Case("million", "million", "Lookups, 1,000,000 accounts", systems=(HERALD,), variants=(PLAIN, MANY)),
     *(Case(f"search-{name}", "search", f"Searches for {begins}", connections=16, begins=begins, systems=(HERALD, "slapd"),
            variants=(PLAIN, MANY), quick=name == "name")
@@ -166,7 +166,7 @@ def fill_by_import(folder, count):
     if done.returncode != 0:
         raise Failed(f"herald import failed: {(done.stderr or done.stdout).strip()[-500:]}")
     told = (done.stdout + done.stderr).strip().splitlines()
-    say(f"import    {count:,} accounts in {took:.1f} s, {count / took:,.0f}/s; {told[-1] if told else 'nothing said'}")
+    say(f"import    {count:,} accounts in {took:.1f} s, {count / took:,.0f}/s; {told[-1] if told else 'no output'}")
     return {"accounts": count, "seconds": took, "per_second": count / took}
 
 
@@ -182,7 +182,7 @@ def seconds_until_cached(server, count):
             asked.close()
             return {"cached_seconds": time.monotonic() - server.begun, "cached_bytes": int(told["herald_cached_bytes"])}
         time.sleep(POLL)
-    raise Failed(server.story(f"did not have {count:,} accounts in memory in time"))
+    raise Failed(server.story(f"timed out loading {count:,} accounts into its cache"))
 
 
 def await_rest(server: Heraldd) -> None:
@@ -193,7 +193,7 @@ def await_rest(server: Heraldd) -> None:
         time.sleep(2)
         if log.stat().st_mtime_ns == before:
             return
-    raise Failed(server.story("did not come to rest"))
+    raise Failed(server.story("did not become idle"))
 
 
 def roll_of(count, arguments):
@@ -271,7 +271,7 @@ def file_system(folder):
         before, after = line.split(" - ")
         if before.split()[2] == wanted:
             return after.split()[0]
-    return "a file system that is not told"
+    return "unknown file system"
 
 
 @contextlib.contextmanager
@@ -296,7 +296,7 @@ def during(arguments):
 
 def brief(result):
     parts = []
-    for name, form in [("per_second", "{:,.0f}/s"), ("server_cpu_us", "{:.1f} CPU us each"),
+    for name, form in [("per_second", "{:,.0f}/s"), ("server_cpu_us", "{:.1f} us CPU per request"),
                        ("per_cpu_second", "{:.1f} per CPU s"), ("startup_seconds", "ready in {:.3f} s")]:
         if name in result:
             parts.append(form.format(result[name]))
@@ -310,10 +310,10 @@ def brief(result):
 
 
 def more_options(parser):
-    parser.add_argument("--records", type=int, default=1000, metavar="N", help="that are looked up (1000)")
+    parser.add_argument("--records", type=int, default=1000, metavar="N", help="number of records to look up (default 1000)")
     parser.add_argument("--million", type=int, default=None, metavar="N",
-                        help=f"accounts of the case `million` ({MILLION}; with --quick {QUICK_MILLION})")
-    parser.add_argument("--data", metavar="DIR", help=f"where everyone's data is kept meanwhile ({BUILD})")
+                        help=f"accounts in the large database (default {MILLION}; with --quick {QUICK_MILLION})")
+    parser.add_argument("--data", metavar="DIR", help=f"directory for the servers' data (default {BUILD})")
 
 
 def settle(arguments):

@@ -51,6 +51,6 @@ class Apart:
 
     def fact(self):
         if not self.least():
-            return "how far apart they are is not told"
-        return (f"a cache line goes from one to the other and back in {self.least()} ns when they are near, in "
-                f"{max(self.seen)} ns at most; {sum(map(self.is_far, self.seen))} of {len(self.seen)} looks found them far")
+            return "inter-core latency unknown"
+        return (f"inter-core round trip {self.least()} to {max(self.seen)} ns; "
+                f"high in {sum(map(self.is_far, self.seen))} of {len(self.seen)} samples")

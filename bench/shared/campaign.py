@@ -38,7 +38,7 @@ class Campaign:
     brief: typing.Callable       # (result): a line about a run, while it goes on
     page: typing.Callable        # (results)
     picture: typing.Callable     # (results)
-    targets: typing.Callable     # (results): the part of the page that is shown
+    targets: typing.Callable     # (results): the checks against performance targets; printed, not in the page
     more_options: typing.Callable = lambda parser: None
     # (arguments): whether its own options leave the measurement whole; it may fill in what they leave open.
     settle: typing.Callable = lambda arguments: True
@@ -123,8 +123,8 @@ def measure(campaign, chosen, arguments, more):
                                 "result": result})
         words = "FAILED: " + result["failure"].splitlines()[0][:150] if "failure" in result else campaign.brief(result)
         if result["disturbed"] and "failure" not in result:
-            words += (f", FAR APART ({result['apart_ns']} ns)" if apart.is_far(result["apart_ns"]) else
-                      f", DISTURBED by {result['others_cpu']:.2f}")
+            words += (f", HIGH INTER-CORE LATENCY ({result['apart_ns']} ns)" if apart.is_far(result["apart_ns"]) else
+                      f", OTHER PROCESSES used {result['others_cpu']:.2f} cores")
         say(f"{done + 1:>4}/{len(runs)}{f', {left:.0f} min left' if done else '':<14} round {number} "
             f"{name:<20} {system:<9} {words}")
         keep(results, arguments.folder)
@@ -141,7 +141,9 @@ def report(campaign, results, folder, whole):
     (folder / f"{campaign.name}.md").write_text(page)
     (folder / f"{campaign.name}.svg").write_text(campaign.picture(results))
     say()
-    say(campaign.targets(results) if whole else page)
+    if not whole:
+        say(page)
+    say(campaign.targets(results))
     say(f"written   {folder / campaign.name}.md, {campaign.name}.svg")
 
 
@@ -153,7 +155,7 @@ def choose(campaign, arguments):
         names = arguments.cases.split(",")
         unknown = [name for name in names if name not in by_name]
         if unknown:
-            raise Failed(f"no such case: {', '.join(unknown)}; there are {', '.join(by_name)}")
+            raise Failed(f"no such case: {', '.join(unknown)}; choose from {', '.join(by_name)}")
         return [by_name[name] for name in names]
     if arguments.quick:
         return [case for case in campaign.cases if case.quick]
@@ -162,14 +164,14 @@ def choose(campaign, arguments):
 
 def parse(campaign, words):
     parser = argparse.ArgumentParser(prog=f"scripts/bench {campaign.name}", description=campaign.about)
-    parser.add_argument("--rounds", type=int, metavar="N", help="of which the medians are told (5; with --quick 1)")
-    parser.add_argument("--quick", action="store_true", help="a few cases, a second each, no repeats: a first look")
-    parser.add_argument("--all", action="store_true", help="every case, also those that are usually left out")
-    parser.add_argument("--cases", help="these only: " + ", ".join(case.name for case in campaign.cases if case.usual))
-    parser.add_argument("--systems", help="these only: " + ", ".join(campaign.systems))
-    parser.add_argument("--seconds", type=float, help="measured for each point (2; with --quick 1)")
-    parser.add_argument("--report", action="store_true", help="measure nothing: write the page again")
-    parser.add_argument("--urgent", action="store_true", help="go before all other processes (nice -20); needs root")
+    parser.add_argument("--rounds", type=int, metavar="N", help="number of runs per case (default 5; with --quick 1)")
+    parser.add_argument("--quick", action="store_true", help="run a few cases once, for one second each")
+    parser.add_argument("--all", action="store_true", help="also run the cases that are skipped by default")
+    parser.add_argument("--cases", help="run only these cases: " + ", ".join(case.name for case in campaign.cases if case.usual))
+    parser.add_argument("--systems", help="run only these systems: " + ", ".join(campaign.systems))
+    parser.add_argument("--seconds", type=float, help="duration of each run (default 2; with --quick 1)")
+    parser.add_argument("--report", action="store_true", help="regenerate the page from the saved results")
+    parser.add_argument("--urgent", action="store_true", help="run at the highest priority (nice -20); needs root")
     campaign.more_options(parser)
     arguments = parser.parse_args(words)
     arguments.whole = campaign.settle(arguments) and not (
@@ -179,7 +181,7 @@ def parse(campaign, words):
     arguments.systems = arguments.systems.split(",") if arguments.systems else usual
     unknown = [system for system in arguments.systems if system not in campaign.systems]
     if unknown:
-        parser.error(f"no such system: {', '.join(unknown)}; there are {', '.join(campaign.systems)}")
+        parser.error(f"no such system: {', '.join(unknown)}; choose from {', '.join(campaign.systems)}")
     kept = ROOT / BUILD / campaign.name
     arguments.folder = kept if arguments.whole else kept / "partial"  # what was measured in full is not written over
     return arguments
@@ -194,12 +196,12 @@ def go(campaign, words):
             if arguments.report:
                 kept = pathlib.Path(arguments.folder / "results.json")
                 if not kept.exists():
-                    raise Failed(f"nothing was measured yet: {kept} is not there")
+                    raise Failed(f"no saved results in {kept}; run the benchmark without --report first")
                 report(campaign, json.loads(kept.read_text()), page, True)
                 return 0
             chosen = choose(campaign, arguments)
             if len(os.sched_getaffinity(0)) < 2:
-                raise Failed("this needs two processors: one for the servers, one for the load program")
+                raise Failed("two cores are required: one for the servers, one for the load generator")
             build("bench/apart", *campaign.programs)
             if arguments.urgent:
                 stack.enter_context(urgency())
@@ -213,5 +215,5 @@ def go(campaign, words):
         print(f"scripts/bench: {failure}", file=sys.stderr)
         return 1
     except KeyboardInterrupt:
-        print("scripts/bench: interrupted; everything is stopped", file=sys.stderr)
+        print("scripts/bench: interrupted; all servers were stopped", file=sys.stderr)
         return 130

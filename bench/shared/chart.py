@@ -60,14 +60,14 @@ def legend(systems):
 def draw(title, rows, systems):
     """rows: [(label, {system: value})]; systems: {system: (name, colour)}, the first of which is put before all others."""
     if not rows:
-        return f'<svg xmlns="http://www.w3.org/2000/svg" width="200" height="40">{text(10, 25, "nothing yet")}</svg>\n'
+        return f'<svg xmlns="http://www.w3.org/2000/svg" width="200" height="40">{text(10, 25, "no results")}</svg>\n'
     scale = Scale([value for _, values in rows for value in values.values()])
     bottom = TOP + ROW * len(rows)
     shown = [systems[system] for system in systems if any(system in values for _, values in rows)]
     lines = [f'<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 {WIDTH} {bottom + BOTTOM}" width="{WIDTH}" '
              f'font-family="system-ui, sans-serif">',
              f'<rect width="100%" height="100%" fill="{GROUND}"/>',
-             text(16, 26, f"{title} (logarithmic; less is better)", size=15, weight="600"),
+             text(16, 26, f"{title} (log scale; lower is better)", size=15, weight="600"),
              *legend(shown), *grid(scale, bottom)]
     for place, (label, values) in enumerate(rows):
         lines += row(label, TOP + ROW * place + ROW // 2 - 4, values, scale, systems, next(iter(systems)))

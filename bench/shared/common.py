@@ -44,13 +44,13 @@ def facts():
     commit = told(["git", "-c", f"safe.directory={ROOT}", "rev-parse", "--short", "HEAD"])
     libuv, sqlite = (told(["pkg-config", "--modversion", name]) for name in ("libuv", "sqlite3"))
     return {
-        "machine": f"{cpu.group(1) if cpu else os.uname().machine}, {os.cpu_count()} processors, "
+        "machine": f"{cpu.group(1) if cpu else os.uname().machine}, {os.cpu_count()} cores, "
                    f"{memory / 2**20:.0f} GiB; load {os.getloadavg()[0]:.2f}",
         "kernel": f"{os.uname().sysname} {os.uname().release}; "
                   f"open files {resource.getrlimit(resource.RLIMIT_NOFILE)[0]}",
-        "versions": f"heraldd of {commit}{' and changes' if changed else ''}, "
+        "versions": f"heraldd at {commit}{' with local changes' if changed else ''}, "
                     f"{told(['cc', '--version'])}, libuv {libuv}, SQLite {sqlite}",
-        "build": f"meson setup {BUILD} {' '.join(RELEASE)} -Dtests=true (asserts stay in)"}
+        "build": f"meson setup {BUILD} {' '.join(RELEASE)} -Dtests=true (assertions enabled)"}
 
 
 def describe():
@@ -69,7 +69,7 @@ def urgency():
             group.write_text("-20")
     except OSError as error:
         raise Failed(f"--urgent needs root: {error}") from error
-    say("urgent    everything at nice -20" + (", the session's group likewise" if grouped else ""))
+    say("urgent    running at nice -20" + (", including the session's autogroup" if grouped else ""))
     try:
         yield
     finally:
@@ -103,13 +103,13 @@ def run_load(command, patience=None):
     try:
         output, said = process.communicate(timeout=patience)
     except subprocess.TimeoutExpired:
-        return {}, f"no end after {patience:.0f} s"
+        return {}, f"timed out after {patience:.0f} s"
     finally:
         if process.poll() is None:
             process.kill()
             process.wait()
     report = json.loads(output) if output else {}
-    return report, (said or "the load program failed").strip() if process.returncode != 0 else None
+    return report, (said or "the load generator failed").strip() if process.returncode != 0 else None
 
 
 def hash_bare(count):

@@ -110,7 +110,7 @@ def judged(title, value, most=None, least=None):
 
 
 def verdicts(rows):
-    return table(["target", "measured", "wanted", ""], rows)
+    return table(["check", "measured", "target", ""], rows)
 
 
 def section(title, rows, words=""):
@@ -128,5 +128,6 @@ def setting(figures, *more):
 
 def configuration(name, lines):
     """What a peer is told, port and folders left out."""
-    told = ", ".join(f"`{line}`" for line in lines if not re.search(r"127\.0\.0\.1|^port |^user |^server_name|^dir |^directory |^data-dir|^name: ", line))
-    return f"- {name}: {told + '; otherwise ' if told else ''}the program's defaults."
+    told = ", ".join(f"`{line}`" for line in lines
+                     if not re.search(r"127\.0\.0\.1|^port |^user |^server_name|^dir |^directory |^data-dir|^name: ", line))
+    return f"- {name}: {told or 'default settings'}."

@@ -74,7 +74,7 @@ def apt(folder, *words):
         done = subprocess.run(command, cwd=folder / "archives", capture_output=True, text=True, check=False,
                               stdin=subprocess.DEVNULL, timeout=300)
     except FileNotFoundError as error:
-        raise Unavailable("there is no apt-get here; peers are taken from Debian's packages") from error
+        raise Unavailable("apt-get not found; it is needed to download the other systems") from error
     if done.returncode != 0:
         raise Unavailable(f"apt-get {words[0]} failed: {(done.stderr or done.stdout).strip()[-500:]}")
     return done.stdout
@@ -86,7 +86,7 @@ def unpack(name, folder, root):
     told = apt(folder, "install", "--simulate", "--no-install-recommends", "--reinstall", name)
     wanted = dict(re.findall(r"^Inst (\S+) (?:\[[^\]]*\] )?\((\S+)", told, re.M))
     if name not in wanted:
-        raise Unavailable(f"apt-get knows no way to install {name}")
+        raise Unavailable(f"apt-get cannot resolve the package {name}")
     apt(folder, "download", *(f"{package}={version}" for package, version in wanted.items()))
     for archive in sorted((folder / "archives").glob("*.deb")):
         subprocess.run(["dpkg-deb", "-x", str(archive), str(root)], check=True, stdin=subprocess.DEVNULL)
@@ -100,7 +100,7 @@ def fetch(name, say=lambda text: None):
     with open(place / "lock", "w", encoding="utf-8") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)
         if not mark.exists():
-            say(f"fetching  {name} and what it needs into {root} (once)")
+            say(f"fetching  {name} and its dependencies into {root} (once)")
             half, work = place / f"{name}.half", place / f"{name}.work"
             for folder in (half, work, root):
                 shutil.rmtree(folder, ignore_errors=True)

@@ -80,7 +80,7 @@ class Heraldd:
     def stop(self):
         """SIGTERM, and what is to be said against it: None if nothing."""
         if self.process.poll() is not None:
-            return self.story(f"ended by itself with status {self.process.returncode}")
+            return self.story(f"exited unexpectedly with status {self.process.returncode}")
         self.process.send_signal(signal.SIGTERM)
         with self.changed:
             ended = self.changed.wait_for(lambda: self.ended, PATIENCE)
@@ -88,7 +88,7 @@ class Heraldd:
             self.process.kill()
         status = self.process.wait()
         if not ended or status != 0:
-            return self.story(f"did not stop as asked (status {status})")
+            return self.story(f"did not shut down cleanly (status {status})")
         for line in self.log:
             if "level=error" in line or re.search(r"lapped=[1-9]", line) and not self.may_lap:
                 return self.story("complained")
@@ -102,7 +102,7 @@ def settle(servers):
         wanted, end = {other.port for other in servers}, time.monotonic() + PATIENCE
         while wanted:
             if time.monotonic() > end:
-                raise Failed(f"{server.address} has not heard of {len(wanted)} of the servers")
+                raise Failed(f"{server.address} has no announcement from {len(wanted)} of the servers")
             wanted.discard(observer.expect_announce(PATIENCE)["port"])
         observer.close()
     for server in servers:
@@ -134,7 +134,7 @@ def heraldds(count, folder, options, prefix=(), may_lap=False):
         if complaints:
             say("\n".join(complaints))
     if complaints:
-        raise Failed("a server was not well")
+        raise Failed("a server failed or logged a problem")
 
 
 # --- accounts -----------------------------------------------------------------------------------------------

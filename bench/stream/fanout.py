@@ -1,4 +1,4 @@
-"""scripts/bench fanout: Herald, the bare limit, NATS, Redis and Mosquitto do the same work, in turn (campaign.py).
+"""scripts/bench fanout: compares message delivery in Herald, a minimal baseline, NATS, Redis and Mosquitto.
 
     its servers ──► processor 0        the load program ──► processor 1        ──► results.json
     results.json ──► tables.py: the page;  plot.py: the picture"""
@@ -153,7 +153,7 @@ def brief(result):
     """A line about a run, while it goes on."""
     parts = []
     for name, form in [("server_cpu_per_million", "{:.4f} CPU s/M"), ("seconds", "{:.3f} s"),
-                       ("server_rss_per_connection", "{:.0f} B a connection"), ("per_cpu_second", "{:.1f} per CPU s")]:
+                       ("server_rss_per_connection", "{:.0f} B per connection"), ("per_cpu_second", "{:.1f} per CPU s")]:
         if name in result and not (name == "seconds" and "server_cpu_per_million" in result):
             parts.append(form.format(result[name]))
     if "deliveries_per_second" in result:

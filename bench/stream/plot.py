@@ -10,11 +10,11 @@ COLOURS = {HERALD: "#0b6e4f", LIMIT: "#8a8f98", NATS: "#2563b8", REDIS: "#c0392b
 
 def label(case):
     """What distinguishes a case, in few words."""
-    words = f"{case.readers:,} readers, {case.publishers} publisher{'s' if case.publishers > 1 else ''}"
+    words = f"{case.readers:,} subscribers, {case.publishers} publisher{'s' if case.publishers > 1 else ''}"
     if case.rooms:
         words = f"{case.rooms:,} rooms of ten, window {case.window // case.rooms} in each"
     elif case.rate:
-        words = f"{case.readers:,} readers, {case.rate:,}/s"
+        words = f"{case.readers:,} subscribers, {case.rate:,}/s"
     elif case.window != 256:
         words += f", window {case.window}"
     if case.wire:

@@ -290,9 +290,9 @@ def test_a_target_is_met_or_not_by_the_better_of_the_peers():
     page = {("sat-100-1-300", "", "herald"): [(0.05, False)], ("sat-100-1-300", "", "limit"): [(0.04, False)],
             ("sat-100-1-300", "", "nats"): [(0.2, False)], ("sat-100-1-300", "", "redis"): [(0.08, False)]}
     rows = {row[0]: row for row in tables.target_rows(tables.Figures(results(page)))}
-    assert rows["1 100 / 1: CPU, × better peer"][1:] == ["0.625", "≤ 0.5", "**not met**"]
-    assert rows["1 100 / 1: CPU, × limit"][1:] == ["1.25", "≤ 1.5", "met"]
-    assert rows["1 1,000 / 1: CPU, × limit"][3] == "not measured"
+    assert rows["1 100 / 1: CPU, × best peer"][1:] == ["0.625", "≤ 0.5", "**not met**"]
+    assert rows["1 100 / 1: CPU, × baseline"][1:] == ["1.25", "≤ 1.5", "met"]
+    assert rows["1 1,000 / 1: CPU, × baseline"][3] == "not measured"
 
 
 def test_a_failed_run_is_told_and_not_counted():

@@ -340,13 +340,13 @@ def test_targets_compare_what_they_say():
                 ("creates", "", "herald"): (500, 1), ("creates", "", "redis"): (1000, 1), ("creates", "", "etcd"): (250, 1),
                 ("million", "", "herald"): (1000, 10), ("million", "many", "herald"): (500, 11)}
     rows = {row[0]: row[1:] for row in identity_page.target_rows(identity_page.Figures(results(measured)))}
-    assert rows["1 lookups a CPU second: × Redis"] == ["0.400", "≥ 0.5", "**not met**"]
-    assert rows["1 lookups a CPU second: × OpenLDAP"] == ["4.00", "≥ 3", "met"]
-    assert rows["1 the limit's: × OpenLDAP"] == ["8.00", "–", ""]
-    assert rows["2 creates a second, × Redis"] == ["0.500", "≥ 0.4", "met"]
-    assert rows["2 creates a second, × etcd"] == ["2.00", "≥ 3", "**not met**"]
-    assert rows["2 creates a second, × OpenLDAP"][2] == "not measured"
-    assert rows["3 1,000,000 accounts: s until it is ready"] == ["0.500", "≤ 2", "met"]
+    assert rows["1 lookups per CPU second: × Redis"] == ["0.400", "≥ 0.5", "**not met**"]
+    assert rows["1 lookups per CPU second: × OpenLDAP"] == ["4.00", "≥ 3", "met"]
+    assert rows["1 baseline lookups per CPU second: × OpenLDAP"] == ["8.00", "–", ""]
+    assert rows["2 creates per second, × Redis"] == ["0.500", "≥ 0.4", "met"]
+    assert rows["2 creates per second, × etcd"] == ["2.00", "≥ 3", "**not met**"]
+    assert rows["2 creates per second, × OpenLDAP"][2] == "not measured"
+    assert rows["3 1,000,000 accounts: time until ready, s"] == ["0.500", "≤ 2", "met"]
     assert rows["3 1,000,000 accounts: CPU of a lookup, × that of 1,000"] == ["1.10", "≤ 1.3", "met"]
     assert rows["3 1,000,000 accounts: time of a lookup, × that of 1,000"] == ["2.00", "≤ 1.3", "**not met**"]
 
@@ -355,14 +355,16 @@ def test_the_page_and_its_picture_can_be_made_of_all_cases():
     found = results({(case.name, variant, system): (1000, 10)
                      for case in identity.CASES for variant in case.variants for system in case.systems})
     page = identity_page.page(found, identity.CASES)
-    assert "not measured" not in page and page.count("\n## ") == 10 and page.count("| limit |") == 3
+    assert "not measured" not in identity_page.targets(found)
+    assert page.count("\n## ") == 9 and page.count("| baseline |") == 3
     assert identity_page.picture(found, identity.CASES).count("<circle") >= 16
 
 
 def test_so_can_that_of_several_servers():
     found = results({(case.name, "", system): (1000, 10) for case in replicas.CASES for system in case.systems})
     page = replicas_page.page(found, replicas.CASES)
-    assert "not measured" not in page and page.count("\n## ") == 9 and page.count("| 1.00 | ≥ 5 | **not met** |") == 1
+    targets = replicas_page.targets(found)
+    assert "not measured" not in targets and page.count("\n## ") == 8 and targets.count("| 1.00 | ≥ 5 | **not met** |") == 1
     assert replicas_page.picture(found, replicas.CASES).count("<circle") >= 20
 
 
@@ -424,6 +426,5 @@ def test_what_is_near_is_the_least_that_was_seen():
     assert not distance.is_far(300)
     distance.seen.append(80)
     assert distance.is_far(300) and not distance.is_far(200)  # until it is known better
-    assert distance.fact() == ("a cache line goes from one to the other and back in 80 ns when they are near, in 300 ns at "
-                               "most; 3 of 4 looks found them far")
-    assert apart.Apart().fact() == "how far apart they are is not told"
+    assert distance.fact() == "inter-core round trip 80 to 300 ns; high in 3 of 4 samples"
+    assert apart.Apart().fact() == "inter-core latency unknown"
