@@ -17,25 +17,26 @@
 #define EXIT_USAGE    2
 
 static const char help[] =
-    "inquire: asks heraldd, or another server that keeps records, and checks every answer. Loopback only.\n\n"
-    "use: inquire --server HOST:PORT,... --work WORK [OPTION...]\n\n"
-    "  --server ADDRESS   where to connect; of several each has its part of the connections\n"
-    "  --manner NAME      herald (HTTP), stream (logins), redis, redis-wait, ldap or etcd (herald)\n"
-    "  --work WORK        fill: make the records that are looked up, and end\n"
-    "                     lookup: find random ones of them; create: make new ones; login\n"
-    "                     search: a page of those who are found by how a word begins; herald and ldap\n"
-    "  --connections N    (100)\n"
-    "  --depth N          questions under way on each; 1: the next one follows the answer (1)\n"
-    "  --records N        how many there are, or fill makes (1000)\n"
+    "inquire: sends account requests to heraldd or another server, and verifies every response.\n"
+    "It connects only to loopback addresses. Defaults are in parentheses.\n\n"
+    "usage: inquire --server HOST:PORT,... --work WORK [OPTION...]\n\n"
+    "  --server ADDRESS   servers to connect to; the connections are divided among them\n"
+    "  --manner NAME      protocol: herald (HTTP), stream (logins), redis, redis-wait, ldap, etcd (herald)\n"
+    "  --work WORK        fill: create the records for lookup, then exit\n"
+    "                     lookup: fetch random records; create: add new records; login: log in\n"
+    "                     search: fetch a page of users by prefix (herald and ldap only)\n"
+    "  --connections N    number of connections (100)\n"
+    "  --depth N          requests in flight per connection (1)\n"
+    "  --records N        number of records that exist, or that fill creates (1000)\n"
     "  --seconds S        how long to measure (5)\n"
-    "  --warmup S         checked and not measured (1)\n"
-    "  --deadline S       how long an answer may take (10)\n"
-    "  --login FILE       who logs in: a line each, NAME SECRET, taken in turn\n"
-    "  --begins TEXT      what is searched for: small letters and digits\n"
-    "  --password TEXT    of those whom `create` makes; manner herald only\n"
-    "  --pid PID,...      the server's processes: their CPU and memory are reported\n"
-    "  --json             report as one JSON object\n\n"
-    "Exit status: 0 every answer was right; 1 one was wrong or did not come; 2 usage.\n";
+    "  --warmup S         warm-up time, in which responses are verified but not measured (1)\n"
+    "  --deadline S       timeout for a response (10)\n"
+    "  --login FILE       file with one USERNAME PASSWORD line per user, used in rotation\n"
+    "  --begins TEXT      prefix to search for, in lower-case letters and digits\n"
+    "  --password TEXT    password of the accounts that `create` adds (--manner herald only)\n"
+    "  --pid PID,...      server processes whose CPU time and memory are reported\n"
+    "  --json             print the report as one JSON object\n\n"
+    "Exit status: 0 on success; 1 if a response was wrong or missing; 2 for invalid usage.\n";
 
 enum {
     SERVER = 1,
@@ -120,23 +121,24 @@ static int parse(struct inquirer_options *options, int argc, char **argv, struct
                                    {0}};
     int option, at = 0, result;
     while ((option = getopt_long(argc, argv, "", table, &at)) != -1) {
-        if (option == '?') return err_set(err, ERR_INVALID, "wrong options; --help tells them");
+        if (option == '?') return err_set(err, ERR_INVALID, "invalid option; see --help");
         result = take(options, option, table[at].name, optarg, err);
         if (result != 0) return result;
     }
-    if (optind < argc) return err_set(err, ERR_INVALID, "%s is no option; --help tells them", argv[optind]);
-    if (options->server == NULL) return err_set(err, ERR_INVALID, "say where: --server HOST:PORT");
+    if (optind < argc) return err_set(err, ERR_INVALID, "unexpected argument %s; see --help", argv[optind]);
+    if (options->server == NULL) return err_set(err, ERR_INVALID, "--server HOST:PORT is required");
     if (!options->manner->does(options->work))
-        return err_set(err, ERR_INVALID, "--manner %s does not do that --work", options->manner->name);
+        return err_set(err, ERR_INVALID, "--manner %s does not support this --work", options->manner->name);
     if (options->work == WORK_LOGIN && options->login == NULL)
-        return err_set(err, ERR_INVALID, "say who: --login FILE");
+        return err_set(err, ERR_INVALID, "--login FILE is required");
     if (options->work == WORK_SEARCH &&
         (options->begins == NULL || options->begins[0] == '\0' || strlen(options->begins) >= INQUIRY_NAME ||
          options->begins[strspn(options->begins, "abcdefghijklmnopqrstuvwxyz0123456789")] != '\0'))
-        return argument_wrong(err, "begins", "small letters and digits, at most 31");
+        return argument_wrong(err, "begins", "at most 31 lower-case letters and digits");
     if (options->password != NULL && options->manner != &manner_herald)
-        return argument_wrong(err, "password", "left out: that manner makes none");
-    if (options->manner->once && options->depth > 1) return argument_wrong(err, "depth", "1 in that manner");
+        return argument_wrong(err, "password", "omitted with this --manner");
+    if (options->manner->once && options->depth > 1)
+        return argument_wrong(err, "depth", "1 with this --manner");
     return 0;
 }
 
@@ -182,17 +184,17 @@ static void report_json(const struct inquirer_options *options, const struct inq
 static void report_text(const struct inquirer_options *options, const struct inquirer_report *report) {
     const struct reading *from = &report->from, *to = &report->to;
     double seconds = print_seconds(from, to), cpu = to->servers_cpu - from->servers_cpu;
-    printf("%-12s %llu asked, %llu right, %llu wrong, %llu missing\n", work_name(options),
+    printf("%-12s %llu sent, %llu correct, %llu wrong, %llu missing\n", work_name(options),
            (unsigned long long)report->asked, (unsigned long long)report->right,
            (unsigned long long)report->wrong, (unsigned long long)report->missing);
     printf("%-12s %.0f/s over %.2f s\n", "rate", print_ratio((double)report->measured, seconds), seconds);
     print_latency("latency", &report->latency);
     if (options->gauge.count > 0)
-        printf("%-12s CPU %.2f s (%.0f %% of a processor), %.2f us each; RSS %.1f MiB, %.1f MiB before\n",
+        printf("%-12s CPU %.2f s (%.0f %% of a core), %.2f us each; RSS %.1f MiB, %.1f MiB before\n",
                "server", cpu, 100 * print_ratio(cpu, seconds),
                print_ratio(cpu * 1e6, (double)report->measured), PRINT_MIB(to->servers_rss),
                PRINT_MIB(report->before.servers_rss));
-    printf("%-12s CPU %.0f %% of a processor\n", "this program", 100 * print_own(from, to));
+    printf("%-12s CPU %.0f %% of a core\n", "this program", 100 * print_own(from, to));
     print_disturbance(from, to);
 }
 

@@ -58,13 +58,13 @@ static void ask(struct line *line, uint32_t slot, uint64_t since_ns) {
     inquiry->asked_ns = since_ns;
     inquirer->report->asked++;
     inquirer->under_way++;
-    if (inquirer->options->manner->ask(line, slot) != 0) fail(line, "memory is out", "");
+    if (inquirer->options->manner->ask(line, slot) != 0) fail(line, "out of memory", "");
 }
 
 static void say(struct line *line) {
     struct inquirer *inquirer = line->owner;
     const struct manner *manner = inquirer->options->manner;
-    if (manner->flush != NULL && manner->flush(line) != 0) fail(line, "there is no saying it", "");
+    if (manner->flush != NULL && manner->flush(line) != 0) fail(line, "cannot encode the request", "");
     connection_send(&inquirer->connections, &line->connection);
 }
 
@@ -85,7 +85,7 @@ void line_answered(struct line *line, uint32_t slot, const char *wrong, struct s
     struct inquirer_report *report = inquirer->report;
     struct inquiry *inquiry = &line->slots[slot];
     if (inquiry->asked_ns == 0) {
-        fail(line, "an answer that nobody asked for", "");
+        fail(line, "unexpected response", "");
         return;
     }
     if (wrong == NULL) {
@@ -132,7 +132,7 @@ static void on_opened(void *context, struct connection *connection) {
     if (manner->greet == NULL)
         line_ready(line);
     else if (manner->greet(line) != 0)
-        fail(line, "memory is out", "");
+        fail(line, "out of memory", "");
     say(line);
 }
 
@@ -143,7 +143,7 @@ static size_t on_heard(void *context, struct connection *connection, const char 
     const struct manner *manner = inquirer->options->manner;
     inquirer->now_ns = now_ns;
     size_t taken = manner->take(line, data, len);
-    if (taken == INQUIRY_GARBLED) fail(line, "the server sent what is not the protocol", "");
+    if (taken == INQUIRY_GARBLED) fail(line, "the server violated the protocol", "");
     if (inquirer->failed) return len;
     if (manner->once && line->ready && line->slots[0].asked_ns == 0)
         ask_anew(line);
@@ -236,7 +236,7 @@ static int read_credentials(struct inquirer *inquirer, struct err *err) {
         struct credential *grown =
             realloc(inquirer->credentials, (inquirer->credential_count + 1) * sizeof *grown);
         if (grown == NULL) {
-            result = err_set(err, ERR_MEMORY, "memory is out");
+            result = err_set(err, ERR_MEMORY, "out of memory");
             break;
         }
         inquirer->credentials = grown;
@@ -244,7 +244,7 @@ static int read_credentials(struct inquirer *inquirer, struct err *err) {
     }
     fclose(file);
     if (result == 0 && inquirer->credential_count == 0)
-        return err_set(err, ERR_INVALID, "%s has no line NAME SECRET", path);
+        return err_set(err, ERR_INVALID, "%s has no USERNAME PASSWORD line", path);
     return result;
 }
 
@@ -254,7 +254,7 @@ static int find_places(struct inquirer *inquirer, struct err *err) {
             return err_set(err, ERR_INVALID, "--server takes at most %d addresses", INQUIRER_PLACES);
         if (place_parse(&inquirer->places[inquirer->place_count++], one, err) != 0) return -1;
     }
-    return inquirer->place_count > 0 ? 0 : err_set(err, ERR_INVALID, "say where: --server HOST:PORT");
+    return inquirer->place_count > 0 ? 0 : err_set(err, ERR_INVALID, "--server HOST:PORT is required");
 }
 
 static int open_lines(struct inquirer *inquirer) {
@@ -296,7 +296,7 @@ int inquirer_run(const struct inquirer_options *options, struct inquirer_report 
     dice_seed(&inquirer.dice, 1); // the same names in the same order for everyone
     if (result == 0) result = find_places(&inquirer, err);
     if (result == 0 && options->work == WORK_LOGIN) result = read_credentials(&inquirer, err);
-    if (result == 0 && open_lines(&inquirer) != 0) result = err_set(err, ERR_MEMORY, "memory is out");
+    if (result == 0 && open_lines(&inquirer) != 0) result = err_set(err, ERR_MEMORY, "out of memory");
     if (result == 0) result = gauge_read(&options->gauge, &report->before, err);
     if (result == 0) result = gather(&inquirer, err);
     if (result == 0 && !inquirer.failed) result = measure(&inquirer, err);

@@ -96,11 +96,11 @@ static const char *check(struct line *line, uint32_t slot, const struct stream *
     struct buf record = {0};
     answer = (struct str){answer.ptr + FRAME_HEAD, answer.len - FRAME_HEAD};
     if (!find_text(answer, 2, &pair) || !find_text(pair, 1, &key) || !find_text(pair, 5, &value))
-        wrong = "the key is not there";
+        wrong = "key not found";
     else if (record_write(&record, name) != 0)
-        wrong = "memory is out";
+        wrong = "out of memory";
     else if (!str_equal_text(key, name) || !str_equal(value, buf_str(&record)))
-        wrong = "the answer is about somebody else";
+        wrong = "the response is for another user";
     buf_free(&record);
     return wrong;
 }

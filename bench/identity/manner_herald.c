@@ -61,7 +61,7 @@ static const char *check(const struct line *line, struct str head, struct str bo
     if (strncmp(head.ptr, status, strlen(status)) != 0) return "refused";
     if (line->work == WORK_SEARCH)
         return record_has(body, "],\"next\":\"", "", "") ? NULL : "the page is not full";
-    if (!record_has(body, "\"login\":\"", name, "\"")) return "the answer is about somebody else";
+    if (!record_has(body, "\"login\":\"", name, "\"")) return "the response is for another user";
     return NULL;
 }
 

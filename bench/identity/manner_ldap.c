@@ -243,7 +243,7 @@ static bool take_message(struct line *line, struct str message) {
     else if (!well)
         wrong = "refused";
     else if (line->work == WORK_LOOKUP && ldap[slot].found == 0)
-        wrong = "the entry is not there";
+        wrong = "entry not found";
     line_answered(line, slot, wrong, held);
     return true;
 }

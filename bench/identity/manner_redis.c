@@ -50,8 +50,8 @@ static int ask(struct line *line, uint32_t slot) {
 static const char *check(struct line *line, struct str value) {
     struct buf *record = &((struct redis *)line->state_of_manner)->record;
     buf_truncate(record, 0);
-    if (record_write(record, line->slots[line->oldest].name) != 0) return "memory is out";
-    return str_equal(value, buf_str(record)) ? NULL : "the answer is about somebody else";
+    if (record_write(record, line->slots[line->oldest].name) != 0) return "out of memory";
+    return str_equal(value, buf_str(record)) ? NULL : "the response is for another user";
 }
 
 static size_t take(struct line *line, const char *data, size_t len) {

@@ -104,7 +104,7 @@ static void measure_passes(struct job *job, unsigned batch, unsigned groups) {
     }
     (void)looked;
     double visits = (double)turns * CURSORS / groups;
-    printf("pass over %u cursors, %u frames a turn, one cursor in %u each turn: %.1f ns a cursor\n", CURSORS,
+    printf("pass over %u cursors, %u frames per pass, 1 in %u cursors active: %.1f ns per cursor\n", CURSORS,
            batch, groups, median(runs, RUNS) / visits * 1e9);
 }
 
@@ -159,10 +159,10 @@ static void measure_keeping(const char *directory, unsigned segments, bool keep,
     qsort(took + first, count - first, sizeof *took, by_size); // the first time round takes the memory
     const float *sorted = took + first;
     size_t rest = count - first;
-    printf("%4u MiB, %s: half within %.1f us, 99 %% %.1f, 99.99 %% %.1f, the worst %.0f\n", segments,
+    printf("%4u MiB, %s: p50 %.1f us, p99 %.1f, p99.99 %.1f, max %.0f\n", segments,
            !keep  ? "in memory"
-           : drop ? "from the disk"
-                  : "kept",
+           : drop ? "file, not cached"
+                  : "file",
            sorted[rest / 2], sorted[rest * 99 / 100], sorted[rest * 9999 / 10000], sorted[rest - 1]);
     fflush(stdout);
     free(took);

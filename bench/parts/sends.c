@@ -134,7 +134,7 @@ static void bind_to(unsigned processor) {
     cpu_set_t set;
     CPU_ZERO(&set);
     CPU_SET(processor, &set);
-    if (sched_setaffinity(0, sizeof set, &set) != 0) die("sched_setaffinity: this needs two processors");
+    if (sched_setaffinity(0, sizeof set, &set) != 0) die("sched_setaffinity: two cores are required");
 }
 
 static void *listen_all(void *context) {
@@ -233,7 +233,7 @@ int main(void) {
     if (pthread_create(&listener, NULL, listen_all, &field) != 0) die("pthread_create");
     if (pthread_getcpuclockid(listener, &field.listening) != 0) die("pthread_getcpuclockid");
     bind_to(0);
-    printf("microseconds of CPU for a delivery of %u bytes, median of %d\nreaders frames", FRAME, ROUNDS);
+    printf("microseconds of CPU for a delivery of %u bytes, median of %d\nclients frames", FRAME, ROUNDS);
     for (size_t way = 0; way < WAYS; way++) printf(" %8s", ways[way].name);
     printf("\n");
     for (size_t i = 0; i < sizeof readers / sizeof *readers; i++)

@@ -98,8 +98,8 @@ static void measure_records(struct pair *pair, size_t len) {
         }
     }
     double seal = median(sealing, RUNS), open = median(opening, RUNS), calls = (double)WORK / (double)len;
-    printf("%6zu bytes a call: sealing %5.0f MB/s, %5.2f us a call; opening %5.0f MB/s\n", len,
-           WORK / seal / 1e6, seal / calls * 1e6, WORK / open / 1e6);
+    printf("%6zu bytes/call: encrypt %5.0f MB/s, %5.2f us/call; decrypt %5.0f MB/s\n", len, WORK / seal / 1e6,
+           seal / calls * 1e6, WORK / open / 1e6);
     free(said);
 }
 
@@ -114,7 +114,7 @@ static void measure_greeting(struct tls_context *asking, struct tls_context *ser
             part(&pair);
         }
     }
-    printf("greeting: %.0f us of the server's\n", median(runs, RUNS) / GREETINGS * 1e6);
+    printf("handshake: %.0f us on the server\n", median(runs, RUNS) / GREETINGS * 1e6);
 }
 
 static void measure_memory(struct tls_context *asking, struct tls_context *serving) {

@@ -19,7 +19,7 @@ int connections_open(struct connections *connections, size_t longest, const stru
     connections->epoll = epoll_create1(EPOLL_CLOEXEC);
     if (connections->epoll < 0) return err_system(err, errno, "epoll_create1");
     connections->input = malloc(INPUT + longest);
-    return connections->input != NULL ? 0 : err_set(err, ERR_MEMORY, "memory is out");
+    return connections->input != NULL ? 0 : err_set(err, ERR_MEMORY, "out of memory");
 }
 
 void connections_close(struct connections *connections) {
@@ -125,9 +125,9 @@ static void readable(struct connections *connections, struct connection *connect
            taken = ops->heard(connections->context, connection, input, len, now_ns);
     if (connection->serial != serial) return; // it has left this connection
     if (len - taken > connections->longest)
-        ops->lost(connections->context, connection, "the server sent more at once than it should", "");
+        ops->lost(connections->context, connection, "the server sent an oversized message", "");
     else if (len > taken && buf_append(&connection->tail, input + taken, len - taken) != 0)
-        ops->lost(connections->context, connection, "memory is out", "");
+        ops->lost(connections->context, connection, "out of memory", "");
 }
 
 void connections_turn(struct connections *connections, uint64_t until_ns) {

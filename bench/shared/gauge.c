@@ -28,7 +28,7 @@ static int read_cpu(pid_t pid, double *seconds, struct err *err) {
     clockid_t clock;
     struct timespec time;
     if (clock_getcpuclockid(pid, &clock) != 0 || clock_gettime(clock, &time) != 0)
-        return err_set(err, ERR_SYSTEM, "process %d has no clock: has it ended?", (int)pid);
+        return err_set(err, ERR_SYSTEM, "process %d has no CPU clock; it may have exited", (int)pid);
     *seconds = (double)time.tv_sec + (double)time.tv_nsec / 1e9;
     return 0;
 }

@@ -70,5 +70,5 @@ void print_latency(const char *name, const struct histogram *histogram) {
 }
 
 void print_disturbance(const struct reading *from, const struct reading *to) {
-    printf("%-12s %.2f of a processor used by other processes\n", "others", print_others(from, to));
+    printf("%-12s %.2f cores used by other processes\n", "others", print_others(from, to));
 }

@@ -78,7 +78,7 @@ static void on_opened(void *context, struct connection *connection) {
     struct greeter greeter = crowd_greeter(crowd, member);
     size_t at = connection->out.len;
     if (crowd->dialect->greet(&connection->out, &greeter) != 0 || !wrap(crowd, &connection->out, at))
-        lose(crowd, member, "memory is out", "");
+        lose(crowd, member, "out of memory", "");
     else
         crowd_send(crowd, member);
 }
@@ -96,9 +96,9 @@ static void moved(struct crowd *crowd, struct member *member, const struct sight
     if (place < 0)
         lose(crowd, member, "REDIRECT", err.text);
     else if (crowd->hold)
-        lose(crowd, member, "redirected after everyone had settled", "");
+        lose(crowd, member, "redirected after all clients had logged in", "");
     else if (member->hops == CROWD_MAX_HOPS)
-        lose(crowd, member, "redirected once more after 5 times", "");
+        lose(crowd, member, "redirected more than 5 times", "");
     else {
         connection_hang_up(&member->connection);
         member->hops++;
@@ -114,7 +114,7 @@ static void take_frame(struct crowd *crowd, struct member *member, struct str fr
     case SIGHT_NOTHING: break;
     case SIGHT_IN:
         if (member->state != ASKING) {
-            lose(crowd, member, "the server let in who was in", "");
+            lose(crowd, member, "duplicate login confirmation", "");
             break;
         }
         member->in_ns = gauge_now_ns();
@@ -122,12 +122,12 @@ static void take_frame(struct crowd *crowd, struct member *member, struct str fr
         break;
     case SIGHT_PING:
         if (!pong(crowd, &member->connection.out))
-            lose(crowd, member, "memory is out", "");
+            lose(crowd, member, "out of memory", "");
         else
             crowd_send(crowd, member);
         break;
     case SIGHT_MOVE: moved(crowd, member, &seen); break;
-    case SIGHT_WRONG: lose(crowd, member, "the server said", seen.what); break;
+    case SIGHT_WRONG: lose(crowd, member, "the server returned", seen.what); break;
     }
 }
 
@@ -142,7 +142,7 @@ static size_t on_heard(void *context, struct connection *connection, const char 
             at += crowd->hear(crowd->context, member, data + at, len - at, now_ns);
         size_t frame = at < len ? crowd->dialect->frame(data + at, len - at) : 0;
         if (frame == DIALECT_GARBLED) {
-            lose(crowd, member, "the server sent what is not the protocol", "");
+            lose(crowd, member, "the server violated the protocol", "");
             break;
         }
         if (frame == 0) break;
@@ -251,8 +251,8 @@ static int read_logins(struct crowd *crowd, const char *path, struct err *err) {
     while (result == 0 && fscanf(file, "%256s %511[^\n]", name, secret) == 2)
         result = add_login(crowd, str_of(name), str_of(secret));
     fclose(file);
-    if (result != 0) return err_set(err, ERR_MEMORY, "memory is out");
-    if (crowd->login_count == 0) return err_set(err, ERR_INVALID, "%s has no line NAME SECRET", path);
+    if (result != 0) return err_set(err, ERR_MEMORY, "out of memory");
+    if (crowd->login_count == 0) return err_set(err, ERR_INVALID, "%s has no USERNAME PASSWORD line", path);
     return 0;
 }
 
@@ -268,7 +268,7 @@ int crowd_open(struct crowd *crowd, const struct options *options, size_t max_fr
     if (connections_open(&crowd->connections, max_frame, &ops, crowd, err) != 0) return -1;
     crowd->connections.path = options->dialect->path;
     crowd->connections.protocol = options->dialect->protocol;
-    if (crowd->members == NULL || crowd->parser == NULL) return err_set(err, ERR_MEMORY, "memory is out");
+    if (crowd->members == NULL || crowd->parser == NULL) return err_set(err, ERR_MEMORY, "out of memory");
     for (uint32_t i = 0; i < crowd->count; i++)
         crowd->members[i] = (struct member){.connection.fd = -1, .index = i};
     for (size_t i = 0; i < options->server_count; i++) {
@@ -279,7 +279,7 @@ int crowd_open(struct crowd *crowd, const struct options *options, size_t max_fr
     crowd->server_count = crowd->place_count;
     if (strcmp(options->login, LOGIN_ANONYMOUS) != 0) return read_logins(crowd, options->login, err);
     if (add_login(crowd, STR(LOGIN_ANONYMOUS), (struct str){0}) != 0)
-        return err_set(err, ERR_MEMORY, "memory is out");
+        return err_set(err, ERR_MEMORY, "out of memory");
     return 0;
 }
 

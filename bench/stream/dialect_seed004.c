@@ -47,7 +47,7 @@ static enum sight judge(const struct message *message, struct sighting *seen) {
     case COMMAND_REDIRECT:
         seen->port = (uint16_t)message->port;
         if (str_copy(message->hostname, seen->what, sizeof seen->what)) return SIGHT_MOVE;
-        strcpy(seen->what, "REDIRECT to too long a hostname");
+        strcpy(seen->what, "REDIRECT hostname too long");
         return SIGHT_WRONG;
     default: break;
     }

@@ -24,7 +24,7 @@ static int allow_files(const struct options *options, struct err *err) {
     limit.rlim_cur = limit.rlim_max;
     if (setrlimit(RLIMIT_NOFILE, &limit) != 0) return err_system(err, errno, "setrlimit");
     if (limit.rlim_max >= (rlim_t)options->clients + SPARE_FILES) return 0;
-    return err_set(err, ERR_LIMIT, "%u clients need as many open files, and %llu are allowed (ulimit -Hn)",
+    return err_set(err, ERR_LIMIT, "%u clients each need an open file, but the limit is %llu (ulimit -Hn)",
                    options->clients, (unsigned long long)limit.rlim_max);
 }
 
@@ -41,7 +41,7 @@ static int run_load(struct crowd *crowd, const struct options *options, struct e
     if (report.published == 0) return result;
     report_traffic(options, crowd, &report, result == 0 ? NULL : err->text);
     if (result == 0 && !all_is_well(&report))
-        return err_set(err, ERR_SYSTEM, "not every delivery was as it should be");
+        return err_set(err, ERR_SYSTEM, "some deliveries failed verification");
     return result;
 }
 

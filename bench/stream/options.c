@@ -10,35 +10,34 @@
 #define LOGINS_AT_A_TIME 64
 
 static const char help[] =
-    "load: puts heraldd, or another server that broadcasts, under load, and checks every delivery.\n"
-    "Loopback only.\n\n"
-    "use: load --servers HOST:PORT[,HOST:PORT...] --clients N [OPTION...]\n\n"
-    "  --servers LIST     where to connect; REDIRECT is followed 5 times\n"
-    "  --dialect NAME     seed004 (heraldd), cursors (heraldd, to clients that go on), rooms (heraldd,\n"
-    "                     in groups), nats, redis, mqtt, or bare (bench/limit) (seed004)\n"
-    "  --clients N        connections; each hears everything (100)\n"
-    "  --publishers P     how many of them publish (1)\n"
-    "  --rooms R          instead of everything, client i hears what is said in room i % R, and speaks\n"
-    "                     there: the groups or subjects r0000, r0001...; dialects rooms and nats\n"
-    "  --rate R           activities a second in total; 0: saturate (0)\n"
-    "  --window W         when saturating: published and not yet delivered to all (256)\n"
-    "  --size BYTES       of each activity object (300)\n"
-    "  --wire BYTES       of each delivery instead, with all that the protocol adds\n"
-    "  --stuck N          so many of the clients, the last, read nothing; they are no readers (0)\n"
-    "  --pace N           logins under way at a time (64; storm: all)\n"
-    "  --begin N          clients begin at the first N of the servers, in turn (all; storm: 1)\n"
+    "load: generates publish/subscribe load on heraldd or another broker, and verifies every delivery.\n"
+    "It connects only to loopback addresses. Defaults are in parentheses.\n\n"
+    "usage: load --servers HOST:PORT[,HOST:PORT...] --clients N [OPTION...]\n\n"
+    "  --servers LIST     servers to connect to; a client follows up to 5 redirects\n"
+    "  --dialect NAME     protocol: seed004 (heraldd), cursors (heraldd with resume cursors), rooms\n"
+    "                     (heraldd with rooms), nats, redis, mqtt, or bare (bench/limit) (seed004)\n"
+    "  --clients N        number of connections; each subscribes to all messages (100)\n"
+    "  --publishers P     number of clients that also publish (1)\n"
+    "  --rooms R          client i publishes and subscribes only in room i % R; the rooms are the\n"
+    "                     groups or subjects r0000, r0001...; for the dialects rooms and nats\n"
+    "  --rate R           total messages per second; 0 publishes as fast as possible (0)\n"
+    "  --window W         with --rate 0, the maximum number of messages in flight (256)\n"
+    "  --size BYTES       size of each message (300)\n"
+    "  --wire BYTES       instead of --size: size of each delivery, including protocol overhead\n"
+    "  --stuck N          the last N clients never read, and do not count as subscribers (0)\n"
+    "  --pace N           number of concurrent logins (64; with --storm, all)\n"
+    "  --begin N          spread the clients over the first N servers (all; with --storm, 1)\n"
     "  --seconds S        how long to measure, or to stay idle (5)\n"
-    "  --warmup S         checked and not measured (1)\n"
-    "  --deadline S       how long logins, and the last deliveries, may take (10)\n"
-    "  --pid PID,...      the servers' processes: their CPU and memory are reported\n"
-    "  --login FILE       log in as these: a line each, NAME SECRET (anonymous)\n"
-    "  --idle             instead: connect, log in, stay; memory per connection\n"
-    "  --storm            instead: all at once at the first server; how long, how often redirected, where "
-    "they end\n"
-    "  --json             report as one JSON object\n"
-    "  --progress         a line a second on stderr\n\n"
-    "Exit status: 0 all is well; 1 a delivery lost, doubled, out of order or in the wrong room, or a\n"
-    "connection failed; 2 usage.\n";
+    "  --warmup S         warm-up time, in which deliveries are verified but not measured (1)\n"
+    "  --deadline S       timeout for logins and for the last deliveries (10)\n"
+    "  --pid PID,...      server processes whose CPU time and memory are reported\n"
+    "  --login FILE       file with one USERNAME PASSWORD line per user (log in anonymously)\n"
+    "  --idle             only connect and log in, and report the memory per connection\n"
+    "  --storm            connect all clients at once, and report the time and the redirects\n"
+    "  --json             print the report as one JSON object\n"
+    "  --progress         print progress to stderr every second\n\n"
+    "Exit status: 0 on success; 1 if a delivery was lost, duplicated, reordered or in the wrong room,\n"
+    "or if a connection failed; 2 for invalid usage.\n";
 
 enum {
     SERVERS = 1,
@@ -155,7 +154,7 @@ int options_parse(struct options *options, int argc, char **argv, struct err *er
     for (;;) {
         int option = getopt_long(argc, argv, "", table, &at);
         if (option == -1) break;
-        if (option == '?') return err_set(err, ERR_INVALID, "wrong options; --help tells them");
+        if (option == '?') return err_set(err, ERR_INVALID, "invalid option; see --help");
         result = take(options, option, option == 0 ? "" : table[at].name, optarg, err);
         if (result != 0) return result;
     }
@@ -163,10 +162,10 @@ int options_parse(struct options *options, int argc, char **argv, struct err *er
     choose_defaults(options);
     options->json = json != 0;
     options->progress = progress != 0;
-    if (optind < argc) return err_set(err, ERR_INVALID, "%s is no option; --help tells them", argv[optind]);
-    if (options->server_count == 0) return err_set(err, ERR_INVALID, "say where: --servers HOST:PORT");
+    if (optind < argc) return err_set(err, ERR_INVALID, "unexpected argument %s; see --help", argv[optind]);
+    if (options->server_count == 0) return err_set(err, ERR_INVALID, "--servers HOST:PORT is required");
     if (options->stuck >= options->clients) return argument_wrong(err, "stuck", "less than --clients");
     if (options->publishers > options->clients - options->stuck)
-        return argument_wrong(err, "publishers", "at most as many as --clients that read");
+        return argument_wrong(err, "publishers", "at most the number of reading clients");
     return check_rooms(options, err);
 }

@@ -79,7 +79,7 @@ static void text_servers(const struct options *options, const struct traffic_rep
     const struct reading *from = &report->from, *to = &report->to;
     double cpu = to->servers_cpu - from->servers_cpu, seconds = print_seconds(from, to);
     if (options->gauge.count == 0) return;
-    printf("%-12s CPU %.2f s (%.0f %% of a processor), %.3f s per million deliveries; RSS %.1f MiB, %.1f MiB "
+    printf("%-12s CPU %.2f s (%.0f %% of a core), %.3f s per million deliveries; RSS %.1f MiB, %.1f MiB "
            "before\n",
            "servers", cpu, 100 * print_ratio(cpu, seconds), print_ratio(cpu, (double)report->measured / 1e6),
            PRINT_MIB(to->servers_rss), PRINT_MIB(report->before.servers_rss));
@@ -106,7 +106,7 @@ void report_traffic(const struct options *options, const struct crowd *crowd,
            (unsigned long long)report->lost, (unsigned long long)report->doubled,
            (unsigned long long)report->out_of_order, (unsigned long long)report->garbled);
     if (options->rooms > 0)
-        printf("%-12s %u; %llu heard in the wrong one\n", "rooms", options->rooms,
+        printf("%-12s %u; %llu delivered to the wrong room\n", "rooms", options->rooms,
                (unsigned long long)report->wrong_room);
     printf("%-12s %.0f deliveries/s, %.1f published/s, over %.2f s\n", "rate",
            print_ratio((double)report->measured, seconds),
@@ -114,9 +114,9 @@ void report_traffic(const struct options *options, const struct crowd *crowd,
     print_latency("latency", &report->latency);
     text_servers(options, report);
     if (options->rate > 0) print_latency("sent late", &report->tardy);
-    printf("%-12s CPU %.0f %% of a processor\n", "generator", 100 * print_own(from, to));
+    printf("%-12s CPU %.0f %% of a core\n", "generator", 100 * print_own(from, to));
     if (print_own(from, to) > 0.9)
-        printf("%-12s the generator was busy: deliveries/s may be its own limit, CPU per million is not\n",
+        printf("%-12s the generator was saturated and may limit deliveries/s; CPU per million is valid\n",
                "");
     print_disturbance(from, to);
 }
@@ -146,9 +146,9 @@ void report_idle(const struct options *options, const struct crowd *crowd, const
     text_places(crowd);
     printf("%-12s %.2f s until all were logged in; then %.2f s idle\n", "time", login, stayed);
     if (options->gauge.count > 0) {
-        printf("%-12s RSS %.1f MiB, %.1f MiB before: %.0f bytes a connection\n", "servers",
+        printf("%-12s RSS %.1f MiB, %.1f MiB before: %.0f bytes per connection\n", "servers",
                PRINT_MIB(report->after.servers_rss), PRINT_MIB(report->before.servers_rss), each);
-        printf("%-12s CPU %.2f %% of a processor while idle\n", "", 100 * print_ratio(cpu, stayed));
+        printf("%-12s CPU %.2f %% of a core while idle\n", "", 100 * print_ratio(cpu, stayed));
     }
     print_disturbance(&report->before, &report->after);
 }
@@ -170,11 +170,10 @@ void report_storm(const struct options *options, const struct crowd *crowd, cons
         return;
     }
     text_places(crowd);
-    printf("%-12s %.3f s until all were logged in for good: %.0f logins/s\n", "time", seconds,
+    printf("%-12s %.3f s until all were logged in: %.0f logins/s\n", "time", seconds,
            print_ratio((double)crowd->in, seconds));
-    print_latency("a client's", &report->latency);
+    print_latency("per client", &report->latency);
     if (options->gauge.count > 0) printf("%-12s CPU %.2f s\n", "servers", cpu);
-    printf("%-12s CPU %.0f %% of a processor\n", "generator",
-           100 * print_own(&report->before, &report->after));
+    printf("%-12s CPU %.0f %% of a core\n", "generator", 100 * print_own(&report->before, &report->after));
     print_disturbance(&report->before, &report->after);
 }

@@ -136,7 +136,7 @@ static void put_note(struct traffic *traffic, struct publisher *publisher, const
     size_t at = out->len;
     if (buf_append_str(out, buf_str(&publisher->frame)) != 0) {
         traffic->crowd->failed = true;
-        err_set(&traffic->crowd->err, ERR_MEMORY, "memory is out");
+        err_set(&traffic->crowd->err, ERR_MEMORY, "out of memory");
         return;
     }
     note_fill(out->data + at + publisher->fields, note);
@@ -156,7 +156,7 @@ static void publish_one(struct traffic *traffic, uint32_t index, uint64_t due_ns
     struct publisher *publisher = &traffic->publishers[index];
     if (publisher->published == PROBE) {
         traffic->crowd->failed = true;
-        err_set(&traffic->crowd->err, ERR_LIMIT, "a publisher can send %u Notes and no more", PROBE);
+        err_set(&traffic->crowd->err, ERR_LIMIT, "a publisher can send at most %u messages", PROBE);
         return;
     }
     put_note(traffic, publisher, &(struct note){index, publisher->published, due_ns});
@@ -207,7 +207,7 @@ static int probe(struct traffic *traffic, uint32_t index, struct err *err) {
     while (traffic->probed_count < wanted && !crowd->failed) {
         uint64_t now = gauge_now_ns();
         if (now >= end_ns)
-            return err_set(err, ERR_SYSTEM, "only %u of %u clients hear client %u: are the servers linked?",
+            return err_set(err, ERR_SYSTEM, "only %u of %u clients receive from client %u; check the links",
                            traffic->probed_count, wanted, publisher->member->index);
         if (now >= next_ns) {
             put_note(traffic, publisher, &(struct note){PROBE, index, 0});
@@ -304,7 +304,7 @@ static void choose_publishers(struct traffic *traffic) {
 static int frame_notes(struct traffic *traffic, size_t size, struct err *err) {
     const struct dialect *dialect = traffic->options->dialect;
     if (size < traffic->form.least || size > UINT32_MAX)
-        return err_set(err, ERR_INVALID, "--size must be %zu or more, --wire what the protocol adds to it",
+        return err_set(err, ERR_INVALID, "--size must be at least %zu, and --wire that plus the overhead",
                        traffic->form.least);
     traffic->size = size;
     traffic->frame = 0;
@@ -316,7 +316,7 @@ static int frame_notes(struct traffic *traffic, size_t size, struct err *err) {
         if (dialect->before(frame, &greeter, size) != 0 ||
             note_write(&traffic->form, size, frame, &publisher->fields) != 0 ||
             buf_append_text(frame, dialect->after) != 0)
-            return err_set(err, ERR_MEMORY, "memory is out");
+            return err_set(err, ERR_MEMORY, "out of memory");
         if (dialect->path != NULL) publisher->fields += websocket_wrap(frame, 0);
     }
     return 0;
@@ -349,7 +349,7 @@ static int traffic_open(struct traffic *traffic, struct err *err) {
     }
     return frame_notes(traffic, options->size, err);
 memory:
-    return err_set(err, ERR_MEMORY, "memory is out");
+    return err_set(err, ERR_MEMORY, "out of memory");
 }
 
 static void traffic_close(struct traffic *traffic) {

@@ -247,7 +247,7 @@ def test_every_fault_is_found_and_counted_in_every_dialect(fake, fault, counts):
     report, said = run_faulty(server, 1, dialect=server.dialect)
     wrong = {"lost": 0, "doubled": 0, "out_of_order": 0, "garbled": 0} | counts
     assert {name: report["deliveries"][name] for name in wrong} == wrong
-    assert "not every delivery was as it should be" in said
+    assert "some deliveries failed verification" in said
 
 
 def test_who_is_refused_says_so(fake):

@@ -300,12 +300,12 @@ def test_a_wrong_secret_is_wrong_and_says_so(start, tmp_path):
     ("lookup", ["--seconds", "long"], "--seconds must be a number"),
     ("guess", [], "--work must be fill, lookup, create, login or search"),
     ("lookup", ["--manner", "rude"], "--manner must be herald, stream"),
-    ("login", [], "--manner herald does not do that"),
-    ("lookup", ["--manner", "stream"], "--manner stream does not do that"),
+    ("login", [], "--manner herald does not support this --work"),
+    ("lookup", ["--manner", "stream"], "--manner stream does not support this --work"),
     ("login", ["--manner", "stream"], "--login FILE"),
     ("login", ["--manner", "stream", "--login", "x", "--depth", "2"], "--depth must be 1"),
-    ("create", ["--manner", "redis", "--password", "x"], "--password must be left out"),
-    ("search", ["--begins", "k m"], "--begins must be small letters"),
+    ("create", ["--manner", "redis", "--password", "x"], "--password must be omitted"),
+    ("search", ["--begins", "k m"], "--begins must be at most 31 lower-case letters"),
     ("lookup", ["--nonsense"], "--help"),
 ])
 def test_wrong_options_are_told(work, words, what):

@@ -261,7 +261,7 @@ def test_every_fault_is_found_and_counted(faulty, fault, counts):
     wrong = {"lost": 0, "doubled": 0, "out_of_order": 0, "garbled": 0} | counts
     assert {name: found[name] for name in wrong} == wrong
     assert found["expected"] == report["published"] * 3 == found["seen"] + found["lost"]
-    assert "not every delivery was as it should be" in said
+    assert "some deliveries failed verification" in said
 
 
 class Rooms(Faulty):
@@ -327,7 +327,7 @@ def test_a_client_is_not_redirected_for_ever(faulty):
     server = faulty("redirects for ever")
     report, said = load([server], clients=1, deadline=1, status=1)
     assert not report
-    assert "redirected once more after 5 times" in said
+    assert "redirected more than 5 times" in said
     assert server.logins == 6
 
 
@@ -376,5 +376,5 @@ def test_a_wrong_secret_is_a_failure_that_says_so(start, tmp_path):
 def test_servers_that_are_not_linked_are_noticed(start):
     servers = [start(log_level="info"), start(log_level="info")]
     _, said = load(servers, clients=4, deadline=1, status=1)
-    assert "only 2 of 4 clients hear client 0" in said
+    assert "only 2 of 4 clients receive from client 0" in said
     eventually(lambda: all(server.running() for server in servers), "servers that go on")
