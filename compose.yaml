@@ -1,11 +1,12 @@
-# Three members of one cluster, each in a container of its own, from this checkout:
+# Runs a cluster of three nodes, each in its own container, built from this checkout:
 #
-#     docker compose up              or: podman-compose up; the first time it builds Herald, which takes some minutes
+#     docker compose up              # or podman-compose up; the first run builds Herald, which takes a few minutes
 #     herald cluster status --server https://127.0.0.1:3781
 #
-# In a browser: https://127.0.0.1:3781, 3791 or 3801. It warns first, for nobody vouches for the certificate.
-# Any of them may be killed, and all may be stopped; they are found by name, whatever their addresses are then. `docker compose
-# down` keeps the accounts, `down --volumes` does not. In docs/installation.md is how a container is run for good.
+# The web UI is at https://127.0.0.1:3781, or on port 3791 or 3801. Browsers warn about the self-signed certificate.
+# You can kill any one container or stop them all: the nodes find each other by name, even if their addresses change.
+# `docker compose down` keeps the accounts, and `docker compose down --volumes` deletes them.
+# To run a container in production, see docs/installation.md.
 name: herald
 x-member: &member
   image: herald

@@ -1,8 +1,8 @@
-"""Members of a cluster on this machine (scripts/cluster).
+"""Runs the nodes of a test cluster on this machine. Called by scripts/cluster.
 
-Member N has the folder build/cluster/N: its data, its log and its process id. It serves the stream on port
-CLUSTER_PORT + 10 N (3800), HTTP on the next one, and the members on the three after that. HERALDD names another
-program than build/heraldd, HERALD_ETCD another etcd than the one in the path.
+Node N keeps its data, log and process ID in build/cluster/N. It serves the TCP protocol on port CLUSTER_PORT + 10 N
+(CLUSTER_PORT defaults to 3800) and HTTP on the next port, and uses the three ports after that for cluster traffic.
+HERALDD overrides the path of build/heraldd, and HERALD_ETCD overrides the etcd found in PATH.
 """
 
 import argparse
@@ -26,7 +26,7 @@ PATIENCE = 60.0
 
 
 class Member:
-    """One of them, running or not."""
+    """A node of the cluster, whether or not it is running."""
 
     def __init__(self, number: int) -> None:
         self.number = number
@@ -42,7 +42,7 @@ class Member:
         return f"http://127.0.0.1:{self.port + 1}"
 
     def pid(self) -> int:
-        """0: it is not running."""
+        """Returns the node's process ID, or 0 if it is not running."""
         try:
             pid = int((self.folder / "pid").read_text(encoding="utf-8"))
             command = pathlib.Path(f"/proc/{pid}/cmdline").read_bytes().split(b"\0")
@@ -51,7 +51,7 @@ class Member:
         return pid if str(self.data).encode() in command else 0
 
     def start(self, *how: str) -> None:
-        """how: it founds, joins, or comes back by itself."""
+        """Starts the node. `how` holds the options to bootstrap or join a cluster, and is empty for a restart."""
         self.folder.mkdir(parents=True, exist_ok=True)
         command = [str(HERALDD), "--data", str(self.data), "--listen", f"127.0.0.1:{self.port}", *how]
         if etcd():
@@ -60,10 +60,10 @@ class Member:
             process = subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=log, stderr=log, start_new_session=True)
         (self.folder / "pid").write_text(str(process.pid), encoding="utf-8")
         while not self.pid() and process.poll() is None:
-            time.sleep(0.001)  # it has begun, and the kernel does not show its words yet
+            time.sleep(0.001)  # the process exists, but /proc does not show its command line yet
 
     def ask(self, path: str) -> Any:
-        """What the API answers; None: nothing, or no success."""
+        """Returns the JSON response to a GET request, or None if the request fails."""
         try:
             with urllib.request.urlopen(self.http + path, timeout=2) as answer:
                 return json.loads(answer.read() or b"null")
@@ -71,18 +71,18 @@ class Member:
             return None
 
     def is_out(self) -> bool:
-        """It was taken out, and does not come back."""
+        """Returns whether the node has left the cluster or was removed from it."""
         return (self.data / "cluster" / "left.json").exists()
 
     def await_ready(self) -> None:
-        """Until it serves, or has given up."""
+        """Waits until the node is ready or finds that it was removed. Exits if the node dies or times out."""
         end = time.monotonic() + PATIENCE
         while self.ask("/health/ready") is None and not self.is_out():
             if not self.pid():
                 words = (self.folder / "log").read_text(encoding="utf-8", errors="replace").splitlines()[-5:]
-                sys.exit(f"member {self.number} has ended; its last words:\n  " + "\n  ".join(words))
+                sys.exit(f"node {self.number} exited; the end of its log is:\n  " + "\n  ".join(words))
             if time.monotonic() > end:
-                sys.exit(f"member {self.number} is not ready after {PATIENCE:.0f} s; its log: {self.folder / 'log'}")
+                sys.exit(f"node {self.number} is not ready after {PATIENCE:.0f} s; see {self.folder / 'log'}")
             time.sleep(0.02)
 
 
@@ -95,7 +95,7 @@ def report(text: str) -> None:
 
 
 def etcd() -> str:
-    """The program to name, when the path has none."""
+    """Returns the path to pass as --etcd, or an empty string if the etcd in PATH is to be used."""
     given = os.environ.get("HERALD_ETCD", "")
     if given or shutil.which("etcd"):
         return given
@@ -106,13 +106,13 @@ def etcd() -> str:
 
 
 def members() -> list[Member]:
-    """Those that were made, in their order."""
+    """Returns all nodes that have a directory, sorted by number."""
     numbers = sorted(int(path.name) for path in HOME.glob("*") if path.name.isdigit())
     return [Member(number) for number in numbers]
 
 
 def herald(*words: str) -> subprocess.CompletedProcess[str]:
-    """What the command beside heraldd says."""
+    """Runs the herald command from the directory of heraldd, and captures its output."""
     return subprocess.run([str(HERALDD.with_name("herald")), *words], text=True, capture_output=True, check=False)
 
 
@@ -122,7 +122,7 @@ def keep(path: pathlib.Path, secret: str) -> None:
 
 
 def join(member: Member) -> None:
-    """Lets it in, with a token that another one makes."""
+    """Starts a new node with a join token that a running node creates."""
     token, admin = HOME / "token", HOME / "admin"
     for other in members():
         if other.number == member.number or not other.pid():
@@ -134,29 +134,29 @@ def join(member: Member) -> None:
             keep(token, made.stdout)
             member.start("--cluster", f"127.0.0.1:{member.port + 2}", "--join-file", str(token))
             return
-    sys.exit("no member that is running makes a join token; see scripts/cluster status")
+    sys.exit("no running node could create a join token; check scripts/cluster status")
 
 
 def let_in(member: Member) -> None:
     join(member)
     member.await_ready()
-    report(f"member {member.number} serves at {member.http}")
+    report(f"node {member.number} is ready at {member.http}")
 
 
 def up(count: int, data: str) -> None:
     if count < 1:
-        sys.exit("a cluster has at least one member")
+        sys.exit("a cluster needs at least one node")
     if members():
-        sys.exit("there is a cluster already: scripts/cluster heal starts it again, scripts/cluster down removes it")
+        sys.exit("a cluster already exists; restart it with scripts/cluster heal, or delete it with scripts/cluster down")
     first = Member(1)
     if data:
         shutil.copytree(data, first.data, ignore=shutil.ignore_patterns("lock", "*.sock"))
     first.start("--cluster", f"127.0.0.1:{first.port + 2}")
     first.await_ready()
-    others = [Member(number) for number in range(2, min(count, 3) + 1)]  # as many as the first token lets in
+    others = [Member(number) for number in range(2, min(count, 3) + 1)]  # the first token admits two nodes
     for member in others:
         member.start("--cluster", f"127.0.0.1:{member.port + 2}", "--join-file", str(first.data / "cluster.token"))
-        await_named(first, member)  # the cluster names them as they come
+        await_named(first, member)  # nodes are named in the order in which they join
     for member in others:
         member.await_ready()
     await_voters(first)
@@ -166,7 +166,7 @@ def up(count: int, data: str) -> None:
 
 
 def names(member: Member) -> list[str]:
-    """Of the members that it knows."""
+    """Returns the names of the nodes that this node knows."""
     return [one["name"] for one in (member.ask("/v1/cluster") or {}).get("members", [])]
 
 
@@ -177,7 +177,7 @@ def await_named(first: Member, member: Member) -> None:
 
 
 def await_voters(member: Member) -> None:
-    """Until the loss of one member is survived: three decide, when there are so many."""
+    """Waits until the cluster has three voters, or one voter if it has fewer than three nodes."""
     end = time.monotonic() + PATIENCE
     while True:
         there = (member.ask("/v1/cluster") or {}).get("members", [])
@@ -185,15 +185,15 @@ def await_voters(member: Member) -> None:
         if decide == (3 if len(members()) >= 3 else 1):
             return
         if time.monotonic() > end:
-            sys.exit(f"{decide} of {len(there)} members decide after {PATIENCE:.0f} s; see scripts/cluster status")
+            sys.exit(f"only {decide} of {len(there)} nodes are voters after {PATIENCE:.0f} s; check scripts/cluster status")
         time.sleep(0.02)
 
 
 def tell() -> None:
-    """How to talk to them."""
+    """Prints the nodes' addresses and some commands to try."""
     servers = ",".join(member.http for member in members())
     report(f"""
-{len(members())} members serve, each everything: accounts that one has made are at all of them. Open any in a browser, or:
+The {len(members())}-node cluster is ready. All nodes share the same accounts. Open any of these URLs in a browser, or try:
 
     export HERALD_SERVERS={servers}
     build/herald create alice --password wonder
@@ -206,10 +206,10 @@ def tell() -> None:
 
 def add() -> None:
     if not members():
-        sys.exit("there is no cluster yet: scripts/cluster up")
+        sys.exit("no cluster exists; create one with scripts/cluster up")
     known = next((found for found in map(names, members()) if found), [member.folder.name for member in members()])
     new = Member(next(number for number in range(1, len(known) + 2) if f"s{number}" not in known))
-    if new.is_out():  # who had that number
+    if new.is_out():  # a removed node had this number, so delete its data
         await_end([new.pid()] if new.pid() else [])
         shutil.rmtree(new.folder)
     let_in(new)
@@ -218,7 +218,7 @@ def add() -> None:
 def status() -> None:
     for member in members():
         pid = member.pid()
-        report(f"member {member.number}: {member.http}, {f'process {pid}' if pid else 'not running'}")
+        report(f"node {member.number}: {member.http}, {f'process {pid}' if pid else 'not running'}")
     for member in members():
         if member.pid():
             said = herald("cluster", "status", "--server", member.http)
@@ -230,10 +230,10 @@ def status() -> None:
 def kill(number: int) -> None:
     pid = Member(number).pid()
     if not pid:
-        sys.exit(f"member {number} is not running")
+        sys.exit(f"node {number} is not running")
     os.kill(pid, signal.SIGKILL)
     await_end([pid])
-    report(f"member {number} is dead; scripts/cluster heal starts it again")
+    report(f"node {number} was killed; restart it with scripts/cluster heal")
 
 
 def heal() -> None:
@@ -242,14 +242,14 @@ def heal() -> None:
         member.start()
     for member in away:
         member.await_ready()
-        report(f"member {member.number} {'was taken out meanwhile' if member.is_out() else 'is back'}")
+        report(f"node {member.number} {'was removed from the cluster' if member.is_out() else 'was restarted'}")
 
 
 def await_end(pids: list[int]) -> None:
     end = time.monotonic() + PATIENCE
     while any(pathlib.Path(f"/proc/{pid}/exe").exists() for pid in pids):
         if time.monotonic() > end:
-            sys.exit(f"they do not end: {pids}")
+            sys.exit(f"these processes did not exit within {PATIENCE:.0f} s: {pids}")
         time.sleep(0.01)
 
 
@@ -262,16 +262,16 @@ def down() -> None:
 
 
 def main() -> None:
-    parser = argparse.ArgumentParser(prog="scripts/cluster", description="a cluster to play with, on this machine")
+    parser = argparse.ArgumentParser(prog="scripts/cluster", description="run a test cluster on this machine")
     commands = parser.add_subparsers(dest="command", required=True, metavar="COMMAND")
-    begin = commands.add_parser("up", help="start a new one")
-    begin.add_argument("count", nargs="?", type=int, default=3, metavar="N", help="so many members (3)")
-    begin.add_argument("--data", default="", metavar="DIR", help="with the accounts of this data directory, which is copied")
-    commands.add_parser("add", help="one more member")
-    commands.add_parser("status", help="who is there")
-    commands.add_parser("kill", help="a member dies, by SIGKILL").add_argument("number", type=int, metavar="N")
-    commands.add_parser("heal", help="start again who is not running")
-    commands.add_parser("down", help="stop all, and remove what they had")
+    begin = commands.add_parser("up", help="create and start a cluster")
+    begin.add_argument("count", nargs="?", type=int, default=3, metavar="N", help="number of nodes (default 3)")
+    begin.add_argument("--data", default="", metavar="DIR", help="start with a copy of the accounts in this data directory")
+    commands.add_parser("add", help="add a node")
+    commands.add_parser("status", help="show the state of each node")
+    commands.add_parser("kill", help="kill node N with SIGKILL").add_argument("number", type=int, metavar="N")
+    commands.add_parser("heal", help="restart the nodes that are not running")
+    commands.add_parser("down", help="stop all nodes and delete their data")
     words = vars(parser.parse_args())
     commands_of: dict[str, Callable[..., None]] = {"up": up, "add": add, "status": status, "kill": kill, "heal": heal,
                                                    "down": down}

@@ -1,4 +1,4 @@
-"""scripts/cluster, as README and docs/cluster.md have it typed: its Python part, for the shell's builds everything."""
+"""Tests scripts/cluster as README and docs/cluster.md use it. Runs scripts/cluster.py directly, to skip the build."""
 
 import json
 import os
@@ -16,12 +16,12 @@ from herald_harness.server import reserve_ports
 ROOT = Path(__file__).resolve().parents[2]
 
 pytestmark = pytest.mark.skipif(not (os.environ.get("HERALD_ETCD") or shutil.which("etcd")),
-                                reason="there is no etcd: tests/house/etcd.py fetches one")
+                                reason="etcd is not installed (tests/house/etcd.py fetches it)")
 
 
 @pytest.fixture
 def play(tmp_path):
-    """Runs one of its commands. What runs at the end is stopped by it, too."""
+    """Yields a function that runs a command of the script. Stops the cluster after the test."""
     environment = os.environ | {"CLUSTER_FOLDER": str(tmp_path / "cluster"), "CLUSTER_PORT": str(reserve_ports(60)),
                                 "HERALDD": str(binary())}
 
@@ -37,22 +37,22 @@ def play(tmp_path):
 
 
 def test_a_member_is_killed_and_the_others_go_on(play, tmp_path):
-    assert "there is no cluster yet" in play("add", status=1)
+    assert "no cluster exists" in play("add", status=1)
     said = play("up", "3")
     servers = re.search(r"HERALD_SERVERS=(\S+)", said)[1]
     assert herald_run(tmp_path, "create", "alice", "--password", "wonder", HERALD_SERVERS=servers).returncode == DONE
-    assert "there is a cluster already" in play("up", status=1)
-    assert "member 1 is dead" in play("kill", "1")
+    assert "a cluster already exists" in play("up", status=1)
+    assert "node 1 was killed" in play("kill", "1")
     assert "not running" in play("kill", "1", status=1)
     assert herald_run(tmp_path, "lookup", "alice", HERALD_SERVERS=servers).returncode == DONE
     assert herald_run(tmp_path, "create", "bob", HERALD_SERVERS=servers).returncode == DONE
-    assert re.search("member 1: .* not running", play("status"))
-    eventually(lambda: re.search(r"s1 +away", play("status")), "the others have noticed")
-    assert "member 1 is back" in play("heal")
+    assert re.search("node 1: .* not running", play("status"))
+    eventually(lambda: re.search(r"s1 +away", play("status")), "the other nodes report s1 as offline")
+    assert "node 1 was restarted" in play("heal")
     first = servers.split(",")[0]
     assert herald_run(tmp_path, "lookup", "bob", HERALD_SERVERS=first).returncode == DONE
     said = play("add")
-    assert "member 4 serves at" in said
+    assert "node 4 is ready at" in said
     assert herald_run(tmp_path, "lookup", "bob", HERALD_SERVERS=said.split()[-1]).returncode == DONE
 
 
@@ -68,18 +68,18 @@ def test_its_numbers_are_the_names_of_the_cluster(play, tmp_path):
         token = herald_run(tmp_path, "admin", "token", "add", "test", "--data", data).stdout.split()[-1]
         done = herald_run(tmp_path, "cluster", "remove", name, HERALD_SERVERS=servers[0], HERALD_TOKEN=token)
         assert done.returncode == DONE, done.stderr
-        eventually(lambda: name not in names(), f"{name} is no member any more")
+        eventually(lambda: name not in names(), f"{name} has left the cluster")
     assert names() == {f"s{number}": server.removeprefix("http://") for number, server in enumerate(servers, 1)}
     play("kill", "2")
     remove("s2")
-    assert "member 2 was taken out meanwhile" in play("heal")
+    assert "node 2 was removed from the cluster" in play("heal")
     assert play("heal") == ""
-    assert "member 2 serves at" in play("add")
+    assert "node 2 is ready at" in play("add")
 
 
 def test_more_members_than_the_first_token_lets_in(play):
-    assert "at least one member" in play("up", "0", status=1)
-    assert "4 members serve" in play("up", "4")
+    assert "at least one node" in play("up", "0", status=1)
+    assert "The 4-node cluster is ready" in play("up", "4")
     assert play("status").count("process ") == 4
 
 
