@@ -1,31 +1,37 @@
-"""docs/protocol.md, held against the program and its source.
+"""Checks docs/client-protocol.md, docs/server-protocol.md and docs/federation.md against the program and its source.
 
-A capture of protocol.md is played: its lines to heraldd are sent, its lines from heraldd must come, word for word.
+Each capture (example exchange) is replayed: the test sends the lines to heraldd, and the responses must match exactly.
 
     <!-- capture: NAME option=value -->
     ```text
-    alice   ──► {"command":"LOGIN", ...}      to heraldd; whoever is new, or was closed, connects first
+    alice   ──► {"command":"LOGIN", ...}      sent to heraldd; a new or closed connection connects first
     alice   ◄── {"command":"LOGIN_SUCCESS"}   the next line from heraldd
-    alice   ◄── (closed)                      heraldd closes
-    alice   ──► (closes)                      alice does
-            (a second passes)                 words for the reader
+    alice   ◄── (closed)                      heraldd closes the connection
+    alice   ──► (closes)                      alice closes the connection
+            (a second passes)                 a remark for the reader
     ```
 
-`parent` is a server that heraldd is told to connect to. 3780 stands for the port of the server under test,
-<server secret> for its secret; other words in <> for what it makes by itself, the same wherever they stand.
-Announces that a capture does not show may come in between; nothing else may, and nothing after its end."""
+`parent` is a server that heraldd is configured to connect to. 3780 stands for the port of the server under test, and
+<server secret> for its secret. Other words in <> stand for generated values, which must be the same at each use.
+Inside a string, ... matches any text. Announcements that a capture omits may arrive between its lines. No other line
+may arrive during the capture or after its end."""
 
 import dataclasses
 import json
+import os
 import re
+import shlex
+import subprocess
 from pathlib import Path
 
 import pytest
-from herald_harness import Connection, Deadline, run
+from herald_harness import Connection, Deadline, binary, run
 from herald_harness.connection import TO_CLIENT
 
 ROOT = Path(__file__).resolve().parents[2]
-PROTOCOL = (ROOT / "docs" / "protocol.md").read_text()
+PAGES = {name: (ROOT / "docs" / name).read_text() for name in ("client-protocol.md", "server-protocol.md")}
+CLIENT, SERVER = PAGES.values()
+PROTOCOL = CLIENT + SERVER
 MESSAGE_H = "".join((ROOT / "src" / "wire" / name).read_text() for name in ("message.h", "activity.h", "room.h"))
 MESSAGE_C = (ROOT / "src" / "wire" / "message.c").read_text()
 WRITERS = "".join((ROOT / "src" / "wire" / name).read_text() for name in ("message_write.c", "activity.c", "room.c"))
@@ -40,7 +46,7 @@ PLACEHOLDER = re.compile(r"<([a-z ]+)>")
 class Capture:
     name: str
     options: dict
-    steps: list  # (who, whether it goes to heraldd, line)
+    steps: list  # (connection name, whether the line is sent to heraldd, line)
 
 
 def captures():
@@ -54,20 +60,25 @@ def captures():
     return found
 
 
+def with_wildcards(text):
+    """Returns a pattern for the text, in which ... matches any characters up to the end of the JSON string."""
+    return r'(?:[^"\\]|\\.)*'.join(map(re.escape, text.split("...")))
+
+
 class Replay:
-    """A capture against a server. up: the listening peer that `parent` is."""
+    """Replays a capture against a server. `up` is the listening peer that plays `parent`."""
 
     def __init__(self, server, up):
         self.server = server
         self.up = up
         self.known = {"server secret": server.secret, "three tabs": "\t\t\t"}  # what placeholders stand for
         self.open = {}                                 # by name: the connection
-        self.kept = {}                                 # by name: lines that came before they were awaited
-        self.links = set()                             # names of those that are servers
+        self.kept = {}                                 # by name: lines that arrived before they were expected
+        self.links = set()                             # names of the connections that are server links
         self.round_trips = 0
 
     def here(self, text):
-        """With the port and the placeholders of this server, as far as they are known."""
+        """Substitutes this server's port and the placeholders that are already known."""
         text = re.sub(r"\b3780\b", str(self.server.port), text)
         return PLACEHOLDER.sub(lambda match: self.known.get(match[1], match[0]), text)
 
@@ -86,7 +97,7 @@ class Replay:
         self.links.discard(name)
 
     def next_line(self, name, deadline):
-        """None when heraldd has closed."""
+        """Returns None if heraldd has closed the connection."""
         if self.kept[name]:
             return self.kept[name].pop(0)
         while (line := self.open[name].receive_line(deadline.left())) is not None:
@@ -108,21 +119,21 @@ class Replay:
             self.links.add(name)
 
     def round_trip(self, name):
-        """What this server has said has been dealt with, before others go on."""
+        """Waits until heraldd has processed everything sent on this link."""
         self.round_trips += 1
         mark = f"sync-{self.round_trips}-{name}"
         self.open[name].send({"command": "LOCK_REQUEST", "username": mark, "secret": mark})
         deadline = Deadline()
         while True:
             line = self.open[name].receive_line(deadline.left())
-            assert line is not None and not deadline.passed(), f"{name}: closed, or nothing but announces"
+            assert line is not None and not deadline.passed(), f"{name}: closed, or nothing but announcements"
             if b"LOCK_ALLOWED" in line and mark.encode() in line:
                 return
             if b'"username":"sync-' not in line:
                 self.kept[name].append(line.decode())
 
     def expect(self, name, text):
-        """Announces are passed over unless one is awaited and this is it."""
+        """Reads the expected line, skipping announcements that do not match it."""
         self.connect(name)
         deadline, passed = Deadline(), []
         while True:
@@ -135,18 +146,18 @@ class Replay:
             passed.append(str(line))
             announce = line is not None and '"command":"SERVER_ANNOUNCE"' in line
             assert announce and not deadline.passed(), \
-                f"{name} awaits\n    {self.here(text)}\nand hears\n    " + "\n    ".join(passed)
+                f"{name} expected\n    {self.here(text)}\nbut received\n    " + "\n    ".join(passed)
 
     def fits(self, line, text):
         parts = PLACEHOLDER.split(self.here(text))  # text, placeholder, text, ...
-        pattern = "".join(r"([\w-]+)" if at % 2 else re.escape(part) for at, part in enumerate(parts))
+        pattern = "".join(r"([\w-]+)" if at % 2 else with_wildcards(part) for at, part in enumerate(parts))
         match = re.fullmatch(pattern, line)
         if match:
             self.known.update(zip(parts[1::2], match.groups()))
         return match is not None
 
     def nothing_more(self, name):
-        """Whoever is still connected is so, and has heard all that the capture shows."""
+        """Checks that the connection is still open and has received nothing beyond the capture."""
         if name in self.links:
             self.round_trip(name)
             rest = [line for line in self.kept[name] if '"SERVER_ANNOUNCE"' not in line]
@@ -154,7 +165,7 @@ class Replay:
             self.open[name].send({"command": "?"})
             *rest, last = self.open[name].read_to_close() or [None]
             assert last is not None and b'"unknown command"' in last, f"{name} was closed: the capture does not say so"
-        assert not rest, f"{name} hears more than the capture shows: {rest}"
+        assert not rest, f"{name} received more than the capture shows: {rest}"
 
     def play(self, steps):
         for at, (name, to_heraldd, text) in enumerate(steps):
@@ -178,7 +189,7 @@ def test_a_capture_is_what_happens(start, parent, capture):
     up = parent() if any(name == "parent" for name, _, _ in capture.steps) else None
     options = {"announce_interval": "5s", **capture.options}
     server = start(parent=up, **options) if up else start(**options)
-    start.keep(replay := Replay(server, up)).play(capture.steps)
+    start.keep(Replay(server, up)).play(capture.steps)
     assert capture.steps
 
 
@@ -190,23 +201,27 @@ def test_there_are_captures_and_every_block_of_exchanges_is_one():
 # --- messages ---------------------------------------------------------------------------------------------------
 
 
-COMMANDS = dict(re.findall(r"X\((\w+), (\w+)\)", MESSAGE_H))  # name: who may send it
+COMMANDS = dict(re.findall(r"X\((\w+), (\w+)\)", MESSAGE_H))  # command: the side that may send it
 TYPES = {"TEXT": "string", "PORT": "port", "LOAD": "load", "VERSION": "whole number", "OBJECT": "object",
          "OBJECT_OR_TEXT": "object or a string that holds one", "ORIGIN": "string", "SEQUENCE": "whole number",
          "GREETING": "object", "HINTS": "array", "RUNS": "array", "FLAG": "boolean", "NAME": "array", "MISSED": "array"}
 
 
-def section(title, text=PROTOCOL):
-    """What stands under a heading, up to the next one of its level or above."""
+def section(title, text):
+    """Returns the text under a heading, up to the next heading of the same or a higher level."""
     match = re.search(rf"(?ms)^(#+) {re.escape(title)}\n(.*?)(?=^##? |^\1 |\Z)", text)
     assert match, f"there is no section {title!r}"
     return match[2]
 
 
 def described(command):
-    """{field: (type, needed)} of a command's table; `a.b` and `a[].b` are members of a."""
-    return {field: (kind, needed) for field, kind, needed in
-            re.findall(r"(?m)^\| `([\w.\[\]]+)` \| ([\w ]*?) \| (yes|no|) ?\|", section(command))}
+    """Returns {field: (type, required)} from a command's tables on both pages. `a.b` and `a[].b` are fields of `a`."""
+    tables = [section(command, page) for page in PAGES.values() if f"\n### {command}\n" in page]
+    assert tables, f"{command} is on neither page"
+    fields = {}
+    for field, *value in re.findall(r"(?m)^\| `([\w.\[\]]+)` \| ([\w ]*?) \| (yes|no|) ?\|", "".join(tables)):
+        assert fields.setdefault(field, tuple(value)) == tuple(value), f"the pages disagree about {command}.{field}"
+    return fields
 
 
 def decoded():
@@ -219,7 +234,7 @@ def decoded():
 
 
 def written():
-    """What the encoders write: {function: (its commands, its members)}."""
+    """Returns what the encoders write: {function: (commands, fields)}."""
     bodies = dict(re.findall(r"(?ms)^(?:static )?\w+ (\w+)\([^{;]*\{\n(.*?)^\}", WRITERS))
     found = {}
     for name in re.findall(r"(?m)^int (message_write_\w+|room_write_\w+|activity_encode|activity_envelope)\(", MESSAGE_H):
@@ -237,7 +252,7 @@ def written():
 
 
 def test_the_source_is_read_rightly():
-    """Or the next tests prove nothing."""
+    """The following tests would prove nothing if the source were parsed wrongly."""
     assert len(COMMANDS) == MESSAGE_H.split("#define COMMANDS(X)")[1].split("enum command")[0].count("X(")
     assert set(decoded()) == set(COMMANDS) - {"LOGOUT"}
     assert decoded()["LOGIN"] == {"username": ("string", "yes"), "secret": ("string", "no"), "since": ("string", "no")}
@@ -256,7 +271,7 @@ def test_a_command_is_described_with_the_fields_that_are_read(command):
 
 
 def test_every_field_that_is_written_is_described():
-    """Which command may bear it the test before this one knows: an encoder may serve several."""
+    """One encoder may serve several commands. The previous test checks which command has each field."""
     for function, (commands, members) in written().items():
         names = {re.split(r"[.\]]", name)[-1] for command in commands for name in described(command)}
         names |= {name.split(".")[-1] for name in names}
@@ -264,19 +279,21 @@ def test_every_field_that_is_written_is_described():
     assert "activity.authenticated_user" in described("ACTIVITY_BROADCAST")
 
 
-def test_who_may_send_a_command_is_said():
+def test_the_direction_of_every_command_is_documented():
     rows = {command: [bool(cell.strip()) for cell in cells.split("|")] for command, cells in
-            re.findall(r"(?m)^\| \[`(\w+)`\]\(#\w+\) \|(.*)\|$", section("The messages").split("\n### ")[0])}
+            re.findall(r"(?m)^\| \[`(\w+)`\]\([\w.-]*#\w+\) \|(.*)\|$", section("Message reference", CLIENT).split("\n### ")[0])}
     assert set(rows) == set(COMMANDS)
     for command, (to_server, to_client, between) in rows.items():
         assert to_server == (COMMANDS[command] in ("FROM_CLIENT", "FROM_EITHER")), command
         assert between == (COMMANDS[command] in ("FROM_SERVER", "FROM_EITHER")), command
-        assert to_client == (command in TO_CLIENT), command
+        assert to_client == (command in TO_CLIENT | {"HERALD"}), command  # The harness's client enables no extensions.
+        if to_server or to_client:
+            assert f"\n### {command}\n" in CLIENT, command
 
 
-def test_what_is_said_to_all_on_a_network_is_described():
+def test_the_discovery_datagrams_are_documented():
     source = (ROOT / "src" / "wire" / "beacon.c").read_text()
-    said = section("Finding members")
+    said = section("Cluster discovery", SERVER)
     words = re.findall(r'"([A-Z]+)"', source.split("words[] = ")[1].split(";")[0])
     assert len(words) == 5 and set(re.findall(r"(?m)^\| `([A-Z]+)` \|", said)) == set(words)
     members = set(re.findall(r'"(\w+)"(?=, beacon)|\\"(\w+)\\":(?=%)', source))
@@ -290,7 +307,7 @@ def test_what_is_said_to_all_on_a_network_is_described():
 
 
 def number(text):
-    """The first number of a cell or a definition, in bytes, milliseconds or as it is."""
+    """Returns the first number of a table cell or a #define. Sizes become bytes, and times milliseconds."""
     text = text.replace("u", "").replace("(", "").strip()
     shifted = re.match(r"(\d+) *<< *(\d+)", text)
     if shifted:
@@ -299,12 +316,13 @@ def number(text):
     return int(value) * {"KiB": 1 << 10, "MiB": 1 << 20, "s": 1000, "m": 60000}.get(unit, 1)
 
 
-def test_limits_are_as_they_are():
+def test_the_documented_limits_match_the_source():
     source = "\n".join(path.read_text() for path in sorted((ROOT / "src").rglob("*.h")))
     constants = dict(re.findall(r"(?m)^#define ([A-Z_]+) +(\(?\d[^/\n]*)", source))
     options = dict(re.findall(r"(?m)^(?:# )?(\w+) = (.*)$", run("--print-config").stdout))
-    rows = re.findall(r"(?m)^\| [^|]* \| ([^|]*\d[^|]*) \| `(\w+)` \|", section("Limits"))
-    assert len(rows) > 20
+    tables = section("Limits", CLIENT) + section("Limits", SERVER)
+    rows = re.findall(r"(?m)^\| [^|]* \| ([^|]*\d[^|]*) \| `(\w+)` \|", tables)
+    assert len(rows) > 30
     for value, name in rows:
         assert name in constants or name in options, name
         assert number(value) == number(constants.get(name) or options[name]), name
@@ -320,12 +338,48 @@ def sources():
                 yield path, re.sub(r"\s*\n\s*(?://|#)?\s*", " ", path.read_text())
 
 
-def test_places_of_the_protocol_that_the_source_names_exist():
-    headings = re.findall(r"(?m)^#+ (.*)$", PROTOCOL)
-    named = set()
+def test_sections_that_the_source_cites_exist():
+    """A citation names one page and a section, or just "protocol" and a section of either page."""
+    cited = set()
     for _, text in sources():
-        named |= set(re.findall(r'\bprotocol(?:\.md)?, "([^"]+)"', text))
-        named |= set(re.findall(r"\bprotocol\.md, ([A-Z][a-z]+(?: [a-z]+| Herald\b)*)[:;,.]", text))
-    assert {"Clients", "Servers", "Registration locks", "Between Herald servers"} <= named
-    for name in named:
-        assert any(heading.startswith(name) for heading in headings), name
+        cited |= set(re.findall(r'\b(client-|server-|)protocol(?:\.md)?, "([^"]+)"', text))
+        cited |= set(re.findall(r"\b(client-|server-|)protocol\.md, ([A-Z][a-z-]+(?: [a-z]+| Herald\b)*)[:;,.]", text))
+    assert {"Clients", "Servers", "Registration locks", "Between Herald servers"} <= {name for _, name in cited}
+    missing = [(page, name) for page, name in sorted(cited)
+               if not re.search(rf"(?m)^#+ {re.escape(name)}", PAGES.get(f"{page}protocol.md", PROTOCOL))]
+    assert not missing
+
+
+# --- federation.md ----------------------------------------------------------------------------------------------
+
+
+def test_the_federation_example_works(start, tmp_path):
+    """Runs the page's commands in order. The harness starts the two servers, on ports that are free."""
+    page = (ROOT / "docs" / "federation.md").read_text()
+    make_secret, servers, log_in, list_servers = re.findall(r"(?ms)^```sh\n(.*?)^```$", page)
+    log_line, logged_in = re.findall(r"(?ms)^```text\n(.*?)^```$", page)
+    environment = {**os.environ, "HOME": str(tmp_path), "PATH": f"{binary().parent}:{os.environ['PATH']}"}
+    ports = {}
+
+    def here(text):
+        return re.sub(r"\b37\d\d\b", lambda match: str(ports.get(match[0], match[0])), text)
+
+    def shell(commands):
+        return subprocess.run(["sh", "-ec", here(commands)], cwd=tmp_path, env=environment, text=True,
+                              capture_output=True, check=True, timeout=60).stdout
+
+    shell(make_secret)
+    running = []
+    for line in servers.splitlines():
+        _, *words = shlex.split(here(line))
+        options = {flag[2:].replace("-", "_"): value for flag, value in zip(words[::2], words[1::2])}
+        port = int(options.pop("listen").split(":")[1])
+        options |= {key: tmp_path / options[key] for key in ("data", "secret_file")}
+        running.append(server := start(secret=None, **options))
+        ports |= {str(port): server.port, str(port + 1): server.http_port}
+    root, child = running
+    root.wait_log(msg="link up")
+    assert child.wait_log(msg="link up").text.split()[1:] == here(log_line).split()[1:]  # The time differs.
+    assert shell(log_in) == here(logged_in)
+    listed = json.loads(shell(list_servers))["servers"]
+    assert [server["parent"] for server in listed] == ["", listed[0]["id"]]
