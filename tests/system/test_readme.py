@@ -55,12 +55,12 @@ def figures(page):
 
 
 FIGURES = {
-    "activities delivered to 100 listeners": ("fanout.md", ("Saturated, window 256", "100 / 1 / 300 B"), 0),
+    "activities delivered to 100 listeners": ("fanout.md", ("Maximum throughput, window 256", "100 / 1 / 300 B"), 0),
     "accounts looked up over HTTP": ("identity.md", ("Lookups, 100 connections", "Herald"), 0),
     "accounts created, each on the disk": ("identity.md", ("Creates, 100 connections", "Herald"), 0),
-    "an idle connection": ("fanout.md", ("Connections", "10,000 idle: bytes of RSS a connection"), 0),
-    "a million accounts, in memory": ("identity.md", ("Many accounts", "what they take there, MiB"), 1),
-    "a million accounts, on the disk": ("identity.md", ("Many accounts", "files, MiB"), 1),
+    "an idle connection": ("fanout.md", ("Connections", "RSS per idle connection, bytes"), 0),
+    "a million accounts, in memory": ("identity.md", ("Database size", "account cache, MiB"), 1),
+    "a million accounts, on the disk": ("identity.md", ("Database size", "database files, MiB"), 1),
 }
 
 
