@@ -1,4 +1,4 @@
-"""protocol.md, Framing: an activity passes value for value; its authenticated_user is ours alone.
+"""client-protocol.md, Framing: an activity passes value for value; its authenticated_user is ours alone.
 
 Compared are exact values (herald_harness/values.py): number texts, the order of members, duplicated names."""
 
@@ -25,7 +25,7 @@ NUMBERS = ["0", "-0", "1", "-1", "1.0", "1.10", "-0.0", "1e5", "1E5", "1e+5", "1
 
 @pytest.mark.parametrize("number", NUMBERS, ids=[number[:32] for number in NUMBERS])
 def test_a_number_keeps_its_text(speaker, number):
-    """protocol.md, Framing: we pass an activity through value for value, number text kept."""
+    """client-protocol.md, Framing: we pass an activity through value for value, number text kept."""
     text = f'{{"n":{number},"in":[{number},{{"deep":{number}}}]}}'
     assert without_stamp(passes(speaker, text)) == exact(text)
 
@@ -65,7 +65,7 @@ VALUES = {
 
 @pytest.mark.parametrize("text", VALUES.values(), ids=VALUES)
 def test_an_activity_passes_value_for_value(speaker, text):
-    """protocol.md, Framing: we pass an activity through value for value; inside an activity duplicates pass."""
+    """client-protocol.md, Framing: we pass an activity through value for value; inside an activity duplicates pass."""
     heard = passes(speaker, text)
     assert without_stamp(heard) == exact(text)
     assert stamped(heard) == "anonymous"
@@ -99,7 +99,7 @@ FORGED = {
 @pytest.mark.parametrize("text", FORGED.values(), ids=FORGED)
 @pytest.mark.parametrize("who", ["anonymous", "alice"])
 def test_authenticated_user_cannot_be_forged(shared, text, who):
-    """protocol.md, Framing: of `authenticated_user` every top-level occurrence, however escaped, is removed
+    """client-protocol.md, Framing: of `authenticated_user` every top-level occurrence, however escaped, is removed
     and one is written; seed 004, Processing an activity object."""
     if who == "alice":
         who, secret = shared.register("alice")
@@ -132,7 +132,7 @@ def test_what_is_heard_can_be_said_again(speaker):
 
 
 def test_everyone_hears_the_same_values(shared):
-    """protocol.md, Framing: value for value; Clients: every logged-in client."""
+    """client-protocol.md, Framing: value for value; Clients: every logged-in client."""
     clients = [shared.anonymous() for _ in range(3)]
     text = VALUES["unicode escapes"]
     clients[0].publish(text.encode())

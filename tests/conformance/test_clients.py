@@ -1,4 +1,4 @@
-"""protocol.md, Clients: every row of its table, and the messages of seed 004 that clients see."""
+"""client-protocol.md, Clients: every row of its table, and the messages of seed 004 that clients see."""
 
 import json
 import os
@@ -14,7 +14,7 @@ from herald_harness import new_name, new_secret
 @pytest.mark.parametrize("members", [b"", b',"secret":""', b',"secret":null', b',"secret":"whatever"'],
                          ids=["absent", "empty", "null", "a string"])
 def test_anonymous_logs_in_whatever_its_secret(client, members):
-    """protocol.md, Clients: LOGIN `anonymous`: secret absent, "", null or any string: accepted, ignored."""
+    """client-protocol.md, Clients: LOGIN `anonymous`: secret absent, "", null or any string: accepted, ignored."""
     client.send(b'{"command":"LOGIN","username":"anonymous"' + members + b"}\n")
     client.expect("LOGIN_SUCCESS")
     client.proves_to_stay()
@@ -31,7 +31,7 @@ def test_an_account_logs_in_with_its_secret(shared):
 
 
 def test_an_unknown_user_is_refused(client):
-    """protocol.md, Clients: LOGIN unknown user: LOGIN_FAILED, close."""
+    """client-protocol.md, Clients: LOGIN unknown user: LOGIN_FAILED, close."""
     client.send_login(new_name(), new_secret())
     client.expect_refusal("LOGIN_FAILED")
 
@@ -45,7 +45,7 @@ def test_an_unknown_user_is_refused(client):
     lambda secret: " " + secret,
 ], ids=["longer", "shorter", "upper case", "a NUL behind", "empty", "a blank before"])
 def test_a_wrong_secret_is_refused(shared, change):
-    """protocol.md, Clients: LOGIN wrong secret: LOGIN_FAILED, close."""
+    """client-protocol.md, Clients: LOGIN wrong secret: LOGIN_FAILED, close."""
     name, secret = shared.register()
     client = shared.client()
     client.send_login(name, change(secret))
@@ -53,7 +53,7 @@ def test_a_wrong_secret_is_refused(shared, change):
 
 
 def test_unknown_user_and_wrong_secret_get_the_same_words(shared):
-    """protocol.md, Clients: LOGIN unknown user or wrong secret: same words for both."""
+    """client-protocol.md, Clients: LOGIN unknown user or wrong secret: same words for both."""
     name, secret = shared.register()
     infos = []
     for user in (name, new_name()):
@@ -64,7 +64,7 @@ def test_unknown_user_and_wrong_secret_get_the_same_words(shared):
 
 
 def test_unknown_user_and_wrong_secret_cost_the_same_work(start):
-    """protocol.md, Clients: LOGIN unknown user or wrong secret: same work for both. Measured in CPU time."""
+    """client-protocol.md, Clients: LOGIN unknown user or wrong secret: same work for both. Measured in CPU time."""
     server = start(shards=1, hash_threads=1)
     name, _ = server.register()
 
@@ -93,7 +93,7 @@ def test_a_refused_login_is_not_logged_in(shared):
 
 
 def test_a_second_login_counts_instead_of_the_first(shared):
-    """protocol.md, Clients: second LOGIN on a connection: allowed; the later one counts."""
+    """client-protocol.md, Clients: second LOGIN on a connection: allowed; the later one counts."""
     (alice, alice_secret), (bob, bob_secret) = shared.register("alice"), shared.register("bob")
     client = shared.anonymous()
     client.login(alice, alice_secret)
@@ -107,7 +107,7 @@ def test_a_second_login_counts_instead_of_the_first(shared):
 
 
 def test_a_second_login_as_anonymous_gives_the_name_up(shared):
-    """protocol.md, Clients: second LOGIN on a connection: the later one counts."""
+    """client-protocol.md, Clients: second LOGIN on a connection: the later one counts."""
     alice, secret = shared.register("alice")
     client = shared.client().login(alice, secret)
     client.login()
@@ -116,7 +116,7 @@ def test_a_second_login_as_anonymous_gives_the_name_up(shared):
 
 
 def test_after_a_second_login_everything_is_still_heard_once(shared):
-    """protocol.md, Clients: second LOGIN; every logged-in client hears an activity once."""
+    """client-protocol.md, Clients: second LOGIN; every logged-in client hears an activity once."""
     client = shared.anonymous()
     client.login()
     client.publish({"n": 1}, {"n": 2})
@@ -125,7 +125,7 @@ def test_after_a_second_login_everything_is_still_heard_once(shared):
 
 
 def test_a_second_login_that_fails_closes(shared):
-    """protocol.md, Clients: LOGIN wrong secret: LOGIN_FAILED, close; also the second on a connection."""
+    """client-protocol.md, Clients: LOGIN wrong secret: LOGIN_FAILED, close; also the second on a connection."""
     alice, secret = shared.register("alice")
     client = shared.client().login(alice, secret)
     client.send_login(alice, secret + "x")
@@ -143,7 +143,7 @@ def test_a_new_name_is_registered(client):
 
 
 def test_after_registering_one_may_log_in_on_the_same_connection(client):
-    """protocol.md, Clients: REGISTER success: connection stays open; LOGIN may follow on it."""
+    """client-protocol.md, Clients: REGISTER success: connection stays open; LOGIN may follow on it."""
     name, secret = new_name(), new_secret()
     client.register(name, secret).login(name, secret)
     client.publish({"n": 1})
@@ -151,7 +151,7 @@ def test_after_registering_one_may_log_in_on_the_same_connection(client):
 
 
 def test_registering_does_not_log_in(client):
-    """protocol.md, Clients: REGISTER success: not logged in."""
+    """client-protocol.md, Clients: REGISTER success: not logged in."""
     name, secret = new_name(), new_secret()
     client.register(name, secret)
     client.publish({"n": 1}, user=name, secret=secret)
@@ -216,20 +216,20 @@ def test_a_name_our_rules_do_not_allow_is_refused(client, name):
 
 @pytest.mark.parametrize("name", NOT_LOGINS.values(), ids=NOT_LOGINS)
 def test_a_name_our_rules_do_not_allow_does_not_log_in(client, name):
-    """protocol.md, Clients: LOGIN unknown user: LOGIN_FAILED, close."""
+    """client-protocol.md, Clients: LOGIN unknown user: LOGIN_FAILED, close."""
     client.send_login(name, new_secret())
     client.expect_refusal(("LOGIN_FAILED", "INVALID_MESSAGE"))
 
 
 @pytest.mark.parametrize("name", ["anonymous", "Anonymous", "ANONYMOUS"])
 def test_anonymous_is_reserved(client, name):
-    """protocol.md, Clients: REGISTER `anonymous`: REGISTER_FAILED (reserved)."""
+    """client-protocol.md, Clients: REGISTER `anonymous`: REGISTER_FAILED (reserved)."""
     client.send_register(name, new_secret())
     client.expect_refusal("REGISTER_FAILED")
 
 
 def test_registering_after_logging_in_is_refused(shared):
-    """protocol.md, Clients: REGISTER after LOGIN: INVALID_MESSAGE, close; and nothing is registered."""
+    """client-protocol.md, Clients: REGISTER after LOGIN: INVALID_MESSAGE, close; and nothing is registered."""
     client = shared.anonymous()
     name, secret = new_name(), new_secret()
     client.send_register(name, secret)
@@ -246,7 +246,7 @@ def test_a_secret_may_be_long_and_of_any_characters(shared):
 
 
 def test_of_many_who_register_one_name_at_once_one_succeeds(shared):
-    """protocol.md, REGISTER: only of a name that nobody has, always."""
+    """client-protocol.md, REGISTER: only of a name that nobody has, always."""
     name = new_name()
     clients = [(shared.client(), new_secret()) for _ in range(10)]
     for client, secret in clients:
@@ -266,7 +266,7 @@ def test_of_many_who_register_one_name_at_once_one_succeeds(shared):
 
 @pytest.mark.parametrize("user", ["anonymous", "alice"])
 def test_publishing_before_logging_in_is_refused(shared, user):
-    """protocol.md, Clients: ACTIVITY_MESSAGE before LOGIN: AUTHENTICATION_FAIL, close."""
+    """client-protocol.md, Clients: ACTIVITY_MESSAGE before LOGIN: AUTHENTICATION_FAIL, close."""
     listener = shared.anonymous()
     name, secret = shared.register("alice") if user == "alice" else ("anonymous", None)
     client = shared.client()
@@ -276,7 +276,7 @@ def test_publishing_before_logging_in_is_refused(shared, user):
 
 
 def test_the_user_logged_in_is_stamped(shared):
-    """protocol.md, Clients: session alice, message alice with her secret: accepted, stamped `alice`."""
+    """client-protocol.md, Clients: session alice, message alice with her secret: accepted, stamped `alice`."""
     alice, secret = shared.register("alice")
     client = shared.client().login(alice, secret)
     client.publish({"n": 1})
@@ -285,7 +285,7 @@ def test_the_user_logged_in_is_stamped(shared):
 
 @pytest.mark.parametrize("secret", [None, "whatever"])
 def test_a_user_may_publish_as_anonymous(shared, secret):
-    """protocol.md, Clients: session alice, message `anonymous`: accepted, stamped `anonymous`."""
+    """client-protocol.md, Clients: session alice, message `anonymous`: accepted, stamped `anonymous`."""
     client = shared.client().login(*shared.register("alice"))
     client.secret = None
     client.publish({"n": 1}, user="anonymous", secret=secret)
@@ -293,7 +293,7 @@ def test_a_user_may_publish_as_anonymous(shared, secret):
 
 
 def test_anonymous_may_not_publish_as_a_user_even_with_the_right_secret(shared):
-    """protocol.md, Clients: session `anonymous`, message alice with the right secret: AUTHENTICATION_FAIL, close."""
+    """client-protocol.md, Clients: session `anonymous`, message alice with the right secret: AUTHENTICATION_FAIL, close."""
     listener = shared.anonymous()
     alice, secret = shared.register("alice")
     client = shared.anonymous()
@@ -334,7 +334,7 @@ def test_anonymous_publishes_whatever_its_secret(shared, members):
 
 
 def test_the_publisher_gets_nothing_but_the_broadcast(shared):
-    """protocol.md, Clients: the sender included, once; seed 004 gives a successful ACTIVITY_MESSAGE no reply."""
+    """client-protocol.md, Clients: the sender included, once; seed 004 gives a successful ACTIVITY_MESSAGE no reply."""
     client = shared.anonymous()
     client.publish({"n": 1}, {"n": 2}, {"n": 3})
     for n in (1, 2, 3):
@@ -346,7 +346,7 @@ def test_the_publisher_gets_nothing_but_the_broadcast(shared):
 
 
 def test_every_client_logged_in_hears_an_activity_once(shared):
-    """protocol.md, Clients: who hears an activity: every logged-in client, the sender included, once."""
+    """client-protocol.md, Clients: who hears an activity: every logged-in client, the sender included, once."""
     alice, secret = shared.register("alice")
     clients = [shared.anonymous(), shared.client().login(alice, secret), shared.anonymous(),
                shared.client().login(alice, secret)]
@@ -360,7 +360,7 @@ def test_every_client_logged_in_hears_an_activity_once(shared):
 
 
 def test_connections_not_logged_in_hear_nothing(shared):
-    """protocol.md, Clients: connections not logged in: hear nothing."""
+    """client-protocol.md, Clients: connections not logged in: hear nothing."""
     silent, registered, speaker = shared.client(), shared.client(), shared.anonymous()
     registered.register(new_name(), new_secret())
     speaker.publish({"n": 1})
@@ -412,7 +412,7 @@ def test_senders_interleave_and_each_keeps_its_order(shared):
 
 @pytest.mark.parametrize("logged_in", [False, True], ids=["before LOGIN", "after LOGIN"])
 def test_logout_closes_silently(shared, logged_in):
-    """protocol.md, Clients: LOGOUT, before or after LOGIN: close silently."""
+    """client-protocol.md, Clients: LOGOUT, before or after LOGIN: close silently."""
     client = shared.anonymous() if logged_in else shared.client()
     client.send({"command": "LOGOUT"})
     client.expect_close(orderly=True)
@@ -446,7 +446,7 @@ SERVER_COMMANDS = {
 @pytest.mark.parametrize("message", SERVER_COMMANDS.values(), ids=SERVER_COMMANDS)
 @pytest.mark.parametrize("logged_in", [False, True], ids=["before LOGIN", "after LOGIN"])
 def test_what_only_servers_say_is_refused_from_a_client(shared, message, logged_in):
-    """protocol.md, Clients: a server-only command from a client: INVALID_MESSAGE, close; it has no effect."""
+    """client-protocol.md, Clients: a server-only command from a client: INVALID_MESSAGE, close; it has no effect."""
     listener = shared.anonymous()
     client = shared.anonymous() if logged_in else shared.client()
     client.send(message)
@@ -456,7 +456,7 @@ def test_what_only_servers_say_is_refused_from_a_client(shared, message, logged_
 
 @pytest.mark.parametrize("before", ["LOGIN", "REGISTER"])
 def test_a_client_does_not_become_a_server(shared, before):
-    """seed 004, AUTHENTICATE: always and only the first message; protocol.md, Clients: server-only commands."""
+    """seed 004, AUTHENTICATE: always and only the first message; client-protocol.md, Clients: server-only commands."""
     client = shared.client()
     client.login() if before == "LOGIN" else client.register(new_name(), new_secret())
     client.send({"command": "AUTHENTICATE", "secret": shared.secret})
@@ -466,7 +466,7 @@ def test_a_client_does_not_become_a_server(shared, before):
 @pytest.mark.parametrize("logged_in", [False, True], ids=["before LOGIN", "after LOGIN"])
 @pytest.mark.parametrize("info", [b',"info":"you are wrong"', b""], ids=["info", "no info"])
 def test_a_client_that_calls_us_invalid_is_left(shared, logged_in, info):
-    """protocol.md, Clients: a client that sends INVALID_MESSAGE: close."""
+    """client-protocol.md, Clients: a client that sends INVALID_MESSAGE: close."""
     client = shared.anonymous() if logged_in else shared.client()
     client.send(b'{"command":"INVALID_MESSAGE"' + info + b"}\n")
     client.expect_close()
@@ -488,7 +488,8 @@ def test_clients_may_quit_at_any_time(shared, end):
 
 
 def test_who_asks_for_it_hears_that_the_server_is_there(start):
-    """protocol.md, Clients, Heartbeat: a tab at the end of LOGIN asks for a line like that every `heartbeat`; others hear nothing."""
+    """client-protocol.md, Clients, Heartbeat: a tab at the end of LOGIN asks for a line like that every
+    `heartbeat`; others hear nothing."""
     server = start(heartbeat="200ms")
     plain, asking = server.anonymous(), server.client()
     asking.send(b'{"command":"LOGIN","username":"anonymous"}\t\n')
@@ -502,7 +503,7 @@ def test_who_asks_for_it_hears_that_the_server_is_there(start):
 
 
 def test_who_asks_for_it_hears_where_in_the_stream_it_begins(start):
-    """protocol.md, Clients, Place: two tabs at the end of LOGIN ask for it; others hear nothing."""
+    """client-protocol.md, Clients, Place: two tabs at the end of LOGIN ask for it; others hear nothing."""
     server = start()
     plain, places = server.anonymous(), []
     for ending in (b"\t\t\n", b"\t\t\n", b"\t\n", b"\n"):

@@ -1,5 +1,6 @@
-"""protocol.md, Observed of peers: trees of three with a heraldd in the middle, and servers of two kinds around it, as others
-wrote them: each keeps names, closes at what it does not take, and never forgets a server that it has heard of.
+"""server-protocol.md, Third-party compatibility: trees of three with a heraldd in the middle, and servers of two
+kinds around it, as others wrote them: each keeps names, closes at what it does not take, and never forgets a server
+that it has heard of.
 
 What they do is data here (KINDS); a thread plays it on a hand-made link."""
 

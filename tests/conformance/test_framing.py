@@ -1,4 +1,4 @@
-"""protocol.md, Framing and JSON: lines, their limits, and what is refused in them."""
+"""client-protocol.md, Framing and JSON: lines, their limits, and what is refused in them."""
 
 import json
 import select
@@ -11,7 +11,7 @@ ANONYMOUS = b'{"command":"LOGIN","username":"anonymous"}'
 
 
 def refused(client, *lines):
-    """protocol.md, Framing: INVALID_MESSAGE with an info, then close."""
+    """client-protocol.md, Framing: INVALID_MESSAGE with an info, then close."""
     client.send(*lines)
     return client.expect_refusal("INVALID_MESSAGE")["info"]
 
@@ -20,13 +20,13 @@ def refused(client, *lines):
 
 
 def test_a_line_ends_with_a_newline(client):
-    """protocol.md, Framing: one JSON object per line, `\\n`."""
+    """client-protocol.md, Framing: one JSON object per line, `\\n`."""
     client.send(ANONYMOUS + b"\n")
     client.expect("LOGIN_SUCCESS")
 
 
 def test_a_carriage_return_before_the_newline_is_accepted(client):
-    """protocol.md, Framing: `\\r\\n` accepted."""
+    """client-protocol.md, Framing: `\\r\\n` accepted."""
     client.send(ANONYMOUS + b"\r\n")
     client.expect("LOGIN_SUCCESS")
     client.send(b'{"command":"ACTIVITY_MESSAGE","username":"anonymous","activity":{"n":1}}\r\n')
@@ -34,13 +34,13 @@ def test_a_carriage_return_before_the_newline_is_accepted(client):
 
 
 def test_replies_end_with_a_bare_newline(client):
-    """protocol.md, Framing: one JSON object per line, `\\n`."""
+    """client-protocol.md, Framing: one JSON object per line, `\\n`."""
     client.send(ANONYMOUS + b"\n")
     assert not client.receive_line().endswith(b"\r")
 
 
 def test_an_object_may_arrive_byte_by_byte(client):
-    """protocol.md, Framing: an object may arrive in any number of pieces."""
+    """client-protocol.md, Framing: an object may arrive in any number of pieces."""
     for byte in ANONYMOUS + b"\r\n":
         client.send_some(bytes([byte]))
     client.expect("LOGIN_SUCCESS")
@@ -48,7 +48,7 @@ def test_an_object_may_arrive_byte_by_byte(client):
 
 @pytest.mark.parametrize("cut", [1, 2, len(ANONYMOUS) - 1, len(ANONYMOUS), len(ANONYMOUS) + 1])
 def test_two_objects_cut_anywhere_are_two_objects(client, cut):
-    """protocol.md, Framing: an object may arrive in any number of pieces."""
+    """client-protocol.md, Framing: an object may arrive in any number of pieces."""
     both = ANONYMOUS + b"\n" + b'{"command":"ACTIVITY_MESSAGE","username":"anonymous","activity":{"n":2}}\n'
     client.send_some(both[:cut])
     client.send_some(both[cut:])
@@ -57,7 +57,7 @@ def test_two_objects_cut_anywhere_are_two_objects(client, cut):
 
 
 def test_a_multibyte_character_may_be_cut_in_two(client):
-    """protocol.md, Framing: an object may arrive in any number of pieces."""
+    """client-protocol.md, Framing: an object may arrive in any number of pieces."""
     client.login()
     line = '{"command":"ACTIVITY_MESSAGE","username":"anonymous","activity":{"t":"€𝄞"}}\n'.encode()
     for at in range(line.index("€".encode()), line.index(b'"}}')):
@@ -67,7 +67,7 @@ def test_a_multibyte_character_may_be_cut_in_two(client):
 
 
 def test_many_messages_in_one_segment_are_answered_in_their_order(client):
-    """protocol.md, Framing: one JSON object per line."""
+    """client-protocol.md, Framing: one JSON object per line."""
     client.send(ANONYMOUS + b"\n",
                 *({"command": "ACTIVITY_MESSAGE", "username": "anonymous", "activity": {"n": n}} for n in range(100)))
     client.expect("LOGIN_SUCCESS")
@@ -87,25 +87,25 @@ def test_registering_and_logging_in_may_be_sent_at_once(client):
 
 
 def test_blanks_around_an_object_are_json(client):
-    """protocol.md, Framing: a JSON object; RFC 8259 allows white space around it."""
+    """client-protocol.md, Framing: a JSON object; RFC 8259 allows white space around it."""
     client.send(b" \t" + b'{ "command" : "LOGIN" ,\t"username" : "anonymous" }' + b"  \n")
     client.expect("LOGIN_SUCCESS")
 
 
 def test_members_may_come_in_any_order(client):
-    """protocol.md, Framing: a JSON object."""
+    """client-protocol.md, Framing: a JSON object."""
     client.send(b'{"username":"anonymous","command":"LOGIN"}\n')
     client.expect("LOGIN_SUCCESS")
 
 
 def test_escapes_in_names_and_values_are_understood(client):
-    """protocol.md, Framing: peers escape freely; compare values, not bytes."""
+    """client-protocol.md, Framing: peers escape freely; compare values, not bytes."""
     client.send(b'{"c\\u006fmmand":"LOGI\\u004e","username":"\\u0061nonymous"}\n')
     client.expect("LOGIN_SUCCESS")
 
 
 def test_unknown_fields_are_ignored(client):
-    """protocol.md, Framing: unknown fields are ignored on input."""
+    """client-protocol.md, Framing: unknown fields are ignored on input."""
     client.send(b'{"command":"LOGIN","username":"anonymous","x":1,"y":{"command":"LOGOUT"},"z":[null]}\n')
     client.expect("LOGIN_SUCCESS")
     client.proves_to_stay()
@@ -121,7 +121,7 @@ def activity_line(length):
 
 
 def test_a_line_of_one_mebibyte_is_accepted(client):
-    """protocol.md, Framing: default limit 1 MiB a line."""
+    """client-protocol.md, Framing: default limit 1 MiB a line."""
     client.login()
     line = activity_line(MIB)
     client.send(line + b"\n")
@@ -129,19 +129,19 @@ def test_a_line_of_one_mebibyte_is_accepted(client):
 
 
 def test_one_byte_over_the_limit_is_refused(client):
-    """protocol.md, Framing: a line over the limit: INVALID_MESSAGE, close."""
+    """client-protocol.md, Framing: a line over the limit: INVALID_MESSAGE, close."""
     client.login()
     refused(client, activity_line(MIB + 1) + b"\n")
 
 
 def test_an_endless_line_is_refused_before_it_ends(client):
-    """protocol.md, Framing: a line over the limit likewise."""
+    """client-protocol.md, Framing: a line over the limit likewise."""
     client.send_some(b"x" * (MIB + 1))
     client.expect_refusal("INVALID_MESSAGE")
 
 
 def test_the_limit_can_be_set(start):
-    """protocol.md, Framing: `max_message`."""
+    """client-protocol.md, Framing: `max_message`."""
     server = start(max_message="64KiB")
     client = server.anonymous()
     client.send(activity_line(65536) + b"\n")
@@ -150,7 +150,7 @@ def test_the_limit_can_be_set(start):
 
 
 def test_two_hundred_kilobytes_pass(client):
-    """protocol.md, Framing: peers relay at least 200 kB."""
+    """client-protocol.md, Framing: peers relay at least 200 kB."""
     client.login()
     client.publish({"t": "é" * 100_000})
     assert client.hear()["t"] == "é" * 100_000
@@ -227,25 +227,25 @@ WRONG = [1, 1.5, None, True, [], {}, ["anonymous"]]
 
 @pytest.mark.parametrize("line", EMPTY.values(), ids=EMPTY)
 def test_an_empty_line_is_refused(client, line):
-    """protocol.md, Framing: an empty line: INVALID_MESSAGE, close."""
+    """client-protocol.md, Framing: an empty line: INVALID_MESSAGE, close."""
     refused(client, line)
 
 
 @pytest.mark.parametrize("line", NON_OBJECTS.values(), ids=NON_OBJECTS)
 def test_what_is_not_an_object_is_refused(client, line):
-    """protocol.md, Framing: a non-object: INVALID_MESSAGE, close."""
+    """client-protocol.md, Framing: a non-object: INVALID_MESSAGE, close."""
     refused(client, line)
 
 
 @pytest.mark.parametrize("text", BAD_UTF8.values(), ids=BAD_UTF8)
 def test_bad_utf8_is_refused(client, text):
-    """protocol.md, Framing: bad UTF-8: INVALID_MESSAGE, close."""
+    """client-protocol.md, Framing: bad UTF-8: INVALID_MESSAGE, close."""
     refused(client, b'{"command":"LOGIN","username":"anonymous","x":"' + text + b'"}\n')
 
 
 @pytest.mark.parametrize("text", BAD_UTF8.values(), ids=BAD_UTF8)
 def test_bad_utf8_inside_an_activity_is_refused(client, text):
-    """protocol.md, Framing: bad UTF-8: INVALID_MESSAGE, close."""
+    """client-protocol.md, Framing: bad UTF-8: INVALID_MESSAGE, close."""
     client.login()
     client.publish(b'{"t":"' + text + b'"}')
     client.expect_refusal("INVALID_MESSAGE")
@@ -253,13 +253,13 @@ def test_bad_utf8_inside_an_activity_is_refused(client, text):
 
 @pytest.mark.parametrize("line", BAD_JSON.values(), ids=BAD_JSON)
 def test_bad_json_is_refused(client, line):
-    """protocol.md, Framing: bad JSON; seed 004, INVALID_MESSAGE: JSON parse error while parsing message."""
+    """client-protocol.md, Framing: bad JSON; seed 004, INVALID_MESSAGE: JSON parse error while parsing message."""
     refused(client, line)
 
 
 @pytest.mark.parametrize("line", COMMANDS.values(), ids=COMMANDS)
 def test_a_missing_or_unknown_command_is_refused(client, line):
-    """protocol.md, Framing: a missing or unknown `command`; seed 004, unknown commands."""
+    """client-protocol.md, Framing: a missing or unknown `command`; seed 004, unknown commands."""
     assert "command" in refused(client, line).lower()
 
 
@@ -277,14 +277,14 @@ MISSING = {
 
 @pytest.mark.parametrize("message, field", MISSING.values(), ids=MISSING)
 def test_a_missing_field_is_refused_by_its_name(client, message, field):
-    """protocol.md, Framing: a missing field: INVALID_MESSAGE with an info that names the fault."""
+    """client-protocol.md, Framing: a missing field: INVALID_MESSAGE with an info that names the fault."""
     message = {name: new_secret() if value == "*" else value for name, value in message.items()}
     assert field in refused(client, message)
 
 
 @pytest.mark.parametrize("field", ["username", "activity"])
 def test_a_missing_field_of_an_activity_message_is_refused_by_its_name(client, field):
-    """protocol.md, Framing: a missing field; seed 004, ACTIVITY_MESSAGE: INVALID_MESSAGE."""
+    """client-protocol.md, Framing: a missing field; seed 004, ACTIVITY_MESSAGE: INVALID_MESSAGE."""
     client.login()
     message = {"command": "ACTIVITY_MESSAGE", "username": "anonymous", "activity": {}}
     del message[field]
@@ -295,14 +295,14 @@ def test_a_missing_field_of_an_activity_message_is_refused_by_its_name(client, f
 @pytest.mark.parametrize("command, field", [("LOGIN", "username"), ("LOGIN", "secret"), ("REGISTER", "username"),
                                             ("REGISTER", "secret"), ("AUTHENTICATE", "secret")])
 def test_a_field_of_the_wrong_type_is_refused_by_its_name(client, command, field, value):
-    """protocol.md, Framing: a wrongly typed field: INVALID_MESSAGE with an info that names the fault."""
+    """client-protocol.md, Framing: a wrongly typed field: INVALID_MESSAGE with an info that names the fault."""
     message = {"command": command, "username": new_name(), "secret": new_secret(), field: value}
     assert field in refused(client, message)
 
 
 @pytest.mark.parametrize("value", WRONG[:3] + WRONG[3:5] + ["{}", '{"a":1}'], ids=repr)
 def test_an_activity_that_is_not_an_object_is_refused(client, value):
-    """protocol.md, Clients: `activity` missing or not an object: INVALID_MESSAGE, close."""
+    """client-protocol.md, Clients: `activity` missing or not an object: INVALID_MESSAGE, close."""
     client.login()
     assert "activity" in refused(
         client, {"command": "ACTIVITY_MESSAGE", "username": "anonymous", "activity": value})
@@ -319,12 +319,12 @@ DUPLICATED = {
 
 @pytest.mark.parametrize("line", DUPLICATED.values(), ids=DUPLICATED)
 def test_a_duplicated_member_of_a_command_is_refused(client, line):
-    """protocol.md, Framing: a duplicated member name in a command object is INVALID_MESSAGE."""
+    """client-protocol.md, Framing: a duplicated member name in a command object is INVALID_MESSAGE."""
     refused(client, line)
 
 
 def test_a_second_activity_in_a_message_is_refused(client):
-    """protocol.md, Framing: a duplicated member name in a command object is INVALID_MESSAGE."""
+    """client-protocol.md, Framing: a duplicated member name in a command object is INVALID_MESSAGE."""
     client.login()
     refused(client, b'{"command":"ACTIVITY_MESSAGE","username":"anonymous","activity":{},"activity":{}}\n')
 
@@ -334,7 +334,7 @@ def nested(depth):
 
 
 def test_nesting_below_the_limit_passes(client):
-    """protocol.md, Framing, and the option max_depth (64)."""
+    """client-protocol.md, Framing, and the option max_depth (64)."""
     client.login()
     client.publish(nested(50))
     client.hear()
@@ -350,7 +350,7 @@ def test_nesting_over_the_limit_is_refused(client, depth):
 
 @pytest.mark.parametrize("opener", [b"[", b'{"a":'])
 def test_a_megabyte_of_opening_brackets_is_refused(client, opener):
-    """protocol.md, Framing: bad JSON: INVALID_MESSAGE, close; and no stack is exhausted by it."""
+    """client-protocol.md, Framing: bad JSON: INVALID_MESSAGE, close; and no stack is exhausted by it."""
     refused(client, opener * (1_000_000 // len(opener)) + b"\n")
 
 
@@ -368,13 +368,13 @@ def test_a_megabyte_of_opening_brackets_is_refused(client, opener):
     '%s\n',
 ], ids=["typed", "unknown", "as a command", "missing", "in an array", "twice", "cut", "bare"])
 def test_the_reason_never_repeats_a_secret(client, line):
-    """protocol.md, Framing: an `info` that names the fault (never the secret)."""
+    """client-protocol.md, Framing: an `info` that names the fault (never the secret)."""
     secret = new_secret()
     assert secret not in refused(client, line.replace("%s", secret))
 
 
 def test_different_faults_are_named_differently(shared):
-    """protocol.md, Framing: an `info` that names the fault."""
+    """client-protocol.md, Framing: an `info` that names the fault."""
     lines = [b"\n", b"[]\n", b"{\n", b'{"a":"\xff"}\n', b"{}\n", b'{"command":"FLY"}\n', b'{"command":"LOGIN"}\n']
     infos = [refused(shared.client(), line) for line in lines]
     assert len(set(infos)) >= 5, infos

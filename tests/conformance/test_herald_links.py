@@ -1,4 +1,4 @@
-"""protocol.md, Between Herald servers: the extension, and what happens where a peer does not want it."""
+"""server-protocol.md, Between Herald servers: the extension, and what happens where a peer does not want it."""
 
 import shutil
 import signal
@@ -24,7 +24,7 @@ def dial_herald(dial):
 
 
 def test_a_child_declares_itself(start, parent):
-    """protocol.md, Between Herald servers: AUTHENTICATE carries an extra member `herald` (version, id, …)."""
+    """server-protocol.md, Between Herald servers: AUTHENTICATE carries an extra member `herald` (version, id, …)."""
     up = parent()
     server = start(parent=up)
     declared = up.accept(server.secret).authenticate["herald"]
@@ -32,13 +32,13 @@ def test_a_child_declares_itself(start, parent):
 
 
 def test_herald_is_answered_with_herald(start, dial_herald):
-    """protocol.md, Between Herald servers: the accepting side answers with `HERALD`; the id is that of the announces."""
+    """server-protocol.md, Between Herald servers: the accepting side answers with `HERALD`; the id is that of the announces."""
     peer = dial_herald(start())
     peer.expect_announce(id=peer.server_id)
 
 
 def test_a_plain_peer_is_not_answered(start, dial):
-    """protocol.md, Between Herald servers: answers with `HERALD` only to one that declared itself."""
+    """server-protocol.md, Between Herald servers: answers with `HERALD` only to one that declared itself."""
     server = start()
     peer = dial(server)
     server.anonymous().publish({"n": 1})
@@ -48,7 +48,7 @@ def test_a_plain_peer_is_not_answered(start, dial):
 @pytest.mark.parametrize("member", [True, 1, "yes", {}, [], None, {"version": 1}, {"id": "x"}, {"version": "x", "id": 5}],
                          ids=repr)
 def test_something_else_in_that_member_is_a_plain_peer(start, dial, member):
-    """protocol.md, Framing: unknown fields are ignored on input."""
+    """client-protocol.md, Framing: unknown fields are ignored on input."""
     server = start()
     client = server.client()
     client.send({"command": "AUTHENTICATE", "secret": server.secret, "herald": member})
@@ -63,14 +63,14 @@ def test_something_else_in_that_member_is_a_plain_peer(start, dial, member):
 
 
 def test_herald_before_authenticate_is_refused(start):
-    """protocol.md, Servers: any server command before AUTHENTICATE: INVALID_MESSAGE, close."""
+    """server-protocol.md, Servers: any server command before AUTHENTICATE: INVALID_MESSAGE, close."""
     client = start().client()
     client.send({"command": "HERALD", **herald(new_id())})
     client.expect_refusal("INVALID_MESSAGE")
 
 
 def test_a_parent_that_refuses_the_member_is_dialled_again_without_it(start, parent):
-    """protocol.md, Between Herald servers: two peers refuse the extra member (INVALID_MESSAGE, close): dial again
+    """server-protocol.md, Between Herald servers: two peers refuse the extra member (INVALID_MESSAGE, close): dial again
     once without it and remember that."""
     up = parent()
     server = start(parent=up)
@@ -88,7 +88,7 @@ def test_a_parent_that_refuses_the_member_is_dialled_again_without_it(start, par
 
 
 def test_a_parent_that_ignores_the_member_is_a_plain_peer(start, parent):
-    """protocol.md, Between Herald servers: unknown members are ignored by most; the link is plain then."""
+    """server-protocol.md, Between Herald servers: unknown members are ignored by most; the link is plain then."""
     up = parent()
     server = start(parent=up)
     link = up.accept(server.secret)
@@ -100,7 +100,7 @@ def test_a_parent_that_ignores_the_member_is_a_plain_peer(start, parent):
 
 
 def test_a_parent_that_answers_is_a_herald_link(start, parent):
-    """protocol.md, Between Herald servers: links on which both have done so may use the extensions."""
+    """server-protocol.md, Between Herald servers: links on which both have done so may use the extensions."""
     up = parent()
     server = start(parent=up)
     link = up.accept(server.secret)
@@ -113,7 +113,7 @@ def test_a_parent_that_answers_is_a_herald_link(start, parent):
 
 
 def test_activities_carry_origin_and_sequence(start, dial, dial_herald):
-    """protocol.md, Between Herald servers: (origin, sequence) on activities; a plain peer sees none of it."""
+    """server-protocol.md, Between Herald servers: (origin, sequence) on activities; a plain peer sees none of it."""
     server = start()
     client, peer, plain = server.anonymous(), dial_herald(server), dial(server)
     client.publish({"n": 1}, {"n": 2})
@@ -126,7 +126,7 @@ def test_activities_carry_origin_and_sequence(start, dial, dial_herald):
 
 
 def test_an_activity_that_came_before_is_dropped(start, dial_herald):
-    """protocol.md, Between Herald servers: (origin, sequence): nobody hears twice, over whichever link it comes."""
+    """server-protocol.md, Between Herald servers: (origin, sequence): nobody hears twice, over whichever link it comes."""
     server = start()
     client, a, b = server.anonymous(), dial_herald(server), dial_herald(server)
     origin = new_id()
@@ -149,7 +149,7 @@ def test_an_activity_that_came_before_is_dropped(start, dial_herald):
 
 
 def test_origin_and_sequence_pass_unchanged(start, dial_herald):
-    """protocol.md, Between Herald servers: (origin, sequence) name where an activity entered the tree."""
+    """server-protocol.md, Between Herald servers: (origin, sequence) name where an activity entered the tree."""
     server = start()
     a, b = dial_herald(server), dial_herald(server)
     origin = new_id()
@@ -162,7 +162,7 @@ def test_origin_and_sequence_pass_unchanged(start, dial_herald):
                                      {"origin": "x", "sequence": 0}, {"origin": "x", "sequence": "one"},
                                      {"origin": "", "sequence": 1}, {"origin": "x", "sequence": -1}], ids=repr)
 def test_a_malformed_origin_does_not_lose_the_activity(start, dial_herald, members):
-    """protocol.md, Between Herald servers: everything else is the plain protocol; a malformed pair is as good as none."""
+    """server-protocol.md, Between Herald servers: everything else is the plain protocol; a malformed pair is as good as none."""
     server = start()
     client, peer = server.anonymous(), dial_herald(server)
     for n in (1, 2):
@@ -172,7 +172,7 @@ def test_a_malformed_origin_does_not_lose_the_activity(start, dial_herald, membe
 
 
 def test_everything_else_is_the_plain_protocol(start, dial_herald):
-    """protocol.md, Between Herald servers: everything else on such a link is the plain protocol."""
+    """server-protocol.md, Between Herald servers: everything else on such a link is the plain protocol."""
     server = start(announce_interval="20s")
     peer = dial_herald(server)
     peer.expect_announce(hostname="127.0.0.1", port=server.port)
@@ -195,14 +195,14 @@ def test_everything_else_is_the_plain_protocol(start, dial_herald):
     {"command": "HERALD", "redirected": [{"id": 5, "count": 1}], "by": "x", "round": 1},
 ], ids=repr)
 def test_a_malformed_herald_is_refused(start, dial_herald, message):
-    """protocol.md, Framing: a missing or wrongly typed field: INVALID_MESSAGE, close."""
+    """client-protocol.md, Framing: a missing or wrongly typed field: INVALID_MESSAGE, close."""
     peer = dial_herald(start())
     peer.send(message)
     peer.expect_refusal("INVALID_MESSAGE")
 
 
 def test_who_was_redirected_is_told_to_other_heralds(start, dial, dial_herald):
-    """protocol.md, Between Herald servers: load hints, so that not everyone is sent to the same server at once."""
+    """server-protocol.md, Between Herald servers: load hints, so that not everyone is sent to the same server at once."""
     server = start()
     server.anonymous()
     free = dial(server, announce=0)
@@ -217,7 +217,7 @@ def test_who_was_redirected_is_told_to_other_heralds(start, dial, dial_herald):
 
 @pytest.mark.parametrize("answers", [True, False])
 def test_a_herald_is_told_before_a_client_comes(start, dial_herald, answers):
-    """protocol.md, Between Herald servers: load hints: the REDIRECT waits for the answer, but not for ever."""
+    """server-protocol.md, Between Herald servers: load hints: the REDIRECT waits for the answer, but not for ever."""
     server = start()
     server.anonymous()
     friend = dial_herald(server, announce=0)
@@ -246,7 +246,7 @@ def test_a_client_that_waits_is_not_sent_to_a_server_that_has_gone(start, dial, 
 
 
 def test_who_was_sent_by_a_herald_is_let_in(start, dial_herald):
-    """protocol.md, Between Herald servers: load hints: who was sent here is not sent on."""
+    """server-protocol.md, Between Herald servers: load hints: who was sent here is not sent on."""
     server = start()
     stays = server.anonymous()
     friend = dial_herald(server, announce=0)
@@ -258,7 +258,7 @@ def test_who_was_sent_by_a_herald_is_let_in(start, dial_herald):
 
 
 def test_a_hint_counts_as_load(start, dial, dial_herald):
-    """protocol.md, Between Herald servers: load hints."""
+    """server-protocol.md, Between Herald servers: load hints."""
     server = start()
     stays = server.anonymous()
     free = dial(server, announce=0)
@@ -271,7 +271,7 @@ def test_a_hint_counts_as_load(start, dial, dial_herald):
 
 
 def test_a_server_does_not_link_to_itself(start, dial):
-    """protocol.md, Servers: a link whose other end declares our own id is no link."""
+    """server-protocol.md, Servers: a link whose other end declares our own id is no link."""
     server = start()
     client = server.anonymous()
     me = dial(server).expect_announce()["id"]
@@ -361,7 +361,7 @@ def test_a_stopping_server_says_goodbye_and_sends_its_clients_on(start, dial_her
 
 @pytest.mark.parametrize("end", ["stop", "kill"])
 def test_a_server_keeps_its_id_and_its_numbers_go_on(start, dial_herald, end):
-    """protocol.md, SERVER_ANNOUNCE: the id outlives a restart; Origin and sequence: of one id only numbers above the last
+    """server-protocol.md, SERVER_ANNOUNCE: the id outlives a restart; Origin and sequence: of one id only numbers above the last
     one taken are taken."""
     server = start()
     ids, numbers, rounds = [], [], []
@@ -384,7 +384,7 @@ def test_a_server_keeps_its_id_and_its_numbers_go_on(start, dial_herald, end):
 
 
 def test_a_copy_of_its_data_is_another_server(start, tmp_path, dial_herald):
-    """protocol.md, SERVER_ANNOUNCE: a copy of the data gets an id of its own."""
+    """server-protocol.md, SERVER_ANNOUNCE: a copy of the data gets an id of its own."""
     server = start()
     first = dial_herald(server).server_id
     server.stop()
@@ -395,7 +395,7 @@ def test_a_copy_of_its_data_is_another_server(start, tmp_path, dial_herald):
 
 
 def test_two_heralds_hear_each_other_after_a_restart(start):
-    """protocol.md, Origin and sequence: what comes after a restart has not been heard already."""
+    """server-protocol.md, Origin and sequence: what comes after a restart has not been heard already."""
     top = start()
     below = start(parent=top)
     below.wait_log(msg="link up")

@@ -1,4 +1,4 @@
-"""protocol.md, Servers: AUTHENTICATE, SERVER_ANNOUNCE, ACTIVITY_BROADCAST and who may say what on a link."""
+"""server-protocol.md, Servers: AUTHENTICATE, SERVER_ANNOUNCE, ACTIVITY_BROADCAST and who may say what on a link."""
 
 import re
 import socket
@@ -22,7 +22,7 @@ def deliver_marker(client, *links):
 
 
 def test_the_right_secret_is_answered_by_silence(start, dial):
-    """protocol.md, Servers: AUTHENTICATE right: silence. What comes first is an announce or a broadcast."""
+    """server-protocol.md, Servers: AUTHENTICATE right: silence. What comes first is an announce or a broadcast."""
     server = start()
     peer = dial(server)
     peer.expect_announce()
@@ -31,7 +31,7 @@ def test_the_right_secret_is_answered_by_silence(start, dial):
 
 @pytest.mark.parametrize("interval", ["100ms", "400ms", "1s"])
 def test_a_new_child_hears_nothing_for_300_ms(start, dial, interval):
-    """protocol.md, Servers: send nothing to the new child before the next announce tick, at least 300 ms later;
+    """server-protocol.md, Servers: send nothing to the new child before the next announce tick, at least 300 ms later;
     not even what happens meanwhile, and that comes afterwards."""
     server = start(announce_interval=interval)
     speaker = server.anonymous()
@@ -48,7 +48,7 @@ def test_a_new_child_hears_nothing_for_300_ms(start, dial, interval):
 @pytest.mark.parametrize("change", [lambda s: s + "x", lambda s: s[:-1], lambda s: "", lambda s: s.upper()],
                          ids=["longer", "shorter", "empty", "upper case"])
 def test_a_wrong_secret_is_refused(start, change):
-    """protocol.md, Servers: AUTHENTICATE wrong: AUTHENTICATION_FAIL, close; the info does not repeat it."""
+    """server-protocol.md, Servers: AUTHENTICATE wrong: AUTHENTICATION_FAIL, close; the info does not repeat it."""
     server = start()
     client = server.client()
     client.send({"command": "AUTHENTICATE", "secret": change(server.secret)})
@@ -59,7 +59,7 @@ def test_a_wrong_secret_is_refused(start, change):
                                      b',"secret":"%s","secret":"%s"'],
                          ids=["absent", "null", "a number", "an object", "in an array", "twice"])
 def test_a_malformed_authenticate_is_refused(start, members):
-    """protocol.md, Servers: AUTHENTICATE malformed: INVALID_MESSAGE, close."""
+    """server-protocol.md, Servers: AUTHENTICATE malformed: INVALID_MESSAGE, close."""
     server = start()
     client = server.client()
     client.send(b'{"command":"AUTHENTICATE"' + members.replace(b"%s", server.secret.encode()) + b"}\n")
@@ -69,7 +69,7 @@ def test_a_malformed_authenticate_is_refused(start, members):
 @pytest.mark.parametrize("right", [True, False], ids=["the right secret", "a wrong secret"])
 @pytest.mark.parametrize("settled", [True, False], ids=["later", "at once"])
 def test_a_second_authenticate_is_refused(start, dial, right, settled):
-    """protocol.md, Servers: AUTHENTICATE a second time: INVALID_MESSAGE, close."""
+    """server-protocol.md, Servers: AUTHENTICATE a second time: INVALID_MESSAGE, close."""
     server = start()
     peer = dial(server)
     if settled:
@@ -101,7 +101,7 @@ SERVER_COMMANDS = {
 
 @pytest.mark.parametrize("message", SERVER_COMMANDS.values(), ids=SERVER_COMMANDS)
 def test_a_server_command_before_authenticate_is_refused(start, dial, message):
-    """protocol.md, Servers: any server command before AUTHENTICATE: INVALID_MESSAGE, close; and no effect."""
+    """server-protocol.md, Servers: any server command before AUTHENTICATE: INVALID_MESSAGE, close; and no effect."""
     server = start()
     peer, listeners = dial(server), [server.anonymous(), server.anonymous()]
     stranger = server.client()
@@ -137,7 +137,7 @@ CLIENT_COMMANDS = {
 
 @pytest.mark.parametrize("message", CLIENT_COMMANDS.values(), ids=CLIENT_COMMANDS)
 def test_a_client_command_on_a_link_is_refused(start, dial, message):
-    """protocol.md, Servers: a client command on an authenticated server link: INVALID_MESSAGE, close."""
+    """server-protocol.md, Servers: a client command on an authenticated server link: INVALID_MESSAGE, close."""
     server = start()
     listener = server.anonymous()
     peer = dial(server)
@@ -177,14 +177,14 @@ MALFORMED = {
 
 @pytest.mark.parametrize("message", MALFORMED.values(), ids=MALFORMED)
 def test_an_incorrect_message_closes_the_link(shared, dial, message):
-    """protocol.md, Framing; seed 004, every server message: INVALID_MESSAGE if the message is incorrect, close."""
+    """client-protocol.md, Framing; seed 004, every server message: INVALID_MESSAGE if the message is incorrect, close."""
     peer = dial(shared)
     peer.send(message)
     peer.expect_refusal("INVALID_MESSAGE")
 
 
 def test_an_endless_line_closes_the_link(shared, dial):
-    """protocol.md, Framing: a line over the limit likewise. (Servers stamp, so a link's limit lies a little higher.)"""
+    """client-protocol.md, Framing: a line over the limit likewise. (Servers stamp, so a link's limit lies a little higher.)"""
     peer = dial(shared)
     peer.send_some(b"x" * ((1 << 20) + (1 << 16)))
     peer.expect_refusal("INVALID_MESSAGE")
@@ -212,7 +212,7 @@ def test_a_link_that_goes_is_logged(start, dial):
 
 
 def test_an_announce_says_who_where_and_how_busy(start, dial):
-    """seed 004, SERVER_ANNOUNCE: id, load, hostname, port; protocol.md: port and load are sent as numbers."""
+    """seed 004, SERVER_ANNOUNCE: id, load, hostname, port; server-protocol.md: port and load are sent as numbers."""
     server = start()
     peer = dial(server)
     message = peer.expect_announce()
@@ -256,7 +256,7 @@ def test_a_client_that_was_refused_does_not_count(start, dial):
 
 
 def test_announces_come_regularly(start, dial):
-    """protocol.md, Servers: SERVER_ANNOUNCE every interval (5 s by default); not more often without a change."""
+    """server-protocol.md, Servers: SERVER_ANNOUNCE every interval (5 s by default); not more often without a change."""
     server = start(announce_interval="400ms")
     peer = dial(server)
     peer.expect_announce()
@@ -267,7 +267,7 @@ def test_announces_come_regularly(start, dial):
 
 
 def test_a_change_of_load_is_announced_soon(start, dial):
-    """protocol.md, Servers: and soon after load changes: here well before the next tick."""
+    """server-protocol.md, Servers: and soon after load changes: here well before the next tick."""
     server = start(announce_interval="4s")
     peer = dial(server)
     peer.expect_announce(load=0)
@@ -278,7 +278,7 @@ def test_a_change_of_load_is_announced_soon(start, dial):
 
 
 def test_announcing_changes_is_rate_limited(start, dial):
-    """protocol.md, Servers: soon after load changes (rate-limited)."""
+    """server-protocol.md, Servers: soon after load changes (rate-limited)."""
     server = start()
     peer = dial(server)
     peer.expect_announce(load=0)
@@ -293,7 +293,7 @@ def test_announcing_changes_is_rate_limited(start, dial):
 
 
 def test_announces_are_forwarded_to_all_other_links(start, dial):
-    """protocol.md, Servers: SERVER_ANNOUNCE: forwarded to all other links (and not back)."""
+    """server-protocol.md, Servers: SERVER_ANNOUNCE: forwarded to all other links (and not back)."""
     server = start()
     client = server.anonymous()
     a, b, c = dial(server), dial(server), dial(server)
@@ -307,7 +307,7 @@ def test_announces_are_forwarded_to_all_other_links(start, dial):
 
 @pytest.mark.parametrize("load, port", [('"7"', '"4007"'), ("7.0", "4007.0"), ("7e0", "4007"), ("7", '"4007"')])
 def test_numbers_of_an_announce_may_be_written_in_other_ways(start, dial, load, port):
-    """protocol.md, Framing: port and load are accepted as a number or a decimal string, sent as numbers; peers
+    """client-protocol.md, Framing: port and load are accepted as a number or a decimal string, sent as numbers; peers
     turn 1 into 1.0."""
     server = start()
     a, b = dial(server), dial(server)
@@ -318,7 +318,7 @@ def test_numbers_of_an_announce_may_be_written_in_other_ways(start, dial, load, 
 
 
 def test_unknown_fields_of_an_announce_are_not_forwarded(start, dial):
-    """protocol.md, Framing: unknown fields are ignored on input and never sent to a plain peer (every message
+    """client-protocol.md, Framing: unknown fields are ignored on input and never sent to a plain peer (every message
     received here is checked for that)."""
     server = start()
     a, b = dial(server), dial(server)
@@ -327,13 +327,13 @@ def test_unknown_fields_of_an_announce_are_not_forwarded(start, dial):
 
 
 def test_the_advertised_host_is_announced(start, dial):
-    """protocol.md, Servers: `hostname` announced: `--advertise`."""
+    """server-protocol.md, Servers: `hostname` announced: `--advertise`."""
     server = start(listen="0.0.0.0:0", advertise="localhost", plaintext=True)
     dial(server).expect_announce(hostname="localhost", port=server.port)
 
 
 def test_a_wildcard_is_never_announced(start, dial):
-    """protocol.md, Servers: `hostname` announced: never a wildcard. (Refusing to start so is fine as well.)"""
+    """server-protocol.md, Servers: `hostname` announced: never a wildcard. (Refusing to start so is fine as well.)"""
     try:
         server = start(listen="0.0.0.0:0", plaintext=True)
     except AssertionError as refusal:
@@ -344,7 +344,7 @@ def test_a_wildcard_is_never_announced(start, dial):
 
 
 def test_the_announced_host_resolves(start, dial):
-    """protocol.md, Observed of peers: requiring that an announced `hostname` resolves."""
+    """server-protocol.md, Third-party compatibility: requiring that an announced `hostname` resolves."""
     heard = dial(start()).expect_announce()
     assert socket.getaddrinfo(heard["hostname"], heard["port"])
 
@@ -353,7 +353,7 @@ def test_the_announced_host_resolves(start, dial):
 
 
 def test_a_client_s_activity_goes_to_all_links(start, dial):
-    """protocol.md, Servers: where broadcasts go: to all links and all local sessions."""
+    """server-protocol.md, Servers: where broadcasts go: to all links and all local sessions."""
     server = start()
     client, links = server.anonymous(), [dial(server) for _ in range(3)]
     for link in links:
@@ -364,7 +364,7 @@ def test_a_client_s_activity_goes_to_all_links(start, dial):
 
 
 def test_a_broadcast_goes_everywhere_but_back(start, dial):
-    """protocol.md, Servers: where broadcasts go: to all links but the one it came from, and all local sessions."""
+    """server-protocol.md, Servers: where broadcasts go: to all links but the one it came from, and all local sessions."""
     server = start()
     clients = [server.anonymous(), server.anonymous()]
     a, b, c = dial(server), dial(server), dial(server)
@@ -398,7 +398,7 @@ UNSTAMPED = {
 
 @pytest.mark.parametrize("text", UNSTAMPED.values(), ids=UNSTAMPED)
 def test_a_broadcast_without_a_proper_user_is_stamped_anonymous(start, dial, text):
-    """protocol.md, Servers: ACTIVITY_BROADCAST without a proper authenticated_user: accepted, stamped `anonymous`
+    """server-protocol.md, Servers: ACTIVITY_BROADCAST without a proper authenticated_user: accepted, stamped `anonymous`
     before it goes on."""
     server = start()
     client, a, b = server.anonymous(), dial(server), dial(server)
@@ -421,7 +421,7 @@ STAMPED = {
 
 @pytest.mark.parametrize("text", STAMPED.values(), ids=STAMPED)
 def test_of_a_broadcast_s_users_the_first_string_is_kept(start, dial, text):
-    """protocol.md, Framing: on ACTIVITY_BROADCAST one is written too, where the first string value is kept."""
+    """client-protocol.md, Framing: on ACTIVITY_BROADCAST one is written too, where the first string value is kept."""
     server = start()
     client, a, b = server.anonymous(), dial(server), dial(server)
     a.broadcast(text.encode())
@@ -431,7 +431,7 @@ def test_of_a_broadcast_s_users_the_first_string_is_kept(start, dial, text):
 
 
 def test_a_relayed_activity_passes_value_for_value(start, dial):
-    """protocol.md, Framing: value for value, number text kept, duplicates inside an activity pass; also in relaying."""
+    """client-protocol.md, Framing: value for value, number text kept, duplicates inside an activity pass; also in relaying."""
     server = start()
     client, a, b = server.anonymous(), dial(server), dial(server)
     text = (r'{"z":1.10,"a":1e400,"big":123456789012345678901234567890,"d":{"x":1,"x":-0},"s":"\u0000\/\ud83d\ude42é",'
@@ -442,7 +442,7 @@ def test_a_relayed_activity_passes_value_for_value(start, dial):
 
 
 def test_two_hundred_kilobytes_are_relayed(start, dial):
-    """protocol.md, Framing: peers relay at least 200 kB."""
+    """client-protocol.md, Framing: peers relay at least 200 kB."""
     server = start()
     client, a, b = server.anonymous(), dial(server), dial(server)
     a.broadcast({"t": "x" * 200_000, "authenticated_user": "bob"})
@@ -451,7 +451,7 @@ def test_two_hundred_kilobytes_are_relayed(start, dial):
 
 
 def test_unknown_fields_of_a_broadcast_are_not_forwarded(start, dial):
-    """protocol.md, Framing: unknown fields are ignored on input and never sent to a plain peer (checked on
+    """client-protocol.md, Framing: unknown fields are ignored on input and never sent to a plain peer (checked on
     every message received here)."""
     server = start()
     a, b = dial(server), dial(server)
@@ -461,7 +461,7 @@ def test_unknown_fields_of_a_broadcast_are_not_forwarded(start, dial):
 
 @pytest.mark.parametrize("herald", [None, True], ids=["plain", "Herald"])
 def test_a_link_hears_what_happens_while_it_is_not_read(start, dial, herald):
-    """protocol.md, Servers: where broadcasts go; a link is given a larger lag than clients (fanout.md). So much that
+    """server-protocol.md, Servers: where broadcasts go; a link is given a larger lag than clients (fanout.md). So much that
     the sockets are full and a frame is cut in two."""
     server = start(announce_interval="20s")  # who announces nothing meanwhile is still there
     client, link = server.anonymous(), dial(server, herald=herald)
@@ -514,7 +514,7 @@ def test_on_a_link_to_its_parent_a_child_is_an_equal(start, parent, dial):
 
 
 def test_without_a_parent_a_server_serves_and_dials_until_there_is_one(start, parent):
-    """protocol.md: servers join any time. The parent appears after its child."""
+    """server-protocol.md: servers join any time. The parent appears after its child."""
     up = parent(deaf=True)
     server = start(parent=up)
     client = server.anonymous().proves_to_stay()
@@ -525,7 +525,7 @@ def test_without_a_parent_a_server_serves_and_dials_until_there_is_one(start, pa
 
 @pytest.mark.parametrize("answer", ["AUTHENTICATION_FAIL", "AUTHTENTICATION_FAIL", "INVALID_MESSAGE", "nothing", "reset"])
 def test_a_parent_that_refuses_is_survived_and_dialled_again(start, parent, answer):
-    """protocol.md, Observed of peers: AUTHTENTICATION_FAIL (so spelled); closing without the reply."""
+    """server-protocol.md, Third-party compatibility: AUTHTENTICATION_FAIL (so spelled); closing without the reply."""
     up = parent()
     server = start(parent=up)
     client = server.anonymous()

@@ -1,4 +1,4 @@
-"""protocol.md, Registration locks: every sentence of it, played with hand-made servers."""
+"""server-protocol.md, Registration locks: every sentence of it, played with hand-made servers."""
 
 import re
 import time
@@ -60,13 +60,13 @@ def marker(client, *peers):
 
 
 def test_with_no_other_server_registering_succeeds_at_once(start):
-    """protocol.md, Registration locks: with no other server: succeed at once."""
+    """server-protocol.md, Registration locks: with no other server: succeed at once."""
     server = start()
     logs_in(server, *server.register())
 
 
 def test_registering_asks_on_all_links_and_waits_for_all(start, dial):
-    """protocol.md, Registration locks: reserve, send LOCK_REQUEST on all links, wait for LOCK_ALLOWED from all."""
+    """server-protocol.md, Registration locks: reserve, send LOCK_REQUEST on all links, wait for LOCK_ALLOWED from all."""
     server = start()
     peers = known(dial(server), dial(server), dial(server))
     client, name, secret = asked(server, peers)
@@ -94,7 +94,7 @@ def test_the_last_of_many_answers_decides(start, dial):
 
 
 def test_a_neighbour_that_has_not_announced_itself_is_waited_for(start, dial):
-    """protocol.md, Registration locks: plus each authenticated neighbour that has not announced yet."""
+    """server-protocol.md, Registration locks: plus each authenticated neighbour that has not announced yet."""
     server = start()
     peer = dial(server)
     client, name, secret = asked(server, [peer])
@@ -106,7 +106,7 @@ def test_a_neighbour_that_has_not_announced_itself_is_waited_for(start, dial):
 
 
 def test_a_server_behind_a_neighbour_is_waited_for(start, dial):
-    """protocol.md, Registration locks: ids learnt from SERVER_ANNOUNCE; count distinct servers where ids are given."""
+    """server-protocol.md, Registration locks: ids learnt from SERVER_ANNOUNCE; count distinct servers where ids are given."""
     server = start()
     (peer,) = known(dial(server))
     behind = peer.announce(load=1000, id=new_id())["id"]
@@ -123,7 +123,7 @@ def test_a_server_behind_a_neighbour_is_waited_for(start, dial):
 
 
 def test_answers_without_server_are_counted_by_messages(start, dial):
-    """protocol.md, Registration locks: count distinct servers where ids are given, messages where not."""
+    """server-protocol.md, Registration locks: count distinct servers where ids are given, messages where not."""
     server = start()
     (peer,) = known(dial(server))
     peer.announce(load=1000, id=new_id())
@@ -135,7 +135,7 @@ def test_answers_without_server_are_counted_by_messages(start, dial):
 
 
 def test_one_server_s_answer_over_two_links_counts_once(start, dial):
-    """protocol.md, Registration locks: count distinct servers where ids are given."""
+    """server-protocol.md, Registration locks: count distinct servers where ids are given."""
     server = start()
     a, b = known(dial(server), dial(server))
     client, name, secret = asked(server, [a, b])
@@ -184,7 +184,7 @@ def test_a_name_known_here_is_refused_without_asking(start, dial):
 
 
 def test_a_name_may_be_pending_only_once(start, dial):
-    """protocol.md, Clients: REGISTER while another for the name is pending: REGISTER_FAILED; the first goes on."""
+    """client-protocol.md, Clients: REGISTER while another for the name is pending: REGISTER_FAILED; the first goes on."""
     server = start()
     (peer,) = known(dial(server))
     first, name, secret = asked(server, [peer])
@@ -232,7 +232,7 @@ def asked_in_the_midst(server, peer):
 
 
 def test_registering_ends_at_the_timeout(start, dial):
-    """protocol.md, Registration locks: REGISTER ends after register_timeout with REGISTER_FAILED that says so; the
+    """server-protocol.md, Registration locks: REGISTER ends after register_timeout with REGISTER_FAILED that says so; the
     reservation is undone and LOCK_DENIED sent so that others undo theirs."""
     server = start(register_timeout="1s")
     peers = known(dial(server), dial(server))
@@ -262,7 +262,7 @@ def test_a_refused_name_can_be_asked_for_again(start, dial):
 
 
 def test_many_names_may_be_pending_at_once(start, dial):
-    """protocol.md, Registration locks: each waits for its own answers."""
+    """server-protocol.md, Registration locks: each waits for its own answers."""
     server = start()
     (peer,) = known(dial(server))
     pending = [asked(server, [peer]) for _ in range(20)]
@@ -280,7 +280,7 @@ def test_many_names_may_be_pending_at_once(start, dial):
 
 
 def test_an_unknown_name_is_allowed_to_who_asked(start, dial):
-    """protocol.md, Registration locks: unknown: record name and secret, LOCK_ALLOWED on the link that asked, and on no
+    """server-protocol.md, Registration locks: unknown: record name and secret, LOCK_ALLOWED on the link that asked, and on no
     other; the request is forwarded to the other links."""
     server = start()
     listener = server.anonymous()
@@ -296,8 +296,8 @@ def test_an_unknown_name_is_allowed_to_who_asked(start, dial):
 @pytest.mark.parametrize("secret_is", ["the same", "another"])
 @pytest.mark.parametrize("known_as", ["account", "pending", "recorded"])
 def test_a_known_name_is_denied_and_goes_no_further(start, dial, known_as, secret_is):
-    """protocol.md, Registration locks: name known or pending here, whatever the secret: LOCK_DENIED to who asked; the others
-    hear neither of the request nor of the denial."""
+    """server-protocol.md, Registration locks: name known or pending here, whatever the secret: LOCK_DENIED to who
+    asked; the others hear neither of the request nor of the denial."""
     server = start()
     listener = server.anonymous()
     name, secret = server.register() if known_as == "account" else (new_name(), new_secret())
@@ -331,7 +331,7 @@ NOT_LOGINS = ["", "ann bee", "ann\nbee", "ann\0", "a" * 65, "ann\u202e", "a" * 5
 
 @pytest.mark.parametrize("name", NOT_LOGINS, ids=lambda name: repr(name[:20]))
 def test_a_name_our_rules_do_not_allow_is_allowed_and_not_recorded(start, dial, name):
-    """protocol.md, Registration locks: names that our login rules do not allow are answered LOCK_ALLOWED (they
+    """server-protocol.md, Registration locks: names that our login rules do not allow are answered LOCK_ALLOWED (they
     cannot clash) and not recorded."""
     server = start()
     peer = dial(server)
@@ -345,7 +345,7 @@ def test_a_name_our_rules_do_not_allow_is_allowed_and_not_recorded(start, dial, 
 
 
 def test_denials_of_others_are_forwarded(start, dial):
-    """protocol.md, Registration locks: LOCK_DENIED goes to all other links: they undo what they recorded."""
+    """server-protocol.md, Registration locks: LOCK_DENIED goes to all other links: they undo what they recorded."""
     server = start()
     listener = server.anonymous()
     a, b, c = known(dial(server), dial(server), dial(server))
@@ -356,7 +356,7 @@ def test_denials_of_others_are_forwarded(start, dial):
 
 
 def test_permissions_of_others_go_to_who_asked(start, dial):
-    """protocol.md, Registration locks: LOCK_ALLOWED goes towards the server that asked: some close when one comes that
+    """server-protocol.md, Registration locks: LOCK_ALLOWED goes towards the server that asked: some close when one comes that
     they do not want."""
     server = start()
     listener = server.anonymous()
@@ -374,7 +374,7 @@ def test_permissions_of_others_go_to_who_asked(start, dial):
 
 
 def test_a_registration_here_is_told_to_nobody_but_as_a_request(start, dial):
-    """protocol.md, Registration locks: the answers to our own request end here."""
+    """server-protocol.md, Registration locks: the answers to our own request end here."""
     server = start()
     listener = server.anonymous()
     peers = known(dial(server), dial(server), dial(server))
@@ -386,7 +386,7 @@ def test_a_registration_here_is_told_to_nobody_but_as_a_request(start, dial):
 
 
 def test_a_name_that_is_taken_is_refused_as_often_as_it_is_asked_for(start, dial):
-    """protocol.md, Registration locks: a denial ends the window early: no REGISTER elsewhere waits for an answer that
+    """server-protocol.md, Registration locks: a denial ends the window early: no REGISTER elsewhere waits for an answer that
     was dropped as a repeat."""
     server = start()
     name, secret = server.register()
@@ -398,7 +398,7 @@ def test_a_name_that_is_taken_is_refused_as_often_as_it_is_asked_for(start, dial
 
 @pytest.mark.parametrize("command", ["LOCK_REQUEST", "LOCK_ALLOWED", "LOCK_DENIED"])
 def test_repeats_are_dropped(start, dial, command):
-    """protocol.md, Registration locks: one lock message per (command, name, secret, server) per link and window;
+    """server-protocol.md, Registration locks: one lock message per (command, name, secret, server) per link and window;
     repeats are dropped, so that nobody can make storms."""
     server = start()
     listener = server.anonymous()
@@ -422,7 +422,7 @@ def test_repeats_are_dropped(start, dial, command):
 
 
 def test_two_links_that_echo_each_other_make_no_storm(start, dial):
-    """protocol.md, Registration locks: repeats are dropped, so hostile or buggy peers cannot make storms."""
+    """server-protocol.md, Registration locks: repeats are dropped, so hostile or buggy peers cannot make storms."""
     server = start()
     listener = server.anonymous()
     a, b = known(dial(server), dial(server))
@@ -460,7 +460,7 @@ def own_id(peer):
 
 
 def test_auto_signs_answers_on_links_that_sign(start, dial):
-    """protocol.md, Registration locks: lock_allowed_server = auto: on links whose peer has used it."""
+    """server-protocol.md, Registration locks: lock_allowed_server = auto: on links whose peer has used it."""
     server = start(lock_allowed_server="auto")
     a, b = dial(server), dial(server)
     me = own_id(a)
@@ -471,7 +471,7 @@ def test_auto_signs_answers_on_links_that_sign(start, dial):
 
 
 def test_auto_is_the_default(start, dial):
-    """protocol.md, Registration locks: `auto`."""
+    """server-protocol.md, Registration locks: `auto`."""
     server = start()
     peer = dial(server)
     me = own_id(peer)
@@ -481,7 +481,7 @@ def test_auto_is_the_default(start, dial):
 
 
 def test_yes_signs_every_answer(start, dial):
-    """protocol.md, Registration locks: lock_allowed_server = yes: with the SERVER_ANNOUNCE id of who allowed it."""
+    """server-protocol.md, Registration locks: lock_allowed_server = yes: with the SERVER_ANNOUNCE id of who allowed it."""
     server = start(lock_allowed_server="yes")
     a, b = dial(server), dial(server)
     me = own_id(a)
@@ -489,7 +489,7 @@ def test_yes_signs_every_answer(start, dial):
 
 
 def test_no_signs_none(start, dial):
-    """protocol.md, Registration locks: lock_allowed_server = no."""
+    """server-protocol.md, Registration locks: lock_allowed_server = no."""
     server = start(lock_allowed_server="no")
     peer = dial(server)
     own_id(peer)
@@ -498,7 +498,7 @@ def test_no_signs_none(start, dial):
 
 
 def test_the_signatures_of_others_are_not_restamped(start, dial):
-    """protocol.md, Registration locks: `server`: not restamped on the way; two servers that allow are two answers."""
+    """server-protocol.md, Registration locks: `server`: not restamped on the way; two servers that allow are two answers."""
     server = start(lock_allowed_server="yes")
     a, b = dial(server), dial(server)
     name, secret, ids = new_name(), new_secret(), [new_id(), new_id()]
@@ -514,7 +514,7 @@ def test_the_signatures_of_others_are_not_restamped(start, dial):
 @pytest.mark.parametrize("mode", ["auto", "yes", "no"])
 @pytest.mark.parametrize("signed", [True, False])
 def test_a_signature_is_accepted_always(start, dial, mode, signed):
-    """protocol.md, Registration locks: accept it always."""
+    """server-protocol.md, Registration locks: accept it always."""
     server = start(lock_allowed_server=mode)
     (peer,) = known(dial(server))
     client, name, secret = asked(server, [peer])
@@ -523,7 +523,7 @@ def test_a_signature_is_accepted_always(start, dial, mode, signed):
 
 
 def test_each_kind_is_told_permissions_as_it_takes_them(start, dial):
-    """protocol.md, Registration locks: what is passed on loses `server`, or gets one. Observed of peers: some require it,
+    """server-protocol.md, Registration locks: what is passed on loses `server`, or gets one. Observed of peers: some require it,
     some refuse it."""
     server = start()
     signs, bare = known(dial(server), dial(server))
@@ -541,7 +541,7 @@ def test_each_kind_is_told_permissions_as_it_takes_them(start, dial):
 
 @pytest.mark.parametrize("signs", [True, False])
 def test_a_newcomer_is_asked_how_it_answers(start, dial, signs):
-    """protocol.md, Registration locks: so that the first answer to it fits, it is asked for a name, which no Herald
+    """server-protocol.md, Registration locks: so that the first answer to it fits, it is asked for a name, which no Herald
     would keep."""
     server = start()
     peer = dial(server)
@@ -576,7 +576,7 @@ def test_a_recorded_name_logs_in_at_once_with_its_secret_only(start, dial):
 
 
 def test_many_may_log_in_at_once_with_a_recorded_name(start, dial):
-    """protocol.md, Registration locks: becomes an account at the first LOGIN; the others wait for it."""
+    """server-protocol.md, Registration locks: becomes an account at the first LOGIN; the others wait for it."""
     server = start()
     name, secret = recorded(server, dial(server))
     clients = [server.client() for _ in range(10)]
@@ -587,7 +587,7 @@ def test_many_may_log_in_at_once_with_a_recorded_name(start, dial):
 
 
 def test_a_recorded_name_is_not_registered(start, dial):
-    """protocol.md, Registration locks: the name is known here."""
+    """server-protocol.md, Registration locks: the name is known here."""
     server = start()
     name, secret = recorded(server, dial(server))
     client = server.client()
@@ -596,7 +596,7 @@ def test_a_recorded_name_is_not_registered(start, dial):
 
 
 def test_a_recorded_name_used_to_log_in_is_an_account(start, dial):
-    """protocol.md, Registration locks: becomes an account at the first LOGIN: it survives a crash."""
+    """server-protocol.md, Registration locks: becomes an account at the first LOGIN: it survives a crash."""
     server = start()
     name, secret = recorded(server, dial(server))
     logs_in(server, name, secret)
@@ -605,7 +605,7 @@ def test_a_recorded_name_used_to_log_in_is_an_account(start, dial):
 
 
 def test_a_recorded_name_becomes_an_account_when_its_window_ends(start, dial):
-    """protocol.md, Registration locks: become an account when `lock_window` ends: it survives a crash, and no
+    """server-protocol.md, Registration locks: become an account when `lock_window` ends: it survives a crash, and no
     LOCK_DENIED removes it any more."""
     server = start(lock_window="1s")
     peer = dial(server)
@@ -622,7 +622,7 @@ def test_a_recorded_name_becomes_an_account_when_its_window_ends(start, dial):
 
 
 def test_a_denial_removes_a_recorded_name(start, dial):
-    """seed 004, LOCK_DENIED: it will remove the username only if the secret matches; protocol.md: within the window,
+    """seed 004, LOCK_DENIED: it will remove the username only if the secret matches; server-protocol.md: within the window,
     never used to log in."""
     server = start()
     peer = dial(server)
@@ -660,7 +660,7 @@ def test_a_denial_with_another_secret_removes_nothing(start, dial):
 
 
 def test_a_denial_does_not_remove_a_name_used_to_log_in(start, dial):
-    """protocol.md, Registration locks: and never used to log in."""
+    """server-protocol.md, Registration locks: and never used to log in."""
     server = start()
     peer = dial(server)
     name, secret = recorded(server, peer)
@@ -671,7 +671,7 @@ def test_a_denial_does_not_remove_a_name_used_to_log_in(start, dial):
 
 
 def test_a_denial_never_removes_an_account_and_is_logged(start, dial):
-    """protocol.md, Registration locks: an established account is never removed by a message from another server:
+    """server-protocol.md, Registration locks: an established account is never removed by a message from another server:
     that is logged."""
     server = start()
     name, secret = server.register()
@@ -686,7 +686,7 @@ def test_a_denial_never_removes_an_account_and_is_logged(start, dial):
 
 
 def test_a_flood_of_locks_costs_no_hashing(start, dial):
-    """protocol.md, Registration locks: a flood of lock messages costs no hashing: hundreds cost less CPU than a
+    """server-protocol.md, Registration locks: a flood of lock messages costs no hashing: hundreds cost less CPU than a
     few tens of password hashes would."""
     server = start(log_level="info")
     peer = dial(server)
@@ -701,7 +701,7 @@ def test_a_flood_of_locks_costs_no_hashing(start, dial):
 
 
 def test_a_name_is_free_again_when_its_asker_timed_out(start, dial):
-    """protocol.md, Registration locks: LOCK_DENIED sent so that others undo theirs. Two heraldds and a silent peer."""
+    """server-protocol.md, Registration locks: LOCK_DENIED sent so that others undo theirs. Two heraldds and a silent peer."""
     a = start(register_timeout="1s")
     b = start(parent=a)
     for server in (a, b):
@@ -719,7 +719,7 @@ def test_a_name_is_free_again_when_its_asker_timed_out(start, dial):
 
 
 def test_locks_of_a_second_link_are_not_confused_with_the_first(start, dial):
-    """protocol.md, Registration locks: per link: a request that came over one link may come over another; the
+    """server-protocol.md, Registration locks: per link: a request that came over one link may come over another; the
     name is known then."""
     server = start()
     with_first = dial(server)

@@ -1,4 +1,4 @@
-"""protocol.md, Observed of peers, to be survived: each quirk is played by a hand-made server.
+"""server-protocol.md, Third-party compatibility, to be survived: each quirk is played by a hand-made server.
 
 (Announcing another hostname, requiring that ours resolves, AUTHTENTICATION_FAIL and closing without the reply
 are in test_redirect.py and test_links.py.)"""
@@ -42,7 +42,7 @@ def test_a_link_that_announces_stays(start, dial):
 
 
 def test_announces_of_others_do_not_keep_a_silent_server_known(start, dial):
-    """protocol.md, Servers: an id unheard for three intervals is forgotten: a registration does not wait for it."""
+    """server-protocol.md, Servers: an id unheard for three intervals is forgotten: a registration does not wait for it."""
     server = start(announce_interval="300ms")
     peer = dial(server, announce=1000)
     peer.announce(load=1000, id=new_id())
@@ -150,7 +150,7 @@ def test_an_activity_that_is_a_string_is_unpacked(start, dial):
 
 @pytest.mark.parametrize("inner", ["", "hello", "[]", "5", '"{}"', "{", '{"a":1}{"b":2}'])
 def test_an_activity_that_is_another_string_is_refused(start, dial, inner):
-    """protocol.md, Framing: a wrongly typed field: INVALID_MESSAGE, close."""
+    """client-protocol.md, Framing: a wrongly typed field: INVALID_MESSAGE, close."""
     server = start()
     client, peer = server.anonymous(), dial(server)
     peer.send({"command": "ACTIVITY_BROADCAST", "activity": inner})
@@ -183,7 +183,7 @@ def test_spurious_lock_messages_are_survived(start, dial):
 
 
 def test_free_escaping_and_dropped_nulls_are_survived(start, dial):
-    """protocol.md, Framing: peers escape freely (`\\/`, `\\u003d`), turn 1 into 1.0, drop nulls."""
+    """client-protocol.md, Framing: peers escape freely (`\\/`, `\\u003d`), turn 1 into 1.0, drop nulls."""
     server = start()
     client, a, b = server.anonymous(), dial(server), dial(server)
     a.send(rb'{"\u0063ommand":"ACTIVITY\u005fBROADCAST","activity":{"url":"http:\/\/x\/?a\u003db","n":1.0,'
@@ -193,7 +193,7 @@ def test_free_escaping_and_dropped_nulls_are_survived(start, dial):
 
 
 def test_an_answer_for_a_whole_subtree_leads_to_a_timeout_not_a_hang(start, dial):
-    """protocol.md, Registration locks: some peers answer once for a whole subtree, or throw and fall silent."""
+    """server-protocol.md, Registration locks: some peers answer once for a whole subtree, or throw and fall silent."""
     server = start(register_timeout="1s")
     peer = dial(server, announce=1000)
     for _ in range(3):

@@ -1,4 +1,4 @@
-"""protocol.md, Clients: LOGIN_SUCCESS then REDIRECT: when own load, the new client included, minus another
+"""client-protocol.md, Clients: LOGIN_SUCCESS then REDIRECT: when own load, the new client included, minus another
 server's is 2 or more; to the least loaded; the redirected client does not count."""
 
 import time
@@ -50,7 +50,7 @@ def test_without_another_server_everyone_stays(start):
     (2, 2147483647, False),
 ])
 def test_a_client_is_sent_away_from_a_difference_of_two(start, dial, own, other, away):
-    """protocol.md, Clients: own load, the new client included, minus another server's is ≥ 2."""
+    """client-protocol.md, Clients: own load, the new client included, minus another server's is ≥ 2."""
     server = start()
     clients = [server.anonymous() for _ in range(own)]
     (peer,) = elsewhere(dial, server, other)
@@ -63,7 +63,7 @@ def test_a_client_is_sent_away_from_a_difference_of_two(start, dial, own, other,
 
 
 def test_the_redirected_client_does_not_count(start, dial):
-    """protocol.md, Clients: the redirected client does not count: the load is never seen to grow by it."""
+    """client-protocol.md, Clients: the redirected client does not count: the load is never seen to grow by it."""
     server = start()
     stays = server.anonymous()
     (peer,) = elsewhere(dial, server, 0)
@@ -76,7 +76,7 @@ def test_the_redirected_client_does_not_count(start, dial):
 
 
 def test_it_goes_to_the_least_loaded(start, dial):
-    """protocol.md, Clients: to the least loaded."""
+    """client-protocol.md, Clients: to the least loaded."""
     server = start()
     clients = [server.anonymous() for _ in range(6)]
     peers = elsewhere(dial, server, 3, 1, 4)
@@ -105,7 +105,7 @@ def known_to(server, peer):
 
 
 def test_a_user_is_not_sent_where_the_name_is_not_known(start, dial):
-    """protocol.md, Spreading clients: only to a server that was there when the name was registered, also after a restart;
+    """server-protocol.md, Spreading clients: only to a server that was there when the name was registered, also after a restart;
     one that has lost its accounts comes back with a new id."""
     server = start()
     stranger = server.register()
@@ -129,7 +129,7 @@ def test_a_user_is_not_sent_where_the_name_is_not_known(start, dial):
 
 
 def test_redirect_says_what_the_server_announced(start, dial):
-    """protocol.md, Observed of peers: announcing a different hostname than they listen on; REDIRECT repeats what
+    """server-protocol.md, Third-party compatibility: announcing a different hostname than they listen on; REDIRECT repeats what
     was announced, the port as a number."""
     server = start()
     server.anonymous()
@@ -186,7 +186,7 @@ def test_a_new_announcement_replaces_the_old(start, dial):
 
 
 def test_a_server_unheard_for_three_intervals_is_never_redirected_to(start, dial):
-    """protocol.md, Servers: an id unheard for three intervals is forgotten and never redirected to; not before."""
+    """server-protocol.md, Servers: an id unheard for three intervals is forgotten and never redirected to; not before."""
     server = start(announce_interval="500ms")
     listeners = [server.anonymous() for _ in range(20)]
     peer = dial(server, announce=50)
@@ -208,7 +208,7 @@ def test_a_server_unheard_for_three_intervals_is_never_redirected_to(start, dial
 
 
 def test_a_link_that_went_takes_its_servers_along(start, dial):
-    """protocol.md, Servers: never redirected to once forgotten; with its link down a peer cannot be heard."""
+    """server-protocol.md, Servers: never redirected to once forgotten; with its link down a peer cannot be heard."""
     server = start(announce_interval="300ms")
     stays = server.anonymous()
     (peer,) = elsewhere(dial, server, 0)

@@ -1,4 +1,4 @@
-"""protocol.md, Resuming: what was lost on the way is said again, to those who say that they know it."""
+"""server-protocol.md, Resuming a link: what was lost on the way is said again, to those who say that they know it."""
 
 import time
 

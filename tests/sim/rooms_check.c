@@ -1,5 +1,5 @@
-// What rooms promise (protocol.md, "Rooms"), held against each line that a device reads, and against each word that a server takes or
-// refuses. See rooms.h.
+// What rooms promise (client-protocol.md, "Rooms"), held against each line that a device reads, and
+// against each word that a server takes or refuses. See rooms.h.
 #include "rooms.h"
 
 #include "stream/listen_private.h"

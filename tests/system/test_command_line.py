@@ -135,7 +135,7 @@ def test_started_alone_it_prints_its_secret(tmp_path, start):
 
 
 def test_two_servers_started_alone_have_two_secrets(start):
-    """protocol.md, Clients: generated secrets are 130 random bits."""
+    """client-protocol.md, Clients: generated secrets are 130 random bits."""
     lines = [[one.text for one in start(secret=None).log if "server secret: " in one.text] for _ in range(2)]
     assert lines[0] != lines[1]
 

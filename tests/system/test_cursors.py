@@ -1,4 +1,4 @@
-"""A client with a cursor goes on where it was, at any server: protocol.md, Going on."""
+"""A client with a cursor goes on where it was, at any server: client-protocol.md, Resuming with a cursor."""
 
 import json
 

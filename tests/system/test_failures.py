@@ -87,7 +87,7 @@ def test_a_killed_parent_that_returns_is_found_again(start):
 
 
 def test_a_frozen_parent_is_left_and_found_again(start):
-    """protocol.md, Observed of peers: silent links: a link that has announced and has not for three intervals is cut."""
+    """server-protocol.md, Third-party compatibility: silent links: a link that has announced and has not for three intervals is cut."""
     parent = start(announce_interval="300ms")
     child = start(parent=parent, announce_interval="300ms")
     child.wait_log(msg="link up")

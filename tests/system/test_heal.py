@@ -96,7 +96,7 @@ class Voice(SwarmClient):
 
 
 def test_nothing_is_lost_over_links_that_break_with_things_on_their_way(start):
-    """protocol.md, Resuming."""
+    """server-protocol.md, Resuming a link."""
     dice = new_dice()
     servers = [start(announce_interval="300ms", shards=2)]
     lines = []

@@ -682,7 +682,7 @@ def test_a_server_that_takes_little_at_a_time_is_waited_for(start, session):
 
 
 def test_a_server_that_hangs_is_left(start, session):
-    """protocol.md, Clients, Heartbeat: its kernel still answers, but it has stopped saying that it is there."""
+    """client-protocol.md, Clients, Heartbeat: its kernel still answers, but it has stopped saying that it is there."""
     server, other = start(heartbeat="200ms"), start()
     one = session(server)
     one.logged_in()

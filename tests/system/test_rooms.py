@@ -1,4 +1,4 @@
-"""Rooms at one server, and beside servers that are no members of its cluster: protocol.md, Rooms.
+"""Rooms at one server, and beside servers that are no members of its cluster: client-protocol.md, Rooms.
 
 That somebody has not heard a word is seen by a later one, which comes behind it: `bell` is a group that everybody is in."""
 

@@ -43,7 +43,7 @@ def settle(servers):
 
 @pytest.mark.parametrize("shape", SHAPES.values(), ids=SHAPES)
 def test_everyone_hears_everything_once_and_in_each_sender_s_order(start, shape):
-    """protocol.md, Clients: every logged-in client on every server, once; in each sender's order."""
+    """client-protocol.md, Clients: every logged-in client on every server, once; in each sender's order."""
     servers = grow(start, shape, log_level="info")
     clients = [server.anonymous() for server in servers]  # one each: nobody is redirected
     each = 60
