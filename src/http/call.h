@@ -2,9 +2,9 @@
 // here is what the steps and the handlers of routes use.
 #pragma once
 
-#include "http/conn.h"
+#include "http/proto/conn.h"
 #include "http/route.h"
-#include "http/token.h"
+#include "http/signin/token.h"
 #include "store/people.h"
 
 #define CALL_PAGE_DEFAULT 100u

@@ -4,8 +4,8 @@
 #include "cluster/member.h"
 #include "http/call.h"
 #include "http/entry.h"
-#include "http/problem.h"
-#include "http/reverse_proxy.h"
+#include "http/proto/problem.h"
+#include "http/proto/reverse_proxy.h"
 #include "http/server_private.h"
 #include "wire/value.h"
 

@@ -1,7 +1,7 @@
 // What the options say of the server.
 #pragma once
 
-#include "http/cors.h"
+#include "http/proto/cors.h"
 #include "net/networks.h"
 #include "net/sock.h"
 

@@ -1,6 +1,6 @@
 // docs/openapi.yaml out of the table of routes. tests/system/test_http_api.py holds the two together, and
 // every answer of a server under test against the schemas.
-#include "http/problem.h"
+#include "http/proto/problem.h"
 #include "http/routes.h"
 #include "http/server.h"
 

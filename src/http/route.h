@@ -1,7 +1,7 @@
 // A route: who may ask what, where, and what it takes and gives. The table of them is routes.c.
 #pragma once
 
-#include "http/http.h"
+#include "http/proto/http.h"
 
 #include <stdbool.h>
 

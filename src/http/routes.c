@@ -2,7 +2,7 @@
 #include "http/routes.h"
 
 #include "http/handlers.h"
-#include "http/metrics.h"
+#include "http/ops/metrics.h"
 
 #include <assert.h>
 #include <limits.h>

@@ -1,7 +1,7 @@
 // The table of routes: docs/openapi.yaml is made of it.
 #pragma once
 
-#include "http/conn.h"
+#include "http/proto/conn.h"
 #include "http/route.h"
 
 const struct route *route_at(unsigned index); // NULL: beyond the last

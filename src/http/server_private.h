@@ -2,8 +2,8 @@
 #pragma once
 
 #include "auth/serving.h"
-#include "http/backups.h"
-#include "http/conn.h"
+#include "http/ops/backups.h"
+#include "http/proto/conn.h"
 
 struct control;
 struct signed_in;

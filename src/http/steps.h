@@ -2,7 +2,7 @@
 // worker's thread.
 #pragma once
 
-#include "http/conn.h"
+#include "http/proto/conn.h"
 
 // What a connection asks of whom it serves (struct conn_ops).
 void steps_request(struct conn *conn);

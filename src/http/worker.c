@@ -3,11 +3,11 @@
 
 #include "base/clock.h"
 #include "cluster/propose.h"
-#include "http/follow.h"
+#include "http/messaging/follow.h"
+#include "http/messaging/websocket.h"
 #include "http/routes.h"
 #include "http/server_private.h"
 #include "http/steps.h"
-#include "http/websocket.h"
 #include "serve/visitors.h"
 #include "serve/workers.h"
 

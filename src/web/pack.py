@@ -1,4 +1,4 @@
-"""pack.py OUT FILE...: writes the files as a table in C (src/http/web.h); the first is the page itself.
+"""pack.py OUT FILE...: writes the files as a table in C (src/http/ops/web.h); the first is the page itself.
 
 The page's scripts are sent without comment lines, inline types and indentation. Everything else, including the line numbers,
 is the same as in the source."""
@@ -30,7 +30,7 @@ def main() -> None:
     out, *names = sys.argv[1:]
     files = [pathlib.Path(name) for name in names]
     with open(out, "w", encoding="ascii") as code:
-        code.write('// Made by src/web/pack.py.\n#include "http/web.h"\n\n')
+        code.write('// Made by src/web/pack.py.\n#include "http/ops/web.h"\n\n')
         for number, file in enumerate(files):
             code.write(f"static const unsigned char file_{number}[] = {{{','.join(map(str, content(file)))}}};\n")
         code.write("\nconst struct web_file web_files[] = {\n")

@@ -139,7 +139,7 @@ static enum exits leave(struct api *api) {
 }
 
 // --- going on without a majority --------------------------------------------------------------------------
-// The questions are those of src/http/control.c.
+// The questions are those of src/http/internal/control.c.
 
 #define LOOK_MS 100
 

@@ -6,7 +6,7 @@
 
 #include <cmocka.h>
 
-#include "http/metrics.h"
+#include "http/ops/metrics.h"
 #include "http/routes.h"
 
 #include <string.h>

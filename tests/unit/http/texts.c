@@ -7,8 +7,8 @@
 #include <cmocka.h>
 
 #include "http/cursor.h"
-#include "http/problem.h"
-#include "http/token.h"
+#include "http/proto/problem.h"
+#include "http/signin/token.h"
 
 #include <string.h>
 

@@ -1,7 +1,7 @@
 // Plays bytes to the HTTP core in pieces and writes down what it makes of them: one line an event.
 #pragma once
 
-#include "http/http.h"
+#include "http/proto/http.h"
 
 #include <assert.h>
 #include <stdlib.h>

@@ -1,5 +1,5 @@
 // The last hour of this server, for people: a ring of steps, each with what happened in it, or how it stood at its end.
-#include "http/load.h"
+#include "http/ops/load.h"
 
 #include "auth/desk.h"
 #include "base/clock.h"

@@ -11,7 +11,7 @@
 //   whatever is wrong                             ──► {"ok":false,"code":"...","error":"a sentence"}
 //
 // A token is told once, here; only its digest is kept.
-#include "http/control.h"
+#include "http/internal/control.h"
 
 #include "auth/audit.h"
 #include "base/clock.h"
@@ -21,7 +21,7 @@
 #include "http/entry.h"
 #include "http/server.h"
 #include "http/server_private.h"
-#include "http/token.h"
+#include "http/signin/token.h"
 #include "net/send.h"
 #include "net/sock.h"
 #include "wire/frame.h"

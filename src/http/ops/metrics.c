@@ -1,10 +1,10 @@
 // Metrics in the text format of Prometheus (0.0.4).
-#include "http/metrics.h"
+#include "http/ops/metrics.h"
 #include "base/clock.h"
 #include "base/log.h"
 #include "cluster/member.h"
 #include "http/handlers.h"
-#include "http/http.h"
+#include "http/proto/http.h"
 #include "http/server_private.h"
 #include "serve/visitors.h"
 #include "store/cache.h"

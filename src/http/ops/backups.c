@@ -1,5 +1,5 @@
 // Making backups for those who ask. See backups.h.
-#include "http/backups.h"
+#include "http/ops/backups.h"
 
 #include "http/call_audit.h"
 #include "http/handlers.h"

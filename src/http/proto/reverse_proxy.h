@@ -2,7 +2,7 @@
 // These functions use no socket and no clock. docs/proxies.md has the configurations of the proxies.
 #pragma once
 
-#include "http/http.h"
+#include "http/proto/http.h"
 #include "net/networks.h"
 
 // Returns the address of the client that sent `request` over a connection from `peer`.

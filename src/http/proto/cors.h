@@ -1,7 +1,7 @@
 // Web pages of other origins (CORS): which may ask, as the option allow_origin says (http.c). Browsers keep to it.
 #pragma once
 
-#include "http/http.h"
+#include "http/proto/http.h"
 
 #define CORS_ORIGINS_MAX 1000 // bytes
 

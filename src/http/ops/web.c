@@ -1,5 +1,5 @@
 // The page for people: GET / and what it asks for. src/web has its files.
-#include "http/web.h"
+#include "http/ops/web.h"
 
 #include "http/handlers.h"
 #include "http/server_private.h"

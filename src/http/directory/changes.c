@@ -4,8 +4,8 @@
 //   event: modify
 //   data: {"clock":"1.42","kind":"modify","at":"2026-...","uuid":"...","login":"alice","name":"...","sets":["login"]}
 #include "http/entry.h"
-#include "http/follow.h"
 #include "http/handlers.h"
+#include "http/messaging/follow.h"
 #include "http/server_private.h"
 
 #include "wire/value.h"

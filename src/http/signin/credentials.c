@@ -6,7 +6,7 @@
 #include "base/clock.h"
 #include "http/call.h"
 #include "http/handlers.h"
-#include "http/token.h"
+#include "http/signin/token.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -18,7 +18,7 @@
 //   data: ["east",5]                                                                     it was taken back
 #include "http/call_audit.h"
 #include "http/handlers.h"
-#include "http/websocket.h"
+#include "http/messaging/websocket.h"
 
 #include "wire/value.h"
 

@@ -4,7 +4,7 @@
 //   frames   ◄── listen_more ◄── write_frame: a line in a frame, made once for all who stand there
 //            ◄── wslay: pings and pongs
 //            ◄── send_close: the close frame, after the messages that were received before it have been published
-#include "http/websocket.h"
+#include "http/messaging/websocket.h"
 
 #include "base/base64.h"
 #include "base/foreign.h"

@@ -4,10 +4,10 @@
 //   ADMITTED  by the owner, with a limit for the body
 //   LENGTH    so many bytes                                 ──► whole
 //   CHUNKS    llhttp decodes                                ──► whole
-#include "http/http.h"
-#include "http/http_private.h"
+#include "http/proto/http.h"
+#include "http/proto/http_private.h"
 
-#include "http/cors.h"
+#include "http/proto/cors.h"
 
 #include <assert.h>
 #include <stdio.h>

@@ -10,7 +10,7 @@
 // 1 is the version: what changes its meaning is another number, and older ones are served as long as they are about.
 #pragma once
 
-#include "http/conn.h"
+#include "http/proto/conn.h"
 
 // What connections of that port are served with; `others`: those of the worker's own, whose ends are the same.
 struct conn_ops members_ops(const struct conn_ops *others);

@@ -1,8 +1,8 @@
 // Followers of a worker, whatever they follow. See follow.h.
-#include "http/follow.h"
+#include "http/messaging/follow.h"
 
 #include "http/handlers.h"
-#include "http/websocket.h"
+#include "http/messaging/websocket.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -1,7 +1,7 @@
 // What the files of the HTTP core share: one request while it arrives and is answered.
 #pragma once
 
-#include "http/http.h"
+#include "http/proto/http.h"
 
 #include <llhttp.h>
 

@@ -3,10 +3,10 @@
 // What is answered is written to the worker's scratch and sent from there; only what the socket does not take
 // at once is copied into the connection's own `out`. conn_settle ends every callback and leaves the scratch
 // empty.
-#include "http/conn.h"
+#include "http/proto/conn.h"
 
-#include "http/backups.h"
-#include "http/reverse_proxy.h"
+#include "http/ops/backups.h"
+#include "http/proto/reverse_proxy.h"
 #include "net/send.h"
 #include "net/sock.h"
 #include "net/tls.h"

@@ -10,7 +10,7 @@
 // behind it waits in `held`. A client that does not read its answers is not read either.
 #pragma once
 
-#include "http/problem.h"
+#include "http/proto/problem.h"
 #include "http/route.h"
 #include "http/worker.h"
 #include "net/sock.h"

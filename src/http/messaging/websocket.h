@@ -2,7 +2,7 @@
 // connection may be a closing one, and the WebSocket gone.
 #pragma once
 
-#include "http/follow.h"
+#include "http/messaging/follow.h"
 
 struct websocket;
 

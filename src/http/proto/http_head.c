@@ -3,7 +3,7 @@
 // Refused are all the ways in which two readers can disagree about where a message ends or whom it is for:
 // both lengths, two lengths, codings other than chunked, folded lines, white space before a colon, control
 // characters, no or several Host. llhttp sees to most of them; its strictness is tested, not believed.
-#include "http/http_private.h"
+#include "http/proto/http_private.h"
 
 #include <assert.h>
 #include <string.h>

@@ -1,5 +1,5 @@
 // Serving other members. See members.h.
-#include "http/members.h"
+#include "http/internal/members.h"
 
 #include "base/secret.h"
 #include "cluster/member.h"

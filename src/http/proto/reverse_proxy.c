@@ -1,7 +1,7 @@
 // Requests that arrive through a reverse proxy. See reverse_proxy.h.
-#include "http/reverse_proxy.h"
+#include "http/proto/reverse_proxy.h"
 
-#include "http/http_private.h"
+#include "http/proto/http_private.h"
 
 #include <string.h>
 #include <strings.h>
