@@ -4,7 +4,7 @@
 //
 // Events: 01 what came so far is one piece   02 the desk answers   03 the desk refuses, whatever was asked
 //         04 the reel is busy, three times   05 the next login is redirected   06 a line that is none
-#include "stream/session.h"
+#include "stream/clients/session.h"
 #include "base/secret.h"
 #include "wire/activity.h"
 #include "wire/frame.h"
@@ -225,7 +225,7 @@ static void begin(struct world *world) {
     world->replies = 0;
 }
 
-// --- the owner: as stream/client.c does it -----------------------------------------------------------------
+// --- the owner: as stream/clients/client.c does it -----------------------------------------------------------------
 
 static void take_line(struct world *world, struct str line) {
     struct message message;

@@ -12,7 +12,7 @@
 // and sync there all the time; and when none of its pages is in memory any more.
 #include "shared/median.h"
 
-#include "stream/reel_private.h"
+#include "stream/ring/reel_private.h"
 
 #include <fcntl.h>
 #include <pthread.h>

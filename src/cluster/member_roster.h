@@ -56,7 +56,7 @@ struct roster_member {
     uint64_t report; // revision; 0: there is none
     uint64_t applied, synced, holds, clock, epoch;
     char http[ROSTER_ADDRESS], stream[ROSTER_ADDRESS]; // where clients reach it; empty: nowhere
-    char server[SECRET_TOKEN_SIZE];                    // what it is called by other servers (stream/ident.h)
+    char server[SECRET_TOKEN_SIZE]; // what it is called by other servers (stream/links/ident.h)
     char version[16];
     unsigned level;  // of the batches that it can apply (order_batch.h)
     uint64_t number; // drawn when it started (member_election.h)

@@ -1,6 +1,6 @@
 // Sockets on a loop: readiness, not buffering. Reading and sending are plain recv() and send() on the
 // descriptor by whoever owns the bytes. libuv's own streams hold what they write until the kernel has taken it,
-// and the reel's memory may be sent from only within a pass (stream/reel.h). All reads of a thread can share one
+// and the reel's memory may be sent from only within a pass (stream/ring/reel.h). All reads of a thread can share one
 // buffer, and a short send leaves nothing behind but a cursor that has not moved.
 #pragma once
 

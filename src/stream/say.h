@@ -3,8 +3,8 @@
 
 #include "base/timing.h"
 #include "base/uuid.h"
-#include "stream/closing.h"
-#include "stream/listen.h"
+#include "stream/clients/closing.h"
+#include "stream/clients/listen.h"
 #include "stream/stream.h"
 #include "tree/peers.h"
 

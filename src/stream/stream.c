@@ -10,8 +10,8 @@
 #include "base/log.h"
 #include "net/pipe.h"
 #include "net/sock.h"
-#include "stream/ident.h"
-#include "stream/neighbours.h"
+#include "stream/links/ident.h"
+#include "stream/links/neighbours.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -5,12 +5,12 @@
 #include "cluster/propose.h"
 #include "serve/visitors.h"
 #include "serve/workers.h"
-#include "stream/door.h"
+#include "stream/clients/door.h"
+#include "stream/clients/shard.h"
 #include "stream/hub.h"
+#include "stream/links/trunk.h"
 #include "stream/say.h"
-#include "stream/shard.h"
 #include "stream/stream.h"
-#include "stream/trunk.h"
 #include "tree/node.h"
 
 struct stream {

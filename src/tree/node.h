@@ -1,5 +1,5 @@
 // One server among servers: links, announces, forwarding, the tree and the locks, as one pure core. Messages
-// and the time go in, actions come out through node_ops; stream/trunk.c puts it on sockets, tests/sim/ into
+// and the time go in, actions come out through node_ops; stream/links/trunk.c puts it on sockets, tests/sim/ into
 // virtual time.
 //
 // A link (protocol.md, "Servers" and "Between Herald servers"):

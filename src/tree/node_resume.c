@@ -2,7 +2,7 @@
 //
 //   link up ──► our list, when no other link is busy with one ──►   ┐ in any order
 //           ◄── theirs: until it is whole, nothing of our reel  ◄── ┘
-//           ──► what it lacks of our reel, from there on as ever (stream/way.h)
+//           ──► what it lacks of our reel, from there on as ever (stream/links/way.h)
 //
 // On one link at a time: whoever has just started would get all that there is from each neighbour. The next one gets our list
 // when we have what the first one named, or after NODE_LIST_MS.

@@ -2,7 +2,7 @@
 // sender's order and after what it answers, or is told how many it has missed, and whose.
 #include "world.h"
 
-#include "stream/cursor.h"
+#include "stream/ring/cursor.h"
 
 #include <assert.h>
 #include <inttypes.h>

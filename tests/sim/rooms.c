@@ -5,7 +5,7 @@
 #include "../unit/store/scratch.h"
 #include "base/log.h"
 #include "cluster/story.h"
-#include "stream/listen_private.h"
+#include "stream/clients/listen_private.h"
 
 #define SEEDS 40u
 

@@ -11,8 +11,8 @@
 
 #include "base/dice.h"
 #include "rooms_roll.h"
-#include "stream/rooms_link.h"
-#include "stream/shard.h"
+#include "stream/clients/shard.h"
+#include "stream/rooms/rooms_link.h"
 
 #include <inttypes.h>
 

@@ -2,7 +2,7 @@
 // against each word that a server takes or refuses. See rooms.h.
 #include "rooms.h"
 
-#include "stream/listen_private.h"
+#include "stream/clients/listen_private.h"
 
 #include <stdlib.h>
 

@@ -113,7 +113,7 @@ def test_links_lead_somewhere(path):
 
 @pytest.mark.parametrize("path", DOCUMENTS, ids=name_of)
 def test_files_that_are_named_exist(path):
-    """`src/daemon/main.c`, `stream/reel.c`, `tests/unit`: in the source, or in the project."""
+    """`src/daemon/main.c`, `stream/ring/reel.c`, `tests/unit`: in the source, or in the project."""
     floors = "|".join(meson.parent.name for meson in (ROOT / "src").glob("*/meson.build"))
     names = re.findall(rf"`((?:src|tests|fuzz|bench|docs|scripts|examples)/[\w./-]+|(?:{floors})/[\w./-]+\.[ch])`", path.read_text())
     for name in names:
@@ -187,5 +187,5 @@ def test_the_map_shows_every_part_of_the_stream():
     """The largest folder: CONTRIBUTING.md says of each file whether it is a pure core or a rim."""
     table = (ROOT / "CONTRIBUTING.md").read_text().split("| Pure cores | Rims |")[1].split("\n## ")[0]
     small = {"closing", "request"}  # a list, and memory
-    for path in sorted((ROOT / "src" / "stream").glob("*.c")):
+    for path in sorted((ROOT / "src" / "stream").rglob("*.c")):
         assert path.stem in small or f"`{path.stem}`" in table, path

@@ -1,5 +1,5 @@
-// Which members clients are told of (stream/company.h).
-#include "stream/company.h"
+// Which members clients are told of (stream/links/company.h).
+#include "stream/links/company.h"
 
 #include "cluster/member.h"
 

@@ -7,7 +7,7 @@
 #include <cmocka.h>
 
 #include "frames.h"
-#include "stream/cursor.h"
+#include "stream/ring/cursor.h"
 
 static struct str write_cursor(struct buf *text, size_t runs, struct str behind) {
     struct buf raw = {0};

@@ -6,7 +6,7 @@
 
 #include <cmocka.h>
 
-#include "stream/former.h"
+#include "stream/clients/former.h"
 
 static struct uuid number(uint8_t n) {
     return (struct uuid){.bytes = {n}};

@@ -3,7 +3,7 @@
 
 #include "base/dice.h"
 #include "base/text.h"
-#include "stream/reel.h"
+#include "stream/ring/reel.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,5 +1,5 @@
 // A server keeps its id over restarts, and a copy of its directory gets another.
-#include "stream/ident.h"
+#include "stream/links/ident.h"
 
 #include "base/log.h"
 #include "base/whole.h"

@@ -11,8 +11,8 @@
 
 #include "base/clock.h"
 #include "frames.h"
-#include "stream/cursor.h"
-#include "stream/listen.h"
+#include "stream/clients/listen.h"
+#include "stream/ring/cursor.h"
 #include "wire/activity.h"
 
 #define SERVERS 3u

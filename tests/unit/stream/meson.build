@@ -1,9 +1,9 @@
 # The reel and its readers, compiled directly.
-listen = ['stream/cursor.c', 'stream/known.c', 'stream/listen.c', 'stream/listen_begin.c', 'stream/reel.c', 'stream/reel_keep.c',
-    'stream/way.c']
-foreach name, sources : {'cursor': ['stream/cursor.c'], 'listen': listen, 'reel': ['stream/reel.c', 'stream/reel_keep.c'],
-    'reel_keep': ['stream/reel.c', 'stream/reel_keep.c'],
-    'reader': ['stream/reader.c', 'net/send.c'] + listen, 'reel_threads': ['stream/reader.c', 'net/send.c'] + listen}
+listen = ['stream/ring/cursor.c', 'stream/ring/known.c', 'stream/clients/listen.c', 'stream/clients/listen_begin.c', 'stream/ring/reel.c', 'stream/ring/reel_keep.c',
+    'stream/links/way.c']
+foreach name, sources : {'cursor': ['stream/ring/cursor.c'], 'listen': listen, 'reel': ['stream/ring/reel.c', 'stream/ring/reel_keep.c'],
+    'reel_keep': ['stream/ring/reel.c', 'stream/ring/reel_keep.c'],
+    'reader': ['stream/ring/reader.c', 'net/send.c'] + listen, 'reel_threads': ['stream/ring/reader.c', 'net/send.c'] + listen}
   under_test = []
   foreach source : sources
     under_test += '../../../src' / source
@@ -18,18 +18,18 @@ endforeach
 # The pure cores, compiled directly.
 foreach name : ['session', 'shut']
   test('stream ' + name,
-    executable('stream_' + name, name + '.c', '../../../src/stream/session.c', fault_files,
+    executable('stream_' + name, name + '.c', '../../../src/stream/clients/session.c', fault_files,
       link_args: fault_link_args, include_directories: '..', dependencies: [wire, cmocka]),
     suite: 'unit', timeout: 120)
 endforeach
-foreach name : ['former', 'ident']
+foreach name, source : {'former': 'stream/clients/former.c', 'ident': 'stream/links/ident.c'}
   test('stream ' + name,
-    executable('stream_' + name, name + '.c', '../../../src/stream' / name + '.c', fault_files,
+    executable('stream_' + name, name + '.c', '../../../src' / source, fault_files,
       link_args: fault_link_args, include_directories: '..', dependencies: [base, cmocka]),
     suite: 'unit', timeout: 120)
 endforeach
 test('stream veil',
-  executable('stream_veil', 'veil.c', '../../../src/stream/veil.c', '../../../src/stream/reader.c',
+  executable('stream_veil', 'veil.c', '../../../src/stream/clients/veil.c', '../../../src/stream/ring/reader.c',
     '../../../src/net/send.c', listen_files, dependencies: [net_tls, tree, cmocka]),
   suite: 'unit', timeout: 120)
 test('stream trunk_flush', executable('stream_trunk_flush', 'trunk_flush.c', dependencies: [stream, cmocka]), suite: 'unit',

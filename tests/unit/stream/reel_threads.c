@@ -7,7 +7,7 @@
 #include <cmocka.h>
 
 #include "frames.h"
-#include "stream/reader.h"
+#include "stream/ring/reader.h"
 
 #include <pthread.h>
 #include <sched.h>

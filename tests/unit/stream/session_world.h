@@ -8,7 +8,7 @@
 
 #include <cmocka.h>
 
-#include "stream/session.h"
+#include "stream/clients/session.h"
 
 #include <stdio.h>
 #include <string.h>

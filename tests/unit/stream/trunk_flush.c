@@ -1,5 +1,5 @@
 // What a link between members is sent of the two reels. Whole stories: tests/sim/rooms.c, which has no sockets.
-#include "stream/trunk_private.h"
+#include "stream/links/trunk_private.h"
 
 #include "net/sock.h"
 #include "wire/activity.h"

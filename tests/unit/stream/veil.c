@@ -3,7 +3,7 @@
 
 #include "frames.h"
 #include "net/tls_private.h"
-#include "stream/veil.h"
+#include "stream/clients/veil.h"
 
 #include <sys/socket.h>
 

@@ -1,0 +1,159 @@
+// A shard: the clients of the stream on one worker, and what they share: the lists that they stand in, what is said by them, and
+// the passes over the reel that send to them. One client's conversation is client.h's.
+#pragma once
+
+#include "base/timing.h"
+#include "serve/workers.h"
+#include "stream/clients/former.h"
+#include "stream/clients/listen.h"
+#include "stream/clients/session.h"
+#include "stream/clients/veil.h"
+#include "stream/hub.h"
+#include "stream/ring/reader.h"
+#include "stream/rooms/rooms_listen.h"
+#include "stream/say.h"
+#include "wire/frame.h"
+
+#include <pthread.h>
+#include <stdatomic.h>
+
+struct request;
+struct shard;
+
+#define SHARD_INPUT        (256 * 1024) // bytes read from one client in one turn
+#define LINGER_STOPPING_MS 500u         // in place of LINGER_MS while the server stops
+
+enum client_phase { CLIENT_OPEN, CLIENT_FINISHING, CLIENT_LINGERING };
+enum client_place { PLACE_NONE, PLACE_READY, PLACE_BLOCKED }; // among the shard's listeners
+
+struct client {
+    struct mail mail; // core thread to shard at the start, back at the end
+    struct address from;
+    int fd; // until the shard has it in `sock`
+    struct shard *shard;
+    struct sock *sock;
+    struct session session;
+    struct reader reader;
+    struct framer framer;
+    struct veil *veil;           // it speaks TLS; NULL: it does not, or that is not known yet
+    struct request *request;     // at the desk
+    struct buf stalled;          // a line that the reel had no room for
+    struct departure *departure; // it will be redirected as soon as it is expected there
+    enum client_phase phase;
+    struct uuid account; // logged in as; zero: as nobody in particular
+    uint64_t as_of;      // of the login (request.h)
+    uint64_t created;    // event clock of that account
+    enum client_place place;
+    enum close_reason doom;     // why it is in the shard's list of the doomed
+    bool in_clear;              // it does not speak TLS: its first bytes have told
+    bool paused;                // waits, and is not read meanwhile
+    bool refused;               // the last reply was a refusal
+    bool ended;                 // its account has changed
+    bool eof;                   // the client closed its side
+    bool counted;               // in the load
+    bool beats;                 // it wants to hear every heartbeat_ms that we are there
+    bool tallies;               // it wants to know where in the reel it begins to hear
+    bool goes_on;               // it wants cursors
+    bool in_rooms;              // and rooms
+    bool silenced;              // it may not say what it has said, and cannot be told so but by the end
+    uint32_t said;              // activities, to rooms and to all, that were taken or refused
+    char *since;                // where it goes on; NULL: from now on
+    struct listen *listen;      // it hears with cursors
+    bool touched, doomed;       // in the shard's lists of that name
+    bool waits_for_reel;        // in the shard's list of stalled clients
+    bool resting;               // has said more than its share: not read until that is paid
+    uint64_t paid_us;           // what it has said is paid by then, at publish_limit
+    size_t thrown;              // bytes, while FINISHING or LINGERING (net/sock.h)
+    uint64_t deadline_ms;       // in the shard's list of `phase`, or of the resting; 0: in none
+    struct client *prev, *next; // place
+    struct client *due_prev, *due_next; // deadlines
+    struct client *all_prev, *all_next; // every client of the shard
+    struct client *touched_next, *doomed_next, *stalled_next;
+};
+
+struct departure {
+    struct balance_target target;
+    struct departure *prev, *next; // in the shard's list, by round
+    struct client *client;
+};
+
+struct deadlines { // clients that share one length of wait, oldest first
+    struct client *list;
+};
+
+struct shard {
+    struct hub *hub;
+    struct loop *loop;
+    struct mailbox *mailbox;
+    struct timer *timer;
+    struct pipe *pipes; // of links that members have opened
+    struct parser *parser;
+    struct buf frame;                // scratch: the frame being encoded
+    char *input;                     // SHARD_INPUT bytes
+    struct veil_scratch veil;        // for those who speak TLS
+    struct stream_settings settings; // a copy; the shard's own
+    struct client *all;
+    struct client *ready, *blocked; // listeners, by whether their socket takes more
+    struct client *touched, *doomed, *stalled;
+    struct departure *departing;
+    atomic_uint departing_count;
+    struct deadlines newcomers, resting,
+        finishing;               // first message; share of talking; finishing and lingering
+    struct listeners listeners;  // with cursors
+    struct room_listeners rooms; // of those
+    reel_pos flushed, tail;      // as of the last pass
+    uint64_t losses;             // likewise: known.lost
+    bool appended;               // something went into the reel in this turn
+    bool core_news;              // the load changed or somebody was redirected
+    uint64_t beat_ms;            // when it is said next that we are there; 0: to nobody
+    uint64_t look_ms;            // when who owes us an acknowledgement is looked at; 0: nobody may
+    uint64_t weighed_ms;         // when it was last looked at who is behind
+    bool unweighed;              // that may have changed since
+    bool draining;
+    uint64_t drain_until_ms;
+    struct mail *drained; // to be posted to the core when the last client is gone
+    struct watch *watch;  // of the roll
+    uint64_t told;        // the event clock that it was told of last
+    struct former former;
+    struct timing fanout;  // from an append to its having been sent to all of ours that take it
+    struct hub_shard seen; // by the others, who write to it: apart from what only this thread needs
+};
+
+// In shard_say.c. Stamps what is said with the user and appends it to the reel, or to that of rooms; the turn that we are in sends it. It
+// costs its length, and a little, for each who hears it: who says it has paid by *paid_us, at publish_limit. SAID_BUSY: in the next turn,
+// for the reel is busy, or an account has changed and its session is to end first, or it may answer what is not here yet.
+enum said shard_publish(struct shard *shard, const struct speaker *speaker, const struct message *message);
+// The activity of that name, which the speaker has said at our roll, or, for an admin, anybody of it, is taken back: who heard it is
+// told, who comes later is spared it. SAID_INVALID: it is not there, or somebody else's.
+enum said shard_take_back(struct shard *shard, const struct speaker *speaker, bool admin,
+                          const struct message_run *name);
+// How long who has paid by `paid_us` is to be silent: a flood from one takes no more of the server than a second's
+// share at once, and the others are heard. 0: not at all.
+uint64_t shard_rest_ms(const struct shard *shard, uint64_t paid_us);
+// Has the account changed so since the event clock `as_of`? Also when that is too long ago to be known.
+bool shard_has_ended(const struct shard *shard, const struct uuid *account, uint64_t as_of);
+
+void shard_touch(struct shard *shard, struct client *client); // it has something to send in this turn
+void shard_doom(struct shard *shard, struct client *client,
+                enum close_reason reason); // close it after the pass
+void shard_departs(struct shard *shard, struct departure *departure);
+void shard_departs_not(struct shard *shard, struct departure *departure);
+void shard_stall(struct shard *shard, struct client *client);
+void shard_place(struct shard *shard, struct client *client, enum client_place place);
+void shard_deadline(struct shard *shard, struct client *client, struct deadlines *list, uint64_t after_ms);
+void shard_no_deadline(struct shard *shard, struct client *client);
+
+// --- on its worker's loop ---------------------------------------------------------------------------------
+// One turn of the loop: read from everyone who has something (each read appends to the reel), then in
+// shard_turn retry who was stalled, wake the other loops once, and send to every listener in one pass.
+
+// On that worker, whose thread does not run yet. -1: nothing was left behind.
+int shard_open(struct shard *shard, struct hub *hub, struct workers *workers, unsigned worker,
+               const struct stream_settings *settings, struct err *err);
+// From the core thread.
+void shard_reload(struct shard *shard, const struct stream_settings *settings);
+void shard_drain(struct shard *shard, struct mail *drained); // posted to the core mailbox when done
+// When the thread has ended: what is mailed to it from now on waits for shard_settle. Once or more.
+void shard_stop(struct shard *shard);
+void shard_settle(struct shard *shard); // delivers that; closes everyone at once
+void shard_close(struct shard *shard);  // frees

@@ -1,0 +1,74 @@
+// Sending on a link. What comes next for it is gathered from the reel (way.h) and goes out in one call. When the socket takes only
+// a part, what is left of the frame that was cut is copied into `rest`, so that the cursor always stands between frames. Words for rooms
+// follow when all is sent that was public before them.
+#include "stream/links/trunk_private.h"
+
+// One of the two reels, as a link goes through it.
+struct source {
+    const struct reel *reel;
+    const struct losses *losses;
+    struct way_words words;
+    struct batch *batch;
+    reel_pos head;
+};
+
+static enum reader_result batch_send(const struct batch *batch, struct cable *cable, struct way *way) {
+    struct str rest = buf_str(&batch->bytes);
+    enum sent sent = send_bytes(sock_fd(cable->sock), &rest);
+    bool begun = rest.len < batch->bytes.len;
+    if (begun && batch_sent(batch, way, batch->bytes.len - rest.len, &cable->rest) != 0) return READER_GONE;
+    return (enum reader_result)sent;
+}
+
+static enum reader_result way_flush(struct cable *cable, struct way *way, const struct source *from) {
+    struct batch *batch = from->batch;
+    while (way_more(way, from->losses, from->head)) {
+        if (!batch_serves(batch, way, from->head) &&
+            batch_fill(batch, way, from->reel, from->losses, &from->words, from->head) != 0) {
+            batch->head = 0; // it serves nobody
+            return READER_GONE;
+        }
+        if (batch->count == 0) { // nothing but what it has
+            struct way before = *way;
+            way_go(way, batch->next, batch->next_loss);
+            if (way->cursor == before.cursor && way->loss == before.loss) break;
+            continue;
+        }
+        enum reader_result result = batch_send(batch, cable, way);
+        if (result != READER_DONE) return result;
+    }
+    return READER_DONE;
+}
+
+static enum reader_result cable_flush_reel(struct cable *cable, reel_pos head) {
+    struct stream *stream = cable->trunk->stream;
+    struct source from = {stream->hub.reel, &stream->hub.known.losses, way_link_words(&stream->node),
+                          &cable->trunk->batch, head};
+    enum reader_result result = way_flush(cable, &cable->way, &from);
+    if (result == READER_DONE) way_settle(&cable->way, &stream->node.heard, head);
+    return result;
+}
+
+static enum reader_result cable_flush_rooms(struct cable *cable, reel_pos head) {
+    struct rooms *rooms = &cable->trunk->stream->hub.rooms;
+    struct source from = {rooms->reel, &rooms->known.losses, rooms_link_words(rooms), &cable->trunk->words,
+                          head};
+    return way_flush(cable, &cable->rooms.way, &from);
+}
+
+enum reader_result cable_flush(struct cable *cable, const struct trunk_pass *pass) {
+    const struct hub *hub = &cable->trunk->stream->hub;
+    int fd = sock_fd(cable->sock);
+    bool hears = cable->up && cable->way.cursor < cable->end;
+    bool rooms = cable->rooms.begun && (cable->end == UINT64_MAX || (cable->parts && !cable->shut));
+    if (hears && reel_lapped(hub->reel, &cable->way.cursor, pass->tail)) return READER_LAPPED;
+    if (rooms && reel_lapped(hub->rooms.reel, &cable->rooms.way.cursor, pass->rooms_tail))
+        return READER_LAPPED;
+    if (cable->blocked) return READER_BLOCKED;
+    enum sent sent = send_held(fd, &cable->rest, (struct str){0});
+    if (sent == SENT_ALL && !cable->held) sent = send_held(fd, &cable->lane, (struct str){0});
+    if (sent != SENT_ALL || cable->held) return (enum reader_result)sent;
+    enum reader_result result =
+        hears ? cable_flush_reel(cable, pass->head < cable->end ? pass->head : cable->end) : READER_DONE;
+    return result == READER_DONE && rooms ? cable_flush_rooms(cable, pass->rooms_head) : result;
+}

@@ -1,0 +1,56 @@
+// Shared by trunk.c and trunk_flush.c.
+#pragma once
+
+#include "stream/links/way.h"
+#include "stream/rooms/rooms_link.h"
+#include "stream/stream_private.h"
+
+// One link's socket.
+struct cable {
+    uint32_t id; // the node's link
+    struct trunk *trunk;
+    struct sock *sock;
+    struct address address;
+    struct framer framer;
+    bool accepted; // counted at the door: not those of members
+    bool up;
+    bool held;                 // nothing goes out but what is already cut in two
+    bool blocked;              // waiting for the socket
+    bool choked;               // to be given up at the end of the turn
+    bool finishing;            // the node has forgotten it; closes once all is sent
+    bool shut;                 // our side is closed
+    enum reader_result result; // of this turn's flush
+    struct way way;
+    reel_pos end;   // hears the reel up to here; UINT64_MAX: for ever
+    bool has_rooms; // a member's that resumes
+    bool parts;     // we stop: what was said in rooms goes out to its end, too
+    struct rooms_link rooms;
+    struct buf rest;      // of a frame that was cut in two by a full socket
+    struct buf lane;      // lines of this link alone, between frames
+    struct buf stalled;   // a line that the reel had no room for
+    uint64_t deadline_ms; // finishing
+    size_t thrown;        // likewise: bytes (net/sock.h)
+    UT_hash_handle hh;    // by id
+};
+
+struct trunk {
+    struct stream *stream;
+    struct cable *cables;
+    uint32_t last_id;
+    struct dial *dial;
+    bool to_member; // it is dialled
+    struct parser *parser;
+    struct buf frame;          // scratch: the frame being encoded
+    struct batch batch, words; // scratch, for a pass: of the reel, of rooms
+    char *input;
+    bool appended;
+    uint32_t named;   // origins whose names are kept with the reel
+    uint64_t segment; // of the reel, when it was noted last what we have heard
+    uint64_t deadline_ms;
+};
+
+// A link's part of a pass over both reels.
+struct trunk_pass {
+    reel_pos head, tail, rooms_head, rooms_tail;
+};
+enum reader_result cable_flush(struct cable *cable, const struct trunk_pass *pass);

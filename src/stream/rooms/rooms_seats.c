@@ -1,0 +1,253 @@
+// Who is in which room. See rooms_seats.h.
+// Memory may run out while a table grows: the element then has hh.tbl == NULL.
+#define HASH_NONFATAL_OOM          1
+#define uthash_nonfatal_oom(entry) ((void)(entry))
+#include "stream/rooms/rooms_seats.h"
+
+#include "base/log.h"
+#include "store/people.h"
+
+#include <assert.h>
+#include <stdlib.h>
+#include <string.h>
+#include <utlist.h>
+
+#define LOG_MOST 4096u // changes that are gone through; after more it is quicker to ask for everybody anew
+
+// --- finding -----------------------------------------------------------------------------------------------
+
+static struct room *room_find(const struct seats *seats, const struct uuid *group) {
+    struct room *room;
+    HASH_FIND(hh, seats->rooms, group, sizeof *group, room);
+    return room;
+}
+
+static struct person *person_find(const struct seats *seats, const struct uuid *account) {
+    struct person *person;
+    HASH_FIND(hh, seats->persons, account, sizeof *account, person);
+    return person;
+}
+
+const struct room *seats_room(const struct seats *seats, const struct uuid *group) {
+    return room_find(seats, group);
+}
+
+// A seat begins with its group.
+static int by_group(const void *a, const void *b) {
+    return memcmp(a, b, sizeof(struct uuid));
+}
+
+const struct seat *seat_in(const struct person *person, const struct uuid *group) {
+    if (person->count == 0) return NULL;
+    return bsearch(group, person->seats, person->count, sizeof *person->seats, by_group);
+}
+
+// Bytes are compared first: folding is for those who spell a name in another way.
+const struct seat *seat_named(const struct person *person, struct str name) {
+    struct uuid group;
+    struct login parsed;
+    const struct seat *seat = uuid_parse(name, &group) ? seat_in(person, &group) : NULL;
+    if (seat != NULL) return seat;
+    for (size_t i = 0; i < person->count; i++)
+        if (str_equal_text(name, person->seats[i].room->name)) return &person->seats[i];
+    if (person->count == 0 || group_name_parse(name, &parsed, NULL) != 0) return NULL;
+    for (size_t i = 0; i < person->count; i++)
+        if (strcmp(parsed.fold, person->seats[i].room->fold) == 0) return &person->seats[i];
+    return NULL;
+}
+
+bool seat_speaks(const struct seat *seat) {
+    const struct uuid *speakers = &seat->room->speakers;
+    return !seat->muted && (uuid_is_nil(speakers) || seat_in(seat->person, speakers) != NULL);
+}
+
+// --- one person --------------------------------------------------------------------------------------------
+
+static void room_drop_if_empty(struct seats *seats, struct room *room) {
+    if (room->seats != NULL) return;
+    HASH_DEL(seats->rooms, room);
+    free(room->name);
+    free(room->fold);
+    free(room);
+}
+
+static void person_rise(struct seats *seats, struct person *person) {
+    for (size_t i = 0; i < person->count; i++) {
+        struct seat *seat = &person->seats[i];
+        DL_DELETE(seat->room->seats, seat);
+        room_drop_if_empty(seats, seat->room);
+    }
+    free(person->seats);
+    person->seats = NULL;
+    person->count = 0;
+    person->since = UINT64_MAX;
+}
+
+static int room_update(struct room *room, const struct group *group) {
+    struct login name;
+    room->members = group->members;
+    room->speakers = group->speakers;
+    if (room->name != NULL && room->fold != NULL && strcmp(room->name, group->name) == 0) return 0;
+    free(room->name);
+    free(room->fold);
+    room->name = strdup(group->name);
+    room->fold = strdup(group_name_parse(str_of(group->name), &name, NULL) == 0 ? name.fold : group->name);
+    return room->name != NULL && room->fold != NULL ? 0 : -1;
+}
+
+static struct room *room_of(struct seats *seats, const struct uuid *group) {
+    struct room *room = room_find(seats, group);
+    if (room != NULL) return room;
+    room = calloc(1, sizeof *room);
+    if (room == NULL) return NULL;
+    room->uuid = *group;
+    HASH_ADD(hh, seats->rooms, uuid, sizeof room->uuid, room);
+    if (room->hh.tbl != NULL) return room;
+    free(room);
+    return NULL;
+}
+
+struct sitting {
+    struct seats *seats;
+    struct person *person;
+    uint64_t enabled;
+    struct buf taken; // struct seat
+    bool failed;
+};
+
+static bool sit(const struct group *group, const struct membership *membership, void *context) {
+    struct sitting *sitting = context;
+    struct seat seat = {.group = group->uuid,
+                        .person = sitting->person,
+                        .since =
+                            membership->joined > sitting->enabled ? membership->joined : sitting->enabled,
+                        .muted = membership->muted};
+    if (buf_reserve(&sitting->taken, sizeof seat) == 0) seat.room = room_of(sitting->seats, &group->uuid);
+    sitting->failed = seat.room == NULL || buf_append(&sitting->taken, &seat, sizeof seat) != 0 ||
+                      room_update(seat.room, group) != 0;
+    return !sitting->failed;
+}
+
+// Within a hold of the store.
+static int person_read(struct seats *seats, struct person *person, struct err *err) {
+    struct account account;
+    person_rise(seats, person);
+    int found = store_find_uuid(seats->store, &person->account, &account, NULL, err);
+    if (found <= 0 || account.disabled) return found < 0 ? -1 : 0;
+    struct sitting sitting = {.seats = seats, .person = person, .enabled = account.enabled};
+    found = store_groups_of(seats->store, &person->account, 0, ACCOUNT_GROUPS_MOST, sit, &sitting, err);
+    void *taken = sitting.taken.data;
+    person->seats = taken;
+    person->count = sitting.taken.len / sizeof *person->seats;
+    if (person->count > 1) qsort(person->seats, person->count, sizeof *person->seats, by_group);
+    for (size_t i = 0; i < person->count; i++) {
+        struct seat *seat = &person->seats[i];
+        DL_APPEND(seat->room->seats, seat);
+        if (seat->since < person->since) person->since = seat->since;
+    }
+    if (sitting.failed) return err_set(err, ERR_MEMORY, "memory is out");
+    return found < 0 ? -1 : 0;
+}
+
+// --- following the roll ------------------------------------------------------------------------------------
+
+static void note_stale(struct seats *seats, struct person *person) {
+    if (person == NULL || person->stale) return;
+    person->stale = true;
+    LL_PREPEND2(seats->stale, person, stale_next);
+}
+
+static bool note_change(const struct logged *logged, void *context) {
+    struct seats *seats = context;
+    bool of_group = logged->kind == CHANGE_GROUP_MODIFY || logged->kind == CHANGE_GROUP_DELETE;
+    const struct room *room = of_group ? room_find(seats, &logged->group) : NULL;
+    for (const struct seat *seat = room != NULL ? room->seats : NULL; seat != NULL; seat = seat->next)
+        note_stale(seats, seat->person);
+    if (logged->kind == CHANGE_MEMBER_ADD || logged->kind == CHANGE_MEMBER_REMOVE)
+        note_stale(seats, person_find(seats, &logged->member));
+    if (logged->kind == CHANGE_MODIFY || logged->kind == CHANGE_DELETE)
+        note_stale(seats, person_find(seats, &logged->uuid));
+    return true;
+}
+
+static int follow(struct seats *seats, struct err *err) {
+    struct generation now;
+    struct person *person, *next;
+    if (generation_of(seats->store, &now, err) != 0) return -1;
+    bool goes_on = now.tag == seats->generation && now.clock - seats->clock <= LOG_MOST;
+    if (!goes_on || (now.clock > seats->clock &&
+                     store_changes(seats->store, seats->clock, LOG_MOST, note_change, seats, err) < 0)) {
+        HASH_ITER(hh, seats->persons, person, next) note_stale(seats, person);
+    }
+    for (; seats->stale != NULL; seats->stale = seats->stale->stale_next) {
+        if (person_read(seats, seats->stale, err) != 0) return -1;
+        seats->stale->stale = false;
+    }
+    seats->generation = now.tag;
+    seats->clock = now.clock;
+    return 0;
+}
+
+int seats_look(struct seats *seats) {
+    struct err err;
+    if (seats->store == NULL) seats->store = store_open_reader(seats->directory, &err);
+    int rc = seats->store != NULL ? store_hold(seats->store, 0, &err) : -1;
+    if (rc == 0) {
+        rc = follow(seats, &err);
+        store_release(seats->store);
+    }
+    if (rc == 0) seats->failing = false;
+    if (rc == 0) return 0;
+    if (!seats->failing) log_error(L_MSG("rooms are silent"), L_STR("why", err.text));
+    seats->generation = 0;
+    seats->failing = true;
+    for (; seats->stale != NULL; seats->stale = seats->stale->stale_next) seats->stale->stale = false;
+    return -1;
+}
+
+// --- coming and going --------------------------------------------------------------------------------------
+
+void seats_leave(struct seats *seats, struct person *person) {
+    if (person->idle) return;
+    person->idle = true;
+    LL_PREPEND2(seats->idle, person, idle_next);
+}
+
+struct person *seats_person(struct seats *seats, const struct uuid *account) {
+    struct person *person = person_find(seats, account);
+    if (person != NULL) return seats->generation != 0 || seats_look(seats) == 0 ? person : NULL;
+    person = calloc(1, sizeof *person);
+    if (person == NULL) return NULL;
+    *person = (struct person){.account = *account, .since = UINT64_MAX};
+    HASH_ADD(hh, seats->persons, account, sizeof person->account, person);
+    if (person->hh.tbl == NULL) {
+        free(person);
+        return NULL;
+    }
+    seats_leave(seats, person); // unless it gets a listener
+    note_stale(seats, person);
+    return seats_look(seats) == 0 ? person : NULL;
+}
+
+void seats_sweep(struct seats *seats) {
+    while (seats->idle != NULL) {
+        struct person *person = seats->idle;
+        seats->idle = person->idle_next;
+        person->idle = false;
+        if (person->listeners != NULL) continue;
+        person_rise(seats, person);
+        assert(seats->persons != NULL); // it is among them
+        HASH_DEL(seats->persons, person);
+        free(person);
+    }
+}
+
+void seats_rest(struct seats *seats) {
+    store_close(seats->store);
+    seats->store = NULL;
+}
+
+void seats_fini(struct seats *seats) {
+    seats_sweep(seats);
+    seats_rest(seats);
+}
