@@ -1,5 +1,5 @@
 // Hashes of passwords that others have made. Checked: what is taken fits, is known for what it is, and is taken again.
-#include "base/foreign.h"
+#include "base/imported_hash.h"
 #include "world.h"
 
 int LLVMFuzzerInitialize(int *argc, char ***argv);
@@ -16,10 +16,10 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
     struct err err = {0};
     char *copy = copy_of((struct str){(const char *)data, size});
     struct str text = {copy, size};
-    (void)foreign_looks_hashed(text);
-    if (foreign_read(text, hash, &err) == 0) {
-        check(memchr(hash, 0, sizeof hash) != NULL && foreign_is(hash));
-        check(foreign_read(str_of(hash + 1), again, NULL) == 0 && strcmp(hash, again) == 0);
+    (void)imported_hash_looks_hashed(text);
+    if (imported_hash_read(text, hash, &err) == 0) {
+        check(memchr(hash, 0, sizeof hash) != NULL && imported_hash_is(hash));
+        check(imported_hash_read(str_of(hash + 1), again, NULL) == 0 && strcmp(hash, again) == 0);
     } else {
         check(err.text[0] != '\0');
     }

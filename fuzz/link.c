@@ -74,7 +74,7 @@ struct world {
     size_t account_count;
     char heard[MOST][PEER_ID_MAX + 1]; // servers the balance knows of
     size_t heard_count;
-    struct heard published[MOST]; // by origin
+    struct watermarks published[MOST]; // by origin
 
     // while the node deals with a message
     const struct message *message;
@@ -161,7 +161,7 @@ static void on_wait(void *context, uint32_t id) {
     check(end_of(world, id)->known && end_of(world, id)->up_herald);
 }
 
-static void on_resume(void *context, uint32_t id, const struct heard_list *theirs) {
+static void on_resume(void *context, uint32_t id, const struct watermarks_list *theirs) {
     on_wait(context, theirs != NULL ? id : 0);
 }
 
@@ -170,7 +170,7 @@ static void on_lose(void *context, uint32_t id, uint32_t from, uint64_t after, u
     (void)quiet;
     on_wait(context, id);
     check(from != NODE_OURS && after < until && after >> 32 == until >> 32);
-    if (from < MOST) heard_raise(&world->published[from], until);
+    if (from < MOST) watermarks_raise(&world->published[from], until);
 }
 
 static void on_open(void *context) {
@@ -209,8 +209,8 @@ static bool on_publish(void *context, const struct message *message, struct str 
         check(end->up_herald && !str_equal_text(node_origin(&world->node, origin), OWN_ID));
         check(str_equal(node_origin(&world->node, origin), message->origin) && sequence == message->sequence);
         if (origin < MOST) {
-            check(sequence > heard_until(&world->published[origin], sequence));
-            heard_raise(&world->published[origin], sequence);
+            check(sequence > watermarks_until(&world->published[origin], sequence));
+            watermarks_raise(&world->published[origin], sequence);
         }
     }
     check(activity_encode(world->parser, message, user, &frame) == 0);

@@ -1,6 +1,6 @@
 // The header of a proxy: whatever comes first on a connection, it is read within its bytes; cut anywhere it says the same in the
 // end; and the address that it names is one.
-#include "net/proxy.h"
+#include "net/proxy_protocol.h"
 
 #include <assert.h>
 #include <stdlib.h>

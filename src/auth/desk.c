@@ -4,7 +4,7 @@
 #include "auth/audit.h"
 #include "auth/policy.h"
 #include "base/log.h"
-#include "store/people.h"
+#include "store/directory.h"
 
 #include <assert.h>
 #include <stdio.h>

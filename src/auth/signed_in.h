@@ -1,8 +1,8 @@
-// Who is signed in by the secret of a session: of the roll (store/people.h), and of this server alone, where the roll could not
+// Who is signed in by the secret of a session: of the roll (store/directory.h), and of this server alone, where the roll could not
 // be written. Those end with it. Any thread.
 #pragma once
 
-#include "store/people.h"
+#include "store/directory.h"
 
 #define SIGNED_IN_MS        (12u * 3600 * 1000)
 #define SIGNED_IN_KEEP_MS   (30u * 24 * 3600 * 1000) // on a device of one's own

@@ -1,4 +1,4 @@
-// Verifying a secret on the pool, also by a hash that others have made (base/foreign.h).
+// Verifying a secret on the pool, also by a hash that others have made (base/imported_hash.h).
 //
 //   ours        argon2id ──────────────────► right, or wrong after a rest
 //   others'     theirs ──► wrong: argon2id, against nobody's ──► wrong, after what is left of a rest
@@ -9,7 +9,7 @@
 #include "auth/desk_private.h"
 
 #include "base/clock.h"
-#include "base/foreign.h"
+#include "base/imported_hash.h"
 #include "base/password.h"
 
 #include <stdlib.h>
@@ -26,7 +26,7 @@ static uint64_t worked_ms(void) {
 }
 
 static int is_of_hash(struct str password, const void *hash) {
-    return foreign_verify(hash, password);
+    return imported_hash_verify(hash, password);
 }
 
 static int verify_foreign(struct request *request) {
@@ -50,7 +50,7 @@ static int verify_foreign(struct request *request) {
 void verify_work(struct job *job) {
     struct request *request = job_request(job);
     const struct credential *credential = &request->credential;
-    int verified = foreign_is(credential->hash)
+    int verified = imported_hash_is(credential->hash)
                        ? verify_foreign(request)
                        : password_verify(credential->hash, &credential->key, buf_str(&request->secret));
     request->verified = verified > 0;

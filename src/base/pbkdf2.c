@@ -1,4 +1,4 @@
-// Parses PBKDF2 hashes. foreign_verify.c verifies them.
+// Parses PBKDF2 hashes. imported_hash_verify.c verifies them.
 #include "base/pbkdf2.h"
 
 #include <sodium.h>

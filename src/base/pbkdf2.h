@@ -1,4 +1,4 @@
-// Hashes of PBKDF2 (RFC 8018) with SHA-256 or SHA-512, a part of foreign.h: each product writes them in its own way.
+// Hashes of PBKDF2 (RFC 8018) with SHA-256 or SHA-512, a part of imported_hash.h: each product writes them in its own way.
 //
 //   Django    pbkdf2_sha256$ROUNDS$salt$HASH        FreeIPA   {PBKDF2_SHA256}, and rounds, salt and hash in one
 //   389ds     {PBKDF2-SHA512}ROUNDS$SALT$HASH       kept      $pbkdf2-sha512$ROUNDS$SALT$HASH

@@ -1,7 +1,7 @@
 // herald: the command line read, one command run, its outcome the exit status.
 #include "cli/args.h"
 #include "cli/live/locate.h"
-#include "cli/roll/discover.h"
+#include "cli/manage/discover.h"
 
 #include <signal.h>
 #include <stdlib.h>

@@ -1,7 +1,7 @@
 // One connection of a session. See conn.h.
 #include "client/conn.h"
 
-#include "base/pulse.h"
+#include "base/liveness.h"
 
 #include <assert.h>
 #include <errno.h>
@@ -117,7 +117,7 @@ static void begin_greeting(struct conn *conn) {
 
 static void opened(struct conn *conn) {
     conn->state = CONN_OPEN;
-    pulse_tune(conn->fd, IDLE_S);
+    liveness_tune(conn->fd, IDLE_S);
     if (conn->trust)
         begin_greeting(conn);
     else

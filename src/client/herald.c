@@ -142,7 +142,7 @@ static int take_since(struct herald *session, const char *since, struct err *err
     if (!since) return 0;
     session->tally.wants = true;
     for (const char *c = since; *c; c++)
-        if (*c <= ' ' || *c > '~' || c - since >= TALLY_CURSOR)
+        if (*c <= ' ' || *c > '~' || c - since >= RESUME_POINT_CURSOR)
             return err_set(err, ERR_INVALID,
                            "since must be a cursor, a time such as 5m, or empty: from now on");
     if (buf_append_text(&session->tally.since, since) == 0) return 0;
@@ -213,7 +213,7 @@ void herald_close(herald *session) {
     plan_fini(&session->plan);
     events_fini(&session->events);
     outbox_fini(&session->outbox);
-    tally_fini(&session->tally);
+    resume_point_fini(&session->tally);
     buf_free(&session->text);
     parser_close(session->parser);
     free(session->input);
@@ -324,7 +324,7 @@ int herald_take_back(herald *session, const char *origin, uint64_t number) {
     if (session->plan.phase != PLAN_IN || home == PLAN_SLOTS)
         return err_set(&session->error, ERR_INVALID,
                        "there is no connection to a server now; try again later");
-    if (!tally_has_names(&session->tally))
+    if (!resume_point_has_names(&session->tally))
         return err_set(&session->error, ERR_INVALID,
                        "this server, or a session without since, takes nothing back");
     struct buf *out =

@@ -2,7 +2,7 @@
 #include "client/plan.h"
 
 #include "client/plan_answer.h"
-#include "client/plan_round.h"
+#include "client/plan_connect.h"
 #include "client/plan_words.h"
 
 #include <assert.h>

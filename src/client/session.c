@@ -6,8 +6,8 @@
 #include "client/session.h"
 
 #include "base/clock.h"
-#include "base/pulse.h"
-#include "client/plan_round.h"
+#include "base/liveness.h"
+#include "client/plan_connect.h"
 #include "client/plan_words.h"
 #include "wire/activity.h"
 #include "wire/client_view.h"
@@ -97,7 +97,7 @@ static void on_tell(void *context, const struct herald_event *event) {
     struct str user = {0};
     if (told.kind == HERALD_REGISTERED) told.text = session->secret;
     if (told.kind == HERALD_REGISTERED || told.kind == HERALD_LOGGED_IN) user = str_of(session->user);
-    if (told.kind == HERALD_LOGGED_IN) tally_enter(&session->tally);
+    if (told.kind == HERALD_LOGGED_IN) resume_point_enter(&session->tally);
     if (session->no_memory || events_add(&session->events, &told, user)) session->no_memory = true;
 }
 
@@ -175,7 +175,7 @@ static void tell_missed(struct herald *session, uint64_t count, const char *orig
 
 // Whatever the server says may be the first word behind a login, and may move us on.
 static void follow(struct herald *session, const struct message *message) {
-    int gap = tally_follow(&session->tally, message->cursor);
+    int gap = resume_point_follow(&session->tally, message->cursor);
     if (gap < 0) session->no_memory = true;
     if (gap > 0) tell_missed(session, 0, "", "");
 }
@@ -184,7 +184,7 @@ static void take_activity(struct herald *session, unsigned slot, const struct me
     if (!is_home(session, slot)) return; // a server may begin before it says LOGIN_SUCCESS; we do not
     follow(session, message);
     bool in_room = message->command == COMMAND_ROOM_BROADCAST;
-    if (!in_room) tally_hear(&session->tally);
+    if (!in_room) resume_point_hear(&session->tally);
     buf_truncate(&session->text, 0);
     if (activity_text(session->parser, message, &session->text)) {
         session->no_memory = true;
@@ -224,7 +224,7 @@ static void take_others(struct herald *session, unsigned slot, struct str others
 // Where in what the server passes on we are.
 static void take_place(struct herald *session, unsigned slot, const struct message *message) {
     take_others(session, slot, message->others);
-    uint64_t missed = tally_place(&session->tally, message->herald_id, message->sequence);
+    uint64_t missed = resume_point_place(&session->tally, message->herald_id, message->sequence);
     if (message->cursor.len > 0)
         tell(session, &(struct herald_event){.kind = HERALD_PLACE, .cursor = message->cursor.ptr});
     else if (missed > 0)
@@ -316,7 +316,7 @@ static bool is_http(struct str line) {
 static bool leave_out(struct herald *session, unsigned slot, const struct message *message) {
     if (!session->leaves_out || message->command != COMMAND_INVALID_MESSAGE || !is_home(session, slot))
         return false;
-    struct outbox_line line = outbox_refused(&session->outbox, tally_is_told(&session->tally));
+    struct outbox_line line = outbox_refused(&session->outbox, resume_point_is_told(&session->tally));
     if (line.number == 0) return false;
     tell_left_out(session, line, message->info, (struct str){0});
     outbox_leave_out(&session->outbox);
@@ -419,7 +419,7 @@ static enum conn_result send_publications(struct herald *session, struct conn *c
         if (bytes.len > budget) bytes.len = budget;
         enum conn_result result = conn_send(conn, bytes, &sent);
         outbox_sent(&session->outbox, sent);
-        if (!session->look_ms) session->look_ms = clock_monotonic_ms() + PULSE_LOOK_MS;
+        if (!session->look_ms) session->look_ms = clock_monotonic_ms() + LIVENESS_LOOK_MS;
         if (result != CONN_DONE) return result;
         budget -= sent;
     }
@@ -525,9 +525,9 @@ static void look_after(struct herald *session, uint64_t now) {
         return;
     }
     if (!session->look_ms || now < session->look_ms) return;
-    bool owes = home != PLAN_SLOTS && pulse_owes(session->conns[home].fd);
-    session->look_ms = owes ? now + PULSE_LOOK_MS : 0;
-    if (owes && pulse_gone(session->conns[home].fd, PULSE_GONE_MS))
+    bool owes = home != PLAN_SLOTS && liveness_owes(session->conns[home].fd);
+    session->look_ms = owes ? now + LIVENESS_LOOK_MS : 0;
+    if (owes && liveness_gone(session->conns[home].fd, LIVENESS_GONE_MS))
         plan_closed(&session->plan, home, "its machine does not answer any more", false, now);
 }
 

@@ -16,7 +16,7 @@
 #include "client/finder.h"
 #include "client/outbox.h"
 #include "client/plan.h"
-#include "client/tally.h"
+#include "client/resume_point.h"
 #include "wire/message.h"
 
 #include <stdbool.h>
@@ -32,7 +32,7 @@ struct herald {
     struct finder *finder; // NULL until a name has to be looked up
     struct parser *parser;
     struct outbox outbox;
-    struct tally tally; // of what was heard and missed
+    struct resume_point tally; // of what was heard and missed
     struct events events;
     struct buf text;   // scratch: an activity's
     char *input;       // SESSION_INPUT bytes

@@ -1,10 +1,10 @@
 // Changes on an abandoned side. See conflicts.h.
 #include "cluster/conflicts.h"
 
-#include "base/whole.h"
+#include "base/atomic_file.h"
 #include "cluster/merge.h"
+#include "store/directory.h"
 #include "store/image.h"
-#include "store/people.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -134,15 +134,15 @@ static int write_clock(const char *directory, const char *name, uint64_t clock, 
     char path[PATH_MOST], text[32];
     (void)snprintf(path, sizeof path, "%s/%s", directory, name);
     (void)snprintf(text, sizeof text, "%" PRIu64 "\n", clock);
-    return whole_write(path, 0600, str_of(text), err);
+    return atomic_file_write(path, 0600, str_of(text), err);
 }
 
 static bool read_clock(const char *directory, const char *name, uint64_t *clock) {
     char path[PATH_MOST];
     struct buf text = {0};
     struct err err;
-    bool read = is_file(directory, name, path) && whole_read(path, true, &text, &err) == 0 && text.len > 1 &&
-                text_parse_u64((struct str){text.data, text.len - 1}, clock);
+    bool read = is_file(directory, name, path) && atomic_file_read(path, true, &text, &err) == 0 &&
+                text.len > 1 && text_parse_u64((struct str){text.data, text.len - 1}, clock);
     buf_free(&text);
     return read;
 }
@@ -214,7 +214,7 @@ static int is_of(const char *directory, const char *identity) {
     struct buf text = {0};
     struct err err;
     int same = -1;
-    if (is_file(directory, "journal", path) && whole_read(path, true, &text, &err) == 0)
+    if (is_file(directory, "journal", path) && atomic_file_read(path, true, &text, &err) == 0)
         same = str_equal_text(buf_str(&text), identity);
     buf_free(&text);
     return same;
@@ -252,7 +252,8 @@ int conflicts_keep(const char *home, const char *data, uint64_t number, uint64_t
         (void)snprintf(directory, sizeof directory, "%s/abandoned-%" PRIu64, home, number++);
     while (is_taken(directory, identity));
     (void)snprintf(path, sizeof path, "%s/journal", directory);
-    if (whole_directory(directory, err) != 0 || whole_write(path, 0600, str_of(identity), err) != 0 ||
+    if (atomic_file_directory(directory, err) != 0 ||
+        atomic_file_write(path, 0600, str_of(identity), err) != 0 ||
         write_clock(directory, "since", since, err) != 0 ||
         (merges && write_clock(directory, "merging", 0, err) != 0))
         return -1;
@@ -301,7 +302,7 @@ static int read_left(const char *path, int (*each)(uint64_t clock, void *context
     struct buf text = {0};
     uint64_t clock;
     (void)snprintf(file, sizeof file, "%s/left", path);
-    int rc = whole_read(file, true, &text, err);
+    int rc = atomic_file_read(file, true, &text, err);
     if (rc == 0 && buf_append(&text, "", 1) != 0) rc = err_set(err, ERR_MEMORY, "memory is out");
     char *rest = text.data, *line;
     while (rc == 0 && (line = strsep(&rest, "\n")) != NULL)
@@ -348,7 +349,8 @@ int merging_keep(const struct merging *merging, bool over, struct err *err) {
     for (size_t i = 0; i < merging->left_count; i++)
         rc |= buf_printf(&text, "%" PRIu64 "\n", merging->left[i]);
     (void)snprintf(file, sizeof file, "%s/left", merging->path);
-    rc = rc == 0 ? whole_write(file, 0600, buf_str(&text), err) : err_set(err, ERR_MEMORY, "memory is out");
+    rc = rc == 0 ? atomic_file_write(file, 0600, buf_str(&text), err)
+                 : err_set(err, ERR_MEMORY, "memory is out");
     buf_free(&text);
     if (rc != 0 || !over) return rc == 0 ? write_clock(merging->path, "merging", merging->at, err) : -1;
     if (merging->left_count == 0) return remove_roll(merging->path, err);

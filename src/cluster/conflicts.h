@@ -8,7 +8,7 @@
 //                                /left         clocks of the changes that did not fit; without it: all after `shared`
 //
 // NUMBER is that of the generation which was left, or the next one that is free. It goes when all of it was merged; else nobody
-// removes it but people. The same becomes of a roll that was another one than most members had (recover_rolls.h), but for its
+// removes it but people. The same becomes of a roll that was another one than most members had (recover_compare.h), but for its
 // history, which goes on: of these the last CONFLICTS_WRONG are kept, or a bad disk would fill up.
 #pragma once
 

@@ -1,7 +1,7 @@
 // What the parts of a member share. See member_private.h.
 #include "cluster/member_private.h"
 
-#include "cluster/member_host.h"
+#include "cluster/member_requests.h"
 #include "cluster/order.h"
 #include "tree/cluster_peers.h"
 

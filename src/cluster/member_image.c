@@ -4,7 +4,7 @@
 
 #include "base/clock.h"
 #include "cluster/conflicts.h"
-#include "cluster/recover_rolls.h"
+#include "cluster/recover_compare.h"
 #include "etcd/member_client.h"
 #include "store/image.h"
 

@@ -3,25 +3,25 @@
 //   member.c           what these share
 //   member_thread.c    its thread, beginning and end
 //   member_start.c     founding, joining, coming back
-//   member_call.c      finding a cluster to join
-//   member_host.c      what it does for others
+//   member_discover.c      finding a cluster to join
+//   member_requests.c      what it does for others
 //   member_image.c     taking the roll from another one
-//   member_find.c      where they are, and where it is
-//   member_lead.c      how it is decided who coordinates, and whether it could decide with others
-//   member_compare.c   whether those that decide hold the same
-//   member_trouble.c   what is wrong with it
+//   member_address.c      where they are, and where it is
+//   member_leadership.c      how it is decided who coordinates, and whether it could decide with others
+//   member_compare_etcd.c   whether those that decide hold the same
+//   member_problems.c   what is wrong with it
 //   recover.c          going on without the others
 //   recover_merge.c    what was accepted here alone comes into their roll
-//   recover_return.c   whether it may come back with what it has
-//   recover_rolls.c    whether its roll is that of the others
+//   recover_rejoin.c   whether it may come back with what it has
+//   recover_compare.c    whether its roll is that of the others
 #pragma once
 
 #include "base/log.h"
 #include "cluster/member.h"
-#include "cluster/member_compare.h"
-#include "cluster/member_host.h"
+#include "cluster/member_compare_etcd.h"
+#include "cluster/member_problems.h"
+#include "cluster/member_requests.h"
 #include "cluster/member_start.h"
-#include "cluster/member_trouble.h"
 #include "cluster/order_trim.h"
 #include "cluster/recover.h"
 #include "etcd/child.h"
@@ -78,7 +78,7 @@ struct member {
         bool recovers, ends;       // the next generation is to be founded here; the last member leaves
         bool misses;               // who coordinated: to be looked after
         char heard[HEARD_MOST];    // HOST:PORT, each with a comma: where others are, as who asked here says
-        char twin[ROSTER_ADDRESS]; // there somebody wanted to be this member (recover_return.c),
+        char twin[ROSTER_ADDRESS]; // there somebody wanted to be this member (recover_rejoin.c),
         uint64_t twin_ms;          // and that was then
         char unlinked[MEMBER_UNLINKED_SIZE]; // see member_note_unlinked
         uint64_t raise_ms;                   // when the clock may be raised again
@@ -111,12 +111,12 @@ struct member {
     struct child *child;               // NULL: no etcd of its own
     enum own_etcd stands;
     uint64_t former; // the number that it had when it was ousted; 0: not known
-    struct {         // member_lead.c: whether one would run here
+    struct {         // member_leadership.c: whether one would run here
         bool fails;
         uint64_t look_ms, pause_ms; // when that is looked at again; so long the last time
         uint64_t stumbled_ms;       // since then a learner's etcd ends again and again; 0: it does not
     } able;
-    struct {                       // member_lead.c: its disk
+    struct {                       // member_leadership.c: its disk
         unsigned writes;           // in a row
         uint64_t until_ms, for_ms; // so long it counts as slow
     } slow;
@@ -135,7 +135,7 @@ struct member {
         uint64_t marks[64][2];
         size_t count;
     } lag;
-    struct { // member_lead.c: who coordinates
+    struct { // member_leadership.c: who coordinates
         struct election rule;
         struct store *reader; // of the roll, for the setting; NULL: not yet
         uint64_t read[2];     // epoch and clock then
@@ -150,13 +150,13 @@ struct member {
         uint64_t trimmed_ms, greeted_ms;
         size_t greets; // whose turn it is
     } leads;
-    struct comparer *comparer;    // recover_rolls.c
+    struct comparer *comparer;    // recover_compare.c
     struct {                      // recover_merge.c
         struct member_merge *now; // NULL: nothing is being merged
         uint64_t again_ms;        // not before: it failed
         bool wanted;              // something may have to be merged
     } merging;
-    struct {                        // recover_return.c
+    struct {                        // recover_rejoin.c
         char place[ROSTER_ADDRESS]; // where its record had it last, when that was where it is
         uint64_t report;            // the last one that was seen
         unsigned strange;           // so many were another process's
@@ -169,20 +169,20 @@ struct member_papers member_papers(const struct member *member); // what it show
 #define WRITES_MAX 32u
 int member_note(struct member *member, struct member_write *made, struct err *err); // on -1 it is freed
 
-// member_find.c
+// member_address.c
 struct standing;
 int member_settle(struct member *member, struct err *err); // where it is reached; 1: elsewhere than before
-// How the member at `address` stands (recover_standing.h), which learns where this one is. False: it does not say.
+// How the member at `address` stands (recover_decide.h), which learns where this one is. False: it does not say.
 bool member_ask_standing(struct member *member, const char *address, struct standing *standing);
 void member_take_heard(struct member *member);    // who has asked here is remembered
 void member_look_for_lost(struct member *member); // the same, as one of another generation
 void member_tell_address(struct member *member, const struct roster_member *own); // when that has another
 void member_greet(struct member *member, uint64_t now_ms); // the coordinator's: those that are away
 
-// member_call.c
+// member_discover.c
 void member_call(struct member *member, struct token *token); // who answers is asked, and not its addresses
 
-// member_lead.c
+// member_leadership.c
 void member_read_election(struct member *member, struct proposer *proposer);
 void member_time_write(struct member *member, uint64_t took_ms, uint64_t now_ms); // one a second
 void member_lead_along(struct member *member, uint64_t now_ms);

@@ -36,7 +36,7 @@ enum roster_role {
 };
 const char *roster_role_name(enum roster_role role);
 
-struct roster_roll {            // how it was found at a moment of the journal (recover_rolls.h)
+struct roster_roll {            // how it was found at a moment of the journal (recover_compare.h)
     uint64_t moment;            // revision; 0: none since its start
     unsigned schema;            // 0: this member is older, and is not compared
     char digest[ROSTER_DIGEST]; // empty: not to be had this time
@@ -56,7 +56,7 @@ struct roster_member {
     uint64_t report; // revision; 0: there is none
     uint64_t applied, synced, holds, clock, epoch;
     char http[ROSTER_ADDRESS], stream[ROSTER_ADDRESS]; // where clients reach it; empty: nowhere
-    char server[SECRET_TOKEN_SIZE]; // what it is called by other servers (stream/links/ident.h)
+    char server[SECRET_TOKEN_SIZE]; // what it is called by other servers (stream/links/server_id.h)
     char version[16];
     unsigned level;  // of the batches that it can apply (order_batch.h)
     uint64_t number; // drawn when it started (member_election.h)

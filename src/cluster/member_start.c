@@ -8,11 +8,11 @@
 // The state is written last: whatever was cut off before is begun anew.
 #include "cluster/member_private.h"
 
+#include "base/atomic_file.h"
 #include "base/base64.h"
 #include "base/clock.h"
 #include "base/secret.h"
-#include "base/whole.h"
-#include "cluster/member_changes.h"
+#include "cluster/member_actions.h"
 #include "cluster/member_token.h"
 #include "cluster/order.h"
 #include "etcd/member_client.h"
@@ -242,7 +242,7 @@ static int leave_token(struct member *member, unsigned uses, char path[4200], st
     (void)snprintf(path, 4200, "%s/cluster.token", member->data);
     int rc = member_write_token(member, &nobody, uses, &token, err);
     if (rc == 0 && buf_append_text(&token, "\n") != 0) rc = err_set(err, ERR_MEMORY, "memory is out");
-    if (rc == 0) rc = whole_write(path, 0600, buf_str(&token), err);
+    if (rc == 0) rc = atomic_file_write(path, 0600, buf_str(&token), err);
     buf_wipe(&token);
     return rc;
 }
@@ -302,7 +302,7 @@ static int keep_shown(const struct member *member, const struct value *welcome, 
     for (size_t i = 0; i < MEMBER_SHOWN_COUNT; i++) {
         struct str text = value_member_text(welcome, member_shown[i].name);
         (void)snprintf(path, sizeof path, "%s/%s", member->data, member_shown[i].file);
-        if (text.len > 0 && whole_write(path, member_shown[i].mode, text, err) != 0) return -1;
+        if (text.len > 0 && atomic_file_write(path, member_shown[i].mode, text, err) != 0) return -1;
     }
     return 0;
 }
@@ -406,7 +406,7 @@ int member_check_etcd(const struct member *member, struct err *err) {
 // Here, for the same command lets it in when the right one is installed. Without one it follows.
 static int check_etcd(struct member *member, struct err *err) {
     if (member_check_etcd(member, err) != 0) return err->code == ERR_VERSION ? -1 : 0;
-    member->able.look_ms = UINT64_MAX; // member_lead.c need not look again
+    member->able.look_ms = UINT64_MAX; // member_leadership.c need not look again
     return 0;
 }
 
@@ -570,7 +570,7 @@ static int enter(struct member *member, struct err *err) {
     (void)snprintf(member->home, sizeof member->home, "%s/cluster", member->data);
     for (int i = 0; i < 3; i++)
         (void)snprintf(member->papers[i], sizeof member->papers[i], "%s/%s", member->home, files[i]);
-    return whole_directory(member->home, err);
+    return atomic_file_directory(member->home, err);
 }
 
 static void choose_address(struct member *member) {

@@ -8,9 +8,9 @@
 #include "cluster/member_state.h"
 
 #include "base/address.h"
+#include "base/atomic_file.h"
 #include "base/base64.h"
 #include "base/secret.h"
-#include "base/whole.h"
 #include "wire/value.h"
 
 #include <inttypes.h>
@@ -62,7 +62,7 @@ static int read_secret(const char *home, const char *print, uint8_t secret[STATE
     struct buf bytes = {0};
     char path[PATH_MOST], other[TLS_FINGERPRINT_SIZE] = "";
     path_of(home, "secret", path);
-    int rc = whole_read(path, true, &bytes, err);
+    int rc = atomic_file_read(path, true, &bytes, err);
     if (rc != 0 && err->code == ERR_ABSENT) rc = damaged(home, "secret", err);
     struct str text = buf_str(&bytes);
     while (rc == 0 && strcmp(print, other) != 0)
@@ -167,7 +167,7 @@ int state_read(const char *home, struct parser *parser, struct state *state, str
     *state = (struct state){0};
     path_of(home, "member.json", path);
     int rc = check_home(home, &why);
-    if (rc == 0) rc = whole_read(path, true, &bytes, &why);
+    if (rc == 0) rc = atomic_file_read(path, true, &bytes, &why);
     if (rc == 0) rc = parse(home, parser, buf_str(&bytes), state, print, &why);
     if (rc == 0) rc = read_secret(home, print, state->secret, &why);
     buf_free(&bytes);
@@ -206,7 +206,7 @@ static int write_member(const char *home, const struct state *state, struct err 
                      state->founding ? ",\"founding\":1" : "") |
           write_survived(&text, state) | buf_append_text(&text, "}\n");
     path_of(home, "member.json", path);
-    rc = rc == 0 ? whole_write(path, 0600, buf_str(&text), err) : out_of_memory(err);
+    rc = rc == 0 ? atomic_file_write(path, 0600, buf_str(&text), err) : out_of_memory(err);
     buf_free(&text);
     return rc;
 }
@@ -217,7 +217,7 @@ static int write_secret(const char *home, const struct buf *line, const struct b
     path_of(home, "secret", path);
     int rc = buf_reserve(&text, line->len + before->len); // at once, so that no part of it is left behind
     if (rc == 0) rc = buf_append_str(&text, buf_str(line)) | buf_append_str(&text, buf_str(before));
-    rc = rc == 0 ? whole_write(path, 0600, buf_str(&text), err) : out_of_memory(err);
+    rc = rc == 0 ? atomic_file_write(path, 0600, buf_str(&text), err) : out_of_memory(err);
     buf_wipe(&text);
     return rc;
 }
@@ -228,8 +228,8 @@ int state_write(const char *home, const struct state *state, struct err *err) {
     struct err why = {0};
     char path[PATH_MOST];
     path_of(home, "secret", path);
-    int rc = whole_directory(home, err);
-    if (rc == 0 && whole_read(path, true, &before, &why) != 0 && why.code != ERR_ABSENT)
+    int rc = atomic_file_directory(home, err);
+    if (rc == 0 && atomic_file_read(path, true, &before, &why) != 0 && why.code != ERR_ABSENT)
         rc = err_set(err, why.code, "%s", why.text);
     if (rc == 0 && (base64_encode((struct str){(const char *)state->secret, STATE_SECRET_SIZE}, &line) != 0 ||
                     buf_append(&line, "\n", 1) != 0))

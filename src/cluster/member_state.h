@@ -27,7 +27,7 @@ struct state {
     char address[STATE_ADDRESS_SIZE];
     char journal[STATE_JOURNAL_SIZE]; // which one it follows
     uint64_t generation;              // of the founding
-    uint64_t root;                    // of it (recover_standing.h)
+    uint64_t root;                    // of it (recover_decide.h)
     char etcd[STATE_ETCD_SIZE];       // the series that its etcds are of; empty: 3.5, not noted then
     uint64_t began;                   // the clock of the generation before, when this one was founded
     bool votes;                       // it has an etcd of its own that decides

@@ -7,10 +7,10 @@
 
 #include "base/clock.h"
 #include "base/secret.h"
-#include "cluster/member_changes.h"
+#include "cluster/member_actions.h"
 #include "cluster/order.h"
 #include "cluster/order_batch.h"
-#include "cluster/recover_rolls.h"
+#include "cluster/recover_compare.h"
 
 #include <inttypes.h>
 #include <signal.h>

@@ -2,7 +2,7 @@
 #include "cluster/merge.h"
 
 #include "cluster/conflicts.h"
-#include "store/people.h"
+#include "store/directory.h"
 
 #include <stdlib.h>
 #include <string.h>

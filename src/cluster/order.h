@@ -1,9 +1,9 @@
 // What puts batches in one order, the same for every member. Three are behind this door:
 //
-//   order_alone.c      a server by itself: the order is that in which batches come
+//   order_single.c      a server by itself: the order is that in which batches come
 //   order_journal.c    a cluster: slots of a journal, which etcd keeps (etcd/journal.h) ...
 //                      ... or a test, in virtual time
-//   order_remains.c    what an etcd had that has ended, and no more
+//   order_wal.c    what an etcd had that has ended, and no more
 //
 // An order knows no thread and no clock: it is stepped by whoever applies (order_replica.h).
 #pragma once

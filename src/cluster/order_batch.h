@@ -54,7 +54,7 @@ struct batch_header {
     uint32_t elapsed_ms; // since whoever keeps the time last said so
     uint64_t durable;    // the revision up to which its member had everything on its disk
     bool asks;           // the others shall say when they have this one there
-    bool compares;       // each digests the roll as it is behind this one (recover_rolls.h)
+    bool compares;       // each digests the roll as it is behind this one (recover_compare.h)
 };
 // -1: memory is out.
 int batch_encode(struct batch *batch, const struct batch_header *header);

@@ -59,7 +59,7 @@ struct replica {
     _Atomic uint64_t revision;            // of the journal, applied here; 0: alone
     _Atomic uint64_t synced;              // the same, on our disk
     _Atomic uint64_t batches, bytes;      // applied since it was opened
-    // The roll as it was when each member was to digest it (recover_rolls.h): for another thread, which exchanges it for NULL.
+    // The roll as it was when each member was to digest it (recover_compare.h): for another thread, which exchanges it for NULL.
     _Atomic(struct store *) moment;
     atomic_bool compares;   // that moment is to be named, by the next batch
     atomic_bool keeps_time; // its batches tell how much time has passed: a server alone, or the coordinator

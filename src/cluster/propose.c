@@ -14,7 +14,7 @@
 #include "cluster/order_replica.h"
 #include "cluster/order_watch.h"
 #include "store/cache.h"
-#include "store/people.h"
+#include "store/directory.h"
 
 #include <assert.h>
 #include <pthread.h>

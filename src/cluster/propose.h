@@ -61,7 +61,7 @@ bool proposer_may(struct proposer *proposer, enum change_kind kind);
 uint64_t proposer_revision(struct proposer *proposer, uint64_t *bytes);
 uint64_t proposer_synced(struct proposer *proposer);
 bool proposer_needs_image(struct proposer *proposer); // what comes next is not kept any more
-// The next batch names a moment at which the members' rolls are compared (recover_rolls.h); the roll as it was at the last one,
+// The next batch names a moment at which the members' rolls are compared (recover_compare.h); the roll as it was at the last one,
 // which has come here since this was asked, to be closed soon, or NULL. Any thread.
 void proposer_compare(struct proposer *proposer);
 struct store *proposer_moment(struct proposer *proposer);

@@ -1,17 +1,17 @@
 // Going on without the others. A member that reaches no majority asks the others at their ports how they stand, and does
-// what recover_standing.h says: it goes, or joins a later generation, or founds the next one when a person says so. So a
+// what recover_decide.h says: it goes, or joins a later generation, or founds the next one when a person says so. So a
 // majority that lives is never left.
 //
 // A generation is an etcd of its own, and a journal; the roll goes on. What is begun stands in the state (`founding`, or a
 // journal that the roll does not have), and is taken up by the next turn, or by the next start.
 #include "cluster/member_private.h"
 
+#include "base/atomic_file.h"
 #include "base/clock.h"
 #include "base/secret.h"
-#include "base/whole.h"
 #include "cluster/conflicts.h"
 #include "cluster/order.h"
-#include "cluster/recover_standing.h"
+#include "cluster/recover_decide.h"
 #include "store/image.h"
 
 #include <errno.h>

@@ -24,7 +24,7 @@ bool member_give_way(struct member *member, struct proposer *proposer, uint64_t 
 void member_merge(struct member *member, struct proposer *proposer); // a part of it, in each turn
 void member_merge_end(struct member *member);                        // no answer comes any more
 
-// --- whether it may come back with what it has (recover_return.c) ----------------------------------------------
+// --- whether it may come back with what it has (recover_rejoin.c) ----------------------------------------------
 // Before it touches etcd. `before`: where it was last. -1: it runs elsewhere, or its cluster was founded anew; `err` says
 // where. Finds out whether our etcd is surpassed.
 int member_may_return(struct member *member, const char *before, struct err *err);

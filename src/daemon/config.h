@@ -6,7 +6,7 @@
 #include "base/log.h"
 #include "daemon/options.h"
 #include "http/http_settings.h"
-#include "serve/visitors.h"
+#include "serve/conn_limits.h"
 #include "stream/settings.h"
 
 #include <stdbool.h>

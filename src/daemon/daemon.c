@@ -11,21 +11,21 @@
 #include "daemon/daemon.h"
 
 #include "auth/serving.h"
+#include "base/atomic_file.h"
 #include "base/log.h"
 #include "base/notice.h"
 #include "base/secret.h"
-#include "base/whole.h"
 #include "cluster/member.h"
 #include "cluster/propose.h"
 #include "daemon/certificate.h"
-#include "daemon/manager.h"
 #include "daemon/membership.h"
 #include "daemon/option.h"
+#include "daemon/systemd.h"
 #include "http/server.h"
-#include "net/handed.h"
+#include "net/inherited_sockets.h"
 #include "serve/workers.h"
 #include "store/cache.h"
-#include "store/people.h"
+#include "store/directory.h"
 #include "stream/stream.h"
 
 #include <errno.h>
@@ -114,7 +114,7 @@ static void reload(struct daemon *daemon) {
     }
     *daemon->config = *fresh;
     log_configure(fresh->log_level, fresh->log_format);
-    visitors_set_limits(daemon->on.visitors, &settings.visitors);
+    conn_limits_set_limits(daemon->on.visitors, &settings.visitors);
     desk_reload(daemon->on.desk, &settings.desk);
     stream_reload(daemon->stream, &settings.stream);
     settings.http.tls = daemon->tls;
@@ -149,14 +149,14 @@ static void caught(void *context, int number) {
     }
     if (daemon->stopping) return;
     if (number == SIGHUP) {
-        manager_reloading();
+        systemd_reloading();
         renew_log();
         reload(daemon);
-        manager_ready();
+        systemd_ready();
         return;
     }
     daemon->stopping = true;
-    manager_stopping();
+    systemd_stopping();
     log_info(L_MSG("stopping"), L_STR("signal", name));
     daemon->draining = 2;
     http_server_drain(daemon->http, drained, daemon);
@@ -196,7 +196,7 @@ static void keep_secret(const struct config *config, const char *secret) {
     struct err err = {0};
     (void)snprintf(path, sizeof path, "%s/" SECRET_FILE, config->data);
     int rc = buf_printf(&line, "%s\n", secret);
-    if (rc == 0) rc = whole_write(path, 0600, buf_str(&line), &err);
+    if (rc == 0) rc = atomic_file_write(path, 0600, buf_str(&line), &err);
     buf_wipe(&line);
     if (rc == 0)
         log_info(L_MSG("a server secret was made, until the next start"), L_STR("file", path),
@@ -245,7 +245,7 @@ static int open_serving(struct daemon *daemon, const struct settings *settings, 
     *on = (struct serving){
         .loop = daemon->loop, .proposer = daemon->proposer, .directory = daemon->config->data};
     on->workers = workers_open(settings->workers, err);
-    if (on->workers) on->visitors = visitors_open(&settings->visitors, err);
+    if (on->workers) on->visitors = conn_limits_open(&settings->visitors, err);
     if (on->visitors)
         on->desk = desk_open(on->loop, daemon->mailbox, on->proposer, on->directory, &settings->desk, err);
     return on->desk ? 0 : -1;
@@ -331,11 +331,11 @@ static void say_listening(const struct daemon *daemon, const struct settings *se
 
 static void say_alive(void *context) {
     (void)context;
-    manager_alive();
+    systemd_alive();
 }
 
 static int open_watchdog(struct daemon *daemon, struct err *err) {
-    uint64_t every_ms = manager_patience_ms();
+    uint64_t every_ms = systemd_patience_ms();
     if (every_ms == 0) return 0;
     daemon->watchdog = timer_open(daemon->loop, say_alive, daemon, err);
     if (daemon->watchdog) timer_start(daemon->watchdog, 0, every_ms);
@@ -384,7 +384,7 @@ struct daemon *daemon_open(struct config *config, const struct machine *machine,
     }
     daemon->config = config;
     daemon->machine = machine;
-    manager_meet();
+    systemd_meet();
     if (make_parents(config, err) == 0 && (daemon->loop = loop_open(err)) &&
         (daemon->mailbox = mailbox_open(daemon->loop, daemon, err)) && watch_signals(daemon, err) == 0 &&
         open_log(daemon, err) == 0 && open_cache(daemon, err) == 0 && open_proposer(daemon, err) == 0 &&
@@ -392,8 +392,8 @@ struct daemon *daemon_open(struct config *config, const struct machine *machine,
         open_http(daemon, settings, err) == 0 && open_membership(daemon, err) == 0 &&
         workers_start(daemon->on.workers, err) == 0 && open_watchdog(daemon, err) == 0) {
         say_listening(daemon, settings);
-        handed_forget();
-        manager_ready();
+        inherited_sockets_forget();
+        systemd_ready();
         return daemon;
     }
     daemon_close(daemon);
@@ -425,7 +425,7 @@ void daemon_close(struct daemon *daemon) {
     stream_close(daemon->stream);
     http_server_close(daemon->http);
     desk_close(daemon->on.desk);
-    visitors_close(daemon->on.visitors);
+    conn_limits_close(daemon->on.visitors);
     workers_close(daemon->on.workers);
     member_close(daemon->member);
     cache_close(daemon->cache);

@@ -4,7 +4,7 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "cluster/member.h"
-#include "net/shout.h"
+#include "net/multicast.h"
 #include "net/sock.h"
 
 #include <stdlib.h>
@@ -26,7 +26,8 @@ struct discovery {
 
 static void tell(struct discovery *discovery, const struct beacon *beacon) {
     struct buf text = {0};
-    if (beacon_write(beacon, &text) == 0) shout_say(sock_fd(discovery->sock), BEACON_PORT, buf_str(&text));
+    if (beacon_write(beacon, &text) == 0)
+        multicast_say(sock_fd(discovery->sock), BEACON_PORT, buf_str(&text));
     buf_free(&text);
 }
 
@@ -54,10 +55,10 @@ static void take(struct discovery *discovery, const struct beacon *beacon) {
 static void on_said(void *context, unsigned events) {
     struct discovery *discovery = context;
     struct beacon beacon;
-    char text[SHOUT_MAX];
+    char text[MULTICAST_MAX];
     size_t len;
     (void)events;
-    while (shout_hear(sock_fd(discovery->sock), text, &len))
+    while (multicast_hear(sock_fd(discovery->sock), text, &len))
         if (beacon_read(discovery->parser, (struct str){text, len}, &beacon)) take(discovery, &beacon);
 }
 
@@ -78,7 +79,7 @@ struct discovery *discovery_open(struct loop *loop, struct member *member, struc
     struct discovery *discovery = calloc(1, sizeof *discovery);
     struct address at;
     int fd = -1;
-    if (discovery) discovery->parser = parser_open(SHOUT_MAX, 4);
+    if (discovery) discovery->parser = parser_open(MULTICAST_MAX, 4);
     if (!discovery || !discovery->parser) {
         free(discovery);
         (void)err_set(err, ERR_MEMORY, "memory is out");
@@ -90,7 +91,7 @@ struct discovery *discovery_open(struct loop *loop, struct member *member, struc
         (void)err_set(err, ERR_INVALID, "--cluster has a name: others find it by that");
     } else {
         address_format(&at, discovery->address);
-        fd = shout_open(&at, BEACON_PORT, err);
+        fd = multicast_open(&at, BEACON_PORT, err);
     }
     if (fd >= 0) discovery->sock = sock_open(loop, fd, SOCK_WANT_READ, on_said, discovery, err);
     if (discovery->sock) return discovery;

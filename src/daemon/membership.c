@@ -1,10 +1,10 @@
 // In a cluster. See membership.h.
 #include "daemon/membership.h"
 
+#include "base/atomic_file.h"
 #include "base/clock.h"
 #include "base/log.h"
 #include "base/secret.h"
-#include "base/whole.h"
 #include "cluster/member.h"
 #include "daemon/discovery.h"
 #include "http/server.h"
@@ -41,7 +41,7 @@ static int read_token(const struct config *config, struct buf *token, struct err
     else if (strcmp(file, "-") == 0)
         rc = read_input(token, err);
     else if (file[0])
-        rc = whole_read(file, true, token, err);
+        rc = atomic_file_read(file, true, token, err);
     if (rc != 0 && err->code == ERR_ABSENT && member_is_there(config->data))
         rc = 0; // it was used, and removed
     while (token->len > 0 && strchr(" \t\r\n", token->data[token->len - 1])) token->len--;

@@ -1,4 +1,4 @@
-// What load.c is put together from: one source of options a file. Private to the floor.
+// What config_load.c is put together from: one source of options a file. Private to the floor.
 #pragma once
 
 #include "daemon/option.h"

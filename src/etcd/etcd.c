@@ -1,6 +1,6 @@
 // Asking etcd: a question, its way there, and the keys and leases. Members and state: etcd/state.c.
 #include "base/clock.h"
-#include "etcd/question.h"
+#include "etcd/etcd_request.h"
 #include "etcd/txn.h"
 
 #include <assert.h>

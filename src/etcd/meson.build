@@ -2,7 +2,7 @@ etcd_lib = static_library('herald-etcd',
   files(
     'child.c',
     'etcd.c',
-    'find.c',
+    'find_program.c',
     'journal.c',
     'journal_follow.c',
     'journal_thread.c',

@@ -1,5 +1,5 @@
 // Asking etcd for its members and its state, and changing them.
-#include "etcd/question.h"
+#include "etcd/etcd_request.h"
 #include "etcd/txn.h"
 
 #include <string.h>

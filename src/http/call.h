@@ -5,7 +5,7 @@
 #include "http/proto/conn.h"
 #include "http/route.h"
 #include "http/signin/token.h"
-#include "store/people.h"
+#include "store/directory.h"
 
 #define CALL_PAGE_DEFAULT 100u
 #define CALL_PAGE_MAX     1000u

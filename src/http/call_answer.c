@@ -1,9 +1,9 @@
 // Answers: every one that a call gets is written here.
-#include "base/carried.h"
 #include "base/clock.h"
+#include "base/hash_text.h"
 #include "cluster/member.h"
 #include "http/call.h"
-#include "http/entry.h"
+#include "http/json_entries.h"
 #include "http/proto/problem.h"
 #include "http/proto/reverse_proxy.h"
 #include "http/server_private.h"
@@ -345,7 +345,7 @@ int time_write(struct buf *out, const char *name, int64_t wall_ms) {
 static int put_credential(struct buf *out, const struct credential *credential) {
     struct buf text = {0};
     if (!credential->hash[0]) return buf_append_text(out, ",\"password_hash\":null");
-    int rc = carried_write(&credential->key, credential->hash, &text);
+    int rc = hash_text_write(&credential->key, credential->hash, &text);
     rc |= buf_append_text(out, ",\"password_hash\":") | value_write_text(out, buf_str(&text));
     buf_wipe(&text);
     return rc;

@@ -4,12 +4,12 @@
 #include "auth/signed_in.h"
 #include "base/clock.h"
 #include "http/internal/control.h"
-#include "http/internal/members.h"
-#include "http/ops/load.h"
+#include "http/internal/node_port.h"
+#include "http/ops/load_history.h"
 #include "http/proto/conn.h"
 #include "http/routes.h"
 #include "http/server_private.h"
-#include "serve/visitors.h"
+#include "serve/conn_limits.h"
 #include "serve/workers.h"
 
 #include <stdio.h>
@@ -41,14 +41,14 @@ static void turn_away(struct http_server *server, int fd, const struct address *
 }
 
 static struct conn *admit(struct http_server *server, int fd, const struct address *from) {
-    const char *why = visitors_enter(server->on.visitors, from);
+    const char *why = conn_limits_enter(server->on.visitors, from);
     if (why != NULL) {
         turn_away(server, fd, from, why);
         return NULL;
     }
     struct conn *conn = conn_new(fd, from, &server->workers[server->next_gate++ % server->worker_count]);
     if (conn != NULL) return conn;
-    visitors_leave(server->on.visitors, from);
+    conn_limits_leave(server->on.visitors, from);
     turn_away(server, fd, from, "the server is out of memory");
     return NULL;
 }
@@ -62,7 +62,7 @@ static void on_member(void *context, int fd, const struct address *from) {
     struct http_server *server = context;
     struct conn *conn = admit(server, fd, from);
     if (conn == NULL) return;
-    conn->ops = &server->members_ops;
+    conn->ops = &server->node_port_ops;
     conn->mutual = server->mutual;
     mailbox_post(conn->worker->mailbox, &conn->mail);
 }
@@ -121,7 +121,7 @@ int http_server_listen(struct http_server *server, struct err *err) {
 int http_server_listen_members(struct http_server *server, const struct address *address,
                                struct tls_context *mutual, struct err *err) {
     server->mutual = mutual;
-    server->members_ops = members_ops(server->workers[0].ops);
+    server->node_port_ops = node_port_ops(server->workers[0].ops);
     server->members = listener_open(server->on.loop, address, on_member, server, err);
     return server->members != NULL ? 0 : -1;
 }

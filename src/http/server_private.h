@@ -17,7 +17,7 @@ struct http_server {
     struct member *member;      // of a cluster; NULL: alone
     struct listener *members;   // their port; NULL: there is none
     struct tls_context *mutual; // theirs; not owned
-    struct conn_ops members_ops;
+    struct conn_ops node_port_ops;
     struct control *control;
     struct signed_in *signed_in;
     struct load *load;

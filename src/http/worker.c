@@ -8,7 +8,7 @@
 #include "http/routes.h"
 #include "http/server_private.h"
 #include "http/steps.h"
-#include "serve/visitors.h"
+#include "serve/conn_limits.h"
 #include "serve/workers.h"
 
 #include <stdlib.h>
@@ -111,7 +111,7 @@ static void on_told(uint64_t clock, const struct ended *ended, void *context) {
 static void on_gone(struct mail *mail, void *context) {
     struct http_server *server = context;
     struct conn *conn = (struct conn *)mail;
-    visitors_leave(server->on.visitors, &conn->peer);
+    conn_limits_leave(server->on.visitors, &conn->peer);
     if (server->listener != NULL) listener_retry(server->listener); // a descriptor is free
     conn_free(conn);
 }

@@ -2,7 +2,7 @@
 #include "lists/cells.h"
 
 #include "base/uuid.h"
-#include "lists/standing.h"
+#include "lists/account_status.h"
 
 #include <ctype.h>
 #include <string.h>
@@ -137,7 +137,7 @@ void cells_choose(struct list *reader, const struct str *cells, struct column_pl
     choose_name(row, cells);
     texts->login_is_email = row->at[COLUMN_LOGIN] == row->at[COLUMN_EMAIL];
     for (size_t i = 0; i < row->suspect_count && !texts->suspect; i++)
-        if (standing_blocks(row->suspects[i].is, record_trim(cells[row->suspects[i].at])))
+        if (account_status_blocks(row->suspects[i].is, record_trim(cells[row->suspects[i].at])))
             texts->suspect = &reader->columns.suspects[i];
 }
 

@@ -2,7 +2,7 @@
 #include "lists/columns.h"
 
 #include "base/glyph.h"
-#include "lists/standing.h"
+#include "lists/account_status.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -230,7 +230,8 @@ static void find_all(enum column column, const struct headings *all, struct colu
     while (count < sizeof names / sizeof *names && next_name(&list, &names[count])) count++;
     for (size_t i = 0; i < all->count; i++) {
         const struct name *forms = all->forms[i];
-        bool is = column != COLUMN_GROUPS && standing_column(forms[forms[2].text[0] ? 2 : 0].text) == column;
+        bool is =
+            column != COLUMN_GROUPS && account_status_column(forms[forms[2].text[0] ? 2 : 0].text) == column;
         for (size_t k = 0; k < count && !is; k++)
             is = has_form(forms, names[k].text) ||
                  (column == COLUMN_GROUPS && is_numbered(forms[0].text, names[k].text));
@@ -353,7 +354,8 @@ static void settle_standing(const struct columns_choice *args, const struct head
 static void find_suspects(const struct columns_choice *args, const struct headings *all,
                           struct column_places *columns) {
     for (size_t i = 0; i < all->count && columns->suspect_count < COLUMN_MORE; i++) {
-        enum column is = columns_is(columns, i) ? COLUMN_COUNT : standing_suspect(all->forms[i][0].text);
+        enum column is =
+            columns_is(columns, i) ? COLUMN_COUNT : account_status_suspect(all->forms[i][0].text);
         if (is != COLUMN_COUNT && !args->given[is])
             columns->suspects[columns->suspect_count++] = (struct column_candidate){.is = is, .at = i};
     }

@@ -8,7 +8,7 @@
 #include "lists/columns.h"
 #include "lists/csv.h"
 #include "lists/decode.h"
-#include "lists/document.h"
+#include "lists/json_document.h"
 #include "lists/seen.h"
 #include "wire/value.h"
 
@@ -90,7 +90,7 @@ struct list {
 
 struct list_record {
     bool setting;  // it is one, as herald export --settings writes them: `login` is its key, `body` its value
-    bool of_group; // It is a setting of a group (cli/roll/group_settings.h), and `body` is the whole line.
+    bool of_group; // It is a setting of a group (cli/manage/group_settings.h), and `body` is the whole line.
     struct buf login, name, email; // the last two may be empty
     bool named;                    // there was a column or member for the name
     bool disabled, told;           // who may not log in; the list tells of this one whether it may

@@ -1,7 +1,7 @@
 // Tells passwords from placeholders and hashes. See password_field.h.
 #include "lists/password_field.h"
 
-#include "base/foreign.h"
+#include "base/imported_hash.h"
 #include "lists/record.h"
 
 #include <string.h>
@@ -87,7 +87,7 @@ static bool has_algorithm_and_digest(struct str text) {
 }
 
 static bool is_hash(struct str text) {
-    return scheme_length(text) > 0 || foreign_looks_hashed(text) || has_algorithm_and_digest(text);
+    return scheme_length(text) > 0 || imported_hash_looks_hashed(text) || has_algorithm_and_digest(text);
 }
 
 bool password_field_may_be_digest(struct str text) {

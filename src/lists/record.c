@@ -3,9 +3,9 @@
 
 #include "base/clock.h"
 #include "base/uuid.h"
+#include "lists/account_status.h"
 #include "lists/cells.h"
 #include "lists/password_field.h"
-#include "lists/standing.h"
 
 #include <ctype.h>
 #include <stdlib.h>
@@ -72,7 +72,7 @@ struct str record_trim(struct str text) {
 void record_add(struct texts *texts, enum column column, struct str text, bool literal) {
     // Of several status columns, a column that lets the user sign in never overrides an earlier one.
     if (column >= COLUMN_DISABLED && column <= COLUMN_DELETED && texts->of[column].len > 0 &&
-        (record_trim(text).len == 0 || standing_truth(record_trim(text)) == (column == COLUMN_ENABLED)))
+        (record_trim(text).len == 0 || account_status_truth(record_trim(text)) == (column == COLUMN_ENABLED)))
         return;
     texts->of[column] = text.ptr ? text : STR("");
     texts->literal[column] = literal;
@@ -292,10 +292,10 @@ static int write_more(struct list_record *record, const struct texts *texts) {
     struct buf *body = &record->body;
     record->plain = body->len;
     return (email.len > 0 && add_member(body, "email", email)) ||
-           (email.len > 0 && standing_truth(texts->of[COLUMN_VERIFIED]) == 1 &&
+           (email.len > 0 && account_status_truth(texts->of[COLUMN_VERIFIED]) == 1 &&
             buf_append_text(body, ",\"email_verified\":true")) ||
            (record->disabled && buf_append_text(body, ",\"disabled\":true")) ||
-           (standing_truth(texts->of[COLUMN_ADMIN]) == 1 && buf_append_text(body, ",\"admin\":true"));
+           (account_status_truth(texts->of[COLUMN_ADMIN]) == 1 && buf_append_text(body, ",\"admin\":true"));
 }
 
 static int write_body(struct list_record *record, const struct texts *texts) {
@@ -342,14 +342,14 @@ static enum list_result check_once(struct list *reader, const struct list_record
     return same ? LIST_AGAIN : LIST_WRONG;
 }
 
-static int settle(struct list *reader, struct texts *texts, enum standing *standing, struct err *err) {
+static int settle(struct list *reader, struct texts *texts, enum account_status *standing, struct err *err) {
     if (check_utf8(reader, texts, err)) return -1;
     for (enum column i = 0; i < COLUMN_COUNT; i++)
         if ((i != COLUMN_PASSWORD && !texts->literal[i]) || (i >= COLUMN_HASH && i < COLUMN_UUID))
             texts->of[i] = record_trim(texts->of[i]);
-    if (standing_of(texts->of, reader->columns.loose, standing, err)) return -1;
-    if (*standing == STANDING_DELETED) return 0;
-    if (*standing == STANDING_FREE && texts->suspect)
+    if (account_status_of(texts->of, reader->columns.loose, standing, err)) return -1;
+    if (*standing == ACCOUNT_STATUS_DELETED) return 0;
+    if (*standing == ACCOUNT_STATUS_FREE && texts->suspect)
         return cells_refuse_suspect(reader, texts->suspect, err);
     if (texts->of[COLUMN_LOGIN].len == 0) return err_set(err, ERR_INVALID, "it has no login");
     if (is_shortened(texts->of[COLUMN_LOGIN]))
@@ -363,13 +363,13 @@ static int settle(struct list *reader, struct texts *texts, enum standing *stand
 
 enum list_result record_take(struct list *reader, struct texts *texts, struct list_record *record,
                              struct err *err) {
-    enum standing standing;
+    enum account_status standing;
     if (settle(reader, texts, &standing, err)) return LIST_WRONG;
-    if (standing == STANDING_DELETED) {
+    if (standing == ACCOUNT_STATUS_DELETED) {
         record_note(&reader->deleted, reader->line);
         return LIST_DELETED;
     }
-    record->disabled = standing == STANDING_DISABLED;
+    record->disabled = standing == ACCOUNT_STATUS_DISABLED;
     record->told = texts->of[COLUMN_DISABLED].len > 0 || texts->of[COLUMN_ENABLED].len > 0 ||
                    (texts->of[COLUMN_STATUS].len > 0 && !reader->columns.loose);
     if (texts->login_is_email && !memchr(texts->of[COLUMN_LOGIN].ptr, '@', texts->of[COLUMN_LOGIN].len))

@@ -9,9 +9,9 @@
 #include "net/sock.h"
 
 #include "base/log.h"
-#include "net/handed.h"
+#include "net/inherited_sockets.h"
 #include "net/loop_private.h"
-#include "net/proxy.h"
+#include "net/proxy_protocol.h"
 
 #include <errno.h>
 #include <netinet/in.h>
@@ -156,7 +156,7 @@ static int bind_to(int fd, const struct address *address) {
 
 // A bound, listening descriptor, or -1.
 static int listen_on(const struct address *address, struct err *err) {
-    int family = address->storage.any.sa_family, fd = handed_take(address);
+    int family = address->storage.any.sa_family, fd = inherited_sockets_take(address);
     if (fd >= 0) {
         sock_tune(fd);
         if (listen(fd, BACKLOG) < 0) goto fail;

@@ -3,15 +3,15 @@ libuv = dependency('libuv', version: '>=1.45')
 net_lib = static_library('herald-net',
   files(
     'dial.c',
-    'pipe.c',
-    'handed.c',
+    'inherited_sockets.c',
     'listener.c',
     'loop.c',
     'networks.c',
     'pool.c',
-    'proxy.c',
+    'proxy_protocol.c',
     'send.c',
     'sock.c',
+    'tls_tunnel.c',
   ),
   include_directories: src,
   dependencies: [base, libuv, threads])
@@ -40,7 +40,7 @@ net_http_lib = static_library('herald-net-http',
 net_http = declare_dependency(link_with: net_http_lib, include_directories: src, dependencies: [base, net_tls])
 
 # So is asking a whole network: the command does it, too.
-shout_lib = static_library('herald-net-shout', files('shout.c'), include_directories: src, dependencies: [base])
+shout_lib = static_library('herald-net-shout', files('multicast.c'), include_directories: src, dependencies: [base])
 shout = declare_dependency(link_with: shout_lib, include_directories: src, dependencies: [base])
 
 net = declare_dependency(link_with: net_lib, include_directories: src, dependencies: [base, net_tls, shout, libuv, threads])

@@ -7,7 +7,7 @@
 // saves a system call of the seven that a newcomer costs (docs/decisions/0014-tried-and-dropped.md).
 #include "net/sock.h"
 
-#include "base/pulse.h"
+#include "base/liveness.h"
 #include "net/loop_private.h"
 
 #include <assert.h>
@@ -109,7 +109,7 @@ struct sock *sock_open(struct loop *loop, int fd, unsigned wanted,
 }
 
 void sock_tune(int fd) {
-    pulse_tune(fd, SOCK_IDLE_S);
+    liveness_tune(fd, SOCK_IDLE_S);
 }
 
 void sock_want(struct sock *sock, unsigned events) {

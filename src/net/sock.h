@@ -25,7 +25,7 @@ unsigned sock_wanted(const struct sock *sock);
 int sock_fd(const struct sock *sock);
 // For a TCP socket, listening (those it accepts inherit it) or connecting: no delay for small messages, and a
 // peer that has vanished without a word is noticed, while there is nothing to send to it, SOCK_IDLE_S and a minute
-// later. What was sent and not acknowledged is to be looked at: base/pulse.h.
+// later. What was sent and not acknowledged is to be looked at: base/liveness.h.
 #define SOCK_IDLE_S 120
 void sock_tune(int fd);
 bool sock_is_near(int fd); // the other end is on this machine; of a proxy's connection, that of the proxy
@@ -40,7 +40,7 @@ struct listener;
 struct listener *listener_open(struct loop *loop, const struct address *address,
                                void (*accepted)(void *context, int fd, const struct address *from),
                                void *context, struct err *err);
-// Connections from `proxies` (copied) begin with the PROXY protocol, within patience_ms: net/proxy.h. Once, before the loop
+// Connections from `proxies` (copied) begin with the PROXY protocol, within patience_ms: net/proxy_protocol.h. Once, before the loop
 // runs on.
 struct networks;
 int listener_trust(struct listener *listener, const struct networks *proxies, uint64_t patience_ms,

@@ -1,7 +1,7 @@
 // Certificates: read from files, or made for this server by itself. See tls_certificate.h.
 #include "net/tls_certificate.h"
 
-#include "base/whole.h"
+#include "base/atomic_file.h"
 #include "net/tls_private.h"
 
 #include <limits.h>
@@ -108,7 +108,7 @@ static int parse_key(struct tls_certificate *certificate, const char *path, stru
 
 static int load_chain(struct tls_certificate *certificate, const char *path, struct err *err) {
     struct buf pem = {0};
-    int rc = whole_read(path, false, &pem, err);
+    int rc = atomic_file_read(path, false, &pem, err);
     if (rc == 0) rc = parse_chain(certificate, path, buf_str(&pem), err);
     buf_free(&pem);
     return rc;
@@ -116,7 +116,7 @@ static int load_chain(struct tls_certificate *certificate, const char *path, str
 
 static int load_key(struct tls_certificate *certificate, const char *path, struct err *err) {
     struct buf pem = {0};
-    int rc = whole_read(path, true, &pem, err);
+    int rc = atomic_file_read(path, true, &pem, err);
     if (rc == 0) rc = parse_key(certificate, path, buf_str(&pem), err);
     buf_wipe(&pem);
     return rc;

@@ -1,6 +1,6 @@
 // Certificates that Herald makes: its own, the authority of a cluster, and those that these sign.
+#include "base/atomic_file.h"
 #include "base/secret.h"
-#include "base/whole.h"
 #include "net/tls_private.h"
 
 #include <arpa/inet.h>
@@ -158,7 +158,8 @@ X509 *tls_sign(const struct tls_draft *draft) {
 static int write_pem(const char *path, unsigned mode, BIO *bio, bool filled, struct err *err) {
     char *text = NULL;
     long len = filled ? BIO_get_mem_data(bio, &text) : 0;
-    int rc = len > 0 ? whole_write(path, mode, (struct str){text, (size_t)len}, err) : tls_error(err, path);
+    int rc =
+        len > 0 ? atomic_file_write(path, mode, (struct str){text, (size_t)len}, err) : tls_error(err, path);
     BIO_free(bio);
     return rc;
 }

@@ -1,6 +1,6 @@
 serve_lib = static_library('herald-serve',
   files(
-    'visitors.c',
+    'conn_limits.c',
     'workers.c',
   ),
   include_directories: src,

@@ -1,5 +1,5 @@
 // What changes of accounts do.
-#include "base/foreign.h"
+#include "base/imported_hash.h"
 #include "store/internal.h"
 
 #include <assert.h>
@@ -292,7 +292,7 @@ enum outcome apply_renew(struct store *store, const struct change *change, struc
     check(change);
     assert(change->secret_hash[0]);
     enum outcome outcome = meet(store, change, &holding, answer, err);
-    if (outcome == OUTCOME_DONE && !foreign_is(holding.credential.hash)) outcome = OUTCOME_CREDENTIAL;
+    if (outcome == OUTCOME_DONE && !imported_hash_is(holding.credential.hash)) outcome = OUTCOME_CREDENTIAL;
     if (outcome == OUTCOME_DONE) {
         struct row row = row_begin(store, STATEMENT_RENEW);
         row_put_natural(&row, holding.account.created);

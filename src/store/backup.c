@@ -1,7 +1,7 @@
 // Making backups, and their seal. See backup.h.
 #include "store/backup.h"
 
-#include "base/whole.h"
+#include "base/atomic_file.h"
 #include "store/image.h"
 #include "store/internal.h"
 
@@ -107,7 +107,7 @@ static int add_papers(struct store *image, const char *directory, struct err *er
         struct buf path = {0}, bytes = {0};
         if (buf_printf(&path, "%s/%s%c", directory, store_papers[i], 0) != 0)
             rc = err_set(err, ERR_MEMORY, "memory is out");
-        if (rc == 0) rc = whole_read(path.data, i == 0, &bytes, err);
+        if (rc == 0) rc = atomic_file_read(path.data, i == 0, &bytes, err);
         if (rc != 0 && err && err->code == ERR_ABSENT)
             (void)err_set(err, ERR_ABSENT, "this server has no TLS key of its own making");
         if (rc == 0) rc = add_paper(image, store_papers[i], buf_str(&bytes), err);

@@ -1,4 +1,4 @@
-// Groups, and who is in them. See people.h.
+// Groups, and who is in them. See directory.h.
 #include "store/internal.h"
 
 #include <assert.h>

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "store/cache.h"
-#include "store/people.h"
+#include "store/directory.h"
 #include "store/statements.h"
 
 #include <sqlite3.h>

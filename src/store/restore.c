@@ -2,7 +2,7 @@
 // place, the roll last.
 #include "store/backup.h"
 
-#include "base/whole.h"
+#include "base/atomic_file.h"
 #include "store/image.h"
 #include "store/internal.h"
 #include "store/journal.h"
@@ -74,11 +74,11 @@ static int enter(struct restoring *restoring, struct err *err) {
     if (len < 0 || (size_t)len >= sizeof restoring->home)
         return err_set(err, ERR_INVALID, "the path of the data directory is too long");
     (void)snprintf(restoring->roll, sizeof restoring->roll, "%s/" STORE_FILE, restoring->home);
-    if (whole_directory(directory, err) != 0) return -1;
+    if (atomic_file_directory(directory, err) != 0) return -1;
     restoring->directory = store_enter(directory, &restoring->lock, err);
     if (restoring->directory < 0 || check_empty(restoring, err) != 0) return -1;
     clear(restoring);
-    return whole_directory(restoring->home, err);
+    return atomic_file_directory(restoring->home, err);
 }
 
 // --- beside the file --------------------------------------------------------------------------------------
@@ -189,7 +189,7 @@ static int write_paper(const struct restoring *restoring, struct store *store, c
     else if (row_next(&row, err) != 1 || !row_str(&row, 0, &bytes))
         rc = err_set(err, ERR_INVALID, "the backup is damaged: %s is missing", name);
     else
-        rc = whole_write(path, 0600, bytes, err);
+        rc = atomic_file_write(path, 0600, bytes, err);
     (void)sqlite3_finalize(row.statement);
     return rc;
 }

@@ -1,4 +1,4 @@
-// Sessions of browsers, and links by which a password is set. See people.h.
+// Sessions of browsers, and links by which a password is set. See directory.h.
 //
 // They are no events: signing in must not push out of the change log what mirrors need. Their time is counted as that of
 // reservations is (reserved.c).

@@ -7,7 +7,7 @@
 //     state.db-shm   where in it everything is; rebuilt when lost
 #include "store/internal.h"
 
-#include "base/whole.h"
+#include "base/atomic_file.h"
 
 #include <assert.h>
 #include <errno.h>
@@ -179,7 +179,7 @@ struct store *store_open_writer(const char *directory, struct err *err) {
     assert(sqlite3_threadsafe() != 0); // each connection is one thread's, but there are several
     struct store *store = store_new(directory, true, err);
     if (!store) return NULL;
-    if (whole_directory(directory, err) != 0 || enter_directory(store, err) != 0 ||
+    if (atomic_file_directory(directory, err) != 0 || enter_directory(store, err) != 0 ||
         open_database(store, err) != 0 || schema_check(store, &version, err) != 0 ||
         use_wal(store, err) != 0 || store_exec(store, WRITER_PRAGMAS, err) != 0 ||
         schema_migrate(store, version, err) != 0 || prepare_all(store, err) != 0) {

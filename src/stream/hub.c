@@ -31,7 +31,7 @@ void hub_count_closed(struct hub *hub, enum close_reason reason) {
 }
 
 int hub_say_place(struct hub *hub, struct buf *out, uint64_t next, struct str cursor, bool rooms) {
-    char others[COMPANY_SIZE], roll[HUB_ROLL_SIZE] = "";
+    char others[CLUSTER_NODES_SIZE], roll[HUB_ROLL_SIZE] = "";
     pthread_mutex_lock(&hub->company_lock);
     memcpy(others, hub->company, sizeof others);
     if (rooms) memcpy(roll, hub->roll, sizeof roll);
@@ -39,16 +39,17 @@ int hub_say_place(struct hub *hub, struct buf *out, uint64_t next, struct str cu
     return message_write_place(out, str_of(hub->reel_id), next, str_of(others), str_of(roll), cursor);
 }
 
-int hub_say(struct hub *hub, struct buf *out, const struct listen_thing *thing) {
+int hub_say(struct hub *hub, struct buf *out, const struct subscriber_thing *thing) {
     struct message_run name = {thing->origin, thing->number};
     switch (thing->kind) {
-    case LISTEN_PLACE: return hub_say_place(hub, out, reel_count(hub->reel) + 1, thing->cursor, thing->rooms);
-    case LISTEN_ACTIVITY:
+    case SUBSCRIBER_PLACE:
+        return hub_say_place(hub, out, reel_count(hub->reel) + 1, thing->cursor, thing->rooms);
+    case SUBSCRIBER_ACTIVITY:
         if (thing->rooms)
             return room_write_heard(out, thing->to, thing->cursor, thing->at_ms, &name, thing->activity);
         return message_write_heard(out, thing->cursor, thing->at_ms, &name, thing->activity);
-    case LISTEN_GONE: return message_write_gone(out, thing->cursor, &name);
-    case LISTEN_MISSED: break;
+    case SUBSCRIBER_GONE: return message_write_gone(out, thing->cursor, &name);
+    case SUBSCRIBER_MISSED: break;
     }
     if (thing->rooms) return room_write_missed(out, thing->cursor);
     return message_write_missed(out, thing->cursor, thing->missed, thing->missed_count);

@@ -10,8 +10,8 @@
 #include "cluster/propose.h"
 #include "net/loop.h"
 #include "stream/clients/closing.h"
-#include "stream/clients/listen.h"
-#include "stream/links/company.h"
+#include "stream/clients/subscriber.h"
+#include "stream/links/cluster_nodes.h"
 #include "stream/ring/known.h"
 #include "stream/ring/reel.h"
 #include "stream/rooms/rooms.h"
@@ -49,11 +49,11 @@ struct hub {
         [HUB_ROLL_SIZE]; // which one this is, for who asks for rooms: the cluster's name, or the server's; under company_lock
     const char *directory; // where it is
     struct proposer *proposer;
-    struct desk *desk;          // decides logins and registrations
-    char company[COMPANY_SIZE]; // company.h; under company_lock
+    struct desk *desk;                // decides logins and registrations
+    char company[CLUSTER_NODES_SIZE]; // cluster_nodes.h; under company_lock
     pthread_mutex_t company_lock;
     struct balance *balance;
-    struct acquaint acquaint; // which accounts other servers know; under balance_lock, too
+    struct peer_accounts acquaint; // which accounts other servers know; under balance_lock, too
     pthread_mutex_t balance_lock;
     struct secret_key key; // of digests that live as long as the process
     struct mailbox *core_mailbox;
@@ -79,6 +79,6 @@ unsigned hub_audience(const struct hub *hub);
 void hub_count_closed(struct hub *hub, enum close_reason reason);
 
 // What is said to who listens with a cursor, as a line; `hub` only counts for a PLACE. -1: memory is out.
-int hub_say(struct hub *hub, struct buf *out, const struct listen_thing *thing);
+int hub_say(struct hub *hub, struct buf *out, const struct subscriber_thing *thing);
 // Where a client begins to hear: the number of the next frame, or its cursor. -1: memory is out.
 int hub_say_place(struct hub *hub, struct buf *out, uint64_t next, struct str cursor, bool rooms);

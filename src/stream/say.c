@@ -112,21 +112,21 @@ enum said stream_say_line(struct stream *stream, unsigned index, const struct sp
     return said;
 }
 
-int stream_write_line(struct stream *stream, struct buf *out, const struct listen_thing *thing) {
+int stream_write_line(struct stream *stream, struct buf *out, const struct subscriber_thing *thing) {
     return hub_say(stream != NULL ? &stream->hub : NULL, out, thing);
 }
 
-struct listen *stream_listen(struct stream *stream, unsigned worker, const struct listen_ask *ask,
-                             const struct speaker *rooms) {
+struct subscriber *stream_listen(struct stream *stream, unsigned worker, const struct subscriber_ask *ask,
+                                 const struct speaker *rooms) {
     struct shard *shard = &stream->shards[worker];
-    struct listen_ask own = *ask;
+    struct subscriber_ask own = *ask;
     if (rooms != NULL) {
         struct room_listener *listener = room_listener_open(&shard->rooms, &own, &rooms->uuid, rooms->as_of);
         if (listener == NULL) return NULL;
         if (!uuid_is_nil(&rooms->uuid) && shard_has_ended(shard, &rooms->uuid, rooms->as_of))
             room_listener_stop(listener);
     }
-    return listen_other(&shard->listeners, &own);
+    return subscriber_other(&shard->listeners, &own);
 }
 
 // --- metrics --------------------------------------------------------------------------------------------
@@ -147,5 +147,5 @@ void stream_gauges(const struct stream *stream, struct stream_gauges *gauges) {
         timing_add(&gauges->fanout, &stream->shards[i].fanout);
     }
     for (int i = 0; i < CLOSE_COUNT; i++) gauges->closed[i] = atomic_load(&hub->counters.closed[i]);
-    gauges->closed[CLOSE_LIMIT] = visitors_refused(stream->visitors);
+    gauges->closed[CLOSE_LIMIT] = conn_limits_refused(stream->visitors);
 }

@@ -4,7 +4,7 @@
 #include "base/timing.h"
 #include "base/uuid.h"
 #include "stream/clients/closing.h"
-#include "stream/clients/listen.h"
+#include "stream/clients/subscriber.h"
 #include "stream/stream.h"
 #include "tree/peers.h"
 
@@ -30,8 +30,8 @@ struct speaker {
     struct uuid uuid;
     uint64_t as_of; // request.as_of of its verification
     struct str user;
-    uint64_t *paid_us;           // what the speaker has said is paid by then (publish_limit); 0 at first
-    const struct listen *listen; // by which it hears; NULL: none
+    uint64_t *paid_us;               // what the speaker has said is paid by then (publish_limit); 0 at first
+    const struct subscriber *listen; // by which it hears; NULL: none
 };
 // On the thread of that worker: stamps `activity`, one JSON object, with the user and appends it to the reel. to: a group; NULL: everybody.
 enum said stream_say(struct stream *stream, unsigned worker, const struct speaker *speaker,
@@ -44,18 +44,18 @@ enum said stream_take_back(struct stream *stream, unsigned worker, const struct 
 enum said stream_say_line(struct stream *stream, unsigned worker, const struct speaker *speaker,
                           struct str line, uint64_t *wait_ms, struct err *err);
 
-// What is said to who listens, as lines of the stream (listen_write); `stream` only counts for a PLACE.
-int stream_write_line(struct stream *stream, struct buf *out, const struct listen_thing *thing);
+// What is said to who listens, as lines of the stream (subscriber_write); `stream` only counts for a PLACE.
+int stream_write_line(struct stream *stream, struct buf *out, const struct subscriber_thing *thing);
 
-// To hear it with a cursor, on the thread of that worker: listen_more begins, and goes on. rooms: whose it hears, too, by `uuid` and
+// To hear it with a cursor, on the thread of that worker: subscriber_more begins, and goes on. rooms: whose it hears, too, by `uuid` and
 // `as_of`; NULL: none. NULL: memory is out.
-struct listen *stream_listen(struct stream *stream, unsigned worker, const struct listen_ask *ask,
-                             const struct speaker *rooms);
+struct subscriber *stream_listen(struct stream *stream, unsigned worker, const struct subscriber_ask *ask,
+                                 const struct speaker *rooms);
 
 // A member's server has connected to the members' port: its first words there, AUTHENTICATE and perhaps more, are no HTTP.
 // Takes `far`. False: nothing was taken. On the worker's thread.
-struct pipe_end;
-bool stream_take_member(struct stream *stream, unsigned worker, struct pipe_end *far,
+struct tls_tunnel_end;
+bool stream_take_member(struct stream *stream, unsigned worker, struct tls_tunnel_end *far,
                         const struct address *from, struct str words);
 
 // The servers of our tree, this one first, as far as they are known. Any thread may ask; `done` is delivered at `home`, with its

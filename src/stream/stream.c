@@ -8,10 +8,10 @@
 
 #include "base/clock.h"
 #include "base/log.h"
-#include "net/pipe.h"
 #include "net/sock.h"
-#include "stream/links/ident.h"
-#include "stream/links/neighbours.h"
+#include "net/tls_tunnel.h"
+#include "stream/links/peer_cache.h"
+#include "stream/links/server_id.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -51,7 +51,7 @@ static void stream_server_heard(void *context, const struct peer *peer, uint64_t
     pthread_mutex_lock(&hub->balance_lock);
     // Without room for it, it is not redirected to.
     (void)balance_announced(hub->balance, id, peer->load, str_of(peer->hostname), peer->port, now_ms);
-    const struct acquaintance *known = acquaint_here(&hub->acquaint, id, clock);
+    const struct acquaintance *known = peer_accounts_here(&hub->acquaint, id, clock);
     bool member = cluster_peer_find(&stream->node.cluster, id) != NULL;
     balance_acquainted(hub->balance, id,
                        member          ? acquaint_all
@@ -66,7 +66,7 @@ static void stream_server_gone(void *context, const struct peer *peer) {
     uint64_t clock = proposer_clock(stream->proposer);
     pthread_mutex_lock(&stream->hub.balance_lock);
     balance_forget(stream->hub.balance, str_of(peer->id));
-    acquaint_gone(&stream->hub.acquaint, str_of(peer->id), clock);
+    peer_accounts_gone(&stream->hub.acquaint, str_of(peer->id), clock);
     pthread_mutex_unlock(&stream->hub.balance_lock);
 }
 
@@ -197,7 +197,7 @@ static void stream_turn(void *context) {
 static void stream_alone(void *context, uint64_t created) {
     struct stream *stream = context;
     pthread_mutex_lock(&stream->hub.balance_lock);
-    acquaint_alone(&stream->hub.acquaint, created);
+    peer_accounts_alone(&stream->hub.acquaint, created);
     pthread_mutex_unlock(&stream->hub.balance_lock);
 }
 
@@ -249,7 +249,7 @@ static void stream_hostname(const struct stream *stream, char hostname[ADDRESS_T
     address_format_host(&stream->settings.listen, hostname);
 }
 
-static void node_open(struct stream *stream, const struct ident *ident) {
+static void node_open(struct stream *stream, const struct server_id *ident) {
     struct address address;
     (void)door_address(stream->door, 0, &address);
     stream->port = address_port(&address);
@@ -273,7 +273,7 @@ static void node_open(struct stream *stream, const struct ident *ident) {
     stream->node_ready = true;
 }
 
-static int open_rooms(struct stream *stream, const struct ident *ident, struct err *err) {
+static int open_rooms(struct stream *stream, const struct server_id *ident, struct err *err) {
     struct hub *hub = &stream->hub;
     struct generation generation;
     struct store *roll = store_open_reader(stream->directory, err);
@@ -298,15 +298,15 @@ static int stream_start(struct stream *stream, struct workers *workers, struct e
     stream->timer = timer_open(stream->loop, stream_nothing, stream, err);
     if (stream->mailbox == NULL || stream->wake == NULL || stream->timer == NULL) return -1;
     if (hub_open(stream, workers, err) != 0) return -1;
-    struct ident ident;
-    ident_take(stream->directory, clock_wall_ms(), &ident);
+    struct server_id ident;
+    server_id_take(stream->directory, clock_wall_ms(), &ident);
     str_copy(str_of(ident.id), stream->id, sizeof stream->id);
     reel_keep(stream->hub.reel, stream->directory, REEL_FILE, stream->id);
     reel_go_on(stream->hub.reel, ident.first);
     if (known_open(&stream->hub.known, stream->id) != 0) return err_set(err, ERR_MEMORY, "memory is out");
     if (open_rooms(stream, &ident, err) != 0) return -1;
     balance_go_on(stream->hub.balance, ident.first);
-    neighbours_take(stream->directory, proposer_clock(stream->proposer), &stream->hub.acquaint);
+    peer_cache_take(stream->directory, proposer_clock(stream->proposer), &stream->hub.acquaint);
     stream->trunk = trunk_open(stream, err);
     if (stream->trunk == NULL) return -1;
     // Last: from here on strangers come in. What they send waits in mailboxes until the loop runs.
@@ -371,9 +371,9 @@ static void follow_roll(struct stream *stream) {
 }
 
 void stream_accompany(struct stream *stream, const char *cluster, const struct member_view *view) {
-    char others[COMPANY_SIZE];
+    char others[CLUSTER_NODES_SIZE];
     struct hub *hub = &stream->hub;
-    company_of(view, others);
+    cluster_nodes_of(view, others);
     pthread_mutex_lock(&hub->company_lock);
     (void)str_copy(str_of(others), hub->company, sizeof hub->company);
     (void)str_copy(str_of(cluster), hub->roll, sizeof hub->roll);
@@ -443,8 +443,8 @@ void stream_drain(struct stream *stream, void (*drained)(void *context), void *c
 void stream_stop(struct stream *stream) {
     if (stream == NULL) return;
     if (stream->node_ready && !stream->stopped) {
-        neighbours_leave(stream->directory, proposer_clock(stream->proposer), &stream->hub.acquaint);
-        ident_ended(stream->directory, stream_number(stream));
+        peer_cache_leave(stream->directory, proposer_clock(stream->proposer), &stream->hub.acquaint);
+        server_id_ended(stream->directory, stream_number(stream));
         trunk_note(stream->trunk);
     }
     stream->stopped = true;
@@ -460,13 +460,13 @@ void stream_close(struct stream *stream) {
     stream_stop(stream);
     for (unsigned i = 0; i < stream->shards_open; i++) shard_settle(&stream->shards[i]);
     for (unsigned i = 0; i < stream->shards_open; i++) {
-        pipes_close(&stream->shards[i].pipes);
+        tls_tunnel_close_all(&stream->shards[i].pipes);
         shard_close(&stream->shards[i]);
     }
     trunk_close(stream->trunk);
-    pipes_close(&stream->pipes);
+    tls_tunnel_close_all(&stream->pipes);
     if (stream->node_ready) node_fini(&stream->node);
-    acquaint_fini(&stream->hub.acquaint);
+    peer_accounts_fini(&stream->hub.acquaint);
     if (stream->mailbox != NULL) mailbox_close(stream->mailbox); // the last clients are counted out and freed
     door_close(stream->door);
     wake_close(stream->wake);
@@ -486,7 +486,7 @@ void stream_close(struct stream *stream) {
 
 void stream_totals(const struct stream *stream, struct stream_totals *totals) {
     const struct hub_counters *counters = &stream->hub.counters;
-    *totals = (struct stream_totals){.accepted = visitors_seen(stream->visitors),
+    *totals = (struct stream_totals){.accepted = conn_limits_seen(stream->visitors),
                                      .activities = reel_count(stream->hub.reel),
                                      .deliveries = counters->deliveries,
                                      .lapped = counters->closed[CLOSE_LAPPED],

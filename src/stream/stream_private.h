@@ -3,7 +3,7 @@
 
 #include "auth/desk.h"
 #include "cluster/propose.h"
-#include "serve/visitors.h"
+#include "serve/conn_limits.h"
 #include "serve/workers.h"
 #include "stream/clients/door.h"
 #include "stream/clients/shard.h"
@@ -17,7 +17,7 @@ struct stream {
     struct loop *loop;
     struct stream_settings settings;
     struct proposer *proposer;
-    struct visitors *visitors;
+    struct conn_limits *visitors;
     struct desk *desk;
     struct mailbox *mailbox;
     struct wake *wake;
@@ -36,7 +36,7 @@ struct stream {
     bool stopped;          // nothing is proposed any more
     struct trunk *trunk;
     struct tls_context *visitor; // for links with members; NULL: there are none yet. Not owned
-    struct pipe *pipes;          // of the links that were dialled
+    struct tls_tunnel *pipes;    // of the links that were dialled
     struct door *door;
     uint64_t announced_load;
 

@@ -63,7 +63,7 @@ static uint64_t flight_take(struct flight *flight, uint64_t count, uint64_t now_
 struct server {
     struct balance_target target;
     uint64_t load; // as announced last
-    const struct acquaint_range *knows;
+    const struct peer_accounts_range *knows;
     bool rooms;                  // ours
     struct flight flight;        // on their way there: sent by us, or as others told us
     uint32_t untold;             // sent by us since balance_take_sent
@@ -151,7 +151,7 @@ bool balance_announced(struct balance *balance, struct str id, uint64_t load, st
 }
 
 void balance_acquainted(struct balance *balance, struct str id,
-                        const struct acquaint_range ranges[ACQUAINT_RANGES]) {
+                        const struct peer_accounts_range ranges[PEER_ACCOUNTS_RANGES]) {
     struct server *server = find(balance, id);
     if (server) server->knows = ranges;
 }
@@ -195,7 +195,7 @@ static struct server *least_loaded(struct balance *balance, uint64_t now_ms, uin
     struct server *server, *next, *least = NULL;
     uint64_t equals = 0;
     HASH_ITER(hh, balance->servers, server, next) {
-        bool serves = created == BALANCE_ROOMS ? server->rooms : acquaint_knows(server->knows, created);
+        bool serves = created == BALANCE_ROOMS ? server->rooms : peer_accounts_knows(server->knows, created);
         if (is_doubtful(server, now_ms) || !serves) continue;
         uint64_t its = load_of(server, now_ms);
         if (!least || its < *load) {

@@ -26,7 +26,7 @@
 
 #include "base/address.h"
 #include "base/dice.h"
-#include "tree/acquaint.h"
+#include "tree/peer_accounts.h"
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -67,7 +67,7 @@ bool balance_announced(struct balance *balance, struct str id, uint64_t load, st
                        uint16_t port, uint64_t now_ms);
 // Which accounts it knows; until this is said: all. Not copied; what changes there counts at once.
 void balance_acquainted(struct balance *balance, struct str id,
-                        const struct acquaint_range ranges[ACQUAINT_RANGES]);
+                        const struct peer_accounts_range ranges[PEER_ACCOUNTS_RANGES]);
 void balance_rooms(struct balance *balance, struct str id,
                    bool ours); // whether it has our rooms; at first not
 void balance_forget(struct balance *balance, struct str id);

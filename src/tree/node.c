@@ -10,7 +10,7 @@
 // --- origins -----------------------------------------------------------------------------------------------
 
 static bool origins_reserve(struct node *node, uint32_t index) {
-    if (heard_at(&node->heard, index) == NULL) return false;
+    if (watermarks_at(&node->heard, index) == NULL) return false;
     if (index < node->origin_capacity) return true;
     size_t capacity = node->origin_capacity == 0 ? 64 : node->origin_capacity * 2;
     struct node_origin **grown = realloc(node->origin_by_index, capacity * sizeof(struct node_origin *));
@@ -94,7 +94,7 @@ void node_tell_announce(struct node *node, uint32_t except, const struct peer *p
 
 enum log_level node_away(struct node *node, enum log_level usual, const char *why, const char *whose,
                          uint64_t now_ms) {
-    return news_is(&node->away, why, whose, now_ms) ? usual : LOG_DEBUG;
+    return log_backoff_is(&node->away, why, whose, now_ms) ? usual : LOG_DEBUG;
 }
 
 // --- others -----------------------------------------------------------------------------------------------

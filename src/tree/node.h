@@ -23,13 +23,13 @@
 #pragma once
 
 #include "base/dice.h"
-#include "base/news.h"
-#include "tree/heard.h"
+#include "base/log_backoff.h"
 #include "tree/locks.h"
 #include "tree/node_ops.h"
 #include "tree/peers.h"
 #include "tree/settings.h"
 #include "tree/tree.h"
+#include "tree/watermarks.h"
 #include "wire/message.h"
 
 #include <stdbool.h>
@@ -79,11 +79,11 @@ struct node_link {
     bool resumes, listed,
         whole; // what was lost is said again (node_resume.c); our list is said; theirs is here
     uint64_t listed_ms;
-    struct heard_list theirs, before; // before: what we had heard when it came up
-    uint32_t ahead;                   // heard_ahead
-    char address[ADDRESS_TEXT_SIZE];  // for the log
-    uint64_t since_ms;                // state, or quiet, began
-    uint64_t heard_ms;                // last announce
+    struct watermarks_list theirs, before; // before: what we had heard when it came up
+    uint32_t ahead;                        // watermarks_ahead
+    char address[ADDRESS_TEXT_SIZE];       // for the log
+    uint64_t since_ms;                     // state, or quiet, began
+    uint64_t heard_ms;                     // last announce
     UT_hash_handle hh;
 };
 
@@ -121,13 +121,13 @@ struct node {
     struct peers peers;
     struct locks locks;
     struct tree tree;
-    struct news away; // why we have no parent
+    struct log_backoff away; // why we have no parent
     struct node_link *links;
     struct node_origin *origins, **origin_by_index, *recent; // the one found last
     size_t origin_capacity;
-    struct heard_list heard; // by their index
-    uint64_t first;          // of our numbers since the start
-    bool open, catching_up;  // clients are let in; node_lists_turn may have work whenever something is heard
+    struct watermarks_list heard; // by their index
+    uint64_t first;               // of our numbers since the start
+    bool open, catching_up; // clients are let in; node_lists_turn may have work whenever something is heard
     uint64_t open_ms, lists_ms;
     uint64_t announce_ms;  // when the next announce is due
     uint64_t announced_ms; // the last one
@@ -192,4 +192,4 @@ struct node_origin *node_origin_of(struct node *node,
                                    struct str id); // the next index, if it is new; NULL: no room
 uint32_t node_origins(const struct node *node);    // how many there are; NODE_OURS is none of them
 // What we have heard of each, and have said ourselves up to `number`.
-const struct heard_list *node_heard(struct node *node, uint64_t number);
+const struct watermarks_list *node_heard(struct node *node, uint64_t number);

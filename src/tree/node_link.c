@@ -79,8 +79,8 @@ static void peer_unreachable(void *context, const struct peer *peer) {
 void node_link_free(struct node *node, struct node_link *link) {
     HASH_DEL(node->links, link);
     free(link->gone);
-    heard_fini(&link->theirs);
-    heard_fini(&link->before);
+    watermarks_fini(&link->theirs);
+    watermarks_fini(&link->before);
     free(link);
 }
 
@@ -187,7 +187,7 @@ void node_link_up(struct node *node, struct node_link *link, bool herald, uint64
              L_STR("side", link->dialled ? "parent" : "child"));
     if (link->dialled) {
         tree_linked(&node->tree, now_ms);
-        node->away = (struct news){0};
+        node->away = (struct log_backoff){0};
     }
     if (!link->dialled && !herald) {
         link->quiet = true;

@@ -1,7 +1,7 @@
 // Registration locks on links: what locks.c decides, told to each peer as it takes it. See locks.h for the rules.
 //
 //   locks ── request, denial ──► all links
-//     └── denial of ours, permission ──► who asked, as it takes them (node_kind.c)
+//     └── denial of ours, permission ──► who asked, as it takes them (node_lock_detect.c)
 //
 // A peer leaves `secret` out, others close when it is missing. So those are told one that we make from the name, and what
 // comes back with it is as if it had none; Herald servers take it as it is.

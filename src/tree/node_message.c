@@ -99,14 +99,14 @@ static enum node_result on_activity(struct node *node, struct node_link *link, c
     if (link->herald && message->sequence != 0) {
         if (node_is_ours(node, message->origin, message->sequence)) return NODE_TAKEN; // come back
         origin = node_origin_of(node, message->origin);
-        if (origin != NULL && heard_has(&node->heard, origin->index, message->sequence))
+        if (origin != NULL && watermarks_has(&node->heard, origin->index, message->sequence))
             return NODE_TAKEN; // heard already
         if (origin != NULL) node_skipped(node, link, origin->index, sequence = message->sequence);
     }
     if (!node->ops->publish(node->context, message, activity_user(message), link->id,
                             origin != NULL ? origin->index : NODE_OURS, sequence))
         return NODE_AGAIN;
-    if (origin != NULL) heard_raise(&node->heard.of[origin->index], sequence);
+    if (origin != NULL) watermarks_raise(&node->heard.of[origin->index], sequence);
     if (origin != NULL) node->heard.of[origin->index].vague = false;
     if (node->catching_up) node_lists_turn(node, now_ms);
     return NODE_TAKEN;

@@ -1,10 +1,10 @@
 // What a node does to the world (node.h). `context` is the owner's.
 #pragma once
 
-#include "tree/heard.h"
 #include "tree/locks.h"
 #include "tree/peers.h"
 #include "tree/settings.h"
+#include "tree/watermarks.h"
 #include "wire/message.h"
 
 #include <stdbool.h>
@@ -19,7 +19,7 @@ struct node_ops {
     void (*up)(void *context, uint32_t link, bool herald);
     // The link hears nothing of the reel, until `resume`: then what `theirs`, which lives as long as the link, does not have.
     void (*wait)(void *context, uint32_t link);
-    void (*resume)(void *context, uint32_t link, const struct heard_list *theirs);
+    void (*resume)(void *context, uint32_t link, const struct watermarks_list *theirs);
     // Close the link once what is queued has gone out. No callback follows; the node has forgotten it.
     void (*cut)(void *context, uint32_t link, const char *why);
     // Connect; the answer is node_linked_out or node_dial_failed.

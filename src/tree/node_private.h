@@ -1,5 +1,5 @@
 // Shared by the files of the node, from below: node.c (what all need), node_link.c (links), node_circle.c, node_hint.c, node_resume.c,
-// node_lock.c, node_kind.c, node_probe.c, node_message.c (what links say), node_life.c (itself and time).
+// node_lock.c, node_lock_detect.c, node_probe.c, node_message.c (what links say), node_lifecycle.c (itself and time).
 #pragma once
 
 #include "base/log.h"
@@ -55,7 +55,7 @@ enum node_result node_lock_heard(struct node *node, struct node_link *link, cons
 // The same for the same name as long as we run, and not to be guessed.
 void node_made_secret(const struct node *node, struct str username, char made[NODE_MADE_SIZE]);
 
-// --- node_kind.c
+// --- node_lock_detect.c
 bool node_kind_signs(const struct node *node,
                      const struct node_link *link); // it is sent LOCK_ALLOWED with `server`
 bool node_kind_is_known(const struct node *node,

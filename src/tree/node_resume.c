@@ -2,7 +2,7 @@
 //
 //   link up ──► our list, when no other link is busy with one ──►   ┐ in any order
 //           ◄── theirs: until it is whole, nothing of our reel  ◄── ┘
-//           ──► what it lacks of our reel, from there on as ever (stream/links/way.h)
+//           ──► what it lacks of our reel, from there on as ever (stream/links/link_output.h)
 //
 // On one link at a time: whoever has just started would get all that there is from each neighbour. The next one gets our list
 // when we have what the first one named, or after NODE_LIST_MS.
@@ -18,12 +18,12 @@
 #include <stdlib.h>
 #include <string.h>
 
-const struct heard_list *node_heard(struct node *node, uint64_t number) {
-    struct heard *own = heard_at(&node->heard, NODE_OURS);
+const struct watermarks_list *node_heard(struct node *node, uint64_t number) {
+    struct watermarks *own = watermarks_at(&node->heard, NODE_OURS);
     if (own == NULL) return &node->heard;
     for (uint64_t run = node->first >> 32; run < number >> 32; run++)
-        heard_raise(own, run << 32 | UINT32_MAX); // it was full
-    if ((uint32_t)number != 0) heard_raise(own, number);
+        watermarks_raise(own, run << 32 | UINT32_MAX); // it was full
+    if ((uint32_t)number != 0) watermarks_raise(own, number);
     return &node->heard;
 }
 
@@ -34,10 +34,10 @@ bool node_is_ours(const struct node *node, struct str id, uint64_t number) {
 // The numbers of a run in (after, until] will not come any more.
 static void node_lose(struct node *node, const struct node_link *link, uint32_t origin, uint64_t until,
                       bool quietly) {
-    struct heard *heard = &node->heard.of[origin];
-    uint64_t after = heard_until(heard, until);
+    struct watermarks *heard = &node->heard.of[origin];
+    uint64_t after = watermarks_until(heard, until);
     if (until <= after) return;
-    heard_raise(heard, until);
+    watermarks_raise(heard, until);
     node->ops->lose(node->context, link->id, origin, after, until, quietly);
     if (!quietly && node->open) // before that nobody is here who could miss them
         log_warn(L_MSG("activities lost"), L_STRN("server", node_origin(node, origin)),
@@ -45,9 +45,9 @@ static void node_lose(struct node *node, const struct node_link *link, uint32_t 
 }
 
 void node_skipped(struct node *node, const struct node_link *link, uint32_t origin, uint64_t number) {
-    const struct heard *heard = &node->heard.of[origin];
+    const struct watermarks *heard = &node->heard.of[origin];
     // An older Herald begins a run anywhere. All that it announces is vague, and a jump is the only word of a loss on its link.
-    bool quietly = link->resumes ? heard->vague : (uint32_t)heard_until(heard, number) == 0;
+    bool quietly = link->resumes ? heard->vague : (uint32_t)watermarks_until(heard, number) == 0;
     if ((uint32_t)number > 1) node_lose(node, link, origin, number - 1, quietly);
 }
 
@@ -56,9 +56,9 @@ void node_skipped(struct node *node, const struct node_link *link, uint32_t orig
 static size_t list_runs(const struct node *node, struct message_run *runs) {
     size_t count = 0;
     for (uint32_t origin = 0; origin < node->heard.count; origin++) {
-        const struct heard *heard = &node->heard.of[origin];
+        const struct watermarks *heard = &node->heard.of[origin];
         if (heard->vague) runs[count++] = (struct message_run){.id = node_origin(node, origin)};
-        for (unsigned i = HEARD_RUNS; !heard->vague && i-- > 0;)
+        for (unsigned i = WATERMARKS_RUNS; !heard->vague && i-- > 0;)
             if (heard->last[i] != 0)
                 runs[count++] = (struct message_run){node_origin(node, origin), heard->last[i]};
     }
@@ -67,7 +67,7 @@ static size_t list_runs(const struct node *node, struct message_run *runs) {
 
 static void list_say(struct node *node, struct node_link *link, uint64_t now_ms) {
     node_heard(node, node->ops->number(node->context));
-    struct message_run *runs = calloc(node->heard.count * (size_t)HEARD_RUNS + 1, sizeof *runs);
+    struct message_run *runs = calloc(node->heard.count * (size_t)WATERMARKS_RUNS + 1, sizeof *runs);
     size_t count = runs != NULL ? list_runs(node, runs) : 0, said = 0, taken;
     link->listed = true;
     link->listed_ms = now_ms;
@@ -85,7 +85,7 @@ static void list_say(struct node *node, struct node_link *link, uint64_t now_ms)
 
 // We have not yet all that it named.
 static bool link_is_behind(struct node *node, struct node_link *link) {
-    return !link->whole || heard_ahead(&link->theirs, &node->heard, &link->ahead);
+    return !link->whole || watermarks_ahead(&link->theirs, &node->heard, &link->ahead);
 }
 
 static void node_let_in(struct node *node) {
@@ -120,30 +120,32 @@ void node_lists_turn(struct node *node, uint64_t now_ms) {
 
 void node_resume_up(struct node *node, struct node_link *link, uint64_t now_ms) {
     if (link->resumes) node->ops->wait(node->context, link->id);
-    if (link->resumes && heard_copy(node_heard(node, node->ops->number(node->context)), &link->before) != 0)
+    if (link->resumes &&
+        watermarks_copy(node_heard(node, node->ops->number(node->context)), &link->before) != 0)
         node_cut(node, link, "memory is out", now_ms);
     node_lists_turn(node, now_ms);
 }
 
 // --- theirs ------------------------------------------------------------------------------------------------
 
-static struct heard *list_place(struct node *node, struct node_link *link, const struct message_run *run) {
-    if (node_is_ours(node, run->id, run->last)) return heard_at(&link->theirs, NODE_OURS);
+static struct watermarks *list_place(struct node *node, struct node_link *link,
+                                     const struct message_run *run) {
+    if (node_is_ours(node, run->id, run->last)) return watermarks_at(&link->theirs, NODE_OURS);
     const struct node_origin *origin = node_origin_of(node, run->id);
-    return origin != NULL ? heard_at(&link->theirs, origin->index) : NULL;
+    return origin != NULL ? watermarks_at(&link->theirs, origin->index) : NULL;
 }
 
 // Who is heard without a name by one of us is taken as heard up to when the link came up.
 static void list_settle(struct node *node, struct node_link *link) {
     for (uint32_t origin = 0; origin < link->theirs.count && origin < node->heard.count; origin++) {
-        struct heard *theirs = &link->theirs.of[origin], *ours = &node->heard.of[origin];
-        const struct heard *before = origin < link->before.count ? &link->before.of[origin] : NULL;
-        for (unsigned i = HEARD_RUNS; ours->vague && i-- > 0;)
+        struct watermarks *theirs = &link->theirs.of[origin], *ours = &node->heard.of[origin];
+        const struct watermarks *before = origin < link->before.count ? &link->before.of[origin] : NULL;
+        for (unsigned i = WATERMARKS_RUNS; ours->vague && i-- > 0;)
             if (theirs->last[i] != 0) node_lose(node, link, origin, theirs->last[i], true);
-        for (unsigned i = HEARD_RUNS; theirs->vague && before != NULL && i-- > 0;)
-            if (before->last[i] != 0) heard_raise(theirs, before->last[i]);
+        for (unsigned i = WATERMARKS_RUNS; theirs->vague && before != NULL && i-- > 0;)
+            if (before->last[i] != 0) watermarks_raise(theirs, before->last[i]);
     }
-    heard_fini(&link->before);
+    watermarks_fini(&link->before);
 }
 
 void node_list_heard(struct node *node, struct node_link *link, const struct message *message,
@@ -154,9 +156,10 @@ void node_list_heard(struct node *node, struct node_link *link, const struct mes
     }
     for (size_t i = 0; i < message->heard.count; i++) {
         const struct message_run *run = &message->heard.of[i];
-        struct heard *place = list_place(node, link, run);
-        struct heard *own = str_equal_text(run->id, node->id) ? heard_at(&link->theirs, NODE_OURS) : NULL;
-        if (place != NULL && run->last != 0) heard_raise(place, run->last);
+        struct watermarks *place = list_place(node, link, run);
+        struct watermarks *own =
+            str_equal_text(run->id, node->id) ? watermarks_at(&link->theirs, NODE_OURS) : NULL;
+        if (place != NULL && run->last != 0) watermarks_raise(place, run->last);
         if (place != NULL && run->last == 0) place->vague = true;
         if (own != NULL && run->last == 0) own->vague = true;
     }

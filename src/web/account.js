@@ -1,6 +1,6 @@
 // What somebody can do about their own account: the menu at their shield.
 import { box, button, closer, day, form, hour, inRow, make, name, toast } from "./dom.js";
-import { called, shield } from "./shield.js";
+import { called, shield } from "./avatar.js";
 
 /** @param {Page} page */
 async function realName({ herald }) {

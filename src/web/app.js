@@ -1,17 +1,17 @@
 // The page: who is here, and which of its tabs is open. The address tells where one is: #people?begins=car
 import { account } from "./account.js";
 import { byId, icon, make, pause } from "./dom.js";
-import { gate, signInAgain } from "./gate.js";
+import { gate, signInAgain } from "./signin.js";
 import { Herald, Refused } from "./herald.js";
 
 /** @type {{id: string, title: string, all?: true, under?: string, load: () => Promise<{open: Tab}>}[]}
  * `id`: also of its symbol in index.html; `all`: not for admins alone; `under`: the tab that leads there, for it has none of its own. */
 const TABS = [
   { id: "stream", title: "Stream", all: true, load: () => import("./stream.js") },
-  { id: "people", title: "People", load: () => import("./people.js") },
+  { id: "people", title: "People", load: () => import("./users.js") },
   { id: "import", title: "Import", under: "people", load: () => import("./import.js") },
   { id: "groups", title: "Groups", load: () => import("./groups.js") },
-  { id: "texts", title: "Shared texts", load: () => import("./texts.js") },
+  { id: "texts", title: "Shared texts", load: () => import("./settings.js") },
   { id: "servers", title: "Servers", load: () => import("./servers.js") },
   { id: "health", title: "Health", load: () => import("./health.js") },
 ];

@@ -2,9 +2,9 @@
 import { box, button, closer, form, inRow, make, name, toast, when } from "./dom.js";
 import { address, byLogin, columns, list, people, search } from "./list.js";
 import { Entry, panel } from "./panel.js";
-import { allGroups, marks } from "./people.js";
-import { newPassword } from "./person.js";
-import { called, shield } from "./shield.js";
+import { allGroups, marks } from "./users.js";
+import { newPassword } from "./user.js";
+import { called, shield } from "./avatar.js";
 
 const ENOUGH = 8; // people who are offered while somebody types
 

@@ -4,7 +4,7 @@ import { box, button, closer, fill, form, hour, icon, make, name } from "./dom.j
 import { Flow } from "./flow.js";
 import { Refused } from "./herald.js";
 import { address, people } from "./list.js";
-import { shield } from "./shield.js";
+import { shield } from "./avatar.js";
 import { waiting, writing } from "./write.js";
 
 const MOST = 100; // people in the list at the side

@@ -1,7 +1,7 @@
 // What was said, as lines of the page: who, when, what. At most 300 are kept.
 import { read } from "./activity.js";
 import { day, fill, hour, icon, make, name } from "./dom.js";
-import { called, shield } from "./shield.js";
+import { called, shield } from "./avatar.js";
 
 const MOST = 300;
 const TOGETHER_MS = 5 * 60_000; // lines of one person that stand together

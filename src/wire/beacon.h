@@ -1,4 +1,4 @@
-// What servers of a cluster, and who looks for them, say to all on their network (net/shout.h), so that they are found without an
+// What servers of a cluster, and who looks for them, say to all on their network (net/multicast.h), so that they are found without an
 // address. It is one JSON object a datagram; `herald` says which word it is:
 //
 //   GETMASTER cluster                                          who coordinates?

@@ -54,8 +54,8 @@ bool change_is_of_group(
     X(CREDENTIAL, "credential") /* the secret, admin or admin token that allowed it is no longer valid */    \
     X(FORBIDDEN, "forbidden") /* it takes an admin, or, where an admin is concerned, one who is a person */  \
     X(LAST_ADMIN, "last_admin") /* nobody would be left who is an admin, enabled, and has a password */      \
-    X(FULL, "full")             /* there are as many as there may be: GROUPS_MOST and the like (people.h) */ \
-    X(REPEATED, "repeated")     /* this very request was done before; the answer is that one's */            \
+    X(FULL, "full")         /* there are as many as there may be: GROUPS_MOST and the like (directory.h) */  \
+    X(REPEATED, "repeated") /* this very request was done before; the answer is that one's */                \
     X(KEY_REUSED, "key_reused") /* the idempotency key belongs to another request */                         \
     X(FAILED, "failed")         /* nothing was changed (err says why): the same may be tried again */        \
     X(UNKNOWN, "unknown")       /* it may be done, or may yet be: a repeat under the same key tells */
@@ -144,7 +144,7 @@ struct change {
     bool disabled;      // is let in nowhere; the login stays taken
     bool is_admin;
     struct secret_key secret_key;       // of the secret; only when there is one
-    char secret_hash[SECRET_HASH_SIZE]; // ours, or one that others made (base/foreign.h); empty: no
+    char secret_hash[SECRET_HASH_SIZE]; // ours, or one that others made (base/imported_hash.h); empty: no
                                         // password (a MODIFY takes it away)
 
     // SETTING_PUT, SETTING_DELETE

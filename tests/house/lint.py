@@ -24,7 +24,7 @@ FLOORS = {"base": 0, "wire": 1, "net": 1, "store": 2, "tree": 2, "etcd": 2, "lis
 SIDES = {"client": {"base", "wire", "net"}, "ask": {"base", "net"},
          "cli": {"base", "wire", "net", "store", "lists", "client", "ask"}}
 # The drawers of cli, likewise; "" has what was typed. main.c may include all of them.
-DRAWERS = {"": 0, "own": 1, "roll": 2, "import": 3, "live": 3, "mirror": 3}
+DRAWERS = {"": 0, "local": 1, "manage": 2, "import": 3, "live": 3, "mirror": 3}
 
 # Folders of pure cores, with the others that they may include. The time and the dice are arguments.
 PURE = {"tree": {"base", "wire"}}
@@ -77,7 +77,7 @@ def formatting():
 
 
 def drawer(name):
-    """Of cli/own/place.c: own; of cli/say.c: nothing."""
+    """Of cli/local/place.c: local; of cli/say.c: nothing."""
     return name.split("/")[1] if name.count("/") > 1 else ""
 
 

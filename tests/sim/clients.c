@@ -16,7 +16,7 @@
 struct traveller {
     struct world *world;
     unsigned index, server;
-    struct listen *listen; // NULL: it is away
+    struct subscriber *listen; // NULL: it is away
     char cursor[CURSOR_MAX + 1];
     unsigned heard[WORLD_MAX];  // by who published them
     unsigned missed[WORLD_MAX]; // as it was told, by the first server of that id, and not yet known which
@@ -45,14 +45,14 @@ static const struct server *run_before(const struct server *server) {
 // --- hearing -----------------------------------------------------------------------------------------------
 
 // A line: the number of an activity, or how many of whom are missed; then the cursor.
-static int write_line(struct buf *out, const struct listen_thing *thing) {
+static int write_line(struct buf *out, const struct subscriber_thing *thing) {
     static const char number[] = "\"activity_number\":";
     int rc = 0;
-    if (thing->kind == LISTEN_ACTIVITY) {
+    if (thing->kind == SUBSCRIBER_ACTIVITY) {
         const char *at = memmem(thing->activity.ptr, thing->activity.len, number, sizeof number - 1);
         rc = buf_printf(out, "%lu 0 ", strtoul(at + sizeof number - 1, NULL, 10));
     }
-    if (thing->kind == LISTEN_MISSED && thing->missed_count == 0) rc = buf_append_text(out, "0 0 ? ");
+    if (thing->kind == SUBSCRIBER_MISSED && thing->missed_count == 0) rc = buf_append_text(out, "0 0 ? ");
     for (size_t i = 0; i < thing->missed_count; i++)
         rc |= buf_printf(out, "0 %" PRIu64 " %.*s ", thing->missed[i].last, (int)thing->missed[i].id.len,
                          thing->missed[i].id.ptr);
@@ -111,7 +111,7 @@ static void take(struct traveller *one, struct str line) {
 }
 
 static void leave(struct traveller *one) {
-    listen_end(one->listen);
+    subscriber_end(one->listen);
     one->listen = NULL;
 }
 
@@ -121,13 +121,13 @@ static void listen_to(struct traveller *one, size_t most) {
     struct buf out = {0};
     if (one->listen == NULL) return;
     world->servers[one->server]->listeners.now_ms = world->now_ms;
-    enum listen_result result = listen_more(one->listen, &out, most);
-    promise(world, result != LISTEN_MEMORY, "memory is out");
+    enum subscriber_result result = subscriber_more(one->listen, &out, most);
+    promise(world, result != SUBSCRIBER_MEMORY, "memory is out");
     struct str text = buf_str(&out), line;
     while (text.len > 0 && memchr(text.ptr, '\n', text.len) != NULL && text_line(&text, &line))
         take(one, line);
     buf_free(&out);
-    if (result == LISTEN_LAPPED || (result == LISTEN_ROOM && text.len > 0)) leave(one);
+    if (result == SUBSCRIBER_LAPPED || (result == SUBSCRIBER_ROOM && text.len > 0)) leave(one);
 }
 
 static void nothing(void *context) {
@@ -142,9 +142,9 @@ static void go(struct traveller *one) {
     if (!world->servers[to]->open) return;
     one->server = to;
     one->since_ms = world->now_ms;
-    one->listen = listen_other(
+    one->listen = subscriber_other(
         &world->servers[to]->listeners,
-        &(struct listen_ask){.since = str_of(one->cursor), .write = write_line, .more = nothing});
+        &(struct subscriber_ask){.since = str_of(one->cursor), .write = write_line, .more = nothing});
     assert(one->listen != NULL);
     if (!one->begun) memcpy(one->heard, world->servers[to]->heard, sizeof one->heard); // from now on
     const struct server *before = one->begun ? run_before(world->servers[to]) : NULL;
@@ -163,7 +163,7 @@ static void speak(struct traveller *one) {
     if (one->listen == NULL) return;
     struct server *server = world->servers[one->server];
     listen_to(one, SIZE_MAX);
-    if (one->listen == NULL || listen_is_ahead(one->listen) || world->now_ms - one->since_ms >= KNOWN_MS)
+    if (one->listen == NULL || subscriber_is_ahead(one->listen) || world->now_ms - one->since_ms >= KNOWN_MS)
         return;
     for (unsigned i = 0; i < world->count; i++)
         promise(world, server->heard[i] >= one->heard[i],

@@ -5,7 +5,7 @@
 #include "../unit/store/scratch.h"
 #include "base/log.h"
 #include "cluster/story.h"
-#include "stream/clients/listen_private.h"
+#include "stream/clients/subscriber_private.h"
 
 #define SEEDS 40u
 
@@ -143,9 +143,9 @@ static void pass_time(void) {
     world.now_ms += chance(90) ? below(100) : below(ROOMS_CLOCK_MS + 1000);
 }
 
-// Of more runs than HEARD_RUNS the first ones count as heard.
+// Of more runs than WATERMARKS_RUNS the first ones count as heard.
 static bool may_restart(const struct server *server) {
-    return server->starts < HEARD_RUNS && server->crashes + 1 < HEARD_RUNS;
+    return server->starts < WATERMARKS_RUNS && server->crashes + 1 < WATERMARKS_RUNS;
 }
 
 static void restart(void) {

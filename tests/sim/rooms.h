@@ -28,8 +28,8 @@
 
 struct link_end {
     bool up, stalled;
-    struct way way;
-    struct heard_list theirs;
+    struct link_output way;
+    struct watermarks_list theirs;
     struct rooms_link rooms;
     struct buf sent; // lines on their way to the other one
 };
@@ -77,7 +77,7 @@ struct word {
 
 // What was so on a shard when a line was made there.
 struct line {
-    enum listen_kind kind;
+    enum subscriber_kind kind;
     bool rooms;
     unsigned word, words, era; // words: said so far
     struct when told;
@@ -93,7 +93,7 @@ struct device {
     struct when as_of;
     unsigned came_in; // the era
     uint64_t since_ms;
-    struct listen *listen;
+    struct subscriber *listen;
     struct reader reader;
     struct buf input;
     char cursor[CURSOR_MAX + 1];
@@ -177,7 +177,7 @@ void device_say(struct device *device, unsigned group);
 void device_take_back(struct device *device, unsigned number); // its own, or as an admin
 
 // rooms_check.c
-void check_made(struct worker *worker, const struct listen_thing *thing, struct line *line);
+void check_made(struct worker *worker, const struct subscriber_thing *thing, struct line *line);
 void check_line(struct device *device, const struct line *line);
 void check_cursor(const struct device *device);
 // What has come of an attempt; a word that was taken is noted.

@@ -2,7 +2,7 @@
 // against each word that a server takes or refuses. See rooms.h.
 #include "rooms.h"
 
-#include "stream/clients/listen_private.h"
+#include "stream/clients/subscriber_private.h"
 
 #include <stdlib.h>
 
@@ -31,7 +31,7 @@ static bool is_owed(const struct device *device, unsigned number) {
 
 // --- lines that are made -----------------------------------------------------------------------------------
 
-static unsigned word_named(const struct listen_thing *thing, bool rooms) {
+static unsigned word_named(const struct subscriber_thing *thing, bool rooms) {
     for (unsigned number = 1; number <= world.word_count; number++) {
         const struct word *word = &world.words[number];
         if (word->number == thing->number && (word->group != EVERYBODY) == rooms &&
@@ -41,9 +41,9 @@ static unsigned word_named(const struct listen_thing *thing, bool rooms) {
     fail("no word has the name %.*s %" PRIx64, (int)thing->origin.len, thing->origin.ptr, thing->number);
 }
 
-static unsigned word_of(const struct listen_thing *thing) {
-    unsigned number = word_named(thing, thing->rooms || thing->kind == LISTEN_GONE), notice = 0;
-    if (thing->kind == LISTEN_GONE) {
+static unsigned word_of(const struct subscriber_thing *thing) {
+    unsigned number = word_named(thing, thing->rooms || thing->kind == SUBSCRIBER_GONE), notice = 0;
+    if (thing->kind == SUBSCRIBER_GONE) {
         for (unsigned i = number; i <= world.word_count; i++) // two members may take it back at once
             if (world.words[i].takes_back == number &&
                 (notice == 0 || world.words[i].when.moment < world.words[notice].when.moment))
@@ -58,16 +58,16 @@ static unsigned word_of(const struct listen_thing *thing) {
     return number;
 }
 
-void check_made(struct worker *worker, const struct listen_thing *thing, struct line *line) {
+void check_made(struct worker *worker, const struct subscriber_thing *thing, struct line *line) {
     *line = (struct line){.kind = thing->kind,
-                          .rooms = thing->rooms || thing->kind == LISTEN_GONE,
+                          .rooms = thing->rooms || thing->kind == SUBSCRIBER_GONE,
                           .words = world.word_count,
                           .era = worker->era,
                           .told = worker->noted};
     if (worker->server->roll.history != line->era % GENERATIONS)
         line->told.moment = 0; // it can tell nothing of that roll
-    if (thing->kind == LISTEN_ACTIVITY || thing->kind == LISTEN_GONE) line->word = word_of(thing);
-    if (thing->kind != LISTEN_MISSED) return;
+    if (thing->kind == SUBSCRIBER_ACTIVITY || thing->kind == SUBSCRIBER_GONE) line->word = word_of(thing);
+    if (thing->kind != SUBSCRIBER_MISSED) return;
     for (size_t i = 0; i < thing->missed_count; i++) line->missed += thing->missed[i].last;
     bool unsure = !thing->rooms && thing->missed_count == 0;
     for (unsigned number = 1; number <= world.word_count; number++) {
@@ -165,8 +165,8 @@ static void begin(struct device *device, const struct line *line, bool rooms) {
 }
 
 void check_line(struct device *device, const struct line *line) {
-    promise(device->placed != (line->kind == LISTEN_PLACE), "device %u is not told its place first, and once",
-            device->index);
+    promise(device->placed != (line->kind == SUBSCRIBER_PLACE),
+            "device %u is not told its place first, and once", device->index);
     promise(device->rooms || !line->rooms, "device %u has not asked for rooms, and hears of them",
             device->index);
     bool comes_from_another = !device->placed && device->begun[true] && device->came_in != device->era;
@@ -179,12 +179,12 @@ void check_line(struct device *device, const struct line *line) {
         device->knows = 0;
         memset(device->fresh, 0, sizeof device->fresh);
     }
-    bool anew = line->kind == LISTEN_MISSED && line->rooms && device->strayed;
+    bool anew = line->kind == SUBSCRIBER_MISSED && line->rooms && device->strayed;
     if (anew) device->strayed = false;
     if (device->rooms && !device->strayed && line->told.history == line->era % GENERATIONS)
         device->knows = later(device->knows, line->told.moment);
     if (device->rooms && may_be(device, line, false)) forget_other_eras(device);
-    if (line->kind == LISTEN_MISSED) check_missed(device, line, anew);
+    if (line->kind == SUBSCRIBER_MISSED) check_missed(device, line, anew);
     if (line->word != 0) check_word(device, line);
 }
 

@@ -14,7 +14,7 @@ static struct worker *working; // whose lines are being made
 
 // --- reading -----------------------------------------------------------------------------------------------
 
-static int write_line(struct buf *out, const struct listen_thing *thing) {
+static int write_line(struct buf *out, const struct subscriber_thing *thing) {
     struct line line = {0};
     check_made(working, thing, &line);
     must(buf_printf(out, "%zu %.*s %*s\n", world.lines.len / sizeof line, (int)thing->cursor.len,
@@ -31,7 +31,7 @@ static void take_line(struct device *device, struct str text) {
     memcpy(&line, world.lines.data + number * sizeof line, sizeof line);
     struct str cursor = {at + 1, text.len - (size_t)(at + 2 - text.ptr) - world.padding};
     must(str_copy(cursor, device->cursor, sizeof device->cursor));
-    if (line.kind == LISTEN_PLACE) tell("device %u begins at %s", device->index, device->cursor);
+    if (line.kind == SUBSCRIBER_PLACE) tell("device %u begins at %s", device->index, device->cursor);
     check_line(device, &line);
     check_cursor(device);
 }
@@ -46,35 +46,36 @@ static void take(struct device *device) {
 }
 
 // As reader_flush, into a socket that takes `most` bytes.
-static enum listen_result read_tcp(struct device *device, size_t most) {
+static enum subscriber_result read_tcp(struct device *device, size_t most) {
     struct listeners *listeners = &device->worker->shard.listeners;
     struct reader *reader = &device->reader;
-    enum listen_result result =
-        reader_lapped(reader, listeners->reel, listeners_enter(listeners)) ? LISTEN_LAPPED : LISTEN_DONE;
-    while (result == LISTEN_DONE) {
+    enum subscriber_result result = reader_lapped(reader, listeners->reel, listeners_enter(listeners))
+                                        ? SUBSCRIBER_LAPPED
+                                        : SUBSCRIBER_DONE;
+    while (result == SUBSCRIBER_DONE) {
         struct reader_run run = reader_next(reader, listeners->reel, reel_head(listeners->reel));
         size_t len = run.bytes.len < most ? run.bytes.len : most;
         if (run.bytes.len == 0) break;
         must(buf_append(&device->input, run.bytes.ptr, len) == 0);
         reader_sent(reader, &run, len);
         most -= len;
-        if (len < run.bytes.len) result = LISTEN_ROOM;
+        if (len < run.bytes.len) result = SUBSCRIBER_ROOM;
     }
     listeners_leave(listeners);
-    return listen_has_failed(device->listen) ? LISTEN_MEMORY : result;
+    return subscriber_has_failed(device->listen) ? SUBSCRIBER_MEMORY : result;
 }
 
 void device_read(struct device *device, size_t most) {
     if (device->worker == NULL) return;
     working = device->worker;
-    enum listen_result result =
-        device->tcp ? read_tcp(device, most)
-                    : listen_more(device->listen, &device->input, most > 0 ? device->input.len + most : 0);
-    must(result != LISTEN_MEMORY);
+    enum subscriber_result result = device->tcp ? read_tcp(device, most)
+                                                : subscriber_more(device->listen, &device->input,
+                                                                  most > 0 ? device->input.len + most : 0);
+    must(result != SUBSCRIBER_MEMORY);
     device->touched = false;
-    device->stalled = result == LISTEN_ROOM;
+    device->stalled = result == SUBSCRIBER_ROOM;
     take(device);
-    if (result == LISTEN_LAPPED) device_leave(device);
+    if (result == SUBSCRIBER_LAPPED) device_leave(device);
 }
 
 static void flush(struct device *device) {
@@ -201,7 +202,7 @@ void worker_close(struct worker *worker) {
 void device_leave(struct device *device) {
     if (device->worker == NULL) return;
     tell("device %u leaves", device->index);
-    listen_end(device->listen);
+    subscriber_end(device->listen);
     reader_fini(&device->reader);
     buf_free(&device->input);
     device->worker = NULL;
@@ -211,11 +212,11 @@ void device_come(struct device *device, struct worker *worker, bool rooms) {
     struct server *server = worker->server;
     struct shard *shard = &worker->shard;
     struct uuid account = uuid_of_person(device->person);
-    struct listen_ask ask = {.since = str_of(device->cursor),
-                             .last = chance(30) ? below(9) : 0,
-                             .write = write_line,
-                             .more = on_more,
-                             .context = device};
+    struct subscriber_ask ask = {.since = str_of(device->cursor),
+                                 .last = chance(30) ? below(9) : 0,
+                                 .write = write_line,
+                                 .more = on_more,
+                                 .context = device};
     device_leave(device);
     if (server->member && device->person != NOBODY && moment_at(server->roll)->disabled[device->person])
         return;
@@ -238,9 +239,9 @@ void device_come(struct device *device, struct worker *worker, bool rooms) {
         must(room_listener_open(&shard->rooms, &ask, &account, server->proposer.clock) != NULL);
     }
     reel_pos pos = 0;
-    device->listen = device->tcp ? listen_begin(&shard->listeners, &ask, &pos,
-                                                reader_lane(&device->reader, reel_head(server->hub.reel)))
-                                 : listen_other(&shard->listeners, &ask);
+    device->listen = device->tcp ? subscriber_begin(&shard->listeners, &ask, &pos,
+                                                    reader_lane(&device->reader, reel_head(server->hub.reel)))
+                                 : subscriber_other(&shard->listeners, &ask);
     must(device->listen != NULL);
     device->reader.listen = device->listen;
     reader_listen(&device->reader, pos);
@@ -258,7 +259,7 @@ static bool speaks(struct device *device, struct speaker *speaker) {
                                 .user = STR("u"),
                                 .paid_us = &paid_us,
                                 .listen = device->listen};
-    return !listen_is_ahead(device->listen);
+    return !subscriber_is_ahead(device->listen);
 }
 
 void device_say(struct device *device, unsigned group) {

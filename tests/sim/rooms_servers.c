@@ -36,7 +36,7 @@ bool server_knows(struct server *server, const struct word *word) {
     const struct known *known = word->group == EVERYBODY ? &server->hub.known : &server->hub.rooms.known;
     if (word->group != EVERYBODY && !server->member) return false;
     uint32_t origin = origin_of(server, word);
-    return origin == NODE_OURS || heard_has(&known->heard, origin, word->number);
+    return origin == NODE_OURS || watermarks_has(&known->heard, origin, word->number);
 }
 
 bool server_holds(struct server *server, const struct word *word) {
@@ -54,15 +54,16 @@ unsigned server_era(const struct server *server) {
 
 // --- links -------------------------------------------------------------------------------------------------
 
-static int say_public(void *context, struct buf *out, const struct way *way, const struct reel_frame *frame) {
-    if (way_knows(way, frame->source, frame->origin, frame->sequence)) return 0;
+static int say_public(void *context, struct buf *out, const struct link_output *way,
+                      const struct reel_frame *frame) {
+    if (link_output_knows(way, frame->source, frame->origin, frame->sequence)) return 0;
     must(buf_printf(out, "%u %" PRIu64 " %" PRIu64 " %.*s", whose_origin(context, frame->origin),
                     frame->sequence - 1, frame->sequence, (int)frame->bytes.len, frame->bytes.ptr) == 0);
     return 1;
 }
 
-static int say_lost(void *context, struct buf *out, const struct way *way, const struct loss *loss) {
-    if (way_knows(way, loss->source, loss->origin, loss->until)) return 0;
+static int say_lost(void *context, struct buf *out, const struct link_output *way, const struct loss *loss) {
+    if (link_output_knows(way, loss->source, loss->origin, loss->until)) return 0;
     must(buf_printf(out, "%u %" PRIu64 " %" PRIu64 "\n", whose_origin(context, loss->origin), loss->until,
                     loss->until) == 0);
     return 1;
@@ -74,9 +75,9 @@ static void hear_public(struct server *server, uint32_t link, struct str line) {
     unsigned whose = (unsigned)strtoul(line.ptr, &at, 10);
     uint64_t until = strtoull(at, &at, 10), number = strtoull(at, &at, 10);
     uint32_t origin = origin_at(server, whose, number);
-    if (origin == NODE_OURS || heard_has(&known->heard, origin, number)) return;
+    if (origin == NODE_OURS || watermarks_has(&known->heard, origin, number)) return;
     struct loss loss = {.at = reel_head(server->hub.reel), .source = link, .origin = origin, .until = until};
-    loss.after = heard_until(&known->heard.of[origin], number);
+    loss.after = watermarks_until(&known->heard.of[origin], number);
     if (loss.after < until) known_lose(known, &loss, NULL);
     if (until == number) return;
     struct reel_frame frame = {.bytes = {at + 1, (size_t)(line.ptr + line.len - at)},
@@ -90,7 +91,7 @@ static void hear_public(struct server *server, uint32_t link, struct str line) {
 static void end_open(struct server *server, struct server *other) {
     struct link_end *end = &server->ends[other->index];
     struct known *known = &server->hub.known;
-    struct heard_list ours = {0}, theirs = {0};
+    struct watermarks_list ours = {0}, theirs = {0};
     struct lacks lacks;
     struct loss loss = {0};
     reel_pos head, tail = reel_enter(server->hub.reel, REEL_CORE, world.segments / 4);
@@ -98,24 +99,25 @@ static void end_open(struct server *server, struct server *other) {
         (struct link_end){.up = true, .way = {.link = ++world.links, .resumes = true, .lists = &end->theirs}};
     end->rooms.way.link = end->way.link;
     must(known_here(&other->hub.known, other->hub.reel, &theirs, &other->hub.known.losses, &head) == 0);
-    for (unsigned i = 0; i < (REEL_OURSELVES + 1 + SERVERS) * HEARD_RUNS; i++) {
-        uint64_t last = theirs.of[i / HEARD_RUNS].last[i % HEARD_RUNS];
-        heard_raise(heard_at(&end->theirs, origin_at(server, whose_origin(other, i / HEARD_RUNS), last)),
-                    last);
+    for (unsigned i = 0; i < (REEL_OURSELVES + 1 + SERVERS) * WATERMARKS_RUNS; i++) {
+        uint64_t last = theirs.of[i / WATERMARKS_RUNS].last[i % WATERMARKS_RUNS];
+        watermarks_raise(
+            watermarks_at(&end->theirs, origin_at(server, whose_origin(other, i / WATERMARKS_RUNS), last)),
+            last);
     }
     must(known_here(known, server->hub.reel, &ours, &known->losses, &head) == 0 &&
          lacks_begin(&lacks, &ours, &end->theirs) == 0);
-    way_back(&end->way, server->hub.reel, &known->losses, head, tail, &lacks);
+    link_output_back(&end->way, server->hub.reel, &known->losses, head, tail, &lacks);
     for (uint32_t at = 0; lacks_gone(&lacks, &at, &loss.origin, &loss.until);)
         (void)say_lost(server, &end->sent, &end->way, &loss);
     reel_leave(server->hub.reel, REEL_CORE);
     lacks_end(&lacks);
-    heard_fini(&ours);
-    heard_fini(&theirs);
+    watermarks_fini(&ours);
+    watermarks_fini(&theirs);
 }
 
 static void end_close(struct link_end *end) {
-    heard_fini(&end->theirs);
+    watermarks_fini(&end->theirs);
     rooms_link_fini(&end->rooms);
     buf_free(&end->sent);
     *end = (struct link_end){0};
@@ -144,15 +146,15 @@ void link_cut(struct server *one, struct server *other) {
 }
 
 // False: what comes next is gone.
-static bool flush(struct link_end *end, struct way *way, struct reel *reel, const struct losses *losses,
-                  struct way_words words) {
+static bool flush(struct link_end *end, struct link_output *way, struct reel *reel,
+                  const struct losses *losses, struct link_output_words words) {
     static struct batch batch;
     reel_pos tail = reel_enter(reel, REEL_CORE, 0), head = reel_head(reel);
     bool lapped = reel_lapped(reel, &way->cursor, tail);
-    while (!lapped && !end->stalled && way_more(way, losses, head)) {
+    while (!lapped && !end->stalled && link_output_more(way, losses, head)) {
         must(batch_fill(&batch, way, reel, losses, &words, head) == 0 &&
              buf_append_str(&end->sent, buf_str(&batch.bytes)) == 0);
-        way_go(way, batch.next, batch.next_loss);
+        link_output_go(way, batch.next, batch.next_loss);
     }
     reel_leave(reel, REEL_CORE);
     buf_free(&batch.bytes);
@@ -161,7 +163,7 @@ static bool flush(struct link_end *end, struct way *way, struct reel *reel, cons
 
 void links_flush(struct server *server) {
     struct hub *hub = &server->hub;
-    struct way_words words = {.frame = say_public, .loss = say_lost, .context = server};
+    struct link_output_words words = {.frame = say_public, .loss = say_lost, .context = server};
     if (server->member) rooms_turn(&hub->rooms);
     for (unsigned i = 0; i < world.count; i++) {
         struct link_end *end = &server->ends[i];

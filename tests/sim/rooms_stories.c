@@ -3,7 +3,7 @@
 // Two members, A and B, with short reels. Y and Z are in group 0; each of them, and X, has one device.
 #include "rooms.h"
 
-#include "stream/clients/listen_private.h"
+#include "stream/clients/subscriber_private.h"
 
 #define LAP 40u // words that go round a reel
 

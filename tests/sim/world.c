@@ -469,8 +469,8 @@ unsigned world_restart(struct world *world, unsigned index) {
     server->settings.connect_count = old->settings.connect_count;
     unsigned runs = 0;
     for (unsigned i = 0; i < again; i++) runs += strcmp(world->servers[i]->id, old->id) == 0;
-    // Of older runs than HEARD_RUNS what is missing is not told.
-    if (old->kind == WORLD_HERALD && runs < HEARD_RUNS && world_chance(world, 50)) {
+    // Of older runs than WATERMARKS_RUNS what is missing is not told.
+    if (old->kind == WORLD_HERALD && runs < WATERMARKS_RUNS && world_chance(world, 50)) {
         memcpy(server->id, old->id, sizeof server->id);
         server->first = ((old->first >> 32) + world_roll(world, 1, 3)) << 32 | 1;
     }

@@ -11,7 +11,7 @@
 
 #include "base/buf.h"
 #include "base/dice.h"
-#include "stream/clients/listen.h"
+#include "stream/clients/subscriber.h"
 #include "tree/node.h"
 #include "wire/message.h"
 

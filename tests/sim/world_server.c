@@ -12,7 +12,7 @@
 
 // One of a server's links.
 struct world_way {
-    struct way way;
+    struct link_output way;
     bool hears;
     struct world_way *next;
 };
@@ -42,7 +42,7 @@ static void on_up(void *context, uint32_t link, bool herald) {
         way = calloc(1, sizeof *way);
         assert(way != NULL);
         *way = (struct world_way){.hears = true, .next = server->ways};
-        way->way = (struct way){.link = link, .cursor = reel_head(server->reel)};
+        way->way = (struct link_output){.link = link, .cursor = reel_head(server->reel)};
         server->ways = way;
     }
     way->way.herald = herald;
@@ -70,12 +70,13 @@ static void transmit_all(struct world *world, uint32_t link, struct str lines) {
 }
 
 // What trunk_resume does.
-static void on_resume(void *context, uint32_t link, const struct heard_list *theirs) {
+static void on_resume(void *context, uint32_t link, const struct watermarks_list *theirs) {
     struct server *server = context;
     struct world_way *way = *way_at(server, link);
     struct buf first = {0};
     reel_pos tail = reel_enter(server->reel, 0, server->world->reel_segments / 4);
-    int rc = way_begin(&way->way, server->reel, &server->known.losses, &server->node, theirs, tail, &first);
+    int rc = link_output_begin(&way->way, server->reel, &server->known.losses, &server->node, theirs, tail,
+                               &first);
     assert(rc == 0);
     reel_leave(server->reel, 0);
     way->hears = true;
@@ -247,16 +248,16 @@ void world_open_reel(struct server *server) {
 static bool flush(struct server *server, struct world_way *way, reel_pos head, reel_pos tail) {
     struct batch *batch = &server->batch;
     if (reel_lapped(server->reel, &way->way.cursor, tail)) return false;
-    while (way_more(&way->way, &server->known.losses, head)) {
+    while (link_output_more(&way->way, &server->known.losses, head)) {
         if (!batch_serves(batch, &way->way, head)) {
-            struct way_words words = way_link_words(&server->node);
+            struct link_output_words words = link_output_link_words(&server->node);
             int rc = batch_fill(batch, &way->way, server->reel, &server->known.losses, &words, head);
             assert(rc == 0);
         }
         transmit_all(server->world, way->way.link, buf_str(&batch->bytes));
-        way_go(&way->way, batch->next, batch->next_loss);
+        link_output_go(&way->way, batch->next, batch->next_loss);
     }
-    way_settle(&way->way, &server->node.heard, head);
+    link_output_settle(&way->way, &server->node.heard, head);
     return true;
 }
 

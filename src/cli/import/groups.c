@@ -6,7 +6,7 @@
 // Each of these may be asked again after a loss: nothing happens twice.
 #include "cli/import/work.h"
 
-#include "cli/roll/group_settings.h"
+#include "cli/manage/group_settings.h"
 
 #include <inttypes.h>
 #include <stdio.h>

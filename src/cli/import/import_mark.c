@@ -1,7 +1,7 @@
 // How far an import has come.
 #include "cli/import/import_mark.h"
 
-#include "cli/own/place.h"
+#include "cli/local/place.h"
 
 #include <inttypes.h>
 #include <limits.h>

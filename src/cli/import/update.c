@@ -1,8 +1,8 @@
 // What a list changes in who is there already, and who is there and not in it.
 #include "cli/import/work.h"
 
+#include "cli/manage/pages.h"
 #include "cli/plain.h"
-#include "cli/roll/pages.h"
 #include "wire/change.h"
 
 #include <stdio.h>

@@ -3,8 +3,8 @@
 
 #include "base/uuid.h"
 #include "cli/import/import_mark.h"
-#include "cli/roll/api.h"
-#include "cli/roll/progress.h"
+#include "cli/manage/api.h"
+#include "cli/manage/progress.h"
 #include "lists/line_check.h"
 
 #define HANDOUT_PASSWORD 25   // "4829-7352-9463-2857-3924" and the terminator

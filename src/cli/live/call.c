@@ -3,10 +3,10 @@
 
 #include "base/clock.h"
 #include "base/secret.h"
-#include "cli/own/known.h"
-#include "cli/own/password.h"
-#include "cli/own/place.h"
-#include "cli/own/saved.h"
+#include "cli/local/known.h"
+#include "cli/local/password.h"
+#include "cli/local/place.h"
+#include "cli/local/saved.h"
 #include "cli/signals.h"
 #include "client/where.h"
 

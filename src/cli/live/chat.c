@@ -15,8 +15,8 @@
 #include "cli/live/enter.h"
 #include "cli/live/follow.h"
 #include "cli/live/note.h"
+#include "cli/live/recent.h"
 #include "cli/live/room.h"
-#include "cli/live/said.h"
 #include "cli/live/screen.h"
 #include "cli/live/typing.h"
 #include "cli/plain.h"
@@ -59,7 +59,7 @@ struct chat {
     bool asks;     // whether they are to be
     unsigned owed; // lines that were posted, and are not heard back yet
     struct buf line, plain, scratch;
-    struct said said;
+    struct recent said;
 };
 
 // --- what is shown --------------------------------------------------------------------------------------
@@ -77,7 +77,7 @@ static void print_activity(struct chat *chat, const struct herald_event *event) 
         display_line(&shown, said, now, COLUMNS, chat->colours, &chat->line) ||
         display_line(&shown, said, now, COLUMNS, false, &chat->plain))
         return;
-    size_t at = said_note(&chat->said, event, shown.who, said, chat->screen.kept_count);
+    size_t at = recent_note(&chat->said, event, shown.who, said, chat->screen.kept_count);
     chat->said.of[at].own = is_own(chat, event->user);
     screen_print(&chat->screen, buf_str(&chat->line), plain_width(buf_str(&chat->plain)));
 }
@@ -109,8 +109,8 @@ static void print_news(struct chat *chat) {
 // It stands where the activity stood. What was not shown, or is not kept any more, is not told of.
 static void print_gone(struct chat *chat, const struct herald_event *event) {
     int64_t now = clock_wall_ms();
-    size_t at = said_find(&chat->said, event);
-    if (at == SAID_KEPT) return;
+    size_t at = recent_find(&chat->said, event);
+    if (at == RECENT_KEPT) return;
     const struct shown shown = {.who = str_of(chat->said.of[at].who), .what = STR("[taken back]")};
     chat->line.len = chat->plain.len = 0;
     if (display_line(&shown, chat->said.of[at].said_ms, now, COLUMNS, chat->colours, &chat->line) ||
@@ -125,8 +125,8 @@ static void print_gone(struct chat *chat, const struct herald_event *event) {
 }
 
 static void print_kept(struct chat *chat, const struct herald_event *event) {
-    size_t at = said_find(&chat->said, event);
-    if (at != SAID_KEPT) chat->said.of[at].asked = false;
+    size_t at = recent_find(&chat->said, event);
+    if (at != RECENT_KEPT) chat->said.of[at].asked = false;
     print_about(chat, "not taken back: ", event->text, "");
 }
 
@@ -190,7 +190,7 @@ static void take_event(struct chat *chat, const struct herald_event *event) {
         if (chat->connected) print_about(chat, event->server, ": ", event->text);
         if (chat->connected) chat->losses++;
         if (herald_unsent(chat->call.session) == 0) chat->owed = 0; // what is in doubt was told
-        for (size_t i = 0; i < SAID_KEPT; i++) chat->said.of[i].asked = false;
+        for (size_t i = 0; i < RECENT_KEPT; i++) chat->said.of[i].asked = false;
         chat->connected = false;
         break;
     case HERALD_MISSED: print_about(chat, "activities that were missed: ", event->text, ""); break;
@@ -368,10 +368,10 @@ static void post(struct chat *chat, struct str line) {
 }
 
 static void undo(struct chat *chat) {
-    size_t at = said_last(&chat->said);
+    size_t at = recent_last(&chat->said);
     if (chat->owed > 0 || chat->held_count > 0) // that is what was posted last
         print_own(chat, "not taken back: it is still on its way; try again in a moment");
-    else if (at == SAID_KEPT)
+    else if (at == RECENT_KEPT)
         print_own(chat, "there is nothing of yours here; herald chat --since 1h shows what was said before");
     else if (herald_take_back(chat->call.session, chat->said.of[at].origin, chat->said.of[at].number))
         print_about(chat, "not taken back: ", herald_error(chat->call.session), "");

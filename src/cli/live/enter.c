@@ -3,7 +3,7 @@
 
 #include "base/secret.h"
 #include "cli/live/call.h"
-#include "cli/own/saved.h"
+#include "cli/local/saved.h"
 #include "cli/plain.h"
 #include "cli/signals.h"
 #include "wire/value.h"

@@ -11,8 +11,8 @@
 #include "cli/live/display.h"
 #include "cli/live/enter.h"
 #include "cli/live/feed.h"
+#include "cli/live/recent.h"
 #include "cli/live/room.h"
-#include "cli/live/said.h"
 #include "cli/signals.h"
 #include "wire/value.h"
 
@@ -99,7 +99,7 @@ struct follower {
     uint64_t count;          // printed
     struct buf cursor, mark; // behind what was printed last, and a while ago; terminated
     uint64_t mark_end;       // of standard output, then
-    struct said said;
+    struct recent said;
 };
 
 // Where to go on is behind what was written, not behind what waits for that.
@@ -132,7 +132,7 @@ static int print_line(struct follower *follow, const struct herald_event *event)
     if (display_activity(follow->display, (struct str){event->json, event->json_len}, str_of(event->user),
                          said, &shown))
         return -1;
-    said_note(&follow->said, event, shown.who, said, 0);
+    recent_note(&follow->said, event, shown.who, said, 0);
     return display_line(&shown, said, now, follow->terminal ? COLUMNS : 0, follow->colours, out) ||
                    buf_append_text(out, "\n")
                ? -1
@@ -151,8 +151,8 @@ static int print_gone(struct follower *follow, const struct herald_event *event)
                    ? -1
                    : 0;
     }
-    size_t at = said_find(&follow->said, event);
-    if (at == SAID_KEPT) return 0; // it was never printed here, or long ago
+    size_t at = recent_find(&follow->said, event);
+    if (at == RECENT_KEPT) return 0; // it was never printed here, or long ago
     display_time(follow->said.of[at].said_ms, now, when);
     (void)snprintf(what, sizeof what, "what %s said at %s", follow->said.of[at].who, when);
     const struct shown shown = {.who = STR("taken back"), .what = str_of(what)};

@@ -6,8 +6,8 @@
 
 #include "base/address.h"
 #include "base/clock.h"
-#include "cli/own/known.h"
-#include "cli/roll/api.h"
+#include "cli/local/known.h"
+#include "cli/manage/api.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -65,7 +65,7 @@ static enum exits take_response(struct lookup *lookup, struct api *api, const st
     unsigned port = read_port(about);
     bool https = strncmp(url, "https://", 8) == 0;
     bool lacks_tls = port > 0 && !value_is_true(value_member(about, "stream_tls"));
-    if (https && lacks_tls && !members_is_here(url)) {
+    if (https && lacks_tls && !known_nodes_is_here(url)) {
         say("%s has no TLS on its stream port %u; start heraldd with --tls auto, or give --server HOST:PORT "
             "to connect unencrypted",
             url, port);

@@ -8,7 +8,7 @@
 #include "cli/live/call.h"
 #include "cli/live/feed.h"
 #include "cli/live/room.h"
-#include "cli/own/place.h"
+#include "cli/local/place.h"
 #include "cli/signals.h"
 
 #include <stdlib.h>

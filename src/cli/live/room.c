@@ -2,7 +2,7 @@
 #include "cli/live/room.h"
 
 #include "base/clock.h"
-#include "cli/roll/pages.h"
+#include "cli/manage/pages.h"
 #include "wire/change.h"
 #include "wire/room.h"
 
@@ -50,7 +50,7 @@ static bool find_roll(const struct args *args, struct args *asker) {
     if (args_settle_servers(asker, NULL, NULL, NULL, servers, &err)) return false;
     for (size_t i = 0; i < asker->server_count; i++)
         if (strncmp(asker->servers[i], "https://", 8) != 0 &&
-            (args->tls || !members_is_here(asker->servers[i])))
+            (args->tls || !known_nodes_is_here(asker->servers[i])))
             return false;
     return true;
 }

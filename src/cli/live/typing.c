@@ -9,7 +9,7 @@
 #include "base/buf.h"
 #include "base/glyph.h"
 #include "base/secret.h"
-#include "cli/own/place.h"
+#include "cli/local/place.h"
 
 #include <errno.h>
 #include <fcntl.h>

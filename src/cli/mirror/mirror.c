@@ -8,14 +8,14 @@
 // state, from which everything follows anew.
 #include "cli/args.h"
 
+#include "base/atomic_file.h"
 #include "base/clock.h"
-#include "base/whole.h"
+#include "cli/manage/changes.h"
+#include "cli/manage/progress.h"
 #include "cli/mirror/mirror_accounts.h"
 #include "cli/mirror/mirror_edits.h"
 #include "cli/mirror/mirror_hook.h"
 #include "cli/mirror/mirror_settings.h"
-#include "cli/roll/changes.h"
-#include "cli/roll/progress.h"
 #include "cli/signals.h"
 
 #include <errno.h>
@@ -88,7 +88,7 @@ static enum exits open_directory(struct mirror *mirror) {
         say("%s: the path is too long", mirror->directory);
         return EXIT_USAGE;
     }
-    if (whole_directory(mirror->directory, &err) != 0) {
+    if (atomic_file_directory(mirror->directory, &err) != 0) {
         say("%s", err.text);
         return EXIT_REFUSED;
     }
@@ -218,7 +218,7 @@ static enum exits update(struct mirror *mirror) {
     mirror->pause_ms = 0;
     if (mends) pause_mending(mirror);
     outcome = tell(mirror, changed->len > before);
-    members_learn(&mirror->api); // who to go on with when this server is gone
+    known_nodes_learn(&mirror->api); // who to go on with when this server is gone
     if (outcome == EXIT_DONE && all) tell_whole(mirror);
     return outcome;
 }

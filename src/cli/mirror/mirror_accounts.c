@@ -1,8 +1,8 @@
 // The accounts of a mirror. See mirror_accounts.h.
 #include "cli/mirror/mirror_accounts.h"
 
-#include "cli/own/place.h"
-#include "cli/roll/pages.h"
+#include "cli/local/place.h"
+#include "cli/manage/pages.h"
 #include "lists/row.h"
 #include "wire/frame.h"
 
@@ -59,7 +59,7 @@ static void sort(struct accounts *accounts, int (*compare)(const void *, const v
 
 struct pair {
     struct accounts *accounts;
-    struct whole lines, table;
+    struct atomic_file lines, table;
     struct buf row; // scratch
     struct row_columns columns;
     unsigned filled; // the optional columns that the accounts so far need
@@ -84,17 +84,17 @@ static int pair_begin(struct pair *pair, struct accounts *accounts, struct err *
     path_of(accounts, "accounts.csv", path);
     path_of(accounts, "accounts.csv.new", beside);
     if (place_begin(&pair->table, path, beside, err) != 0) {
-        whole_drop(&pair->lines);
+        atomic_file_drop(&pair->lines);
         return -1;
     }
     if (row_heading(&pair->row, &pair->columns) != 0) pair->table.failure = ENOMEM;
-    whole_piece(&pair->table, buf_str(&pair->row));
+    atomic_file_piece(&pair->table, buf_str(&pair->row));
     return 0;
 }
 
 static void pair_drop(struct pair *pair) {
-    whole_drop(&pair->lines);
-    whole_drop(&pair->table);
+    atomic_file_drop(&pair->lines);
+    atomic_file_drop(&pair->table);
     buf_free(&pair->row);
 }
 
@@ -105,11 +105,11 @@ static int pair_add(struct pair *pair, const struct value *identity, struct str 
         if (value_write(pair->accounts->api->parser, identity, &pair->row) != 0) return -1;
         line = buf_str(&pair->row);
     }
-    whole_piece(&pair->lines, line);
-    whole_piece(&pair->lines, STR("\n"));
+    atomic_file_piece(&pair->lines, line);
+    atomic_file_piece(&pair->lines, STR("\n"));
     buf_truncate(&pair->row, 0);
     if (row_write(&pair->row, identity, &pair->columns) != 0) return -1;
-    whole_piece(&pair->table, buf_str(&pair->row));
+    atomic_file_piece(&pair->table, buf_str(&pair->row));
     pair->filled |= row_filled(identity);
     pair->count++;
     return 0;
@@ -118,7 +118,7 @@ static int pair_add(struct pair *pair, const struct value *identity, struct str 
 // Appends the names of those that are not as they were.
 static int pair_end(struct pair *pair, struct buf *changed, struct err *err) {
     bool lines = false, table = false;
-    if (whole_sync(&pair->lines, err) != 0 || whole_sync(&pair->table, err) != 0) {
+    if (atomic_file_sync(&pair->lines, err) != 0 || atomic_file_sync(&pair->table, err) != 0) {
         pair_drop(pair);
         return -1;
     }
@@ -126,7 +126,7 @@ static int pair_end(struct pair *pair, struct buf *changed, struct err *err) {
     if (status == 0)
         status = place_commit(&pair->table, &table, err);
     else
-        whole_drop(&pair->table);
+        atomic_file_drop(&pair->table);
     buf_free(&pair->row);
     if (status != 0) return status;
     pair->accounts->count = pair->count;

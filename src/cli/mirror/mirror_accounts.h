@@ -7,8 +7,8 @@
 #pragma once
 
 #include "base/uuid.h"
+#include "cli/manage/api.h"
 #include "cli/mirror/mirror_state.h"
-#include "cli/roll/api.h"
 
 #define ACCOUNTS_CHANGED 256u // at most; with more the whole list is asked for
 

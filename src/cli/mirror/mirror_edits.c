@@ -1,10 +1,10 @@
 // --both-ways of herald mirror. See mirror_edits.h.
 #include "cli/mirror/mirror_edits.h"
 
-#include "base/whole.h"
+#include "base/atomic_file.h"
+#include "cli/local/place.h"
+#include "cli/manage/setting.h"
 #include "cli/mirror/mirror_settings.h"
-#include "cli/own/place.h"
-#include "cli/roll/setting.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -97,7 +97,7 @@ static enum exits send_file(struct setting_files *settings, const char *key, str
     struct err err = {0};
     enum exits outcome = EXIT_DONE;
     if (!setting_name(str_of(key), name) || !settings_path(settings, name, path)) return outcome;
-    int status = whole_read(path, false, &value, &err);
+    int status = atomic_file_read(path, false, &value, &err);
     bool large = status == 0 ? value.len > SETTING_MOST : err.code == ERR_LIMIT;
     if (large)
         say("%s: was not set: " SETTING_TOO_LARGE, key);
@@ -157,7 +157,7 @@ static bool is_written(const char *path) {
 static bool is_edited(const struct aside *aside, const char *path) {
     char sum[MIRROR_SUM_SIZE];
     struct buf here = {0};
-    if (whole_read(path, false, &here, NULL) != 0) return true; // no file of ours
+    if (atomic_file_read(path, false, &here, NULL) != 0) return true; // no file of ours
     mirror_sum(buf_str(&here), sum);
     buf_free(&here);
     return (strcmp(sum, aside->setting->sum) != 0 && strcmp(sum, aside->coming) != 0) || is_written(path);
@@ -169,8 +169,8 @@ static bool copy(const char *path, const char *place) {
         errno = EEXIST;
         return false;
     }
-    bool copied =
-        whole_read(path, false, &here, NULL) == 0 && whole_write(place, 0600, buf_str(&here), NULL) == 0;
+    bool copied = atomic_file_read(path, false, &here, NULL) == 0 &&
+                  atomic_file_write(place, 0600, buf_str(&here), NULL) == 0;
     buf_free(&here);
     return copied;
 }
@@ -202,7 +202,7 @@ static int keep(struct aside *aside, const char *path, bool moved, struct err *e
 static int take_away(const char *path, const char *beside, bool *displaced, struct err *err) {
     (void)unlink(beside);
     *displaced = rename(path, beside) == 0;
-    if (*displaced ? whole_sync_name(path) == 0 : errno == ENOENT) return 0;
+    if (*displaced ? atomic_file_sync_name(path) == 0 : errno == ENOENT) return 0;
     return err_system(err, errno, "cannot remove %s", path);
 }
 
@@ -210,7 +210,7 @@ int aside_replace(const struct setting_files *settings, const struct mirror_sett
                   const char *name, struct str value, bool *changed, struct err *err) {
     struct aside aside = {.settings = settings, .setting = setting, .name = name};
     char path[PLACE_MAX], beside[PLACE_MAX];
-    struct whole whole;
+    struct atomic_file whole;
     bool displaced;
     if (!settings_path(settings, name, path) || !settings_path(settings, SETTING_BESIDE, beside))
         return err_set(err, ERR_INVALID, "%s: the path is too long", settings->directory);
@@ -220,7 +220,7 @@ int aside_replace(const struct setting_files *settings, const struct mirror_sett
     const char *place = value.ptr ? whole.path : path, *old = value.ptr ? whole.fresh : beside;
     (void)keep(&aside, place, false,
                err); // so that it has a name also if this ends now; else it gets one below
-    if (value.ptr) whole_piece(&whole, value);
+    if (value.ptr) atomic_file_piece(&whole, value);
     int status =
         value.ptr ? place_swap(&whole, changed, &displaced, err) : take_away(path, beside, &displaced, err);
     if (!value.ptr) *changed = displaced;

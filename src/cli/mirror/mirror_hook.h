@@ -6,7 +6,7 @@
 #pragma once
 
 #include "base/buf.h"
-#include "cli/roll/api.h"
+#include "cli/manage/api.h"
 
 #define HOOK_CHANGED_MOST (64u * 1024)        // bytes of HERALD_CHANGED
 #define HOOK_MOST_MS      (10u * 60u * 1000u) // what it may take

@@ -1,11 +1,11 @@
 // The settings of a mirror. See mirror_settings.h.
 #include "cli/mirror/mirror_settings.h"
 
-#include "base/whole.h"
+#include "base/atomic_file.h"
+#include "cli/local/place.h"
+#include "cli/manage/pages.h"
+#include "cli/manage/setting.h"
 #include "cli/mirror/mirror_edits.h"
-#include "cli/own/place.h"
-#include "cli/roll/pages.h"
-#include "cli/roll/setting.h"
 
 #include <ctype.h>
 #include <dirent.h>
@@ -100,7 +100,7 @@ static bool is_as_left(const struct setting_files *settings, const struct mirror
     struct buf value = {0};
     struct err err = {0};
     if (!setting_name(str_of(setting->key), name) || !settings_path(settings, name, path)) return true;
-    int status = whole_read(path, false, &value, &err);
+    int status = atomic_file_read(path, false, &value, &err);
     if (status == 0) mirror_sum(buf_str(&value), sum);
     buf_free(&value);
     if (status != 0 && err.code == ERR_LIMIT) return false; // nothing as long has ever come
@@ -119,11 +119,11 @@ int settings_add_changed(struct buf *changed, const char *name) {
 static int write_value(struct setting_files *settings, const char *name, struct str value, bool *changed,
                        struct err *err) {
     char path[PLACE_MAX], beside[PLACE_MAX];
-    struct whole whole;
+    struct atomic_file whole;
     if (!settings_path(settings, name, path) || !settings_path(settings, SETTING_BESIDE, beside))
         return err_set(err, ERR_INVALID, "%s: the path is too long", settings->directory);
     if (place_begin(&whole, path, beside, err) != 0) return -1;
-    whole_piece(&whole, value);
+    atomic_file_piece(&whole, value);
     return place_commit(&whole, changed, err);
 }
 
@@ -131,7 +131,7 @@ static int remove_value(struct setting_files *settings, const char *name, bool *
     char path[PLACE_MAX];
     if (!settings_path(settings, name, path)) return 0;
     *changed = unlink(path) == 0;
-    if (*changed ? whole_sync_name(path) == 0 : errno == ENOENT) return 0;
+    if (*changed ? atomic_file_sync_name(path) == 0 : errno == ENOENT) return 0;
     return err_system(err, errno, "cannot remove %s", path);
 }
 
@@ -222,7 +222,7 @@ enum exits settings_update(struct setting_files *settings, bool all, struct buf 
     struct mirror_state *state = settings->state;
     struct err err = {0};
     char path[PLACE_MAX];
-    if (!settings_path(settings, "", path) || whole_directory(path, &err) != 0) {
+    if (!settings_path(settings, "", path) || atomic_file_directory(path, &err) != 0) {
         say("%s", err.text[0] ? err.text : "the path of the directory is too long");
         return EXIT_REFUSED;
     }
@@ -256,7 +256,7 @@ static int watch_inside(struct setting_files *settings, struct err *err) {
     char path[PLACE_MAX];
     if (!settings_path(settings, "", path))
         return err_set(err, ERR_INVALID, "%s: the path is too long", settings->directory);
-    if (whole_directory(path, err) != 0) return -1;
+    if (atomic_file_directory(path, err) != 0) return -1;
     int inside = inotify_add_watch(settings->watch, path, INSIDE);
     if (inside < 0) return refuse(settings, err);
     if (settings->inside >= 0 && inside != settings->inside) // it was moved away

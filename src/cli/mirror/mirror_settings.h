@@ -6,8 +6,8 @@
 // directory or is hidden, and each has its own. Keys whose names would be longer than a file's may be have no file.
 #pragma once
 
+#include "cli/manage/api.h"
 #include "cli/mirror/mirror_state.h"
-#include "cli/roll/api.h"
 
 #define SETTING_NAME_SIZE 256    // of a file, with the terminator
 #define SETTING_BESIDE    "%new" // where one is written; no key has this name

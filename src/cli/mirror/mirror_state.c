@@ -1,8 +1,8 @@
 // What a mirror knows of itself. See mirror_state.h.
 #include "cli/mirror/mirror_state.h"
 
+#include "base/atomic_file.h"
 #include "base/secret.h"
-#include "base/whole.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -138,8 +138,8 @@ int mirror_state_write(const char *directory, const char *const *urls, size_t co
         status =
             buf_printf(&text, "setting %" PRIu64 " %s %s\n", setting->version, setting->sum, setting->key);
     }
-    status =
-        status ? err_set(err, ERR_MEMORY, "memory is out") : whole_write(path, 0600, buf_str(&text), err);
+    status = status ? err_set(err, ERR_MEMORY, "memory is out")
+                    : atomic_file_write(path, 0600, buf_str(&text), err);
     buf_free(&text);
     return status;
 }

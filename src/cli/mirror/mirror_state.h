@@ -10,7 +10,7 @@
 
 #include "ask/ranking.h"
 #include "base/err.h"
-#include "cli/own/place.h"
+#include "cli/local/place.h"
 
 #include <stdbool.h>
 

@@ -3,8 +3,8 @@
 //   id: 1.42
 //   event: modify
 //   data: {"clock":"1.42","kind":"modify","at":"2026-...","uuid":"...","login":"alice","name":"...","sets":["login"]}
-#include "http/entry.h"
 #include "http/handlers.h"
+#include "http/json_entries.h"
 #include "http/messaging/follow.h"
 #include "http/server_private.h"
 

@@ -1,10 +1,10 @@
 // Groups over HTTP: told to their members and to admins. To others there is no such group.
 #include "base/clock.h"
 #include "http/cursor.h"
-#include "http/entry.h"
 #include "http/fields.h"
 #include "http/handlers.h"
-#include "store/people.h"
+#include "http/json_entries.h"
+#include "store/directory.h"
 
 // --- reading --------------------------------------------------------------------------------------------
 

@@ -1,14 +1,14 @@
 // Accounts over HTTP.
 #include "auth/policy.h"
-#include "base/carried.h"
 #include "base/clock.h"
+#include "base/hash_text.h"
 #include "base/password.h"
 #include "http/call_audit.h"
 #include "http/cursor.h"
-#include "http/entry.h"
 #include "http/fields.h"
 #include "http/handlers.h"
-#include "store/people.h"
+#include "http/json_entries.h"
+#include "store/directory.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -264,7 +264,7 @@ static bool take_hash(struct call *call, const struct value *value) {
     struct change *change = &call->edit->proposal.change;
     struct err err;
     call->edit->of_admins = "password_hash";
-    if (carried_read(value_text(value), &change->secret_key, change->secret_hash, &err) == 0) return true;
+    if (hash_text_read(value_text(value), &change->secret_key, change->secret_hash, &err) == 0) return true;
     call_problem(call, err.code == ERR_MEMORY ? PROBLEM_BUSY : PROBLEM_FIELD, err.text, "password_hash");
     return false;
 }

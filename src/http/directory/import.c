@@ -10,7 +10,7 @@
 #include "http/cursor.h"
 #include "http/handlers.h"
 #include "lists/line_check.h"
-#include "store/people.h"
+#include "store/directory.h"
 
 #include <stdio.h>
 #include <stdlib.h>

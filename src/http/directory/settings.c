@@ -1,8 +1,8 @@
 // Settings over HTTP: bytes under a key, in the same log under the same clock as the accounts.
 #include "cluster/member_election.h"
 #include "http/cursor.h"
-#include "http/entry.h"
 #include "http/handlers.h"
+#include "http/json_entries.h"
 #include "http/server_private.h"
 #include "wire/value.h"
 

@@ -18,7 +18,7 @@
 #include "base/log.h"
 #include "cluster/conflicts.h"
 #include "cluster/member.h"
-#include "http/entry.h"
+#include "http/json_entries.h"
 #include "http/server.h"
 #include "http/server_private.h"
 #include "http/signin/token.h"

@@ -125,7 +125,7 @@ void activities_delete(struct call *call) {
 
 // --- hearing --------------------------------------------------------------------------------------------
 
-static int write_missed(struct buf *out, const struct listen_thing *thing) {
+static int write_missed(struct buf *out, const struct subscriber_thing *thing) {
     const char *before = "";
     if (thing->rooms) return buf_append_text(out, "event: missed\ndata: \"rooms\"\n\n");
     int rc = buf_append_text(out, "event: missed\ndata: [");
@@ -138,7 +138,7 @@ static int write_missed(struct buf *out, const struct listen_thing *thing) {
     return rc | buf_append_text(out, "]\n\n");
 }
 
-static int write_room(struct buf *out, const struct listen_thing *thing) {
+static int write_room(struct buf *out, const struct subscriber_thing *thing) {
     char group[UUID_TEXT_SIZE];
     uuid_format(thing->group, group);
     int rc = buf_append_text(out, "event: room\ndata: {\"to\":");
@@ -146,7 +146,7 @@ static int write_room(struct buf *out, const struct listen_thing *thing) {
     return rc | buf_printf(out, ",\"group\":\"%s\",", group);
 }
 
-static int write_heard(struct buf *out, const struct listen_thing *thing) {
+static int write_heard(struct buf *out, const struct subscriber_thing *thing) {
     int rc = thing->rooms ? write_room(out, thing) : buf_append_text(out, "data: {");
     rc |= buf_append_text(out, "\"activity\":") | buf_append_str(out, thing->activity);
     if (thing->at_ms != 0) rc |= buf_append_text(out, ",\"at\":") | buf_append_u64(out, thing->at_ms);
@@ -154,19 +154,19 @@ static int write_heard(struct buf *out, const struct listen_thing *thing) {
            buf_append_text(out, ",") | buf_append_u64(out, thing->number) | buf_append_text(out, "]}\n\n");
 }
 
-static int write_gone(struct buf *out, const struct listen_thing *thing) {
+static int write_gone(struct buf *out, const struct subscriber_thing *thing) {
     return buf_append_text(out, "event: gone\ndata: [") | value_write_text(out, thing->origin) |
            buf_append_text(out, ",") | buf_append_u64(out, thing->number) | buf_append_text(out, "]\n\n");
 }
 
-// listen_write
-static int write_event(struct buf *out, const struct listen_thing *thing) {
+// subscriber_write
+static int write_event(struct buf *out, const struct subscriber_thing *thing) {
     int rc = buf_append_text(out, "id: ") | buf_append_str(out, thing->cursor) | buf_append_text(out, "\n");
     switch (thing->kind) {
-    case LISTEN_PLACE: return rc | buf_append_text(out, "retry: 1000\n\n");
-    case LISTEN_ACTIVITY: return rc | write_heard(out, thing);
-    case LISTEN_GONE: return rc | write_gone(out, thing);
-    case LISTEN_MISSED: break;
+    case SUBSCRIBER_PLACE: return rc | buf_append_text(out, "retry: 1000\n\n");
+    case SUBSCRIBER_ACTIVITY: return rc | write_heard(out, thing);
+    case SUBSCRIBER_GONE: return rc | write_gone(out, thing);
+    case SUBSCRIBER_MISSED: break;
     }
     return rc | write_missed(out, thing);
 }
@@ -180,11 +180,11 @@ static void close_lapped(struct conn *conn) {
 }
 
 static void hear_more(struct conn *conn, size_t most) {
-    switch (listen_more(conn->follow->listen, &conn->worker->body, most)) {
-    case LISTEN_DONE:
-    case LISTEN_ROOM: break;
-    case LISTEN_LAPPED: close_lapped(conn); break;
-    case LISTEN_MEMORY: conn->doomed = true; break;
+    switch (subscriber_more(conn->follow->listen, &conn->worker->body, most)) {
+    case SUBSCRIBER_DONE:
+    case SUBSCRIBER_ROOM: break;
+    case SUBSCRIBER_LAPPED: close_lapped(conn); break;
+    case SUBSCRIBER_MEMORY: conn->doomed = true; break;
     }
 }
 
@@ -227,9 +227,9 @@ static bool take_heartbeat(struct call *call, uint64_t *seconds) {
     return false;
 }
 
-struct follow *activities_follow(struct call *call, listen_write *write) {
+struct follow *activities_follow(struct call *call, subscriber_write *write) {
     struct http_worker *worker = call->worker;
-    struct listen_ask ask = {.write = write, .more = on_more, .context = call->conn};
+    struct subscriber_ask ask = {.write = write, .more = on_more, .context = call->conn};
     const char *field;
     uint64_t heartbeat_s;
     bool rooms;

@@ -86,7 +86,7 @@ void follow_end(struct conn *conn) {
     if (follow == NULL) return;
     if (is_log(follow)) atomic_fetch_sub_explicit(&conn->worker->metrics.followers, 1, memory_order_relaxed);
     DL_DELETE(conn->worker->followers, follow);
-    listen_end(follow->listen);
+    subscriber_end(follow->listen);
     websocket_free(follow->socket);
     free(follow);
     conn->follow = NULL;
@@ -168,7 +168,7 @@ void follow_reload(struct http_worker *worker) {
 void follow_stop(struct http_worker *worker) {
     struct follow *follow;
     DL_FOREACH(worker->followers, follow) {
-        listen_end(follow->listen);
+        subscriber_end(follow->listen);
         follow->listen = NULL;
         follow->conn->doomed = true;
     }

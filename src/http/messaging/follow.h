@@ -15,13 +15,13 @@
 struct follow {
     struct conn *conn;
     const struct route *route;
-    struct listen *listen;    // of activities
-    bool rooms;               // and of words for them
-    struct websocket *socket; // over which they go; NULL: it is an answer
-    uint64_t clock;           // of the change log: all up to it has been sent
-    uint64_t epoch;           // of it
-    uint64_t spoke_ms;        // when something was sent last
-    uint64_t heartbeat_ms;    // The client asked for visible heartbeats at this interval, or it is 0.
+    struct subscriber *listen; // of activities
+    bool rooms;                // and of words for them
+    struct websocket *socket;  // over which they go; NULL: it is an answer
+    uint64_t clock;            // of the change log: all up to it has been sent
+    uint64_t epoch;            // of it
+    uint64_t spoke_ms;         // when something was sent last
+    uint64_t heartbeat_ms;     // The client asked for visible heartbeats at this interval, or it is 0.
     enum asker asker;
     bool admin;      // a person who is one, or a token
     struct uuid who; // the account, or the admin token; nil: nobody in particular
@@ -53,4 +53,4 @@ bool changes_pump(struct conn *conn);
 bool activities_pump(struct conn *conn);
 
 // Begins to hear activities as the parameters say. NULL: has answered.
-struct follow *activities_follow(struct call *call, listen_write *write);
+struct follow *activities_follow(struct call *call, subscriber_write *write);

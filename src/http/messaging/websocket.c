@@ -1,13 +1,13 @@
 // GET /v1/stream: the lines of the stream over a WebSocket (RFC 6455), for who was let in by HTTP. The door to libwslay.
 //
 //   messages ──► wslay ──► `said` ──line──► stream_say_line ──► the reel
-//   frames   ◄── listen_more ◄── write_frame: a line in a frame, made once for all who stand there
+//   frames   ◄── subscriber_more ◄── write_frame: a line in a frame, made once for all who stand there
 //            ◄── wslay: pings and pongs
 //            ◄── send_close: the close frame, after the messages that were received before it have been published
 #include "http/messaging/websocket.h"
 
 #include "base/base64.h"
-#include "base/foreign.h"
+#include "base/imported_hash.h"
 #include "http/handlers.h"
 
 #include <assert.h>
@@ -54,8 +54,8 @@ static int put_in_frame(struct buf *out, size_t at) {
     return 0;
 }
 
-// listen_write
-static int write_frame(struct buf *out, const struct listen_thing *thing) {
+// subscriber_write
+static int write_frame(struct buf *out, const struct subscriber_thing *thing) {
     const struct conn *conn = thing->context; // of a PLACE
     size_t at = out->len;
     int rc = stream_write_line(conn != NULL ? conn->worker->stream : NULL, out, thing);
@@ -110,7 +110,7 @@ static bool say_line(struct websocket *socket, struct str line) {
     struct err err;
     enum said said = SAID_BUSY;
     if (follow->asker == ASKER_ACCOUNT) speaker.uuid = follow->who;
-    if (!listen_is_ahead(follow->listen)) // it may answer what is not here yet
+    if (!subscriber_is_ahead(follow->listen)) // it may answer what is not here yet
         said = stream_say_line(worker->stream, worker->index, &speaker, line, &wait_ms, &err);
     switch (said) {
     case SAID_HEARD: socket->count++; return true;
@@ -364,7 +364,7 @@ static int put_accept(struct buf *header, struct str key) {
     char text[KEY_LEN + 37];
     unsigned char digest[20];
     (void)snprintf(text, sizeof text, "%.*s258EAFA5-E914-47DA-95CA-C5AB0DC85B11", (int)KEY_LEN, key.ptr);
-    foreign_sha1(str_of(text), digest);
+    imported_hash_sha1(str_of(text), digest);
     return buf_append_text(header, "Upgrade: websocket\r\nSec-WebSocket-Accept: ") |
            base64_encode((struct str){(const char *)digest, sizeof digest}, header) |
            buf_append_text(header, "\r\n");

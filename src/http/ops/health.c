@@ -3,7 +3,7 @@
 
 #include "cluster/member.h"
 #include "http/server_private.h"
-#include "serve/visitors.h"
+#include "serve/conn_limits.h"
 #include "wire/value.h"
 
 #include <inttypes.h>
@@ -44,7 +44,7 @@ void about_get(struct call *call) {
                      settings->tls != NULL ? "true" : "false");
     if (settings->metrics == DIRECTORY_PUBLIC)
         rc |= buf_printf(body, ",\"accounts\":%" PRIu64 ",\"connections\":%u", meta.accounts,
-                         visitors_now(worker->server->on.visitors));
+                         conn_limits_now(worker->server->on.visitors));
     if ((rc | buf_append_text(body, "}")) != 0) call->conn->doomed = true;
     call_json(call, 200);
 }

@@ -6,7 +6,7 @@
 #include "http/handlers.h"
 #include "http/proto/http.h"
 #include "http/server_private.h"
-#include "serve/visitors.h"
+#include "serve/conn_limits.h"
 #include "store/cache.h"
 #include "store/disk.h"
 
@@ -80,7 +80,7 @@ static int write_visitors(const struct http_server *server, struct buf *out) {
     struct desk_gauges gauges;
     desk_gauges(server->on.desk, &gauges);
     int rc = one(out, "herald_connections", "gauge", "Connections of all kinds",
-                 visitors_now(server->on.visitors));
+                 conn_limits_now(server->on.visitors));
     rc |= one(out, "herald_logins_succeeded_total", "counter",
               "Logins with a right name and password, over the stream and over HTTP", gauges.succeeded);
     rc |= one(out, "herald_logins_failed_total", "counter",

@@ -7,9 +7,9 @@
 // send it to all ports of a host, too, so its name has the port.
 #include "auth/signed_in.h"
 #include "base/clock.h"
-#include "http/entry.h"
 #include "http/fields.h"
 #include "http/handlers.h"
+#include "http/json_entries.h"
 #include "http/proto/cors.h"
 #include "http/proto/reverse_proxy.h"
 #include "http/server_private.h"

@@ -4,7 +4,7 @@
 #include "auth/desk.h"
 #include "base/log.h"
 #include "net/sock.h"
-#include "stream/links/adoption.h"
+#include "stream/links/handoff.h"
 #include "stream/ring/cursor.h"
 
 #include <assert.h>
@@ -80,7 +80,7 @@ static void client_detach(struct client *client, enum close_reason reason) {
         shard->core_news = true;
     }
     session_fini(&client->session);
-    listen_end(client->listen);
+    subscriber_end(client->listen);
     free(client->since);
     reader_fini(&client->reader);
     framer_fini(&client->framer);
@@ -105,9 +105,9 @@ void client_close(struct client *client, enum close_reason reason) {
 // The connection is a server's: the descriptor, the AUTHENTICATE line and what was read behind it go to the core.
 static void client_adopt(struct client *client, struct str line, struct str rest) {
     struct shard *shard = client->shard;
-    struct adoption *adoption = adoption_new(&client->from, line);
+    struct handoff *adoption = handoff_new(&client->from, line);
     if (adoption == NULL || framer_keep(&client->framer, &rest) != 0) {
-        if (adoption != NULL) adoption_free(adoption);
+        if (adoption != NULL) handoff_free(adoption);
         client_close(client, CLOSE_MEMORY);
         return;
     }
@@ -374,7 +374,8 @@ void client_flush(struct client *client, reel_pos head, reel_pos tail) {
                                           head, tail, client->phase != CLIENT_OPEN, &delivered);
     if (delivered > 0)
         atomic_fetch_add_explicit(&shard->hub->counters.deliveries, delivered, memory_order_relaxed);
-    if (client->listen != NULL && listen_has_failed(client->listen)) shard_doom(shard, client, CLOSE_MEMORY);
+    if (client->listen != NULL && subscriber_has_failed(client->listen))
+        shard_doom(shard, client, CLOSE_MEMORY);
     switch (result) {
     case READER_DONE: client_sent_all(client); break;
     case READER_BLOCKED:
@@ -514,8 +515,8 @@ void client_stop(struct client *client) {
     client_finish(client, CLOSE_STOPPING);
 }
 
-// listen_write
-static int client_say(struct buf *out, const struct listen_thing *thing) {
+// subscriber_write
+static int client_say(struct buf *out, const struct subscriber_thing *thing) {
     const struct client *client = thing->context;
     return hub_say(client != NULL ? client->shard->hub : NULL, out, thing);
 }
@@ -529,7 +530,7 @@ static void client_has_words(void *context) {
 // the first activity.
 static void client_listen(struct client *client) {
     struct shard *shard = client->shard;
-    struct listen_ask ask = {
+    struct subscriber_ask ask = {
         .since = str_of(client->since), .write = client_say, .more = client_has_words, .context = client};
     uint64_t count, sequence;
     reel_pos pos;
@@ -543,7 +544,7 @@ static void client_listen(struct client *client) {
     if (client->goes_on) {
         if (!client->in_rooms ||
             room_listener_open(&shard->rooms, &ask, &client->account, client->as_of) != NULL)
-            client->listen = listen_begin(&shard->listeners, &ask, &pos, client_lane(client));
+            client->listen = subscriber_begin(&shard->listeners, &ask, &pos, client_lane(client));
         client->reader.listen = client->listen;
         free(client->since); // idle connections hold nothing
         client->since = NULL;

@@ -32,6 +32,6 @@ void client_flush(struct client *client, reel_pos head, reel_pos tail);
 void client_close(struct client *client, enum close_reason reason);
 struct buf *client_lane(struct client *client); // for a line to it alone, which goes out in this turn
 
-// In client_say.c, as session_ops have them; `context` is the client.
+// In client_publish.c, as session_ops have them; `context` is the client.
 bool client_publish(void *context, const struct message *message, struct str user);
 bool client_take_back(void *context, const struct message *message, struct str user);

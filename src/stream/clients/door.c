@@ -14,7 +14,7 @@
 struct door {
     struct hub *hub;
     struct shard *shards; // hub->shard_count of them
-    struct visitors *visitors;
+    struct conn_limits *visitors;
     const struct stream_settings *settings;
     struct listener *listeners[SETTINGS_MAX_LISTEN]; // settings->listen_count of them; NULL: shut
     struct address addresses[SETTINGS_MAX_LISTEN];
@@ -40,7 +40,7 @@ static void door_turn_away(struct door *door, int fd, const struct address *from
 
 static void on_accepted(void *context, int fd, const struct address *from) {
     struct door *door = context;
-    const char *why = visitors_enter(door->visitors, from);
+    const char *why = conn_limits_enter(door->visitors, from);
     if (why != NULL) {
         door_turn_away(door, fd, from, why);
         return;
@@ -48,7 +48,7 @@ static void on_accepted(void *context, int fd, const struct address *from) {
     struct shard *shard = &door->shards[door->next_shard++ % door->hub->shard_count];
     struct client *client = client_new(fd, from, shard);
     if (client == NULL) {
-        visitors_leave(door->visitors, from);
+        conn_limits_leave(door->visitors, from);
         door_turn_away(door, fd, from, "the server is out of memory");
         return;
     }
@@ -63,7 +63,7 @@ void door_client_gone(struct mail *mail, void *context) {
 }
 
 void door_link_gone(struct door *door, const struct address *from) {
-    visitors_leave(door->visitors, from);
+    conn_limits_leave(door->visitors, from);
     for (size_t i = 0; i < door->count; i++) // a descriptor is free
         if (door->listeners[i] != NULL) listener_retry(door->listeners[i]);
 }
@@ -92,7 +92,7 @@ static int door_listen(struct door *door, struct loop *loop, struct err *err) {
     return 0;
 }
 
-struct door *door_open(struct loop *loop, struct hub *hub, struct shard *shards, struct visitors *visitors,
+struct door *door_open(struct loop *loop, struct hub *hub, struct shard *shards, struct conn_limits *visitors,
                        const struct stream_settings *settings, struct err *err) {
     struct door *door = calloc(1, sizeof *door);
     if (door == NULL) {

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "net/sock.h"
-#include "serve/visitors.h"
+#include "serve/conn_limits.h"
 #include "stream/hub.h"
 #include "stream/settings.h"
 
@@ -10,7 +10,7 @@ struct door;
 struct shard;
 
 // Gives what comes to hub->shard_count `shards`, in turn. `settings` stays the caller's and may change between calls.
-struct door *door_open(struct loop *loop, struct hub *hub, struct shard *shards, struct visitors *visitors,
+struct door *door_open(struct loop *loop, struct hub *hub, struct shard *shards, struct conn_limits *visitors,
                        const struct stream_settings *settings, struct err *err);
 void door_shut(struct door *door);                                                 // stops listening
 void door_close(struct door *door);                                                // NULL is fine

@@ -2,8 +2,8 @@
 #include "stream/clients/shard.h"
 
 #include "base/clock.h"
+#include "base/liveness.h"
 #include "base/log.h"
-#include "base/pulse.h"
 #include "net/sock.h"
 #include "stream/clients/client.h"
 
@@ -193,7 +193,7 @@ static void shard_flush(struct shard *shard) {
     shard_flush_touched(shard, head, tail);
     shard_find_lapped(shard, tail);
     listeners_leave(&shard->listeners);
-    if (shard->look_ms == 0) shard->look_ms = loop_now(shard->loop) + PULSE_LOOK_MS;
+    if (shard->look_ms == 0) shard->look_ms = loop_now(shard->loop) + LIVENESS_LOOK_MS;
 }
 
 // Who was sent something and does not acknowledge it has vanished. Who reads later is left alone: the ring is its limit.
@@ -204,9 +204,9 @@ static void shard_look(struct shard *shard) {
     shard->look_ms = 0;
     DL_FOREACH2(shard->all, client, all_next) {
         int fd = sock_fd(client->sock);
-        if (!pulse_owes(fd)) continue;
-        shard->look_ms = now + PULSE_LOOK_MS;
-        if (pulse_gone(fd, PULSE_GONE_MS)) shard_doom(shard, client, CLOSE_GONE);
+        if (!liveness_owes(fd)) continue;
+        shard->look_ms = now + LIVENESS_LOOK_MS;
+        if (liveness_gone(fd, LIVENESS_GONE_MS)) shard_doom(shard, client, CLOSE_GONE);
     }
 }
 

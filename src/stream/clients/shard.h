@@ -5,8 +5,8 @@
 #include "base/timing.h"
 #include "serve/workers.h"
 #include "stream/clients/former.h"
-#include "stream/clients/listen.h"
 #include "stream/clients/session.h"
+#include "stream/clients/subscriber.h"
 #include "stream/clients/veil.h"
 #include "stream/hub.h"
 #include "stream/ring/reader.h"
@@ -58,7 +58,7 @@ struct client {
     bool silenced;              // it may not say what it has said, and cannot be told so but by the end
     uint32_t said;              // activities, to rooms and to all, that were taken or refused
     char *since;                // where it goes on; NULL: from now on
-    struct listen *listen;      // it hears with cursors
+    struct subscriber *listen;  // it hears with cursors
     bool touched, doomed;       // in the shard's lists of that name
     bool waits_for_reel;        // in the shard's list of stalled clients
     bool resting;               // has said more than its share: not read until that is paid
@@ -86,7 +86,7 @@ struct shard {
     struct loop *loop;
     struct mailbox *mailbox;
     struct timer *timer;
-    struct pipe *pipes; // of links that members have opened
+    struct tls_tunnel *pipes; // of links that members have opened
     struct parser *parser;
     struct buf frame;                // scratch: the frame being encoded
     char *input;                     // SHARD_INPUT bytes
@@ -119,7 +119,7 @@ struct shard {
     struct hub_shard seen; // by the others, who write to it: apart from what only this thread needs
 };
 
-// In shard_say.c. Stamps what is said with the user and appends it to the reel, or to that of rooms; the turn that we are in sends it. It
+// In shard_publish.c. Stamps what is said with the user and appends it to the reel, or to that of rooms; the turn that we are in sends it. It
 // costs its length, and a little, for each who hears it: who says it has paid by *paid_us, at publish_limit. SAID_BUSY: in the next turn,
 // for the reel is busy, or an account has changed and its session is to end first, or it may answer what is not here yet.
 enum said shard_publish(struct shard *shard, const struct speaker *speaker, const struct message *message);

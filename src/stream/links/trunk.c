@@ -7,9 +7,9 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "net/sock.h"
-#include "stream/links/adoption.h"
-#include "stream/links/ident.h"
-#include "stream/links/members.h"
+#include "stream/links/cluster_links.h"
+#include "stream/links/handoff.h"
+#include "stream/links/server_id.h"
 #include "wire/activity.h"
 
 #include <assert.h>
@@ -102,7 +102,7 @@ static void on_dialled(void *context, int fd, const struct address *to, const ch
     char host[ADDRESS_TEXT_SIZE];
     if (fd >= 0 && trunk->to_member) {
         address_format_host(to, host);
-        fd = members_seal(stream, fd, host, &err);
+        fd = cluster_links_seal(stream, fd, host, &err);
         why = err.text;
     }
     if (fd < 0) {
@@ -155,7 +155,7 @@ void trunk_up(void *context, uint32_t link, bool herald) {
     if (cable->up) return; // it has turned out to be Herald
     cable->up = true;
     cable->way.link = link;
-    if (herald && !stream->linked) ident_linked(stream->directory);
+    if (herald && !stream->linked) server_id_linked(stream->directory);
     stream->linked |= herald;
     cable->way.cursor = reel_head(stream->hub.reel);
     cable->end = UINT64_MAX;
@@ -171,7 +171,7 @@ void trunk_wait(void *context, uint32_t link) {
     cable->rooms.way.link = link;
 }
 
-void trunk_resume(void *context, uint32_t link, const struct heard_list *theirs) {
+void trunk_resume(void *context, uint32_t link, const struct watermarks_list *theirs) {
     struct stream *stream = context;
     struct trunk *trunk = stream->trunk;
     struct reel *reel = stream->hub.reel;
@@ -180,8 +180,8 @@ void trunk_resume(void *context, uint32_t link, const struct heard_list *theirs)
     // A quarter of the ring is left free, or what it begins with would be gone before it is sent.
     reel_pos tail = reel_enter(reel, REEL_CORE, stream->settings.reel_segments / 4);
     // Nothing of the reel has gone out yet that counts, so what is told first may go by the lane.
-    int rc =
-        way_begin(&cable->way, reel, &stream->hub.known.losses, &stream->node, theirs, tail, &cable->lane);
+    int rc = link_output_begin(&cable->way, reel, &stream->hub.known.losses, &stream->node, theirs, tail,
+                               &cable->lane);
     reel_leave(reel, REEL_CORE);
     if (rc != 0) cable->choked = true;
     cable->end = UINT64_MAX;
@@ -215,7 +215,7 @@ void trunk_note(struct trunk *trunk) {
 int trunk_remember(struct trunk *trunk, uint64_t ended) {
     struct stream *stream = trunk->stream;
     struct known *known = &stream->hub.known;
-    if (way_remember(stream->hub.reel, &known->losses, &stream->node, ended) != 0) return -1;
+    if (link_output_remember(stream->hub.reel, &known->losses, &stream->node, ended) != 0) return -1;
     trunk->named = node_origins(&stream->node);
     trunk->segment = reel_head(stream->hub.reel) >> 32;
     return known_remember(known, &stream->node);
@@ -351,7 +351,7 @@ static void cable_ready(void *context, unsigned events) {
 }
 
 // A member's certificate says more than the server secret does, which each may have of its own.
-static bool is_welcome(struct stream *stream, const struct adoption *adoption, struct message *message) {
+static bool is_welcome(struct stream *stream, const struct handoff *adoption, struct message *message) {
     if (!adoption->member) return true;
     if (message->command == COMMAND_AUTHENTICATE) message->secret = str_of(stream->settings.tree.secret);
     return message->command == COMMAND_AUTHENTICATE &&
@@ -362,7 +362,7 @@ static bool is_welcome(struct stream *stream, const struct adoption *adoption, s
 void trunk_adopt(struct mail *mail, void *context) {
     struct stream *stream = context;
     struct trunk *trunk = stream->trunk;
-    struct adoption *adoption = (struct adoption *)mail;
+    struct handoff *adoption = (struct handoff *)mail;
     struct message message;
     struct err err;
     struct cable *cable = NULL;
@@ -372,7 +372,7 @@ void trunk_adopt(struct mail *mail, void *context) {
     if (cable == NULL) {
         parser_forget(trunk->parser);
         if (!adoption->member) door_link_gone(stream->door, &adoption->from);
-        adoption_free(adoption);
+        handoff_free(adoption);
         return;
     }
     adoption->fd = -1;
@@ -385,7 +385,7 @@ void trunk_adopt(struct mail *mail, void *context) {
     address_format(&adoption->from, from);
     node_linked_in(&stream->node, cable->id, from, &message, loop_now(stream->loop));
     parser_forget(trunk->parser);
-    adoption_free(adoption);
+    handoff_free(adoption);
     cable_take(cable, (struct str){0});
 }
 

@@ -19,8 +19,9 @@ struct trunk;
 #define TRUNK_LANE_MAX (8u << 20) // bytes of announces and lock messages that a link may leave unread
 
 struct trunk *trunk_open(struct stream *stream, struct err *err);
-int trunk_remember(struct trunk *trunk, uint64_t ended); // what is in the reel at the start (way_remember)
-void trunk_turn(struct trunk *trunk);                    // once in every turn of the core loop
+int trunk_remember(struct trunk *trunk,
+                   uint64_t ended);     // what is in the reel at the start (link_output_remember)
+void trunk_turn(struct trunk *trunk);   // once in every turn of the core loop
 void trunk_note(struct trunk *trunk);   // with the reel: what we have heard. Once a segment, and at the end
 void trunk_finish(struct trunk *trunk); // closes all links in good order
 uint64_t trunk_deadline(const struct trunk *trunk); // of the next turn that it needs; UINT64_MAX: none
@@ -34,7 +35,7 @@ void trunk_send(void *context, uint32_t link, struct str line);
 void trunk_hold(void *context, uint32_t link, bool held);
 void trunk_up(void *context, uint32_t link, bool herald);
 void trunk_wait(void *context, uint32_t link);
-void trunk_resume(void *context, uint32_t link, const struct heard_list *theirs);
+void trunk_resume(void *context, uint32_t link, const struct watermarks_list *theirs);
 void trunk_lose(void *context, uint32_t link, uint32_t origin, uint64_t after, uint64_t until, bool quietly);
 void trunk_cut(void *context, uint32_t link, const char *why);
 void trunk_dial(void *context, const struct settings_target *target);

@@ -1,4 +1,4 @@
-// Sending on a link. What comes next for it is gathered from the reel (way.h) and goes out in one call. When the socket takes only
+// Sending on a link. What comes next for it is gathered from the reel (link_output.h) and goes out in one call. When the socket takes only
 // a part, what is left of the frame that was cut is copied into `rest`, so that the cursor always stands between frames. Words for rooms
 // follow when all is sent that was public before them.
 #include "stream/links/trunk_private.h"
@@ -7,12 +7,13 @@
 struct source {
     const struct reel *reel;
     const struct losses *losses;
-    struct way_words words;
+    struct link_output_words words;
     struct batch *batch;
     reel_pos head;
 };
 
-static enum reader_result batch_send(const struct batch *batch, struct cable *cable, struct way *way) {
+static enum reader_result batch_send(const struct batch *batch, struct cable *cable,
+                                     struct link_output *way) {
     struct str rest = buf_str(&batch->bytes);
     enum sent sent = send_bytes(sock_fd(cable->sock), &rest);
     bool begun = rest.len < batch->bytes.len;
@@ -20,17 +21,17 @@ static enum reader_result batch_send(const struct batch *batch, struct cable *ca
     return (enum reader_result)sent;
 }
 
-static enum reader_result way_flush(struct cable *cable, struct way *way, const struct source *from) {
+static enum reader_result way_flush(struct cable *cable, struct link_output *way, const struct source *from) {
     struct batch *batch = from->batch;
-    while (way_more(way, from->losses, from->head)) {
+    while (link_output_more(way, from->losses, from->head)) {
         if (!batch_serves(batch, way, from->head) &&
             batch_fill(batch, way, from->reel, from->losses, &from->words, from->head) != 0) {
             batch->head = 0; // it serves nobody
             return READER_GONE;
         }
         if (batch->count == 0) { // nothing but what it has
-            struct way before = *way;
-            way_go(way, batch->next, batch->next_loss);
+            struct link_output before = *way;
+            link_output_go(way, batch->next, batch->next_loss);
             if (way->cursor == before.cursor && way->loss == before.loss) break;
             continue;
         }
@@ -42,10 +43,10 @@ static enum reader_result way_flush(struct cable *cable, struct way *way, const 
 
 static enum reader_result cable_flush_reel(struct cable *cable, reel_pos head) {
     struct stream *stream = cable->trunk->stream;
-    struct source from = {stream->hub.reel, &stream->hub.known.losses, way_link_words(&stream->node),
+    struct source from = {stream->hub.reel, &stream->hub.known.losses, link_output_link_words(&stream->node),
                           &cable->trunk->batch, head};
     enum reader_result result = way_flush(cable, &cable->way, &from);
-    if (result == READER_DONE) way_settle(&cable->way, &stream->node.heard, head);
+    if (result == READER_DONE) link_output_settle(&cable->way, &stream->node.heard, head);
     return result;
 }
 

@@ -1,7 +1,7 @@
 // Shared by trunk.c and trunk_flush.c.
 #pragma once
 
-#include "stream/links/way.h"
+#include "stream/links/link_output.h"
 #include "stream/rooms/rooms_link.h"
 #include "stream/stream_private.h"
 
@@ -20,7 +20,7 @@ struct cable {
     bool finishing;            // the node has forgotten it; closes once all is sent
     bool shut;                 // our side is closed
     enum reader_result result; // of this turn's flush
-    struct way way;
+    struct link_output way;
     reel_pos end;   // hears the reel up to here; UINT64_MAX: for ever
     bool has_rooms; // a member's that resumes
     bool parts;     // we stop: what was said in rooms goes out to its end, too

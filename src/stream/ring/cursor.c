@@ -118,24 +118,24 @@ void cursor_drop(struct cursor *cursor, const struct cursor_run *run) {
 }
 
 // A list that has gone back names runs of which nothing is heard yet; nor are those before them, then.
-uint32_t cursor_floor(const struct heard *heard) {
-    for (unsigned i = HEARD_RUNS; i-- > 0;)
+uint32_t cursor_floor(const struct watermarks *heard) {
+    for (unsigned i = WATERMARKS_RUNS; i-- > 0;)
         if ((uint32_t)heard->last[i] == 0) return 0;
-    return (uint32_t)(heard->last[HEARD_RUNS - 1] >> 32);
+    return (uint32_t)(heard->last[WATERMARKS_RUNS - 1] >> 32);
 }
 
-int cursor_take_floor(struct cursor *cursor, uint64_t tag, const struct heard *ours,
-                      struct heard_list *theirs, uint32_t origin) {
+int cursor_take_floor(struct cursor *cursor, uint64_t tag, const struct watermarks *ours,
+                      struct watermarks_list *theirs, uint32_t origin) {
     const struct cursor_run *floor = cursor_find(cursor, tag);
-    struct heard *heard = floor != NULL ? heard_at(theirs, origin) : NULL;
+    struct watermarks *heard = floor != NULL ? watermarks_at(theirs, origin) : NULL;
     int below = 0;
     if (heard == NULL) return floor != NULL ? -1 : 0;
-    for (unsigned i = 0; i < HEARD_RUNS && ours->last[i] != 0; i++) {
+    for (unsigned i = 0; i < WATERMARKS_RUNS && ours->last[i] != 0; i++) {
         if (ours->last[i] >> 32 >= floor->place) continue;
-        heard_raise(heard, ours->last[i]);
+        watermarks_raise(heard, ours->last[i]);
         below = 1;
     }
-    if (ours->last[HEARD_RUNS - 2] >> 32 >= floor->place) cursor_drop(cursor, floor);
+    if (ours->last[WATERMARKS_RUNS - 2] >> 32 >= floor->place) cursor_drop(cursor, floor);
     return below;
 }
 

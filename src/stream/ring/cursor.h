@@ -1,7 +1,7 @@
 // A cursor: all that a client has heard, as text that it keeps. It says nothing of a server or of the client, so it holds at every
 // server, and after every restart.
 //
-//   AQjTq1lYEhgv…    base64url of   1, then for each run of a server (tree/heard.h) 5 bytes that stand for it and its last place
+//   AQjTq1lYEhgv…    base64url of   1, then for each run of a server (tree/watermarks.h) 5 bytes that stand for it and its last place
 //                                   as a varint, then 2 bytes that show whether it was damaged
 //   AQjTq1lYEhgv….x  what stands behind a dot is of rooms (rooms_walk.h); to who has not asked for them it is given back as it came
 //
@@ -13,7 +13,7 @@
 #pragma once
 
 #include "base/buf.h"
-#include "tree/heard.h"
+#include "tree/watermarks.h"
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -39,12 +39,12 @@ void cursor_free(struct cursor *cursor);
 const struct cursor_run *cursor_find(const struct cursor *cursor, uint64_t tag); // NULL: it is not in it
 void cursor_drop(struct cursor *cursor, const struct cursor_run *run);           // one of its own
 
-uint32_t cursor_floor(const struct heard *heard); // 0: it has none
+uint32_t cursor_floor(const struct watermarks *heard); // 0: it has none
 // Those runs of `ours` that lie below the floor of this tag become heard in `theirs`. The floor leaves the cursor once `ours` has three
 // runs from there on: the fourth may be this server's present one, which is an origin of its own.
 // 1: there were such runs; 0; -1: memory is out.
-int cursor_take_floor(struct cursor *cursor, uint64_t tag, const struct heard *ours,
-                      struct heard_list *theirs, uint32_t origin);
+int cursor_take_floor(struct cursor *cursor, uint64_t tag, const struct watermarks *ours,
+                      struct watermarks_list *theirs, uint32_t origin);
 
 // Writing one: begun, then each run, then ended, which appends it to `text`. -1: memory is out. What there is no room for is left
 // out: it counts as never heard.

@@ -16,14 +16,14 @@ int known_open(struct known *known, const char *id) {
 void known_close(struct known *known) {
     if (known->names == NULL) return;
     pthread_mutex_destroy(&known->lock);
-    heard_fini(&known->heard);
+    watermarks_fini(&known->heard);
     free(known->names);
     known->names = NULL;
 }
 
 // Makes room and gives it its name. The lock is held.
-static struct heard *place_of(struct known *known, uint32_t origin, const char *name) {
-    struct heard *heard = heard_at(&known->heard, origin);
+static struct watermarks *place_of(struct known *known, uint32_t origin, const char *name) {
+    struct watermarks *heard = watermarks_at(&known->heard, origin);
     if (atomic_load_explicit(&known->names[origin], memory_order_relaxed) == NULL)
         atomic_store_explicit(&known->names[origin], name, memory_order_release);
     return heard;
@@ -31,7 +31,7 @@ static struct heard *place_of(struct known *known, uint32_t origin, const char *
 
 int known_meet(struct known *known, uint32_t origin, const char *name) {
     pthread_mutex_lock(&known->lock);
-    const struct heard *heard = heard_at(&known->heard, origin);
+    const struct watermarks *heard = watermarks_at(&known->heard, origin);
     if (heard != NULL) (void)place_of(known, origin, name);
     pthread_mutex_unlock(&known->lock);
     return heard != NULL ? 0 : -1;
@@ -41,24 +41,24 @@ int known_remember(struct known *known, const struct node *node) {
     for (uint32_t origin = 1; origin <= node_origins(node); origin++)
         if (place_of(known, origin, node_origin(node, origin).ptr) == NULL) return -1;
     atomic_store(&known->lost, known->losses.count);
-    return heard_copy(&node->heard, &known->heard);
+    return watermarks_copy(&node->heard, &known->heard);
 }
 
 int known_publish(struct known *known, struct reel *reel, const struct reel_frame *frame, const char *name,
                   enum reel_result *result) {
     pthread_mutex_lock(&known->lock);
-    struct heard *heard = place_of(known, frame->origin, name);
+    struct watermarks *heard = place_of(known, frame->origin, name);
     if (heard != NULL) *result = reel_append(reel, frame);
     if (heard != NULL && *result == REEL_OK && frame->origin != NODE_OURS)
-        heard_raise(heard, frame->sequence);
+        watermarks_raise(heard, frame->sequence);
     pthread_mutex_unlock(&known->lock);
     return heard != NULL ? 0 : -1;
 }
 
 void known_lose(struct known *known, const struct loss *loss, const char *name) {
     pthread_mutex_lock(&known->lock);
-    struct heard *heard = place_of(known, loss->origin, name);
-    if (heard != NULL) heard_raise(heard, loss->until);
+    struct watermarks *heard = place_of(known, loss->origin, name);
+    if (heard != NULL) watermarks_raise(heard, loss->until);
     losses_note(&known->losses, loss);
     atomic_store_explicit(&known->lost, known->losses.count, memory_order_release);
     pthread_mutex_unlock(&known->lock);
@@ -95,17 +95,17 @@ void known_losses(struct known *known, struct losses *losses) {
     pthread_mutex_unlock(&known->lock);
 }
 
-int known_here(struct known *known, struct reel *reel, struct heard_list *heard, struct losses *losses,
+int known_here(struct known *known, struct reel *reel, struct watermarks_list *heard, struct losses *losses,
                reel_pos *head) {
     uint64_t count, number;
     pthread_mutex_lock(&known->lock);
-    int rc = heard_copy(&known->heard, heard);
+    int rc = watermarks_copy(&known->heard, heard);
     copy_losses(known, losses);
     *head = reel_here(reel, &count, &number);
     pthread_mutex_unlock(&known->lock);
-    struct heard *ours = rc == 0 ? heard_at(heard, NODE_OURS) : NULL;
+    struct watermarks *ours = rc == 0 ? watermarks_at(heard, NODE_OURS) : NULL;
     if (ours == NULL) return -1;
-    heard_raise(ours, number);
+    watermarks_raise(ours, number);
     if (ours->last[0] == 0) ours->last[0] = number; // a run in which nothing was said yet has its name, too
     return 0;
 }

@@ -5,16 +5,16 @@
 // (reel_here).
 #pragma once
 
-#include "stream/links/way.h"
+#include "stream/links/link_output.h"
 #include "stream/ring/reel.h"
-#include "tree/heard.h"
+#include "tree/watermarks.h"
 
 #include <pthread.h>
 #include <stdatomic.h>
 
 struct known {
     pthread_mutex_t lock; // held for one append, or one copy; never in I/O
-    struct heard_list heard;
+    struct watermarks_list heard;
     struct losses losses;
     atomic_uint_fast64_t lost; // losses.count
     // By origin, and NODE_OURS is ourselves. It only grows and never moves: whoever has found an origin in the reel reads its name
@@ -25,7 +25,7 @@ struct known {
 
 int known_open(struct known *known, const char *id); // ours; -1: memory is out
 void known_close(struct known *known);               // zeroed is fine
-// At the start: what the node remembers (way_remember). -1: memory is out.
+// At the start: what the node remembers (link_output_remember). -1: memory is out.
 int known_remember(struct known *known, const struct node *node);
 
 // On the core thread: an origin gets its name, which lives as long as `known`. -1: memory is out.
@@ -46,6 +46,6 @@ struct str known_name(const struct known *known,
                       uint32_t origin); // of one that was found in the reel, or in a copy
 // As of one moment: the head, which is returned, with what was heard and said up to there, and the losses. What `heard` and `losses`
 // had before must be an earlier copy, or nothing. -1: memory is out.
-int known_here(struct known *known, struct reel *reel, struct heard_list *heard, struct losses *losses,
+int known_here(struct known *known, struct reel *reel, struct watermarks_list *heard, struct losses *losses,
                reel_pos *head);
 void known_losses(struct known *known, struct losses *losses); // the latest losses alone

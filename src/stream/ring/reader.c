@@ -43,7 +43,7 @@ static bool past_end(const struct reader *reader) {
 
 // What was sent last was no frame to its end: nothing may come between.
 static bool is_cut(const struct reader *reader) {
-    return reader->listen != NULL && listen_is_cut(reader->listen);
+    return reader->listen != NULL && subscriber_is_cut(reader->listen);
 }
 
 static bool lane_next(const struct reader *reader) {
@@ -57,7 +57,7 @@ static struct reader_run lane_run(const struct reader *reader) {
 
 // With cursors. What it has heard elsewhere is passed over: then the lane may be next.
 static struct reader_run listen_run(struct reader *reader, reel_pos end) {
-    struct reader_run run = {.bytes = listen_next(reader->listen, &reader->cursor, end)};
+    struct reader_run run = {.bytes = subscriber_next(reader->listen, &reader->cursor, end)};
     return run.bytes.len == 0 && lane_next(reader) ? lane_run(reader) : run;
 }
 
@@ -83,7 +83,7 @@ void reader_sent(struct reader *reader, const struct reader_run *run, size_t len
     if (run->lane)
         lane_sent(reader, len);
     else if (reader->listen != NULL)
-        listen_sent(reader->listen, &reader->cursor, len);
+        subscriber_sent(reader->listen, &reader->cursor, len);
     else
         reader->cursor += (reel_pos)len;
 }

@@ -10,7 +10,7 @@
 #pragma once
 
 #include "net/send.h"
-#include "stream/clients/listen.h"
+#include "stream/clients/subscriber.h"
 #include "stream/ring/reel.h"
 
 #include <stdbool.h>
@@ -22,9 +22,9 @@ struct reader {
     reel_pos end;     // stop here (reader_finish); UINT64_MAX: never
     reel_pos lane_at; // where the lane is inserted, when it is not empty
     struct buf lane;
-    bool lane_cut;         // a part of it is sent: words for rooms that come meanwhile wait for the rest
-    bool listening;        // hears the reel at all
-    struct listen *listen; // with cursors (listen.h); the owner's. NULL: hears the frames as they are
+    bool lane_cut;             // a part of it is sent: words for rooms that come meanwhile wait for the rest
+    bool listening;            // hears the reel at all
+    struct subscriber *listen; // with cursors (subscriber.h); the owner's. NULL: hears the frames as they are
 };
 
 void reader_init(struct reader *reader);

@@ -27,7 +27,7 @@
 
 #include "base/err.h"
 #include "base/text.h"
-#include "tree/heard.h"
+#include "tree/watermarks.h"
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -63,9 +63,9 @@ uint64_t reel_noted(const struct reel *reel, unsigned which);
 // that origin. On one thread.
 void reel_name_next(struct reel *reel, struct str id);
 // And what was heard of each, for when its frames have left the reel. Once a segment, at least.
-void reel_note_heard(struct reel *reel, const struct heard_list *heard);
+void reel_note_heard(struct reel *reel, const struct watermarks_list *heard);
 // As they lie there at the start. False: there is no such origin. *last is empty when it is damaged.
-bool reel_was_heard(const struct reel *reel, uint32_t origin, struct str *id, struct heard *last);
+bool reel_was_heard(const struct reel *reel, uint32_t origin, struct str *id, struct watermarks *last);
 
 void reel_go_on(struct reel *reel,
                 uint64_t sequence); // before any append: that of the first local frame, else 1

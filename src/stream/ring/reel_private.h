@@ -1,4 +1,4 @@
-// Shared by reel.c and reel_keep.c.
+// Shared by reel.c and reel_file.c.
 #pragma once
 
 #include "stream/ring/reel.h"
@@ -85,7 +85,7 @@ static inline uint64_t least_serial(const struct reel *reel, uint64_t serial, un
     return beyond > reel->segment_count + reel->first ? beyond - reel->segment_count : reel->first;
 }
 
-// --- reel_keep.c -------------------------------------------------------------------------------------------
+// --- reel_file.c -------------------------------------------------------------------------------------------
 
 uint64_t keep_hash(struct str bytes);
 // Of a frame's entry at `pos`, whose bytes have that hash.

@@ -91,13 +91,13 @@ int rooms_origin(struct rooms *rooms, struct str id, uint64_t number, uint32_t *
 
 // With what we have said: at the next start that is of an earlier run, and its frames may have left the reel before anybody had them.
 static void note_heard(struct rooms *rooms) {
-    struct heard_list heard = {0};
+    struct watermarks_list heard = {0};
     reel_pos head;
     if (known_here(&rooms->known, rooms->reel, &heard, &rooms->known.losses, &head) == 0) {
-        heard_raise(&heard.of[REEL_OURSELVES], heard.of[NODE_OURS].last[0]);
+        watermarks_raise(&heard.of[REEL_OURSELVES], heard.of[NODE_OURS].last[0]);
         reel_note_heard(rooms->reel, &heard);
     }
-    heard_fini(&heard);
+    watermarks_fini(&heard);
 }
 
 void rooms_turn(struct rooms *rooms) {
@@ -124,11 +124,11 @@ static uint64_t highest_kept(struct rooms *rooms, uint64_t clock) {
 static int remember(struct rooms *rooms, const char *own) {
     struct known *known = &rooms->known;
     struct str id;
-    struct heard last;
+    struct watermarks last;
     if (known_open(known, own) != 0 || origin_add(rooms, str_of(own)) != 0) return -1;
     while (reel_was_heard(rooms->reel, rooms->origins + 1, &id, &last))
         if (origin_add(rooms, id) != 0) return -1;
-    if (way_recall(rooms->reel, &known->losses, &known->heard, 0) != 0) return -1;
+    if (link_output_recall(rooms->reel, &known->losses, &known->heard, 0) != 0) return -1;
     atomic_store(&known->lost, known->losses.count);
     return 0;
 }

@@ -90,7 +90,7 @@ struct rooms_now {
     reel_pos head, floor;
     uint64_t generation, name, highest;
     unsigned emptied;
-    struct heard_list heard; // up to the head
+    struct watermarks_list heard; // up to the head
     struct losses losses;
 };
 // 1: it has become that of now; 0: it was; -1: memory is out.

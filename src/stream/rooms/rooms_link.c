@@ -6,18 +6,18 @@
 #include <stdlib.h>
 
 void rooms_link_fini(struct rooms_link *link) {
-    heard_fini(&link->theirs);
+    watermarks_fini(&link->theirs);
 }
 
 // --- lists -------------------------------------------------------------------------------------------------
 
-static int say_list(struct rooms *rooms, const struct heard_list *ours, struct buf *lane) {
-    struct message_run *runs = calloc(ours->count * (size_t)HEARD_RUNS + 1, sizeof *runs);
+static int say_list(struct rooms *rooms, const struct watermarks_list *ours, struct buf *lane) {
+    struct message_run *runs = calloc(ours->count * (size_t)WATERMARKS_RUNS + 1, sizeof *runs);
     size_t count = 0, said = 0, taken = 0;
     int rc = 0;
     if (runs == NULL) return -1;
     for (uint32_t origin = 0; origin < ours->count; origin++)
-        for (unsigned i = HEARD_RUNS; i-- > 0;)
+        for (unsigned i = WATERMARKS_RUNS; i-- > 0;)
             if ((uint32_t)ours->of[origin].last[i] != 0)
                 runs[count++] =
                     (struct message_run){known_name(&rooms->known, origin), ours->of[origin].last[i]};
@@ -36,17 +36,17 @@ static int say_lost(struct rooms *rooms, uint32_t origin, uint64_t until, uint64
     return room_write_runs(out, str_of(rooms->generation.text), false, clock, &run, 1, &taken);
 }
 
-// As way_begin. A quarter of the ring is left free, or what it begins with would be gone before it is sent.
-static int begin(struct rooms_link *link, struct rooms *rooms, const struct heard_list *ours, reel_pos head,
-                 reel_pos tail, struct buf *lane) {
+// As link_output_begin. A quarter of the ring is left free, or what it begins with would be gone before it is sent.
+static int begin(struct rooms_link *link, struct rooms *rooms, const struct watermarks_list *ours,
+                 reel_pos head, reel_pos tail, struct buf *lane) {
     struct lacks lacks;
     uint32_t at = 0, origin;
     uint64_t until;
     int rc = 0;
     if (lacks_begin(&lacks, ours, &link->theirs) != 0) return -1;
-    link->way = (struct way){.link = link->way.link, .resumes = true, .lists = &link->theirs};
-    way_back(&link->way, rooms->reel, &rooms->known.losses, head, tail > rooms->floor ? tail : rooms->floor,
-             &lacks);
+    link->way = (struct link_output){.link = link->way.link, .resumes = true, .lists = &link->theirs};
+    link_output_back(&link->way, rooms->reel, &rooms->known.losses, head,
+                     tail > rooms->floor ? tail : rooms->floor, &lacks);
     while (rc == 0 && lacks_gone(&lacks, &at, &origin, &until))
         rc = say_lost(rooms, origin, until, rooms_gone_clock(rooms, tail), lane);
     lacks_end(&lacks);
@@ -59,20 +59,20 @@ int rooms_link_turn(struct rooms_link *link, struct rooms *rooms, struct buf *la
     link->emptied = atomic_load(&rooms->emptied);
     bool begins = !link->begun && link->whole && link->generation == rooms->generation.tag;
     if (link->listed && !begins) return 0;
-    struct heard_list ours = {0};
+    struct watermarks_list ours = {0};
     reel_pos head, tail = reel_enter(rooms->reel, REEL_CORE, rooms->segments / 4);
     int rc = known_here(&rooms->known, rooms->reel, &ours, &rooms->known.losses, &head);
     if (rc == 0 && !link->listed) rc = say_list(rooms, &ours, lane);
     if (rc == 0 && begins) rc = begin(link, rooms, &ours, head, tail, lane);
     reel_leave(rooms->reel, REEL_CORE);
     link->listed = true;
-    heard_fini(&ours);
+    watermarks_fini(&ours);
     return rc;
 }
 
 static enum rooms_taken hear_list(struct rooms_link *link, struct rooms *rooms,
                                   const struct message *message) {
-    if (link->whole) heard_fini(&link->theirs); // it has another generation
+    if (link->whole) watermarks_fini(&link->theirs); // it has another generation
     link->generation = generation_tag(message->rooms);
     link->whole = !message->more;
     link->begun = false;
@@ -80,21 +80,22 @@ static enum rooms_taken hear_list(struct rooms_link *link, struct rooms *rooms,
         const struct message_run *run = &message->heard.of[i];
         uint32_t origin;
         if (run->last == 0 || rooms_origin(rooms, run->id, run->last, &origin) != 0) continue;
-        struct heard *heard = heard_at(&link->theirs, origin);
+        struct watermarks *heard = watermarks_at(&link->theirs, origin);
         if (heard == NULL) return ROOMS_MEMORY;
-        heard_raise(heard, run->last);
+        watermarks_raise(heard, run->last);
     }
     return ROOMS_TAKEN;
 }
 
 // --- what goes out -----------------------------------------------------------------------------------------
 
-static int link_frame(void *context, struct buf *out, const struct way *way, const struct reel_frame *frame) {
+static int link_frame(void *context, struct buf *out, const struct link_output *way,
+                      const struct reel_frame *frame) {
     struct rooms *rooms = context;
     struct room_envelope envelope = {.name = {known_name(&rooms->known, frame->origin), frame->sequence},
                                      .at_ms = frame->at_ms};
     struct str activity = STR("{}"); // of one that was taken back the number is needed all the same
-    if (way_knows(way, frame->source, frame->origin, frame->sequence)) return 0;
+    if (link_output_knows(way, frame->source, frame->origin, frame->sequence)) return 0;
     if (!frame->gone) {
         struct str bytes = rooms_word(frame, &envelope.word);
         activity = activity_of(bytes);
@@ -104,13 +105,13 @@ static int link_frame(void *context, struct buf *out, const struct way *way, con
     return room_write_word(out, &envelope, activity) == 0 ? 1 : -1;
 }
 
-static int link_loss(void *context, struct buf *out, const struct way *way, const struct loss *loss) {
-    if (way_knows(way, loss->source, loss->origin, loss->until)) return 0;
+static int link_loss(void *context, struct buf *out, const struct link_output *way, const struct loss *loss) {
+    if (link_output_knows(way, loss->source, loss->origin, loss->until)) return 0;
     return say_lost(context, loss->origin, loss->until, loss->clock, out) == 0 ? 1 : -1;
 }
 
-struct way_words rooms_link_words(struct rooms *rooms) {
-    return (struct way_words){.frame = link_frame, .loss = link_loss, .context = rooms};
+struct link_output_words rooms_link_words(struct rooms *rooms) {
+    return (struct link_output_words){.frame = link_frame, .loss = link_loss, .context = rooms};
 }
 
 // --- what comes in -----------------------------------------------------------------------------------------
@@ -123,7 +124,7 @@ static bool is_others(struct rooms *rooms, struct str id, uint64_t number, uint3
 static void lose(const struct rooms_link *link, struct rooms *rooms, uint32_t origin, uint64_t until,
                  uint64_t clock) {
     struct loss loss = {.source = link->way.link, .origin = origin, .until = until, .clock = clock};
-    loss.after = heard_until(&rooms->known.heard.of[origin], until);
+    loss.after = watermarks_until(&rooms->known.heard.of[origin], until);
     if (loss.after < until) rooms_lose(rooms, &loss);
 }
 
@@ -144,7 +145,7 @@ static enum rooms_taken hear_word(struct rooms_link *link, struct rooms *rooms, 
     enum reel_result result;
     if (!uuid_parse(message->to, &word.group) || (uint32_t)message->sequence == 0) return ROOMS_WRONG;
     if (!is_others(rooms, message->origin, frame.sequence, &frame.origin) ||
-        heard_has(&rooms->known.heard, frame.origin, frame.sequence))
+        watermarks_has(&rooms->known.heard, frame.origin, frame.sequence))
         return ROOMS_TAKEN;
     buf_truncate(bytes, 0);
     if (buf_append(bytes, &word, sizeof word) != 0 ||

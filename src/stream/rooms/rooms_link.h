@@ -10,8 +10,8 @@
 #include "stream/rooms/rooms.h"
 
 struct rooms_link { // zeroed, and way.link set
-    struct way way;
-    struct heard_list theirs;
+    struct link_output way;
+    struct watermarks_list theirs;
     uint64_t generation; // that their list names
     bool whole;          // their list is
     bool listed, begun;  // ours is said; words go out
@@ -22,7 +22,7 @@ void rooms_link_fini(struct rooms_link *link);
 // Before each pass, outside of one: appends to `lane` what goes out before any word. -1: memory is out.
 int rooms_link_turn(struct rooms_link *link, struct rooms *rooms, struct buf *lane);
 // For batch_fill, on link->way once link->begun.
-struct way_words rooms_link_words(struct rooms *rooms);
+struct link_output_words rooms_link_words(struct rooms *rooms);
 
 // Whether it is for rooms_link_message. From who is no member it is a wrong message.
 bool message_is_of_rooms(const struct message *message);

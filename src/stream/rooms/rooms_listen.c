@@ -2,7 +2,7 @@
 #include "stream/rooms/rooms_listen.h"
 
 #include "base/clock.h"
-#include "stream/clients/listen_private.h"
+#include "stream/clients/subscriber_private.h"
 #include "wire/activity.h"
 
 #include <stdlib.h>
@@ -13,10 +13,10 @@
     ((size_t)64 * 1024) // bytes of words that wait for one listener's socket, and one word more
 
 struct room_listener {
-    struct listen_rooms hooks;
+    struct subscriber_rooms hooks;
     struct room_listeners *all;
-    struct listen *listen; // NULL: it has not been sent anything yet
-    struct person *person; // NULL: anonymous
+    struct subscriber *listen; // NULL: it has not been sent anything yet
+    struct person *person;     // NULL: anonymous
     uint64_t as_of, since_ms;
     uint64_t clock;    // of its cursors; it stays while the roll is of another generation than the reel
     struct walk *walk; // NULL: it is in step
@@ -107,34 +107,34 @@ static bool is_told_of_loss(const struct room_listener *listener, const struct w
 static int say(struct room_listener *listener, const struct walk_step *step, const struct room *room,
                struct buf *out) {
     struct room_listeners *all = listener->all;
-    struct listen *listen = listener->listen;
+    struct subscriber *listen = listener->listen;
     const struct reel_frame *frame = &step->frame;
-    struct listen_thing thing = {.kind = LISTEN_MISSED, .rooms = true};
+    struct subscriber_thing thing = {.kind = SUBSCRIBER_MISSED, .rooms = true};
     struct room_word word;
     struct message_run gone;
     if (room != NULL && frame->author == REEL_DELETES && activity_gone(rooms_word(frame, &word), &gone)) {
-        thing = (struct listen_thing){.kind = LISTEN_GONE, .origin = gone.id, .number = gone.last};
+        thing = (struct subscriber_thing){.kind = SUBSCRIBER_GONE, .origin = gone.id, .number = gone.last};
     } else if (room != NULL) {
         buf_truncate(&all->origin, 0);
         if (buf_append_str(&all->origin, known_name(&all->rooms->known, frame->origin)) != 0 ||
             buf_append_text(&all->origin, ROOM_ORIGIN) != 0)
             return -1;
-        thing = (struct listen_thing){.kind = LISTEN_ACTIVITY,
-                                      .rooms = true,
-                                      .to = str_of(room->name),
-                                      .group = &room->uuid,
-                                      .activity = activity_of(rooms_word(frame, &word)),
-                                      .at_ms = frame->at_ms,
-                                      .origin = buf_str(&all->origin),
-                                      .number = frame->sequence};
+        thing = (struct subscriber_thing){.kind = SUBSCRIBER_ACTIVITY,
+                                          .rooms = true,
+                                          .to = str_of(room->name),
+                                          .group = &room->uuid,
+                                          .activity = activity_of(rooms_word(frame, &word)),
+                                          .at_ms = frame->at_ms,
+                                          .origin = buf_str(&all->origin),
+                                          .number = frame->sequence};
     }
-    if (listen_list_go(all->listeners, listen->way.cursor, listen->way.loss) != 0) return -1;
-    return listen_say(listen, out, &thing) < 0 ? -1 : 0;
+    if (subscriber_list_go(all->listeners, listen->way.cursor, listen->way.loss) != 0) return -1;
+    return subscriber_say(listen, out, &thing) < 0 ? -1 : 0;
 }
 
-// --- what listen.c asks ------------------------------------------------------------------------------------
+// --- what subscriber.c asks ------------------------------------------------------------------------------------
 
-static int on_half(struct listen_rooms *hooks, struct str *half) {
+static int on_half(struct subscriber_rooms *hooks, struct str *half) {
     struct room_listener *listener = (struct room_listener *)hooks;
     struct room_listeners *all = listener->all;
     struct walk *walk = listener->walk != NULL ? listener->walk : &all->walk;
@@ -167,7 +167,7 @@ static int walk_alone(struct room_listener *listener, const struct walk_view *vi
     return 0;
 }
 
-static int on_more(struct listen_rooms *hooks, struct listen *listen) {
+static int on_more(struct subscriber_rooms *hooks, struct subscriber *listen) {
     struct room_listener *listener = (struct room_listener *)hooks;
     struct room_listeners *all = listener->all;
     listener->listen = listen;
@@ -190,7 +190,7 @@ static void leave_person(struct room_listener *listener) {
     listener->person = NULL;
 }
 
-static void on_end(struct listen_rooms *hooks) {
+static void on_end(struct subscriber_rooms *hooks) {
     struct room_listener *listener = (struct room_listener *)hooks;
     struct room_listeners *all = listener->all;
     leave_person(listener);
@@ -214,7 +214,7 @@ static bool is_filled(const struct room_listener *listener, const struct walk_st
 
 // Before the step: who cannot take it now will find it by itself.
 static void part_if_behind(struct room_listener *listener, const struct walk_step *step) {
-    const struct listen *listen = listener->listen;
+    const struct subscriber *listen = listener->listen;
     if (listener->walk != NULL || listener->stopped) return;
     note_due(listener);
     size_t len = pending_with(listener, step);
@@ -224,8 +224,8 @@ static void part_if_behind(struct room_listener *listener, const struct walk_ste
 
 // The line that was made for `*made` serves the next one, too, if both stand at the same place.
 static void give_line(struct room_listener *listener, const struct walk_step *step, const struct room *room,
-                      const struct listen **made) {
-    struct listen *listen = listener->listen;
+                      const struct subscriber **made) {
+    struct subscriber *listen = listener->listen;
     struct buf *line = &listener->all->line;
     if (listener->walk != NULL || listener->stopped) return;
     listener->clock = listener->all->seats.clock;
@@ -240,7 +240,7 @@ static void give_line(struct room_listener *listener, const struct walk_step *st
         }
         if (room != NULL && listen->way.lists == NULL) *made = listen;
     }
-    listen_make_room(listen);
+    subscriber_make_room(listen);
     if (buf_append_str(&listen->rest, buf_str(line)) != 0) fail(listener);
 }
 
@@ -248,7 +248,7 @@ static void give_line(struct room_listener *listener, const struct walk_step *st
 static int give_word(struct room_listeners *all, const struct walk_view *view, const struct walk_step *step) {
     const struct room *room = seats_room(&all->seats, &step->word.group);
     const struct seat *first = room != NULL ? room->seats : NULL;
-    const struct listen *made = NULL;
+    const struct subscriber *made = NULL;
     for (const struct seat *seat = first; seat != NULL; seat = seat->next)
         for (struct room_listener *one = seat->person->listeners; one != NULL && seat_hears(seat, step);
              one = one->same_next) {
@@ -264,7 +264,7 @@ static int give_word(struct room_listeners *all, const struct walk_view *view, c
 }
 
 static int give_loss(struct room_listeners *all, const struct walk_view *view, const struct walk_step *step) {
-    const struct listen *made = NULL;
+    const struct subscriber *made = NULL;
     for (struct room_listener *one = all->all; one != NULL; one = one->next)
         if (is_told_of_loss(one, step)) part_if_behind(one, step);
     if (walk_pass(&all->walk, view, step) != 0) return -1;
@@ -340,7 +340,7 @@ void room_listeners_fini(struct room_listeners *all) {
     seats_fini(&all->seats);
     walk_fini(&all->walk);
     walk_fini(&all->blank);
-    if (all->now != NULL) heard_fini(&all->now->heard);
+    if (all->now != NULL) watermarks_fini(&all->now->heard);
     free(all->now);
     all->now = NULL;
     buf_free(&all->line);
@@ -385,7 +385,7 @@ static int begin_at(struct room_listener *listener, const struct walk_view *view
     return in_none && is_ready(all) && walk->clock <= view->as_far ? walk_from_now(walk, all->now) : 0;
 }
 
-static int begin(struct room_listener *listener, const struct listen_ask *ask) {
+static int begin(struct room_listener *listener, const struct subscriber_ask *ask) {
     struct room_listeners *all = listener->all;
     struct wish wish = {.person = listener->person, .last = ask->last, .since_ms = UINT64_MAX};
     uint64_t ago_ms, now_ms = (uint64_t)clock_wall_ms();
@@ -412,7 +412,7 @@ int room_listener_as(struct room_listener *listener, const struct uuid *account,
     return 0;
 }
 
-struct room_listener *room_listener_open(struct room_listeners *all, struct listen_ask *ask,
+struct room_listener *room_listener_open(struct room_listeners *all, struct subscriber_ask *ask,
                                          const struct uuid *account, uint64_t as_of) {
     if (all->now == NULL) all->now = calloc(1, sizeof *all->now);
     if (all->now == NULL) return NULL;
@@ -432,7 +432,7 @@ struct room_listener *room_listener_open(struct room_listeners *all, struct list
     return listener;
 }
 
-struct room_listener *room_listener_of(const struct listen *listen) {
+struct room_listener *room_listener_of(const struct subscriber *listen) {
     return listen != NULL ? (struct room_listener *)listen->ask.rooms : NULL;
 }
 

@@ -1,4 +1,4 @@
-// Who hears rooms, on one shard. Each is a listener with cursors (listen.h), and hears a word when it has been sent what was public
+// Who hears rooms, on one shard. Each is a listener with cursors (subscriber.h), and hears a word when it has been sent what was public
 // before (rule 6). The shard takes each word once, and touches only who is in its group:
 //
 //   note: the head of the rooms' reel, then that of the common one ──► the shard sends what is public ──► give:
@@ -10,7 +10,7 @@
 #pragma once
 
 #include "cluster/propose.h"
-#include "stream/clients/listen.h"
+#include "stream/clients/subscriber.h"
 #include "stream/rooms/rooms_seats.h"
 #include "stream/rooms/rooms_walk.h"
 
@@ -40,15 +40,15 @@ void room_listeners_note(struct room_listeners *all);
 bool room_listeners_give(struct room_listeners *all);
 void room_listeners_ended(struct room_listeners *all, const struct ended *ended);
 
-// Before listen_begin or listen_other, which take it along as ask->rooms: listen_end ends it, and so does their failure. It goes on
+// Before subscriber_begin or subscriber_other, which take it along as ask->rooms: subscriber_end ends it, and so does their failure. It goes on
 // where ask->since says. account: nil for anonymous; it was let in at the clock `as_of`. NULL: memory is out, or the roll cannot be read.
-struct room_listener *room_listener_open(struct room_listeners *all, struct listen_ask *ask,
+struct room_listener *room_listener_open(struct room_listeners *all, struct subscriber_ask *ask,
                                          const struct uuid *account, uint64_t as_of);
 int room_listener_as(struct room_listener *listener, const struct uuid *account,
                      uint64_t as_of);                    // it has logged in once more. -1: the same
 void room_listener_stop(struct room_listener *listener); // no more words; its cursors stay where it is
 struct room_listener *
-room_listener_of(const struct listen *listen); // NULL: it has not asked for rooms, or is NULL
+room_listener_of(const struct subscriber *listen); // NULL: it has not asked for rooms, or is NULL
 
 // May it speak in a room, with the roll at `clock`? Not before this server has what it may be answering (rule 5).
 enum room_turn { ROOM_NOW, ROOM_SOON, ROOM_BEHIND };

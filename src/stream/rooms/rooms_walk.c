@@ -9,7 +9,7 @@
 #define MARK_SIZE 36               // NAME-CLOCK
 
 void walk_fini(struct walk *walk) {
-    heard_fini(&walk->heard);
+    watermarks_fini(&walk->heard);
     cursor_free(&walk->strange);
     buf_free(&walk->half);
     *walk = (struct walk){0};
@@ -19,7 +19,7 @@ int walk_copy(struct walk *walk, const struct walk *from) {
     walk_fini(walk);
     *walk = (struct walk){
         .name = from->name, .at = from->at, .scan = from->scan, .loss = from->loss, .as_far = from->as_far};
-    return heard_copy(&from->heard, &walk->heard);
+    return watermarks_copy(&from->heard, &walk->heard);
 }
 
 int walk_from_now(struct walk *walk, const struct rooms_now *now) {
@@ -31,9 +31,9 @@ int walk_from_now(struct walk *walk, const struct rooms_now *now) {
 }
 
 static int raise_to(struct walk *walk, uint32_t origin, uint64_t number) {
-    struct heard *heard = heard_at(&walk->heard, origin);
+    struct watermarks *heard = watermarks_at(&walk->heard, origin);
     if (heard == NULL) return -1;
-    heard_raise(heard, number);
+    watermarks_raise(heard, number);
     buf_truncate(&walk->half, 0);
     return 0;
 }
@@ -41,23 +41,23 @@ static int raise_to(struct walk *walk, uint32_t origin, uint64_t number) {
 int walk_anew(struct walk *walk, const struct rooms_now *now) {
     walk->name = walk->clock = 0;
     for (uint32_t origin = 0; origin < now->heard.count; origin++)
-        for (unsigned i = 0; i < HEARD_RUNS && now->heard.of[origin].last[i] != 0; i++)
+        for (unsigned i = 0; i < WATERMARKS_RUNS && now->heard.of[origin].last[i] != 0; i++)
             if (raise_to(walk, origin, now->heard.of[origin].last[i]) != 0) return -1;
     return 0;
 }
 
-bool walk_is_ahead(const struct walk *walk, const struct heard_list *of) {
+bool walk_is_ahead(const struct walk *walk, const struct watermarks_list *of) {
     uint32_t from = 0;
-    return walk->strange.count > 0 || heard_ahead(&walk->heard, of, &from);
+    return walk->strange.count > 0 || watermarks_ahead(&walk->heard, of, &from);
 }
 
 // --- as text -----------------------------------------------------------------------------------------------
 
 // Of what is strange, what this server has heard of by now. Without memory it stays strange.
 static int recognise(struct walk *walk, const struct walk_view *view) {
-    const struct heard_list *ours = &view->now->heard;
+    const struct watermarks_list *ours = &view->now->heard;
     for (uint32_t origin = 0; origin < ours->count && walk->strange.count > 0; origin++) {
-        for (unsigned i = 0; i < HEARD_RUNS && ours->of[origin].last[i] != 0; i++) {
+        for (unsigned i = 0; i < WATERMARKS_RUNS && ours->of[origin].last[i] != 0; i++) {
             uint64_t run = ours->of[origin].last[i] >> 32;
             const struct cursor_run *found =
                 cursor_find(&walk->strange, cursor_tag(known_name(&view->rooms->known, origin), run));
@@ -105,7 +105,7 @@ static int write_half(struct walk *walk, const struct known *known) {
     int rc = 0;
     for (uint32_t origin = 0; origin < walk->heard.count; origin++) {
         const uint64_t *last = walk->heard.of[origin].last;
-        for (unsigned i = 0; i < HEARD_RUNS && last[i] != 0; i++)
+        for (unsigned i = 0; i < WATERMARKS_RUNS && last[i] != 0; i++)
             rc |= add_run(&raw, cursor_tag(known_name(known, origin), last[i] >> 32), (uint32_t)last[i]);
         uint32_t floor = cursor_floor(&walk->heard.of[origin]);
         uint64_t tag = floor != 0 ? cursor_tag(known_name(known, origin), CURSOR_FLOOR) : 0;
@@ -148,24 +148,24 @@ void walk_back(struct walk *walk, const struct walk_view *view,
     }
     for (bool more = reel_frame(reel, walk->at, head, &frame); more;
          more = reel_frame_next(reel, head, &frame))
-        heard_lower(&walk->heard.of[frame.origin], frame.sequence - 1);
+        watermarks_lower(&walk->heard.of[frame.origin], frame.sequence - 1);
     walk->loss = losses_from(&view->now->losses, walk->at);
 }
 
 // To where it lacks something. What is gone is a step; `passes`: that has been told.
 static int seek(struct walk *walk, const struct walk_view *view, struct walk_step *step, bool passes) {
     const struct rooms_now *now = view->now;
-    struct heard_list had = {0};
-    struct way way = {0};
+    struct watermarks_list had = {0};
+    struct link_output way = {0};
     struct lacks lacks;
     uint32_t at = 0, origin;
     uint64_t until;
-    int rc = heard_copy(&walk->heard, &had);
+    int rc = watermarks_copy(&walk->heard, &had);
     if (rc != 0 || lacks_begin(&lacks, &now->heard, &had) != 0) {
-        heard_fini(&had);
+        watermarks_fini(&had);
         return -1;
     }
-    way_back(&way, view->rooms->reel, &now->losses, now->head, floor_of(view), &lacks);
+    link_output_back(&way, view->rooms->reel, &now->losses, now->head, floor_of(view), &lacks);
     if (!passes && walk->name != now->name) {
         *step = (struct walk_step){.kind = WALK_GONE, .word.of = WALK_EVERYBODY};
     } else if (!passes && lacks.all > 0) {
@@ -180,7 +180,7 @@ static int seek(struct walk *walk, const struct walk_view *view, struct walk_ste
         walk->loss = way.loss;
     }
     lacks_end(&lacks);
-    heard_fini(&had);
+    watermarks_fini(&had);
     return rc;
 }
 
@@ -206,7 +206,7 @@ static const struct loss *loss_next(struct walk *walk, const struct losses *loss
     for (; walk->loss < losses->count; walk->loss++) {
         const struct loss *loss = loss_at(losses, walk->loss);
         if (loss->at > walk->scan) break;
-        if (!heard_has(&walk->heard, loss->origin, loss->until)) return loss;
+        if (!watermarks_has(&walk->heard, loss->origin, loss->until)) return loss;
     }
     return NULL;
 }
@@ -215,7 +215,7 @@ static const struct loss *loss_next(struct walk *walk, const struct losses *loss
 static bool may_pass(const struct walk *walk, const struct walk_view *view, const struct walk_step *step) {
     const struct reel_frame *frame = &step->frame;
     return step->word.clock <= view->as_far &&
-           (walk->at == walk->scan || heard_has(&walk->heard, frame->origin, frame->sequence - 1));
+           (walk->at == walk->scan || watermarks_has(&walk->heard, frame->origin, frame->sequence - 1));
 }
 
 static void walk_on(struct walk *walk, const struct walk_view *view, struct walk_step *step) {
@@ -235,7 +235,7 @@ static void walk_on(struct walk *walk, const struct walk_view *view, struct walk
         if (frame->gone && atomic_load(&view->rooms->emptied) != view->now->emptied) return;
         step->word = (struct room_word){0};
         if (!frame->gone) (void)rooms_word(frame, &step->word);
-        if (heard_has(&walk->heard, frame->origin, frame->sequence)) {
+        if (watermarks_has(&walk->heard, frame->origin, frame->sequence)) {
             step_over(walk, frame);
         } else if (may_pass(walk, view, step)) {
             step->kind = WALK_WORD;

@@ -13,7 +13,7 @@
 #include "stream/rooms/rooms.h"
 
 struct walk { // zeroed: it has heard nothing, of no generation
-    struct heard_list heard;
+    struct watermarks_list heard;
     struct cursor strange; // runs that it has heard of, and this server has not
     uint64_t name;         // of the generation
     uint64_t
@@ -47,7 +47,7 @@ void walk_back(struct walk *walk, const struct walk_view *view,
                int (*wanted)(void *context, const struct reel_frame *frame), void *context);
 // With the roll at `clock`; as long as nothing else is done with the walk.
 int walk_half(struct walk *walk, const struct known *known, uint64_t clock, struct str *half);
-bool walk_is_ahead(const struct walk *walk, const struct heard_list *of);
+bool walk_is_ahead(const struct walk *walk, const struct watermarks_list *of);
 
 #define WALK_EVERYBODY UINT64_MAX                            // as the clock of a loss: also who is in no room
 struct walk_step {                                           // zeroed at the beginning of a pass

@@ -3,7 +3,7 @@
 
 #include "../../unit/store/scratch.h"
 #include "cluster/order_replica.h"
-#include "cluster/recover_standing.h"
+#include "cluster/recover_decide.h"
 #include "journal.h"
 
 #define MACHINES    4

@@ -5,7 +5,7 @@
 #include "base/buf.h"
 #include "cluster/order_replica.h"
 #include "cluster/order_trim.h"
-#include "cluster/recover_rolls.h"
+#include "cluster/recover_compare.h"
 #include "journal.h"
 #include "store/cache.h"
 

@@ -1,5 +1,5 @@
 // Hashes of passwords that others have made: known ones of every kind, and what is refused.
-#include "base/foreign.h"
+#include "base/imported_hash.h"
 
 #include "base/password.h"
 
@@ -59,14 +59,14 @@ static const char *const known[] = {
 
 static void read_well(const char *text, char hash[SECRET_HASH_SIZE]) {
     struct err err = {0};
-    if (foreign_read(str_of(text), hash, &err) != 0) fail_msg("%s: %s", text, err.text);
-    assert_true(foreign_is(hash));
+    if (imported_hash_read(str_of(text), hash, &err) != 0) fail_msg("%s: %s", text, err.text);
+    assert_true(imported_hash_is(hash));
 }
 
 static void assert_refused(struct str text, enum err_code code, const char *why) {
     char hash[SECRET_HASH_SIZE];
     struct err err = {0};
-    if (foreign_read(text, hash, &err) == 0) fail_msg("taken: %.*s", (int)text.len, text.ptr);
+    if (imported_hash_read(text, hash, &err) == 0) fail_msg("taken: %.*s", (int)text.len, text.ptr);
     if (err.code != code || !strstr(err.text, why)) fail_msg("%.*s: %s", (int)text.len, text.ptr, err.text);
 }
 
@@ -75,10 +75,10 @@ static void the_password_of_every_kind_of_hash_is_right_and_no_other(void **stat
     char hash[SECRET_HASH_SIZE];
     for (size_t i = 0; i < KNOWN; i++) {
         read_well(known[i], hash);
-        if (foreign_verify(hash, STR(PASSWORD)) != 1) fail_msg("wrong by %s", known[i]);
-        assert_int_equal(foreign_verify(hash, STR("Tulip-4472")), 0);
-        assert_int_equal(foreign_verify(hash, STR("")), 0);
-        assert_int_equal(foreign_verify(hash, STR(PASSWORD "\0x")), 0);
+        if (imported_hash_verify(hash, STR(PASSWORD)) != 1) fail_msg("wrong by %s", known[i]);
+        assert_int_equal(imported_hash_verify(hash, STR("Tulip-4472")), 0);
+        assert_int_equal(imported_hash_verify(hash, STR("")), 0);
+        assert_int_equal(imported_hash_verify(hash, STR(PASSWORD "\0x")), 0);
     }
 }
 
@@ -88,11 +88,11 @@ static void wordpress_counts_no_blanks_around_a_password(void **state) {
     for (size_t i = 0; i < KNOWN; i++) {
         bool counts = strncmp(known[i], "$P$", 3) != 0 && strncmp(known[i], "$wp$", 4) != 0;
         read_well(known[i], hash);
-        assert_int_equal(foreign_verify(hash, STR(" " PASSWORD "\r\n")), counts ? 0 : 2);
+        assert_int_equal(imported_hash_verify(hash, STR(" " PASSWORD "\r\n")), counts ? 0 : 2);
     }
     read_well("$P$5Example1yB/zhnD.4ba2MdNKoD4l9/", hash); // of another product, which counts them
-    assert_int_equal(foreign_verify(hash, STR(PASSWORD " ")), 1);
-    assert_int_equal(foreign_verify(hash, STR(PASSWORD)), 0);
+    assert_int_equal(imported_hash_verify(hash, STR(PASSWORD " ")), 1);
+    assert_int_equal(imported_hash_verify(hash, STR(PASSWORD)), 0);
 }
 
 static void others_vectors_hold(void **state) {
@@ -105,7 +105,7 @@ static void others_vectors_hold(void **state) {
     char hash[SECRET_HASH_SIZE];
     for (size_t i = 0; i < sizeof pairs / sizeof *pairs; i++) {
         read_well(pairs[i][0], hash);
-        assert_int_equal(foreign_verify(hash, str_of(pairs[i][1])), 1);
+        assert_int_equal(imported_hash_verify(hash, str_of(pairs[i][1])), 1);
     }
 }
 
@@ -120,7 +120,7 @@ static void what_others_put_before_a_hash_is_left_out(void **state) {
         assert_string_equal(hash, plain);
     }
     read_well("{ssha}rQ1oNHnheqorbWV+5p08Xbm4xy8BAgP+", hash);
-    assert_int_equal(foreign_verify(hash, STR(PASSWORD)), 1);
+    assert_int_equal(imported_hash_verify(hash, STR(PASSWORD)), 1);
     read_well("{SSHA}rQ1oNHnheqorbWV+5p08Xbm4xy8BAgP+", plain);
     assert_string_equal(hash, plain);
 }
@@ -218,7 +218,7 @@ static void memory_is_bounded(void **state) {
 // crypt says of a hash that it cannot read what it says when memory is out. So none is taken that it cannot read.
 static void what_is_taken_can_be_verified(void **state) {
     (void)state;
-    static const char any[] = FOREIGN_DIGITS "$=,!*:#";
+    static const char any[] = IMPORTED_HASH_DIGITS "$=,!*:#";
     static const char *const cheap[] = {
         "$y$j5.$ab$Ysr8vjDDNT2xmGNMI5tAwfcqutL.juHBbgCJNobCgM0",
         "$gy$j4/$abcdefg$Jm9vKFITtWiz1lLR4mPV9sruXC/dcqIbuQyzFCTfpJ8",
@@ -236,10 +236,10 @@ static void what_is_taken_can_be_verified(void **state) {
             for (size_t digit = 0; digit < sizeof any - 1; digit += 3) {
                 snprintf(text, sizeof text, "%s", cheap[i]);
                 text[at] = any[digit];
-                if (foreign_read(str_of(text), hash, NULL) != 0) continue;
+                if (imported_hash_read(str_of(text), hash, NULL) != 0) continue;
                 if (text[at] != cheap[i][at] && at < 12 && i != 3) continue; // its costs
                 taken++;
-                if (foreign_verify(hash, STR("x")) != 0) fail_msg("%s", text);
+                if (imported_hash_verify(hash, STR("x")) != 0) fail_msg("%s", text);
             }
         }
     }
@@ -261,26 +261,26 @@ static void without_memory_nothing_is_said_of_a_password(void **state) {
             strncmp(known[i], "$argon2", 7) != 0)
             continue;
         read_well(known[i], hash);
-        assert_int_equal(foreign_verify(hash, STR(PASSWORD)), 1);
+        assert_int_equal(imported_hash_verify(hash, STR(PASSWORD)), 1);
         assert_int_equal(getrlimit(RLIMIT_AS, &before), 0);
         now = (struct rlimit){.rlim_cur = 1, .rlim_max = before.rlim_max};
         assert_int_equal(setrlimit(RLIMIT_AS, &now), 0);
-        int right = foreign_verify(hash, STR(PASSWORD));
+        int right = imported_hash_verify(hash, STR(PASSWORD));
         assert_int_equal(setrlimit(RLIMIT_AS, &before), 0);
         if (right != -1) fail_msg("%s: %d", known[i], right);
-        assert_int_equal(foreign_verify(hash, STR(PASSWORD)), 1);
+        assert_int_equal(imported_hash_verify(hash, STR(PASSWORD)), 1);
     }
 }
 
 static void a_password_that_is_too_long_is_wrong_at_once(void **state) {
     (void)state;
-    static char word[FOREIGN_PASSWORD_SIZE];
+    static char word[IMPORTED_HASH_PASSWORD_SIZE];
     char hash[SECRET_HASH_SIZE];
     memset(word, 'a', sizeof word);
     read_well("$6$rounds=1000000$saltstring$NxH9pC6EwBtt3EcENDR3j5h6RPwo/ZzPxowTTSEZF.JfJiFoBT6C/"
               "1hBFgpPF7vVHY3boPXKWkn8MvRpppl0P0",
               hash);
-    assert_int_equal(foreign_verify(hash, (struct str){word, sizeof word}), 0);
+    assert_int_equal(imported_hash_verify(hash, (struct str){word, sizeof word}), 0);
 }
 
 static void nobody_types_what_looks_hashed(void **state) {
@@ -298,17 +298,18 @@ static void nobody_types_what_looks_hashed(void **state) {
     static const char *const cut[] = {"$P$BzAxmplehashhashhashhash0", "{SSHA}W6ph5Mm5Pz8GgiULbPgzG37mj9g=",
                                       "$2y$10$abcdefghijklmnopqrstuuAbCdEfGhIjKl",
                                       "$S$E1234567890123456789012345678901", "{MD5}XrY7u+Ae7tCTyyK7j1rNww=="};
-    for (size_t i = 0; i < KNOWN; i++) assert_true(foreign_looks_hashed(str_of(known[i])));
-    for (size_t i = 0; i < sizeof cut / sizeof *cut; i++) assert_true(foreign_looks_hashed(str_of(cut[i])));
+    for (size_t i = 0; i < KNOWN; i++) assert_true(imported_hash_looks_hashed(str_of(known[i])));
+    for (size_t i = 0; i < sizeof cut / sizeof *cut; i++)
+        assert_true(imported_hash_looks_hashed(str_of(cut[i])));
     for (size_t i = 0; i < sizeof typed / sizeof *typed; i++)
-        if (foreign_looks_hashed(str_of(typed[i]))) fail_msg("taken for a hash: %s", typed[i]);
+        if (imported_hash_looks_hashed(str_of(typed[i]))) fail_msg("taken for a hash: %s", typed[i]);
 }
 
 static void the_default_cost_of_django_is_accepted(void **state) {
     (void)state;
     char hash[SECRET_HASH_SIZE];
     read_well("pbkdf2_sha256$1800000$pepper12$DW88pTy6WxOWMIE3I4CTbHXqQ9Si9W3NAhh/R9TEnTg=", hash);
-    assert_int_equal(foreign_verify(hash, STR(PASSWORD)), 1);
+    assert_int_equal(imported_hash_verify(hash, STR(PASSWORD)), 1);
 }
 
 static int init(void **state) {

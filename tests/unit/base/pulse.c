@@ -1,5 +1,5 @@
-// Machines that are slow and machines that are gone: base/pulse.h.
-#include "base/pulse.h"
+// Machines that are slow and machines that are gone: base/liveness.h.
+#include "base/liveness.h"
 
 #include <linux/filter.h>
 #include <netinet/in.h>
@@ -54,7 +54,7 @@ static void fill(int fd) {
 
 // Whether it is found gone within so many steps.
 static bool found_gone(int fd, int steps) {
-    while (steps-- > 0 && !pulse_gone(fd, GONE_MS)) (void)poll(NULL, 0, 50);
+    while (steps-- > 0 && !liveness_gone(fd, GONE_MS)) (void)poll(NULL, 0, 50);
     return steps >= 0;
 }
 
@@ -62,10 +62,10 @@ static void who_does_not_acknowledge_is_gone(void **state) {
     int pair[2];
     (void)state;
     open_pair(pair);
-    assert_false(pulse_owes(pair[0]));
+    assert_false(liveness_owes(pair[0]));
     vanish(pair[1]);
     assert_int_equal(send(pair[0], "?", 1, MSG_NOSIGNAL), 1);
-    assert_true(pulse_owes(pair[0]));
+    assert_true(liveness_owes(pair[0]));
     assert_true(found_gone(pair[0], PATIENT));
     close_pair(pair);
 }
@@ -86,7 +86,7 @@ static void nothing_in_the_kernel_cuts_off_who_reads_later(void **state) {
     socklen_t len = sizeof value;
     (void)state;
     open_pair(pair);
-    pulse_tune(pair[0], 100);
+    liveness_tune(pair[0], 100);
     assert_int_equal(getsockopt(pair[0], IPPROTO_TCP, TCP_USER_TIMEOUT, &value, &len), 0);
     assert_int_equal(value, 0);
     assert_int_equal(getsockopt(pair[0], SOL_SOCKET, SO_KEEPALIVE, &value, &len), 0);

@@ -3,7 +3,7 @@
 #include "base/clock.h"
 #include "base/dice.h"
 #include "base/err.h"
-#include "base/news.h"
+#include "base/log_backoff.h"
 #include "base/secret.h"
 #include "base/uuid.h"
 
@@ -288,33 +288,33 @@ static void base64_is_taken_in_its_one_spelling(void **state) {
 
 static void a_trouble_that_stays_is_told_ever_more_seldom(void **state) {
     (void)state;
-    struct news news = {0};
+    struct log_backoff news = {0};
     char told[200] = "";
     for (uint64_t minute = 0; minute <= 300; minute++) {
-        if (!news_is(&news, "refused", "a:1", minute * 60000)) continue;
+        if (!log_backoff_is(&news, "refused", "a:1", minute * 60000)) continue;
         snprintf(told + strlen(told), sizeof told - strlen(told), "%u ", (unsigned)minute);
     }
     assert_string_equal(told, "0 1 3 7 15 31 63 123 183 243 ");
-    assert_true(news_is(&news, "refused", "b:1", 300 * 60000)); // another's
-    assert_true(news_is(&news, "unreachable", "a:1", 300 * 60000));
-    assert_false(news_is(&news, "unreachable", "a:1", 300 * 60000));
-    news = (struct news){0};
-    assert_true(news_is(&news, "refused", "a:1", 300 * 60000)); // after a time without it
+    assert_true(log_backoff_is(&news, "refused", "b:1", 300 * 60000)); // another's
+    assert_true(log_backoff_is(&news, "unreachable", "a:1", 300 * 60000));
+    assert_false(log_backoff_is(&news, "unreachable", "a:1", 300 * 60000));
+    news = (struct log_backoff){0};
+    assert_true(log_backoff_is(&news, "refused", "a:1", 300 * 60000)); // after a time without it
 }
 
 static void of_many_troubles_the_latest_are_known(void **state) {
     (void)state;
-    struct news news = {0};
+    struct log_backoff news = {0};
     char whose[8];
-    for (unsigned i = 0; i <= NEWS_KEPT; i++) {
+    for (unsigned i = 0; i <= LOG_BACKOFF_KEPT; i++) {
         snprintf(whose, sizeof whose, "%u", i);
-        assert_true(news_is(&news, "refused", whose, 1000 + i));
+        assert_true(log_backoff_is(&news, "refused", whose, 1000 + i));
     }
-    for (unsigned i = NEWS_KEPT; i > 0; i--) {
+    for (unsigned i = LOG_BACKOFF_KEPT; i > 0; i--) {
         snprintf(whose, sizeof whose, "%u", i);
-        assert_false(news_is(&news, "refused", whose, 2000));
+        assert_false(log_backoff_is(&news, "refused", whose, 2000));
     }
-    assert_true(news_is(&news, "refused", "0", 2000));
+    assert_true(log_backoff_is(&news, "refused", "0", 2000));
 }
 
 int main(void) {

@@ -1,5 +1,5 @@
 // What two looks at a cluster make of what happened between them.
-#include "cli/roll/cluster_events.h"
+#include "cli/manage/cluster_events.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,5 +1,5 @@
-// Which servers are asked of those that answer on a network: the rules of cli/roll/discover.h.
-#include "cli/roll/discover.h"
+// Which servers are asked of those that answer on a network: the rules of cli/manage/discover.h.
+#include "cli/manage/discover.h"
 
 #include "parsing.h"
 

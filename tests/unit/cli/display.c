@@ -1,6 +1,6 @@
 // Activities as a person reads them: the rules of cli/live/display.h by their numbers.
 #include "cli/live/display.h"
-#include "cli/live/said.h"
+#include "cli/live/recent.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -325,40 +325,40 @@ static void what_was_said_on_another_day_has_its_date(void **state) {
 }
 
 static void what_was_shown_is_found_by_its_name(void **state) {
-    static struct said said;
+    static struct recent said;
     struct herald_event event = {.kind = HERALD_KEPT, .origin = "east"}, nameless = {.origin = ""};
     (void)state;
-    assert_int_equal(said_find(&said, &nameless), SAID_KEPT);
-    for (event.number = 1; event.number <= SAID_KEPT + 1; event.number++)
-        said_note(&said, &event, STR("alice"), 7, event.number);
+    assert_int_equal(recent_find(&said, &nameless), RECENT_KEPT);
+    for (event.number = 1; event.number <= RECENT_KEPT + 1; event.number++)
+        recent_note(&said, &event, STR("alice"), 7, event.number);
     event.number = 1; // too long ago
-    assert_int_equal(said_find(&said, &event), SAID_KEPT);
+    assert_int_equal(recent_find(&said, &event), RECENT_KEPT);
     event.number = 2;
-    size_t at = said_find(&said, &event);
+    size_t at = recent_find(&said, &event);
     assert_int_equal(said.of[at].line, 2);
     assert_string_equal(said.of[at].who, "alice");
     event.kind = HERALD_GONE;
-    assert_int_equal(said_find(&said, &event), at);
-    assert_int_equal(said_find(&said, &event), SAID_KEPT); // told once
+    assert_int_equal(recent_find(&said, &event), at);
+    assert_int_equal(recent_find(&said, &event), RECENT_KEPT); // told once
     event.origin = "west";
     event.number = 3;
-    assert_int_equal(said_find(&said, &event), SAID_KEPT);
+    assert_int_equal(recent_find(&said, &event), RECENT_KEPT);
 }
 
 static void what_was_said_last_is_taken_back_first(void **state) {
-    static struct said said;
+    static struct recent said;
     struct herald_event event = {.kind = HERALD_GONE, .origin = "east"}, nameless = {.origin = ""};
     (void)state;
-    assert_int_equal(said_last(&said), SAID_KEPT);
+    assert_int_equal(recent_last(&said), RECENT_KEPT);
     for (event.number = 1; event.number <= 4; event.number++)
-        said.of[said_note(&said, &event, STR("alice"), 7, 0)].own = event.number != 4;
-    said.of[said_note(&said, &nameless, STR("alice"), 7, 0)].own = true;
-    assert_int_equal(said.of[said_last(&said)].number, 3);
-    said.of[said_last(&said)].asked = true;
-    assert_int_equal(said.of[said_last(&said)].number, 2);
+        said.of[recent_note(&said, &event, STR("alice"), 7, 0)].own = event.number != 4;
+    said.of[recent_note(&said, &nameless, STR("alice"), 7, 0)].own = true;
+    assert_int_equal(said.of[recent_last(&said)].number, 3);
+    said.of[recent_last(&said)].asked = true;
+    assert_int_equal(said.of[recent_last(&said)].number, 2);
     event.number = 2;
-    (void)said_find(&said, &event); // gone, by another way
-    assert_int_equal(said.of[said_last(&said)].number, 1);
+    (void)recent_find(&said, &event); // gone, by another way
+    assert_int_equal(said.of[recent_last(&said)].number, 1);
 }
 
 static void every_kind_of_the_vocabulary_is_one_line(void **state) {

@@ -4,7 +4,7 @@
 
 #include "cli/args.h"
 #include "cli/live/note.h"
-#include "cli/roll/pages.h"
+#include "cli/manage/pages.h"
 
 #include "../fault.h"
 

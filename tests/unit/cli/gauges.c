@@ -1,5 +1,5 @@
 // What `herald top` makes of metrics.
-#include "cli/roll/gauges.h"
+#include "cli/manage/gauges.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

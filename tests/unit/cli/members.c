@@ -1,5 +1,5 @@
 // Where the members are that a server tells of, and whether we may go there.
-#include "cli/roll/members.h"
+#include "cli/manage/known_nodes.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -32,8 +32,8 @@ static void members_are_asked_as_the_one_that_told_of_them(void **state) {
         {"http://10.0.0.1:3781", "0.0.0.0:3781", "", NULL},
     };
     for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
-        char url[MEMBERS_URL_SIZE] = "";
-        bool found = members_url(rows[i].teller, str_of(rows[i].http), str_of(rows[i].address), url);
+        char url[KNOWN_NODES_URL_SIZE] = "";
+        bool found = known_nodes_url(rows[i].teller, str_of(rows[i].http), str_of(rows[i].address), url);
         if (found != (rows[i].url != NULL))
             print_message("%s at %s: %s\n", rows[i].http, rows[i].teller, url);
         assert_int_equal(found, rows[i].url != NULL);

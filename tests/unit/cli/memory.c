@@ -1,6 +1,6 @@
 // What is remembered of changes that were begun: found again by the same command, never by two at a time; and
 // of servers.
-#include "cli/own/memory.h"
+#include "cli/local/memory.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -8,9 +8,9 @@
 
 #include "base/clock.h"
 #include "base/dice.h"
+#include "cli/manage/api.h"
 #include "cli/mirror/mirror_hook.h"
 #include "cli/mirror/mirror_settings.h"
-#include "cli/roll/api.h"
 #include "cli/signals.h"
 
 #include <fcntl.h>

@@ -1,5 +1,5 @@
 // How far something has come, in words.
-#include "cli/roll/progress.h"
+#include "cli/manage/progress.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,5 +1,5 @@
 // Saved secrets: found again, replaced, forgotten, and nobody else's to read.
-#include "cli/own/saved.h"
+#include "cli/local/saved.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,5 +1,5 @@
-// Who is first in a chain from now on: rule 3 of cli/roll/transfer.h.
-#include "cli/roll/transfer.h"
+// Who is first in a chain from now on: rule 3 of cli/manage/transfer.h.
+#include "cli/manage/transfer.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -76,7 +76,7 @@ void __wrap_member_client_close(struct member_client *ask) {
     assert_true(ask == (struct member_client *)&world.giver || ask == (struct member_client *)&world.newer);
 }
 
-// As http/internal/members.c answers it.
+// As http/internal/node_port.c answers it.
 int __wrap_member_client_ask(struct member_client *ask, const char *method, const char *path, struct str body,
                              size_t most, struct buf *answer, unsigned *status, struct member_whole *whole,
                              struct err *err) {

@@ -1,4 +1,4 @@
-// What a member does by what it sees in the roster: that another process is the same member (cluster/recover_return.c), and how
+// What a member does by what it sees in the roster: that another process is the same member (cluster/recover_rejoin.c), and how
 // long join tokens hold (member_host.c); and where its etcd is.
 #include "cluster/member_private.h"
 

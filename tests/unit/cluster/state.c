@@ -1,8 +1,8 @@
 // A member's own files: wherever a change of them is cut off, the member is who it was, or who it was to be.
 #include "cluster/member_state.h"
 
+#include "base/atomic_file.h"
 #include "base/secret.h"
-#include "base/whole.h"
 #include "wire/message.h"
 
 #include <setjmp.h>
@@ -194,7 +194,7 @@ static void a_change_that_is_cut_off_leaves_the_old_or_the_new(void **state) {
     }
     assert_int_equal(kept, 2); // the secret, member.json
     struct buf secret = {0};
-    assert_int_equal(whole_read(place->secret, true, &secret, NULL), 0);
+    assert_int_equal(atomic_file_read(place->secret, true, &secret, NULL), 0);
     assert_int_equal(secret.len, 45); // and the old one is gone
     buf_free(&secret);
 }
@@ -206,7 +206,7 @@ static void what_is_damaged_is_refused_with_what_to_do(void **state) {
     for (size_t i = 0; i < 2; i++) {
         struct buf whole = {0};
         write_state(place, &wanted);
-        assert_int_equal(whole_read(paths[i], true, &whole, NULL), 0);
+        assert_int_equal(atomic_file_read(paths[i], true, &whole, NULL), 0);
         for (size_t len = 0; len + 1 < whole.len; len++) { // only the newline may be missing, of JSON
             assert_int_equal(__real_whole_write(paths[i], 0600, (struct str){whole.data, len}, NULL), 0);
             assert_refused(place, ERR_INVALID, "is damaged: move ");
@@ -219,7 +219,7 @@ static void what_is_damaged_is_refused_with_what_to_do(void **state) {
     const struct state other = example(8); // a secret of another cluster
     write_state(place, &other);
     struct buf foreign = {0};
-    assert_int_equal(whole_read(place->secret, true, &foreign, NULL), 0);
+    assert_int_equal(atomic_file_read(place->secret, true, &foreign, NULL), 0);
     write_state(place, &wanted);
     assert_int_equal(__real_whole_write(place->secret, 0600, buf_str(&foreign), NULL), 0);
     assert_refused(place, ERR_INVALID, "/secret is damaged: move ");
@@ -241,7 +241,7 @@ static void what_does_not_fit_is_damaged(void **state) {
     const struct state wanted = example(7);
     write_state(place, &wanted);
     struct buf whole = {0};
-    assert_int_equal(whole_read(place->member, true, &whole, NULL), 0);
+    assert_int_equal(atomic_file_read(place->member, true, &whole, NULL), 0);
     assert_int_equal(buf_append(&whole, "", 1), 0);
     for (size_t i = 0; i < sizeof changes / sizeof *changes; i++) {
         struct buf text = {0};

@@ -1,5 +1,5 @@
 // Questions to an etcd that is frozen, gone, back again, or full.
-#include "etcd/question.h"
+#include "etcd/etcd_request.h"
 
 #include "machine.h"
 

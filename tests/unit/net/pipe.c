@@ -2,9 +2,9 @@
 #include "tls_papers.h"
 #include "until.h"
 
-#include "net/pipe.h"
 #include "net/sock.h"
 #include "net/tls_mutual.h"
+#include "net/tls_tunnel.h"
 
 #include <errno.h>
 #include <sys/socket.h>
@@ -15,7 +15,7 @@ struct world {
     struct folder here, there;
     struct tls_context *server, *client;
     struct loop *loop;
-    struct pipe *pipes;
+    struct tls_tunnel *pipes;
     int asker, answerer; // their owners'
 };
 
@@ -45,9 +45,9 @@ static void make_contexts(struct world *world, bool shows) {
 
 static int open_end(struct world *world, int fd, struct tls *tls, struct buf out) {
     struct err err = {0};
-    struct pipe_end end = {.fd = fd, .tls = tls, .out = out};
+    struct tls_tunnel_end end = {.fd = fd, .tls = tls, .out = out};
     assert_non_null(tls);
-    int owner = pipe_open(&world->pipes, world->loop, &end, &err);
+    int owner = tls_tunnel_open(&world->pipes, world->loop, &end, &err);
     if (owner < 0) fail_msg("%s", err.text);
     assert_null(end.tls);
     return owner;
@@ -68,7 +68,7 @@ static void set_up(struct world *world, bool shows) {
 }
 
 static void tear_down(struct world *world) {
-    pipes_close(&world->pipes);
+    tls_tunnel_close_all(&world->pipes);
     assert_null(world->pipes);
     loop_close(world->loop);
     tls_context_close(world->server);
@@ -126,7 +126,7 @@ static void who_does_not_listen_holds_up_who_speaks_and_nothing_is_lost(void **s
         }
         loop_turn(world.loop, false);
     }
-    assert_in_range(sent, PIPE_PIECE, MUCH / 2); // the rest waits with its owner
+    assert_in_range(sent, TLS_TUNNEL_PIECE, MUCH / 2); // the rest waits with its owner
     assert_int_equal(hear(&world, world.answerer, heard, sent), sent);
     assert_memory_equal(heard, said, sent);
     free(said);

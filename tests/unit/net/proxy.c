@@ -1,7 +1,7 @@
 // Who a proxy says that it connects for; and whom we ask.
-#include "net/proxy.h"
 #include "../wire/guard.h"
 #include "net/networks.h"
+#include "net/proxy_protocol.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,8 +1,8 @@
 // The authority of a cluster and what it signs: the same for everybody who has the secret, and good at any time.
 #include "tls_papers.h"
 
+#include "base/atomic_file.h"
 #include "base/secret.h"
-#include "base/whole.h"
 #include "net/tls_authority.h"
 #include "net/tls_private.h"
 
@@ -131,7 +131,7 @@ static void read_text(const struct folder *folder, const char *name, char text[4
     char path[PATH_ROOM];
     struct buf bytes = {0};
     struct err err = {0};
-    if (whole_read(folder_file(folder, name, path), false, &bytes, &err) != 0) fail_msg("%s", err.text);
+    if (atomic_file_read(folder_file(folder, name, path), false, &bytes, &err) != 0) fail_msg("%s", err.text);
     assert_true(str_copy(buf_str(&bytes), text, 4096));
     buf_free(&bytes);
 }
@@ -153,7 +153,8 @@ static void the_key_stays_and_the_certificate_has_todays_names(void **state) {
     read_text(folder, "node.key", first_key);
     read_text(folder, "node.pem", first);
     // Of a write that was interrupted:
-    assert_int_equal(whole_write(folder_file(folder, "node.pem.new", path), 0600, STR("cut o"), NULL), 0);
+    assert_int_equal(atomic_file_write(folder_file(folder, "node.pem.new", path), 0600, STR("cut o"), NULL),
+                     0);
     struct tls_certificate *member = member_in(folder, cluster, &after, 1);
     read_text(folder, "node.key", second_key);
     read_text(folder, "node.pem", second);

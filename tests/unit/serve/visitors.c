@@ -1,5 +1,5 @@
 // Connections are counted, in all and by address, and come to an end at the limits.
-#include "serve/visitors.h"
+#include "serve/conn_limits.h"
 
 #include "fault.h"
 
@@ -20,46 +20,47 @@ static struct address at(const char *host) {
 static void who_is_one_too_many_is_told_which_limit_it_was(void **state) {
     (void)state;
     const struct address north = at("10.0.0.1"), south = at("10.0.0.2");
-    struct visitors *visitors = visitors_open(&(struct visitor_limits){.most = 3, .per_address = 2}, NULL);
-    assert_null(visitors_enter(visitors, &north));
-    assert_null(visitors_enter(visitors, &north));
-    assert_non_null(strstr(visitors_enter(visitors, &north), "connections_per_address"));
-    assert_null(visitors_enter(visitors, &south));
-    assert_non_null(strstr(visitors_enter(visitors, &south), "max_connections"));
-    assert_int_equal(visitors_now(visitors), 3);
-    assert_int_equal(visitors_seen(visitors), 5);
-    assert_int_equal(visitors_refused(visitors), 2);
-    visitors_leave(visitors, &north);
-    assert_null(visitors_enter(visitors, &south));
-    visitors_set_limits(visitors, &(struct visitor_limits){0});
-    for (int i = 0; i < 10; i++) assert_null(visitors_enter(visitors, &south));
-    assert_int_equal(visitors_now(visitors), 13);
-    visitors_close(visitors);
+    struct conn_limits *visitors =
+        conn_limits_open(&(struct visitor_limits){.most = 3, .per_address = 2}, NULL);
+    assert_null(conn_limits_enter(visitors, &north));
+    assert_null(conn_limits_enter(visitors, &north));
+    assert_non_null(strstr(conn_limits_enter(visitors, &north), "connections_per_address"));
+    assert_null(conn_limits_enter(visitors, &south));
+    assert_non_null(strstr(conn_limits_enter(visitors, &south), "max_connections"));
+    assert_int_equal(conn_limits_now(visitors), 3);
+    assert_int_equal(conn_limits_seen(visitors), 5);
+    assert_int_equal(conn_limits_refused(visitors), 2);
+    conn_limits_leave(visitors, &north);
+    assert_null(conn_limits_enter(visitors, &south));
+    conn_limits_set_limits(visitors, &(struct visitor_limits){0});
+    for (int i = 0; i < 10; i++) assert_null(conn_limits_enter(visitors, &south));
+    assert_int_equal(conn_limits_now(visitors), 13);
+    conn_limits_close(visitors);
 }
 
 static void a_whole_network_of_ipv6_counts_as_one_address(void **state) {
     (void)state;
     const struct address one = at("2001:db8::1"), other = at("2001:db8::2"), away = at("2001:db8:0:1::1");
-    struct visitors *visitors = visitors_open(&(struct visitor_limits){.per_address = 1}, NULL);
-    assert_null(visitors_enter(visitors, &one));
-    assert_non_null(visitors_enter(visitors, &other));
-    assert_null(visitors_enter(visitors, &away));
-    visitors_leave(visitors, &one);
-    assert_null(visitors_enter(visitors, &other));
-    visitors_close(visitors);
+    struct conn_limits *visitors = conn_limits_open(&(struct visitor_limits){.per_address = 1}, NULL);
+    assert_null(conn_limits_enter(visitors, &one));
+    assert_non_null(conn_limits_enter(visitors, &other));
+    assert_null(conn_limits_enter(visitors, &away));
+    conn_limits_leave(visitors, &one);
+    assert_null(conn_limits_enter(visitors, &other));
+    conn_limits_close(visitors);
 }
 
 static void without_memory_nobody_is_counted(void **state) {
     (void)state;
     for (long n = 1;; n++) {
         const struct address north = at("10.0.0.1");
-        struct visitors *visitors = visitors_open(&(struct visitor_limits){0}, NULL);
+        struct conn_limits *visitors = conn_limits_open(&(struct visitor_limits){0}, NULL);
         fault_after(n);
-        const char *why = visitors_enter(visitors, &north);
+        const char *why = conn_limits_enter(visitors, &north);
         bool failed = fault_off();
         assert_int_equal(why != NULL, failed);
-        assert_int_equal(visitors_now(visitors), failed ? 0 : 1);
-        visitors_close(visitors);
+        assert_int_equal(conn_limits_now(visitors), failed ? 0 : 1);
+        conn_limits_close(visitors);
         if (!failed) break;
     }
 }

@@ -1,7 +1,7 @@
 // Backups: what is in one is restored, and nothing else is; a directory that has a roll is left alone.
 #include "store/backup.h"
 
-#include "base/whole.h"
+#include "base/atomic_file.h"
 #include "place.h"
 #include "store/journal.h"
 
@@ -80,14 +80,14 @@ static enum err_code refused(const char *path, const char *directory) {
 static void write_file(const char *directory, const char *name, struct str bytes) {
     char path[160];
     snprintf(path, sizeof path, "%s/%s", directory, name);
-    assert_int_equal(whole_write(path, 0600, bytes, NULL), 0);
+    assert_int_equal(atomic_file_write(path, 0600, bytes, NULL), 0);
 }
 
 static void read_file(const char *directory, const char *name, struct buf *bytes) {
     char path[160];
     snprintf(path, sizeof path, "%s/%s", directory, name);
     bytes->len = 0;
-    assert_int_equal(whole_read(path, true, bytes, NULL), 0); // and 0600
+    assert_int_equal(atomic_file_read(path, true, bytes, NULL), 0); // and 0600
 }
 
 // --- stories ----------------------------------------------------------------------------------------------

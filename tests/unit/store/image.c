@@ -2,7 +2,7 @@
 // journal, which travels with them.
 #include "store/image.h"
 
-#include "base/whole.h"
+#include "base/atomic_file.h"
 #include "place.h"
 #include "store/journal.h"
 
@@ -78,12 +78,12 @@ static void what_is_no_image_changes_nothing(void **state) {
     image_of(place, path);
     assert_int_equal(store_image_make(place->scratch.directory, path, NULL, &err), -1); // it is there already
     struct buf image = {0};
-    assert_int_equal(whole_read(path, true, &image, &err), 0);
+    assert_int_equal(atomic_file_read(path, true, &image, &err), 0);
     static const char *const files[] = {"missing", "cut", "empty", "text"};
     for (size_t i = 0; i < sizeof files / sizeof *files; i++) {
         snprintf(cut, sizeof cut, "%s/%s", place->scratch.root, files[i]);
         struct str texts[] = {{0}, {image.data, image.len / 2}, {0}, STR("alice,Alice\n")};
-        if (i > 0) assert_int_equal(whole_write(cut, 0600, texts[i], &err), 0);
+        if (i > 0) assert_int_equal(atomic_file_write(cut, 0600, texts[i], &err), 0);
         assert_int_equal(store_image_take(place->store, cut, &err), -1);
         assert_true(err.text[0]);
         struct secret_digest after = digest_of(place->store);

@@ -3,7 +3,7 @@
 #pragma once
 
 #include "base/dice.h"
-#include "store/people.h"
+#include "store/directory.h"
 
 #include "scratch.h"
 

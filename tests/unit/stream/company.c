@@ -1,5 +1,5 @@
-// Which members clients are told of (stream/links/company.h).
-#include "stream/links/company.h"
+// Which members clients are told of (stream/links/cluster_nodes.h).
+#include "stream/links/cluster_nodes.h"
 
 #include "cluster/member.h"
 
@@ -29,9 +29,9 @@ static void begin(void) {
 
 static void those_that_can_be_reached_are_told(void **state) {
     (void)state;
-    char others[COMPANY_SIZE];
+    char others[CLUSTER_NODES_SIZE];
     begin();
-    company_of(&view, others);
+    cluster_nodes_of(&view, others);
     assert_string_equal(others, "");
     add("10.0.0.2:3782", "10.0.0.9:3780", true);
     add("10.0.0.3:3782", "10.0.0.3:3780", false);  // away
@@ -40,20 +40,20 @@ static void those_that_can_be_reached_are_told(void **state) {
     add("10.0.0.6:3782", "127.0.0.1:3780", true);  // for its own machine
     add("127.0.0.1:3792", "127.0.0.1:3790", true); // all on one
     add("10.0.0.7:3782", "", true);
-    company_of(&view, others);
+    cluster_nodes_of(&view, others);
     assert_string_equal(others, "10.0.0.9:3780 10.0.0.4:4000 [fe80::5]:3780 127.0.0.1:3790");
 }
 
 static void where_there_is_no_room_none_is_cut(void **state) {
     (void)state;
-    char others[COMPANY_SIZE], stream[ROSTER_ADDRESS];
+    char others[CLUSTER_NODES_SIZE], stream[ROSTER_ADDRESS];
     begin();
     (void)memset(stream, '1', sizeof stream);
     memcpy(stream + sizeof stream - 6, ":3780", 6);
     while (view.roster.count < ROSTER_MEMBERS) add("10.0.0.2:3782", stream, true);
-    company_of(&view, others);
+    cluster_nodes_of(&view, others);
     assert_int_equal((strlen(others) + 1) % sizeof stream, 0);
-    assert_in_range(strlen(others), COMPANY_SIZE - 2 * sizeof stream, COMPANY_SIZE - 1);
+    assert_in_range(strlen(others), CLUSTER_NODES_SIZE - 2 * sizeof stream, CLUSTER_NODES_SIZE - 1);
 }
 
 int main(void) {

@@ -11,7 +11,7 @@
 
 #include "base/clock.h"
 #include "frames.h"
-#include "stream/clients/listen.h"
+#include "stream/clients/subscriber.h"
 #include "stream/ring/cursor.h"
 #include "wire/activity.h"
 
@@ -36,7 +36,7 @@ struct server {
 };
 
 struct client {
-    struct listen *listen;
+    struct subscriber *listen;
     char cursor[CURSOR_MAX + 1];
     char heard[8192];
     unsigned last[SERVERS]; // for random stories
@@ -118,9 +118,9 @@ static void loses(struct server *server, unsigned from, unsigned count, bool qui
 // --- clients ---------------------------------------------------------------------------------------------
 
 // Each thing is a line: what, a tab, the cursor.
-static int write_line(struct buf *out, const struct listen_thing *thing) {
+static int write_line(struct buf *out, const struct subscriber_thing *thing) {
     lines_made++;
-    if (thing->kind == LISTEN_ACTIVITY) {
+    if (thing->kind == SUBSCRIBER_ACTIVITY) {
         char is[64];
         int len = snprintf(is, sizeof is, IS, (int)thing->origin.len, thing->origin.ptr,
                            (unsigned)(uint32_t)thing->number);
@@ -133,7 +133,7 @@ static int write_line(struct buf *out, const struct listen_thing *thing) {
         assert_int_equal(buf_printf(out, "-%.*s%u ", (int)thing->missed[i].id.len, thing->missed[i].id.ptr,
                                     (unsigned)thing->missed[i].last),
                          0);
-    if (thing->kind == LISTEN_MISSED && thing->missed_count == 0)
+    if (thing->kind == SUBSCRIBER_MISSED && thing->missed_count == 0)
         assert_int_equal(buf_append_text(out, "? "), 0);
     return buf_printf(out, "\t%.*s\n", (int)thing->cursor.len, thing->cursor.ptr);
 }
@@ -153,12 +153,12 @@ static void take(struct client *client, struct str text) {
 }
 
 // Hears all that there is, in pieces of at most `most` bytes.
-static enum listen_result listens_by(struct client *client, size_t most) {
+static enum subscriber_result listens_by(struct client *client, size_t most) {
     struct buf all = {0};
-    enum listen_result result;
+    enum subscriber_result result;
     do {
-        result = listen_more(client->listen, &all, all.len + most);
-    } while (result == LISTEN_ROOM);
+        result = subscriber_more(client->listen, &all, all.len + most);
+    } while (result == SUBSCRIBER_ROOM);
     take(client, buf_str(&all));
     buf_free(&all);
     return result;
@@ -169,14 +169,14 @@ static void nothing(void *context) {
 }
 
 static void joins(struct client *client, struct server *server) {
-    struct listen_ask ask = {.since = str_of(client->cursor), .write = write_line, .more = nothing};
-    client->listen = listen_other(&server->listeners, &ask);
+    struct subscriber_ask ask = {.since = str_of(client->cursor), .write = write_line, .more = nothing};
+    client->listen = subscriber_other(&server->listeners, &ask);
     assert_non_null(client->listen);
-    assert_int_equal(listens_by(client, 7), LISTEN_DONE);
+    assert_int_equal(listens_by(client, 7), SUBSCRIBER_DONE);
 }
 
 static void leaves(struct client *client) {
-    listen_end(client->listen);
+    subscriber_end(client->listen);
     client->listen = NULL;
 }
 
@@ -187,7 +187,7 @@ static void moves(struct client *client, struct server *server) {
 
 // What it has heard since it was asked last.
 static void assert_hears(struct client *client, const char *story) {
-    if (client->listen != NULL) assert_int_equal(listens_by(client, 100), LISTEN_DONE);
+    if (client->listen != NULL) assert_int_equal(listens_by(client, 100), SUBSCRIBER_DONE);
     size_t len = strlen(client->heard);
     if (len > 0) client->heard[len - 1] = '\0';
     assert_string_equal(client->heard, story);
@@ -261,17 +261,17 @@ static void what_it_has_heard_elsewhere_is_not_said_again_when_it_comes(void **s
     hears(&b, "b2 b3");
     assert_hears(&client, "b2 b3");
     moves(&client, &a);
-    assert_true(listen_is_ahead(client.listen));
+    assert_true(subscriber_is_ahead(client.listen));
     hears(&a, "a1 b2 a2");
     assert_hears(&client, "a1 a2");
-    assert_true(listen_is_ahead(client.listen));
+    assert_true(subscriber_is_ahead(client.listen));
     moves(&client, &b); // its cursor has b3, though a has not
     hears(&b, "a1 a2");
     assert_hears(&client, "");
     moves(&client, &a);
     hears(&a, "b3");
     assert_hears(&client, "");
-    assert_false(listen_is_ahead(client.listen));
+    assert_false(subscriber_is_ahead(client.listen));
     hears(&a, "b4");
     assert_hears(&client, "b4");
 }
@@ -283,10 +283,10 @@ static void also_of_a_server_that_was_not_known_there(void **state) {
     hears(&a, "a1");
     assert_hears(&client, "b1 a1 b2");
     moves(&client, &a);
-    assert_true(listen_is_ahead(client.listen));
+    assert_true(subscriber_is_ahead(client.listen));
     hears(&a, "b1 a2 b2 b3");
     assert_hears(&client, "a2 b3");
-    assert_false(listen_is_ahead(client.listen));
+    assert_false(subscriber_is_ahead(client.listen));
 }
 
 static void what_is_lost_is_told_at_its_place(void **state) {
@@ -336,7 +336,7 @@ static void what_has_left_the_reel_is_told_first(void **state) {
     assert_non_null(strstr(client.heard, " a50 b51 "));
     client.heard[0] = '\0';
     for (unsigned i = 0; i < 100; i++) comes(&small, i % 2); // it takes too long
-    assert_int_equal(listens_by(&client, 100), LISTEN_LAPPED);
+    assert_int_equal(listens_by(&client, 100), SUBSCRIBER_LAPPED);
     moves(&client, &small);
     assert_int_equal(strncmp(client.heard, "-a", 2), 0);
     leaves(&client);
@@ -380,16 +380,17 @@ static void an_earlier_run_without_an_end_may_have_said_more(void **state) {
     hears(&again, "a1 a2");
     leaves(&client);
     struct buf some = {0};
-    struct listen_ask ask = {.since = str_of(client.cursor), .write = write_line, .more = nothing};
-    client.listen = listen_other(&again.listeners, &ask);
-    assert_int_equal(listen_more(client.listen, &some, 1), LISTEN_ROOM); // the first words, and it goes
+    struct subscriber_ask ask = {.since = str_of(client.cursor), .write = write_line, .more = nothing};
+    client.listen = subscriber_other(&again.listeners, &ask);
+    assert_int_equal(subscriber_more(client.listen, &some, 1),
+                     SUBSCRIBER_ROOM); // the first words, and it goes
     take(&client, buf_str(&some));
     buf_free(&some);
     moves(&client, &again);
     assert_hears(&client, "? a1 a2");
-    assert_true(listen_is_ahead(client.listen)); // others may have heard the earlier a1, and say it again
+    assert_true(subscriber_is_ahead(client.listen)); // others may have heard the earlier a1, and say it again
     again.listeners.now_ms += 2000;
-    assert_false(listen_is_ahead(client.listen));
+    assert_false(subscriber_is_ahead(client.listen));
     moves(&client, &again);
     assert_hears(&client, "");
     leaves(&client);
@@ -410,8 +411,8 @@ static void what_stands_behind_a_dot_comes_back(void **state) {
 static void the_last_ones_come_first(void **state) {
     (void)state;
     hears(&a, "a1 a2 b1 a3");
-    struct listen_ask ask = {.last = 2, .write = write_line, .more = nothing};
-    client.listen = listen_other(&a.listeners, &ask);
+    struct subscriber_ask ask = {.last = 2, .write = write_line, .more = nothing};
+    client.listen = subscriber_other(&a.listeners, &ask);
     assert_hears(&client, "b1 a3");
     moves(&client, &a);
     assert_hears(&client, "");
@@ -480,7 +481,7 @@ static void each_hears_each_once_in_order(void **state) {
             while (servers[i / SERVERS].heard[i % SERVERS] < servers[i % SERVERS].heard[i % SERVERS])
                 comes(&servers[i / SERVERS], i % SERVERS);
         for (unsigned i = 0; i < 8; i++) {
-            assert_int_equal(listens_by(&clients[i], 1000), LISTEN_DONE);
+            assert_int_equal(listens_by(&clients[i], 1000), SUBSCRIBER_DONE);
             check(&clients[i]);
             for (unsigned k = 0; k < SERVERS; k++) assert_int_equal(clients[i].last[k], servers[k].heard[k]);
             leaves(&clients[i]);

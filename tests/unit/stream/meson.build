@@ -1,9 +1,10 @@
 # The reel and its readers, compiled directly.
-listen = ['stream/ring/cursor.c', 'stream/ring/known.c', 'stream/clients/listen.c', 'stream/clients/listen_begin.c', 'stream/ring/reel.c', 'stream/ring/reel_keep.c',
-    'stream/links/way.c']
-foreach name, sources : {'cursor': ['stream/ring/cursor.c'], 'listen': listen, 'reel': ['stream/ring/reel.c', 'stream/ring/reel_keep.c'],
-    'reel_keep': ['stream/ring/reel.c', 'stream/ring/reel_keep.c'],
-    'reader': ['stream/ring/reader.c', 'net/send.c'] + listen, 'reel_threads': ['stream/ring/reader.c', 'net/send.c'] + listen}
+reel = ['stream/ring/reel.c', 'stream/ring/reel_file.c']
+listen = reel + ['stream/ring/cursor.c', 'stream/ring/known.c', 'stream/clients/subscriber.c',
+  'stream/clients/subscriber_start.c', 'stream/links/link_output.c']
+reader = listen + ['stream/ring/reader.c', 'net/send.c']
+foreach name, sources : {'cursor': ['stream/ring/cursor.c'], 'listen': listen, 'reel': reel, 'reel_keep': reel,
+    'reader': reader, 'reel_threads': reader}
   under_test = []
   foreach source : sources
     under_test += '../../../src' / source
@@ -22,7 +23,7 @@ foreach name : ['session', 'shut']
       link_args: fault_link_args, include_directories: '..', dependencies: [wire, cmocka]),
     suite: 'unit', timeout: 120)
 endforeach
-foreach name, source : {'former': 'stream/clients/former.c', 'ident': 'stream/links/ident.c'}
+foreach name, source : {'former': 'stream/clients/former.c', 'ident': 'stream/links/server_id.c'}
   test('stream ' + name,
     executable('stream_' + name, name + '.c', '../../../src' / source, fault_files,
       link_args: fault_link_args, include_directories: '..', dependencies: [base, cmocka]),

@@ -115,8 +115,8 @@ static void what_was_appended_is_there_after_every_start(void **state) {
 
 static void names_and_what_was_heard_are_there(void **state) {
     (void)state;
-    struct heard of[4] = {[2] = {.last = {9, 7}}, [3] = {.last = {5}}}, last;
-    struct heard_list list = {of, 4};
+    struct watermarks of[4] = {[2] = {.last = {9, 7}}, [3] = {.last = {5}}}, last;
+    struct watermarks_list list = {of, 4};
     struct str id;
     write_some(3);
     struct reel *reel = open_again();
@@ -209,7 +209,7 @@ static void a_file_that_was_cut_or_changed_anywhere_ends_before_that(void **stat
         uint64_t last = read_all(reel, &first);
         assert_true(last <= count);
         struct str id;
-        struct heard heard;
+        struct watermarks heard;
         uint32_t names = 1;
         while (reel_was_heard(reel, names, &id, &heard)) names++;
         if (names == 4) { // it goes on from there, and nothing of before comes up again

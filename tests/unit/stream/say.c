@@ -78,7 +78,7 @@ static void listen_in(struct world *world) {
                      0);
     assert_int_equal(connect(world->listener, &address.storage.any, address.len), 0);
     assert_int_equal(send(world->listener, LOGIN, strlen(LOGIN), 0), strlen(LOGIN));
-    while (visitors_now(world->on.visitors) == 0) loop_turn(world->loop, true);
+    while (conn_limits_now(world->on.visitors) == 0) loop_turn(world->loop, true);
     assert_true(recv(world->listener, answer, sizeof answer - 1, 0) > 0);
     assert_non_null(strstr(answer, "LOGIN_SUCCESS"));
 }
@@ -108,7 +108,7 @@ static int setup(void **state) {
     world.on = (struct serving){
         .loop = world.loop, .proposer = world.proposer, .directory = world.scratch.directory};
     world.on.workers = workers_open(1, &err);
-    world.on.visitors = visitors_open(&(struct visitor_limits){0}, &err);
+    world.on.visitors = conn_limits_open(&(struct visitor_limits){0}, &err);
     world.on.desk = desk_open(world.loop, world.home, world.proposer, world.scratch.directory,
                               &(struct desk_settings){.hash_threads = 1, .hash_queue = 1}, &err);
     if (world.on.desk == NULL) fail_msg("%s", err.text);
@@ -130,7 +130,7 @@ static int teardown(void **state) {
     mailbox_drain(world->home);
     stream_close(world->stream);
     desk_close(world->on.desk);
-    visitors_close(world->on.visitors);
+    conn_limits_close(world->on.visitors);
     mailbox_close(world->worker);
     workers_close(world->on.workers);
     mailbox_close(world->home);

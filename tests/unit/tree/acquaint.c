@@ -1,5 +1,5 @@
 // Which accounts another server knows: those made while it was known here.
-#include "tree/acquaint.h"
+#include "tree/peer_accounts.h"
 
 #include "fault.h"
 
@@ -12,14 +12,14 @@
 #include <cmocka.h>
 
 // The accounts of clocks 1 to 9 that it knows, as digits.
-static const char *known(struct acquaint *acquaint, const char *id, uint64_t clock) {
+static const char *known(struct peer_accounts *acquaint, const char *id, uint64_t clock) {
     static char digits[10];
-    const struct acquaintance *one = acquaint_here(acquaint, str_of(id), clock);
+    const struct acquaintance *one = peer_accounts_here(acquaint, str_of(id), clock);
     size_t count = 0;
     assert_non_null(one);
-    assert_true(acquaint_knows(one->ranges, 0)); // anonymous
+    assert_true(peer_accounts_knows(one->ranges, 0)); // anonymous
     for (uint64_t created = 1; created < 10; created++) {
-        if (acquaint_knows(one->ranges, created)) digits[count++] = (char)('0' + created);
+        if (peer_accounts_knows(one->ranges, created)) digits[count++] = (char)('0' + created);
     }
     digits[count] = '\0';
     return digits;
@@ -27,127 +27,128 @@ static const char *known(struct acquaint *acquaint, const char *id, uint64_t clo
 
 static void those_made_while_it_is_here(void **state) {
     (void)state;
-    struct acquaint acquaint = {0};
+    struct peer_accounts acquaint = {0};
     assert_string_equal(known(&acquaint, "w", 3), "456789");
     assert_string_equal(known(&acquaint, "w", 5), "456789");
-    acquaint_gone(&acquaint, STR("w"), 5);
+    peer_accounts_gone(&acquaint, STR("w"), 5);
     assert_string_equal(known(&acquaint, "w", 7), "4589");
     assert_string_equal(known(&acquaint, "other", 8), "9");
-    acquaint_fini(&acquaint);
+    peer_accounts_fini(&acquaint);
 }
 
 static void being_away_costs_nothing_while_none_is_made(void **state) {
     (void)state;
-    struct acquaint acquaint = {0};
+    struct peer_accounts acquaint = {0};
     for (uint64_t clock = 2; clock < 9; clock++) {
         assert_string_equal(known(&acquaint, "w", clock), "3456789");
-        acquaint_gone(&acquaint, STR("w"), clock + 1);
+        peer_accounts_gone(&acquaint, STR("w"), clock + 1);
         assert_string_equal(known(&acquaint, "w", clock + 1), "3456789");
     }
-    acquaint_fini(&acquaint);
+    peer_accounts_fini(&acquaint);
 }
 
 static void those_of_before_may_be_known_to_all(void **state) {
     (void)state;
-    struct acquaint acquaint = {.before = 4};
+    struct peer_accounts acquaint = {.before = 4};
     assert_string_equal(known(&acquaint, "soon", 4), "123456789");
     assert_string_equal(known(&acquaint, "late", 6), "1234789");
-    acquaint_fini(&acquaint);
+    peer_accounts_fini(&acquaint);
 }
 
 static void but_not_those_that_nobody_was_told_of(void **state) {
     (void)state;
-    struct acquaint acquaint = {0};
+    struct peer_accounts acquaint = {0};
     assert_string_equal(known(&acquaint, "w", 1), "23456789");
     static const struct {
         uint64_t alone;
         const char *rest;
     } steps[] = {{2, "3456789"}, {6, "345789"}, {7, "34589"}, {5, "3489"}, {3, "489"}, {1, "489"}, {4, "89"}};
     for (size_t i = 0; i < sizeof steps / sizeof *steps; i++) {
-        acquaint_alone(&acquaint, steps[i].alone);
+        peer_accounts_alone(&acquaint, steps[i].alone);
         assert_string_equal(known(&acquaint, "w", 7), steps[i].rest);
     }
-    for (uint64_t created = 10; created < 40; created += 2) acquaint_alone(&acquaint, created);
-    const struct acquaintance *one = acquaint_here(&acquaint, STR("w"), 50);
+    for (uint64_t created = 10; created < 40; created += 2) peer_accounts_alone(&acquaint, created);
+    const struct acquaintance *one = peer_accounts_here(&acquaint, STR("w"), 50);
     for (uint64_t created = 10; created < 40; created += 2)
-        assert_false(acquaint_knows(one->ranges, created));
-    assert_true(acquaint_knows(one->ranges, 39));
-    assert_true(acquaint_knows(one->ranges, 100));
-    acquaint_fini(&acquaint);
+        assert_false(peer_accounts_knows(one->ranges, created));
+    assert_true(peer_accounts_knows(one->ranges, 39));
+    assert_true(peer_accounts_knows(one->ranges, 100));
+    peer_accounts_fini(&acquaint);
 }
 
 static void the_shortest_stretch_is_forgotten(void **state) {
     (void)state;
-    struct acquaint acquaint = {0};
+    struct peer_accounts acquaint = {0};
     struct acquaintance copy;
     static const uint64_t stretches[][2] = {{10, 30}, {40, 41}, {50, 60}, {70, 80}, {90, 100}};
     for (size_t i = 0; i < sizeof stretches / sizeof *stretches; i++) {
-        const struct acquaintance *one = acquaint_here(&acquaint, STR("w"), stretches[i][0]);
-        assert_true(acquaint_knows(one->ranges, stretches[i][0] + 1));
-        acquaint_gone(&acquaint, STR("w"), stretches[i][1]);
+        const struct acquaintance *one = peer_accounts_here(&acquaint, STR("w"), stretches[i][0]);
+        assert_true(peer_accounts_knows(one->ranges, stretches[i][0] + 1));
+        peer_accounts_gone(&acquaint, STR("w"), stretches[i][1]);
         copy = *one;
     }
     for (size_t i = 0; i < sizeof stretches / sizeof *stretches; i++)
-        assert_int_equal(acquaint_knows(copy.ranges, stretches[i][1]), i != 1);
-    acquaint_fini(&acquaint);
+        assert_int_equal(peer_accounts_knows(copy.ranges, stretches[i][1]), i != 1);
+    peer_accounts_fini(&acquaint);
 }
 
 static void it_is_the_same_after_a_restart(void **state) {
     (void)state;
-    struct acquaint before = {0}, after = {0};
+    struct peer_accounts before = {0}, after = {0};
     struct buf text = {0};
     known(&before, "w", 1);
-    acquaint_gone(&before, STR("w"), 3);
+    peer_accounts_gone(&before, STR("w"), 3);
     known(&before, "w", 4);
     known(&before, "an id of = words", 2);
     known(&before, "new", 6);
-    assert_int_equal(acquaint_write(&before, 6, &text), 0);
-    acquaint_read(&after, buf_str(&text));
+    assert_int_equal(peer_accounts_write(&before, 6, &text), 0);
+    peer_accounts_read(&after, buf_str(&text));
     assert_string_equal(known(&after, "w", 6), "2356789");
     assert_string_equal(known(&after, "an id of = words", 7), "3456"
                                                               "89");
     assert_string_equal(known(&after, "new", 7), "89");
     assert_string_equal(known(&after, "stranger", 7), "89");
     buf_free(&text);
-    acquaint_fini(&before);
-    acquaint_fini(&after);
+    peer_accounts_fini(&before);
+    peer_accounts_fini(&after);
 }
 
 static void what_is_malformed_is_left_out(void **state) {
     (void)state;
-    struct acquaint acquaint = {0};
-    acquaint_read(&acquaint, STR("\n1\n1-\n1-5\n1-5 \n5-1 a\n5-5 b\nw\n-1-5 c\n1-18446744073709551615 d\n"
-                                 "1-99999999999999999999999 e\n0-1 2-3 4-5 6-7 8-9 f\n1-5 g"));
+    struct peer_accounts acquaint = {0};
+    peer_accounts_read(&acquaint,
+                       STR("\n1\n1-\n1-5\n1-5 \n5-1 a\n5-5 b\nw\n-1-5 c\n1-18446744073709551615 d\n"
+                           "1-99999999999999999999999 e\n0-1 2-3 4-5 6-7 8-9 f\n1-5 g"));
     char text[400];
     snprintf(text, sizeof text, "1-5 %0300d", 0);
-    acquaint_read(&acquaint, str_of(text));
+    peer_accounts_read(&acquaint, str_of(text));
     assert_string_equal(known(&acquaint, "g", 9), "2345");
     assert_int_equal(HASH_COUNT(acquaint.table), 2); // g, and "8-9 f"
-    acquaint_fini(&acquaint);
+    peer_accounts_fini(&acquaint);
 }
 
 static void so_many_are_remembered(void **state) {
     (void)state;
-    struct acquaint acquaint = {0};
+    struct peer_accounts acquaint = {0};
     char id[80];
-    for (unsigned i = 0; i < ACQUAINT_MAX; i++) {
+    for (unsigned i = 0; i < PEER_ACCOUNTS_MAX; i++) {
         snprintf(id, sizeof id, "%u", i);
-        assert_non_null(acquaint_here(&acquaint, str_of(id), 1));
+        assert_non_null(peer_accounts_here(&acquaint, str_of(id), 1));
     }
-    assert_null(acquaint_here(&acquaint, STR("one more"), 1));
-    assert_non_null(acquaint_here(&acquaint, STR("7"), 1));
-    acquaint_fini(&acquaint);
+    assert_null(peer_accounts_here(&acquaint, STR("one more"), 1));
+    assert_non_null(peer_accounts_here(&acquaint, STR("7"), 1));
+    peer_accounts_fini(&acquaint);
 }
 
 static void without_memory_it_knows_nobody(void **state) {
     (void)state;
     for (long n = 1;; n++) {
-        struct acquaint acquaint = {0};
+        struct peer_accounts acquaint = {0};
         fault_after(n);
-        const struct acquaintance *one = acquaint_here(&acquaint, STR("w"), 1);
+        const struct acquaintance *one = peer_accounts_here(&acquaint, STR("w"), 1);
         bool failed = fault_off();
         assert_int_equal(one == NULL, failed);
-        acquaint_fini(&acquaint);
+        peer_accounts_fini(&acquaint);
         if (!failed) break;
     }
 }

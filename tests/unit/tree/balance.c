@@ -76,7 +76,7 @@ static void rule_1_who_has_an_account_goes_where_it_is_known(void **state) {
     (void)state;
     struct balance *balance = begin();
     struct balance_target target = {0};
-    static const struct acquaint_range late[ACQUAINT_RANGES] = {{7, UINT64_MAX}};
+    static const struct peer_accounts_range late[PEER_ACCOUNTS_RANGES] = {{7, UINT64_MAX}};
     keep(balance, 9);
     announce(balance, "late", 0, 0);
     balance_acquainted(balance, STR("late"), late);

@@ -1,7 +1,7 @@
 // What is said again between Heralds, as drawn in tree/node_resume.c. Whole trees: tests/sim/activity.c.
 #include "stage.h"
 
-#include "tree/heard.h"
+#include "tree/watermarks.h"
 
 #define RESUMES(id)                                                                                          \
     "{\"command\":\"AUTHENTICATE\",\"secret\":\"" SECRET "\",\"herald\":{\"version\":1,\"id\":\"" id         \
@@ -200,17 +200,17 @@ static void clients_are_let_in_when_one_neighbour_is_caught_up_with(void **state
 
 static void the_latest_runs_are_remembered(void **state) {
     (void)state;
-    struct heard heard = {0};
-    assert_int_equal(heard_until(&heard, 5), 0);
+    struct watermarks heard = {0};
+    assert_int_equal(watermarks_until(&heard, 5), 0);
     const uint64_t numbers[] = {3 * RUN + 4, 1 * RUN + 2, 3 * RUN + 3, 7, 9 * RUN + 1};
-    for (size_t i = 0; i < 5; i++) heard_raise(&heard, numbers[i]);
-    assert_int_equal(heard_until(&heard, 3 * RUN + 1), 3 * RUN + 4);
-    assert_int_equal(heard_until(&heard, 2 * RUN + 9), 2 * RUN);
-    assert_int_equal(heard_until(&heard, 1), 7);
-    heard_raise(&heard, 4 * RUN + 1); // the fifth: the first one is closed
-    assert_int_equal(heard_until(&heard, 8), UINT32_MAX);
-    heard_raise(&heard, 8);
-    assert_int_equal(heard.last[HEARD_RUNS - 1], RUN + 2);
+    for (size_t i = 0; i < 5; i++) watermarks_raise(&heard, numbers[i]);
+    assert_int_equal(watermarks_until(&heard, 3 * RUN + 1), 3 * RUN + 4);
+    assert_int_equal(watermarks_until(&heard, 2 * RUN + 9), 2 * RUN);
+    assert_int_equal(watermarks_until(&heard, 1), 7);
+    watermarks_raise(&heard, 4 * RUN + 1); // the fifth: the first one is closed
+    assert_int_equal(watermarks_until(&heard, 8), UINT32_MAX);
+    watermarks_raise(&heard, 8);
+    assert_int_equal(heard.last[WATERMARKS_RUNS - 1], RUN + 2);
 }
 
 int main(void) {

@@ -32,11 +32,11 @@ static void stage_wait(void *context, uint32_t link) {
     act(context, "wait %u\n", link);
 }
 
-static void stage_resume(void *context, uint32_t link, const struct heard_list *theirs) {
+static void stage_resume(void *context, uint32_t link, const struct watermarks_list *theirs) {
     struct stage *stage = context;
     act(stage, "resume %u", link);
     for (uint32_t origin = 0; origin < theirs->count; origin++) {
-        for (unsigned i = 0; i < HEARD_RUNS && theirs->of[origin].last[i] != 0; i++)
+        for (unsigned i = 0; i < WATERMARKS_RUNS && theirs->of[origin].last[i] != 0; i++)
             act(stage, " %s:%" PRIu64, node_origin(&stage->node, origin).ptr, theirs->of[origin].last[i]);
     }
     act(stage, "\n");

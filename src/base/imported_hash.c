@@ -1,0 +1,317 @@
+// Reading hashes that others have made: of which kind, whether whole, and what they cost.
+#include "base/imported_hash.h"
+
+#include "base/pbkdf2.h"
+
+#include <errno.h>
+#include <sodium.h>
+#include <string.h>
+#include <strings.h>
+
+#define MARK '=' // no hash of ours begins so
+
+static const char digits[] = IMPORTED_HASH_DIGITS;
+
+// --- pieces -------------------------------------------------------------------------------------------------
+
+static int cut(struct err *err) {
+    return err_set(err, ERR_INVALID,
+                   "the hash is cut short, or has something in it that no hash of its kind has");
+}
+
+static int dear(struct err *err, const char *what, uint64_t most) {
+    return err_set(err, ERR_LIMIT, "the hash costs too much: its %s may be %llu at most", what,
+                   (unsigned long long)most);
+}
+
+static bool begins(struct str text, const char *with) {
+    size_t len = strlen(with);
+    return text.len >= len && memcmp(text.ptr, with, len) == 0;
+}
+
+static struct str behind(struct str text, size_t len) {
+    return (struct str){text.ptr + len, text.len - len};
+}
+
+// What stands before the next '$', which is taken too. Without one: all.
+static struct str part(struct str *text) {
+    const char *end = text->len > 0 ? memchr(text->ptr, '$', text->len) : NULL;
+    struct str one = {text->ptr, end ? (size_t)(end - text->ptr) : text->len};
+    *text = behind(*text, one.len + (end != NULL));
+    return one;
+}
+
+// 0 to 63; 64: it is no such digit.
+static unsigned digit(char byte) {
+    const char *at = byte ? strchr(digits, byte) : NULL;
+    return at ? (unsigned)(at - digits) : 64;
+}
+
+static bool is_coded(struct str text, size_t len) {
+    for (size_t i = 0; i < text.len; i++)
+        if (digit(text.ptr[i]) == 64) return false;
+    return text.len == len;
+}
+
+// As libxcrypt has it.
+static bool is_salt(struct str text, size_t most) {
+    for (size_t i = 0; i < text.len; i++)
+        if (text.ptr[i] <= ' ' || text.ptr[i] >= 0x7f || strchr("!*:;\\$", text.ptr[i])) return false;
+    return text.len <= most;
+}
+
+// "m=65536", with its name.
+static bool number(struct str text, const char *name, uint64_t *value) {
+    return begins(text, name) && text.len > strlen(name) && text.ptr[strlen(name)] != '0' &&
+           text_parse_u64(behind(text, strlen(name)), value);
+}
+
+// --- kinds: `text` is what follows the prefix ---------------------------------------------------------------
+
+static int check_bcrypt(struct str text, struct err *err) {
+    uint64_t cost;
+    struct str log2 = part(&text);
+    if (log2.len != 2 || !text_parse_u64(log2, &cost) || cost < 4 || !is_coded(text, 22 + 31))
+        return cut(err);
+    return cost <= IMPORTED_HASH_BCRYPT_COST ? 0 : dear(err, "cost", IMPORTED_HASH_BCRYPT_COST);
+}
+
+static int check_md5(struct str text, struct err *err) {
+    return is_salt(part(&text), 8) && is_coded(text, 22) ? 0 : cut(err);
+}
+
+static int check_sha(struct str text, size_t len, struct err *err) {
+    uint64_t rounds = 5000;
+    if (begins(text, "rounds=") && (!number(part(&text), "rounds=", &rounds) || rounds < 1000))
+        return cut(err);
+    if (!is_salt(part(&text), 16) || !is_coded(text, len)) return cut(err);
+    return rounds <= IMPORTED_HASH_SHA_ROUNDS ? 0 : dear(err, "rounds", IMPORTED_HASH_SHA_ROUNDS);
+}
+
+static int check_sha256(struct str text, struct err *err) {
+    return check_sha(text, 43, err);
+}
+
+static int check_sha512(struct str text, struct err *err) {
+    return check_sha(text, 86, err);
+}
+
+static int check_phpass(struct str text, struct err *err) {
+    unsigned cost = text.len > 0 ? digit(text.ptr[0]) : 64;
+    if (!is_coded(text, 1 + 8 + 22) || cost < 7 || cost > 30) return cut(err);
+    return cost <= IMPORTED_HASH_PHPASS_COST ? 0 : dear(err, "cost", IMPORTED_HASH_PHPASS_COST);
+}
+
+static int check_memory(uint64_t kib, uint64_t passes, struct err *err) {
+    if (kib > IMPORTED_HASH_MEMORY_KIB) return dear(err, "memory in KiB", IMPORTED_HASH_MEMORY_KIB);
+    if (passes <= IMPORTED_HASH_PASSES_KIB && kib * passes <= IMPORTED_HASH_PASSES_KIB) return 0;
+    return dear(err, "memory in KiB times its passes", IMPORTED_HASH_PASSES_KIB);
+}
+
+// v=19$m=65536,t=4,p=1$SALT$HASH
+static int check_argon2(struct str text, struct err *err) {
+    uint64_t memory, passes, lanes;
+    if (!str_equal_text(part(&text), "v=19"))
+        return err_set(err, ERR_INVALID, "the hash is of another version of argon2 than 1.3 (v=19)");
+    struct str costs = part(&text), salt = part(&text);
+    struct str pieces[3] = {{0}};
+    for (size_t i = 0; i < 3; i++) {
+        const char *comma = costs.len > 0 ? memchr(costs.ptr, ',', costs.len) : NULL;
+        pieces[i] = (struct str){costs.ptr, comma && i < 2 ? (size_t)(comma - costs.ptr) : costs.len};
+        costs = behind(costs, pieces[i].len + (comma && i < 2));
+    }
+    if (!number(pieces[0], "m=", &memory) || !number(pieces[1], "t=", &passes) ||
+        !number(pieces[2], "p=", &lanes) || salt.len == 0 || text.len == 0)
+        return cut(err);
+    return check_memory(memory, passes, err);
+}
+
+// Whether libsodium, which is to verify it, can read it.
+static int check_readable(const char *hash, struct err *err) {
+    char text[crypto_pwhash_STRBYTES];
+    if (strncmp(hash, "$argon2", 7) != 0) return 0;
+    str_copy(str_of(hash), text, sizeof text);
+    errno = 0;
+    if (crypto_pwhash_str_needs_rehash(text, 1, 8192) >= 0) return 0;
+    return errno == EINVAL ? cut(err) : err_set(err, ERR_MEMORY, "memory is out");
+}
+
+// A number of yescrypt's, from 1 on, in as few digits as it needs. False: there is none.
+static bool take_number(struct str *text, uint64_t *value) {
+    unsigned start = 0, end = 47, bits = 0;
+    unsigned first = text->len > 0 ? digit(text->ptr[0]) : 64;
+    if (first == 64) return false;
+    *value = 1;
+    while (first > end) {
+        *value += (uint64_t)(end + 1 - start) << bits;
+        start = end + 1;
+        end = start + (62 - end) / 2;
+        bits += 6;
+    }
+    *value += (uint64_t)(first - start) << bits;
+    *text = behind(*text, 1);
+    for (; bits > 0; *text = behind(*text, 1)) {
+        unsigned next = text->len > 0 ? digit(text->ptr[0]) : 64;
+        if (next == 64) return false;
+        bits -= 6;
+        *value += (uint64_t)next << bits;
+    }
+    return true;
+}
+
+// 2^log2 blocks of 128 × size bytes.
+static int check_blocks(uint64_t log2, uint64_t size, uint64_t passes, struct err *err) {
+    if (log2 < 2) return cut(err);
+    if (log2 > 30 || size > IMPORTED_HASH_MEMORY_KIB * 8u)
+        return dear(err, "memory in KiB", IMPORTED_HASH_MEMORY_KIB);
+    return check_memory((size << log2) / 8, passes, err);
+}
+
+// 0 to 64 bytes, six bits a character; those that the last one does not need are 0.
+static bool is_yescrypt_salt(struct str salt) {
+    static const unsigned least[] = {64, 0, 4, 16};
+    if (!is_coded(salt, salt.len) || salt.len > 86 || salt.len % 4 == 1) return false;
+    return salt.len == 0 || digit(salt.ptr[salt.len - 1]) < least[salt.len % 4];
+}
+
+// j N r $ SALT $ HASH. "j" is how crypt(3) uses yescrypt; nothing else is in use.
+static int check_yescrypt(struct str text, struct err *err) {
+    uint64_t log2, size;
+    struct str costs = part(&text), salt = part(&text);
+    if (!begins(costs, "j")) return cut(err);
+    costs = behind(costs, 1);
+    if (!take_number(&costs, &log2) || !take_number(&costs, &size) || costs.len > 0 ||
+        !is_yescrypt_salt(salt) || !is_coded(text, 43))
+        return cut(err);
+    return check_blocks(log2, size, 1, err);
+}
+
+// N r r r r r p p p p p SALT $ HASH
+static int check_scrypt(struct str text, struct err *err) {
+    uint64_t size = 0, lanes = 0;
+    struct str costs = part(&text);
+    if (costs.len < 11 || !is_coded(costs, costs.len) || !is_coded(text, 43)) return cut(err);
+    for (unsigned i = 0; i < 5; i++) {
+        size |= (uint64_t)digit(costs.ptr[1 + i]) << (6 * i);
+        lanes |= (uint64_t)digit(costs.ptr[6 + i]) << (6 * i);
+    }
+    return size > 0 && lanes > 0 ? check_blocks(digit(costs.ptr[0]), size, lanes, err) : cut(err);
+}
+
+// Base 64 of a digest and its salt, with or without '=' at its end.
+static int check_digest(struct str text, size_t digest, bool salted, struct err *err) {
+    uint8_t bytes[SECRET_HASH_SIZE];
+    size_t len = 0;
+    while (text.len > 0 && text.ptr[text.len - 1] == '=') text.len--;
+    if (sodium_base642bin(bytes, sizeof bytes, text.ptr, text.len, NULL, &len, NULL,
+                          sodium_base64_VARIANT_ORIGINAL_NO_PADDING) != 0)
+        return cut(err);
+    return (salted ? len > digest : len == digest) ? 0 : cut(err);
+}
+
+static int check_sha1_digest(struct str text, struct err *err) {
+    return check_digest(text, 20, false, err);
+}
+
+static int check_salted_sha1(struct str text, struct err *err) {
+    return check_digest(text, 20, true, err);
+}
+
+static int check_salted_sha256(struct str text, struct err *err) {
+    return check_digest(text, 32, true, err);
+}
+
+static int check_salted_sha512(struct str text, struct err *err) {
+    return check_digest(text, 64, true, err);
+}
+
+static const struct {
+    const char *prefix; // as it is kept; in braces without regard to case
+    int (*check)(struct str text, struct err *err);
+} kinds[] = {
+    {"$2a$", check_bcrypt},
+    {"$2b$", check_bcrypt},
+    {"$2y$", check_bcrypt},
+    {"$wp$2y$", check_bcrypt},
+    {"$1$", check_md5},
+    {"$apr1$", check_md5},
+    {"$5$", check_sha256},
+    {"$6$", check_sha512},
+    {"$y$", check_yescrypt},
+    {"$gy$", check_yescrypt},
+    {"$7$", check_scrypt},
+    {"$argon2id$", check_argon2},
+    {"$argon2i$", check_argon2},
+    {"$P$", check_phpass},
+    {"$H$", check_phpass},
+    {"{SHA}", check_sha1_digest},
+    {"{SSHA}", check_salted_sha1},
+    {"{SSHA256}", check_salted_sha256},
+    {"{SSHA512}", check_salted_sha512},
+};
+#define KINDS (sizeof kinds / sizeof *kinds)
+
+// --- all ----------------------------------------------------------------------------------------------------
+
+// What LDAP and mail servers, Nextcloud and Django put before a hash that says itself what it is.
+static struct str unwrapped(struct str text) {
+    static const char *const wraps[] = {"{CRYPT}",
+                                        "{BLF-CRYPT}",
+                                        "{MD5-CRYPT}",
+                                        "{SHA256-CRYPT}",
+                                        "{SHA512-CRYPT}",
+                                        "{ARGON2}",
+                                        "{ARGON2I}",
+                                        "{ARGON2ID}",
+                                        "1|",
+                                        "2|",
+                                        "3|",
+                                        "argon2",
+                                        "bcrypt$"};
+    for (size_t i = 0; i < sizeof wraps / sizeof *wraps; i++) {
+        size_t len = strlen(wraps[i]);
+        if (text.len > len && strncasecmp(text.ptr, wraps[i], len) == 0 && text.ptr[len] == '$')
+            return behind(text, len);
+    }
+    return text;
+}
+
+bool imported_hash_looks_hashed(struct str text) {
+    const char *end = NULL;
+    text = unwrapped(text);
+    if (text.len >= 40 && begins(text, "pbkdf2")) end = memchr(text.ptr, '$', text.len);
+    if (text.len >= 24 && text.ptr[0] == '$') end = memchr(text.ptr + 1, '$', 14);
+    if (text.len >= 24 && text.ptr[0] == '{') end = memchr(text.ptr + 1, '}', 15);
+    if (!end || end == text.ptr + 1) return false;
+    for (size_t i = 1; i < text.len; i++) {
+        if (text.ptr + i == end) continue;
+        if (digit(text.ptr[i]) == 64 && !(text.ptr[i] && strchr("$,=+-_:", text.ptr[i]))) return false;
+    }
+    return true;
+}
+
+int imported_hash_read(struct str text, char hash[SECRET_HASH_SIZE], struct err *err) {
+    text = unwrapped(text);
+    hash[0] = MARK;
+    if (pbkdf2_is(text)) return pbkdf2_read(text, hash + 1, err);
+    for (size_t i = 0; i < KINDS; i++) {
+        size_t len = strlen(kinds[i].prefix);
+        if (text.len < len || strncasecmp(text.ptr, kinds[i].prefix, len) != 0) continue;
+        if (kinds[i].prefix[0] == '$' && !begins(text, kinds[i].prefix)) continue;
+        if (text.len > SECRET_HASH_SIZE - 2)
+            return err_set(err, ERR_LIMIT, "the hash is longer than %d characters", SECRET_HASH_SIZE - 2);
+        if (kinds[i].check(behind(text, len), err) != 0) return -1;
+        memcpy(hash + 1, kinds[i].prefix, len);
+        memcpy(hash + 1 + len, text.ptr + len, text.len - len);
+        hash[1 + text.len] = '\0';
+        return check_readable(hash + 1, err);
+    }
+    return err_set(err, ERR_INVALID,
+                   "no hash of a kind that is known here: bcrypt, crypt(3) ($1$, $5$, $6$, $7$, $y$, $gy$), "
+                   "argon2, PBKDF2, "
+                   "{SSHA}, {SSHA256}, {SSHA512}, {SHA}, $P$, $wp$, $apr1$");
+}
+
+bool imported_hash_is(const char *hash) {
+    return hash[0] == MARK;
+}

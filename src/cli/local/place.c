@@ -1,0 +1,375 @@
+// Files of the user's own.
+#include "cli/local/place.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <pwd.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/file.h>
+#include <sys/stat.h>
+#include <sys/wait.h>
+#include <sys/xattr.h>
+#include <unistd.h>
+
+static const char *home(void) {
+    const char *home = getenv("HOME");
+    if (home && home[0] == '/') return home;
+    const struct passwd *entry = getpwuid(getuid());
+    return entry && entry->pw_dir && entry->pw_dir[0] == '/' ? entry->pw_dir : NULL;
+}
+
+static int make_directories(char *path, struct err *err) {
+    for (char *slash = strchr(path + 1, '/'); slash; slash = strchr(slash + 1, '/')) {
+        *slash = '\0';
+        int failed = mkdir(path, 0700) != 0 && errno != EEXIST;
+        if (failed) err_system(err, errno, "cannot make %s", path);
+        *slash = '/';
+        if (failed) return -1;
+    }
+    return 0;
+}
+
+static int path_of(const char *variable, const char *fallback, const char *name, int make,
+                   char path[PLACE_MAX], struct err *err) {
+    const char *base = getenv(variable);
+    int len = -1;
+    if (base && base[0] == '/')
+        len = snprintf(path, PLACE_MAX, "%s/herald/%s", base, name);
+    else if (home())
+        len = snprintf(path, PLACE_MAX, "%s/%s/herald/%s", home(), fallback, name);
+    if (len < 0) return err_set(err, ERR_ABSENT, "there is no home directory; set HOME");
+    if (len >= PLACE_MAX) return err_set(err, ERR_INVALID, "the path of the home directory is too long");
+    return make ? make_directories(path, err) : 0;
+}
+
+int place_config(const char *name, int make, char path[PLACE_MAX], struct err *err) {
+    return path_of("XDG_CONFIG_HOME", ".config", name, make, path, err);
+}
+int place_state(const char *name, int make, char path[PLACE_MAX], struct err *err) {
+    return path_of("XDG_STATE_HOME", ".local/state", name, make, path, err);
+}
+
+int place_data(int make, char path[PLACE_MAX], struct err *err) {
+    if (getuid() == 0) return str_copy(STR(PLACE_SERVICE), path, PLACE_MAX) ? 0 : -1;
+    if (place_state("", make, path, err) != 0) return -1;
+    path[strlen(path) - 1] = '\0'; // "herald/"
+    return 0;
+}
+
+static int check_mode(int fd, const char *path, struct err *err) {
+    struct stat stat;
+    if (fstat(fd, &stat) != 0) return err_system(err, errno, "cannot look at %s", path);
+    if (!S_ISREG(stat.st_mode) || !(stat.st_mode & 077))
+        return 0; // a pipe is as private as its maker makes it
+    return err_set(err, ERR_INVALID, "others can read %s; do: chmod 600 %s", path, path);
+}
+
+int place_read(const char *path, size_t most, int secret, struct buf *out, struct err *err) {
+    size_t start = out->len;
+    int status = -1, fd = open(path, O_RDONLY | O_CLOEXEC);
+    if (fd < 0 && errno == ENOENT) return err_set(err, ERR_ABSENT, "there is no file %s", path);
+    if (fd < 0) return err_system(err, errno, "cannot read %s", path);
+    if (secret && check_mode(fd, path, err)) goto out;
+    for (;;) {
+        if (buf_reserve(out, 4096)) {
+            err_set(err, ERR_MEMORY, "memory is out");
+            goto out;
+        }
+        ssize_t got = read(fd, out->data + out->len, out->cap - out->len);
+        if (got < 0 && errno == EINTR) continue;
+        if (got < 0) err_system(err, errno, "cannot read %s", path);
+        if (got <= 0) {
+            status = (int)got;
+            break;
+        }
+        out->len += (size_t)got;
+        if (out->len - start <= most) continue;
+        err_set(err, ERR_INVALID, "%s is longer than %zu bytes", path, most);
+        break;
+    }
+out:
+    if (status) buf_truncate(out, start);
+    close(fd);
+    return status;
+}
+
+// --- what is written in a file's place ------------------------------------------------------------------
+
+#define LINKS_MOST 40
+
+// Who may write in one of the directories above could make a link of it.
+static int check_directories(const char *target, struct err *err) {
+    char directory[PLACE_MAX + 8], real[PLACE_MAX];
+    struct stat stat;
+    (void)snprintf(directory, sizeof directory, "%s", target);
+    char *slash = strrchr(directory, '/');
+    if (slash) slash[slash == directory] = '\0';
+    if (!realpath(slash ? directory : ".", real))
+        return err_system(err, errno, "cannot follow the link to %s", target);
+    for (char *end;; *end = '\0') {
+        if (lstat(real[0] ? real : "/", &stat) != 0) return err_system(err, errno, "cannot look at %s", real);
+        if (stat.st_uid != 0 || (stat.st_mode & 022 && !(stat.st_mode & S_ISVTX)))
+            return err_set(err, ERR_INVALID,
+                           "%s is behind a link, and others than root may write in %s: as root it is not "
+                           "followed; run this as "
+                           "who owns it",
+                           target, real);
+        end = strrchr(real, '/');
+        if (!end || !real[0]) return 0;
+    }
+}
+
+static int follow(const char *path, char target[PLACE_MAX], struct err *err) {
+    char to[PLACE_MAX], from[PLACE_MAX];
+    struct stat link;
+    bool fits = str_copy(str_of(path), target, PLACE_MAX);
+    for (int links = 0; fits; links++) {
+        if (lstat(target, &link) != 0 || !S_ISLNK(link.st_mode))
+            return links > 0 && geteuid() == 0 ? check_directories(target, err) : 0;
+        if (link.st_uid != 0 && link.st_uid != geteuid())
+            return err_set(err, ERR_INVALID,
+                           "%s is a link that somebody else has made, and is not followed; remove it",
+                           target);
+        ssize_t len = readlink(target, to, sizeof to - 1);
+        if (len < 0 || links == LINKS_MOST)
+            return err_system(err, len < 0 ? errno : ELOOP, "cannot follow the link %s", path);
+        to[len] = '\0';
+        (void)str_copy(str_of(target), from, sizeof from);
+        const char *slash = strrchr(from, '/');
+        int folder = to[0] == '/' || !slash ? 0 : (int)(slash - from) + 1;
+        fits = snprintf(target, PLACE_MAX, "%.*s%s", folder, from, to) < PLACE_MAX;
+    }
+    return err_set(err, ERR_INVALID, "%s: the path is too long", path);
+}
+
+// Services are often ended for trying (systemd's @privileged): then it is a child that ends.
+static bool give(int fd, uid_t user, gid_t group) {
+    int status = -1;
+    pid_t child = fork();
+    if (child == 0) _exit(fchown(fd, user, group) != 0);
+    while (child > 0 && waitpid(child, &status, 0) < 0 && errno == EINTR) continue;
+    return status == 0;
+}
+
+// The new file gets what the old one has, as far as we may give it: nobody else can read it.
+static void resemble(int fresh, int old, bool secret) {
+    static const char list[] = "system.posix_acl_access";
+    char rights[4096];
+    struct stat was, is;
+    if (fstat(old, &was) != 0 || fstat(fresh, &is) != 0) return;
+    bool grouped = was.st_gid == is.st_gid;
+    if (was.st_uid != is.st_uid || !grouped)
+        grouped = give(fresh, was.st_uid, was.st_gid) || grouped || give(fresh, (uid_t)-1, was.st_gid);
+    if (secret) return; // 0600
+    ssize_t len = fgetxattr(old, list, rights, sizeof rights);
+    if (len < 0 && errno == ERANGE) grouped = false;
+    // With a list, the group's mode is what all that are named in it may do at most: alone it would say too much.
+    if (len > 0 && (!grouped || fsetxattr(fresh, list, rights, (size_t)len, 0) != 0)) grouped = false;
+    (void)fchmod(fresh, was.st_mode & (grouped ? 0777 : 0707));
+}
+
+int place_begin(struct atomic_file *whole, const char *path, const char *fresh, struct err *err) {
+    char target[PLACE_MAX], beside[PLACE_MAX];
+    if (follow(path, target, err) != 0) return -1;
+    const char *name = fresh ? strrchr(fresh, '/') : NULL, *slash = strrchr(target, '/');
+    if (name && slash && strcmp(path, target) != 0) {
+        int len = snprintf(beside, sizeof beside, "%.*s%s", (int)(slash - target), target, name);
+        if (len >= PLACE_MAX) return err_set(err, ERR_INVALID, "%s: the path is too long", path);
+        fresh = beside;
+    }
+    return atomic_file_begin(whole, target, fresh, err);
+}
+
+static int replace(const char *path, struct str text, bool hasty, struct err *err) {
+    struct atomic_file whole;
+    if (place_begin(&whole, path, NULL, err) != 0) return -1;
+    whole.hasty = hasty;
+    atomic_file_piece(&whole, text);
+    return atomic_file_commit(&whole, err);
+}
+
+int place_write(const char *path, struct str text, struct err *err) {
+    return replace(path, text, false, err);
+}
+int place_note(const char *path, struct str text, struct err *err) {
+    return replace(path, text, true, err);
+}
+
+// --- what commands remember -------------------------------------------------------------------------------
+
+#define REMEMBERED_MOST (1u << 20) // bytes
+
+static int find(enum place place, const char *name, int make, char path[PLACE_MAX], struct err *err) {
+    return (place == PLACE_CONFIG ? place_config : place_state)(name, make, path, err);
+}
+
+int place_load(enum place place, const char *name, struct buf *text, struct err *err) {
+    char path[PLACE_MAX];
+    struct err fault = {0};
+    if (find(place, name, 0, path, NULL) != 0 || place_read(path, REMEMBERED_MOST, 1, text, &fault) == 0 ||
+        fault.code == ERR_ABSENT || place == PLACE_STATE)
+        return 0;
+    if (err) *err = fault;
+    return -1;
+}
+
+// A lock, to be closed; it waits for others.
+static int lock(const char *path, struct err *err) {
+    char beside[PLACE_MAX + 8];
+    snprintf(beside, sizeof beside, "%s.lock", path);
+    int fd = open(beside, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
+    if (fd >= 0 && flock(fd, LOCK_EX) == 0) return fd;
+    err_system(err, errno, "cannot lock %s", beside);
+    if (fd >= 0) close(fd);
+    return -1;
+}
+
+int place_edit(enum place place, const char *name,
+               int (*edit)(void *context, struct str old, struct buf *fresh), void *context,
+               struct err *err) {
+    char path[PLACE_MAX];
+    struct buf old = {0}, fresh = {0};
+    int locked = find(place, name, 1, path, err) == 0 ? lock(path, err) : -1;
+    if (locked < 0) return -1;
+    int status = place_load(place, name, &old, err);
+    if (status == 0 && edit(context, buf_str(&old), &fresh) != 0)
+        status = err_set(err, ERR_MEMORY, "memory is out");
+    if (status == 0 && !str_equal(buf_str(&old), buf_str(&fresh)))
+        status = replace(path, buf_str(&fresh), place == PLACE_STATE, err);
+    close(locked);
+    buf_wipe(&old);
+    buf_wipe(&fresh);
+    return status;
+}
+
+// --- unless it is the same --------------------------------------------------------------------------------
+
+// Reads until the piece is full, or the file is over.
+static ssize_t read_piece(int fd, char *piece, size_t size, off_t at) {
+    size_t have = 0;
+    while (have < size) {
+        ssize_t got = pread(fd, piece + have, size - have, at + (off_t)have);
+        if (got < 0 && errno == EINTR) continue;
+        if (got < 0) return -1;
+        if (got == 0) break;
+        have += (size_t)got;
+    }
+    return (ssize_t)have;
+}
+
+static bool are_same(int one, int other) {
+    char pieces[2][16384];
+    for (off_t at = 0;;) {
+        ssize_t got = read_piece(one, pieces[0], sizeof pieces[0], at);
+        if (got < 0 || read_piece(other, pieces[1], sizeof pieces[1], at) != got) return false;
+        if (memcmp(pieces[0], pieces[1], (size_t)got) != 0) return false;
+        if (got < (ssize_t)sizeof pieces[0]) return true;
+        at += got;
+    }
+}
+
+// Who could read the old one can read the new one. True: they are the same.
+static bool is_same(struct atomic_file *whole) {
+    struct stat old, fresh;
+    bool same = false;
+    int fd = open(whole->path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+    if (fd < 0) return false;
+    if (fstat(fd, &old) == 0 && S_ISREG(old.st_mode) && fstat(whole->fd, &fresh) == 0) {
+        same = old.st_size == fresh.st_size && are_same(fd, whole->fd);
+        if (!same) resemble(whole->fd, fd, false);
+    }
+    close(fd);
+    return same;
+}
+
+// True: it is to be put in its place. Otherwise it is over, and `status` says how.
+static bool is_news(struct atomic_file *whole, int *status, struct err *err) {
+    bool hasty = whole->hasty;
+    whole->hasty = true; // what is to be compared need not be on the disk
+    *status = atomic_file_sync(whole, err);
+    whole->hasty = hasty;
+    if (*status == 0 && !is_same(whole)) return true;
+    atomic_file_drop(whole);
+    return false;
+}
+
+int place_commit(struct atomic_file *whole, bool *changed, struct err *err) {
+    int status;
+    *changed = is_news(whole, &status, err);
+    return *changed ? atomic_file_commit(whole, err) : status;
+}
+
+// Exchanges the new file and what lies in its place, if anything does. There is a file at any moment, but for file systems that
+// know neither this nor links.
+static bool exchange(const char *fresh, const char *place, bool *displaced) {
+    char old[PLACE_MAX + 8];
+    do {
+        *displaced = renameat2(AT_FDCWD, fresh, AT_FDCWD, place, RENAME_EXCHANGE) == 0;
+        if (*displaced) return true;
+        if (errno == ENOENT && renameat2(AT_FDCWD, fresh, AT_FDCWD, place, RENAME_NOREPLACE) == 0)
+            return true;
+    } while (errno == EEXIST); // somebody has just made one
+    (void)snprintf(old, sizeof old, "%s.old", fresh);
+    (void)unlink(old);
+    *displaced = link(place, old) == 0 || rename(place, old) == 0;
+    if (rename(fresh, place) == 0) return !*displaced || rename(old, fresh) == 0;
+    int why = errno;
+    if (*displaced) (void)rename(old, place);
+    *displaced = false;
+    errno = why;
+    return false;
+}
+
+int place_swap(struct atomic_file *whole, bool *changed, bool *displaced, struct err *err) {
+    int status;
+    *displaced = false;
+    *changed = is_news(whole, &status, err);
+    if (!*changed) return status;
+    status = atomic_file_sync(whole, err);
+    if (status == 0 &&
+        (!exchange(whole->fresh, whole->path, displaced) || atomic_file_sync_name(whole->path) != 0))
+        status = err_system(err, errno, "cannot write %s", whole->path);
+    (void)close(whole->fd);
+    buf_free(&whole->pending);
+    if (status != 0 && !*displaced) (void)unlink(whole->fresh);
+    return status;
+}
+
+// --- what a command writes --------------------------------------------------------------------------------
+
+enum exits place_output(struct atomic_file *whole, const char *path) {
+    struct err err = {0};
+    struct stat there;
+    *whole = (struct atomic_file){.fd = STDOUT_FILENO};
+    if (!path || strcmp(path, "-") == 0) return EXIT_DONE;
+    if (strlen(path) > PLACE_MAX) {
+        say("%s: is too long", path);
+        return EXIT_USAGE;
+    }
+    if (stat(path, &there) == 0 && !S_ISREG(there.st_mode)) { // it would be replaced: /dev/null, too
+        say("%s is there, and no file; for standard output give -", path);
+        return EXIT_USAGE;
+    }
+    if (place_begin(whole, path, NULL, &err) == 0) return EXIT_DONE;
+    say("%s", err.text);
+    return EXIT_REFUSED;
+}
+
+enum exits place_deliver(struct atomic_file *whole, bool secret, enum exits outcome) {
+    struct err err = {0};
+    if (!whole->path[0]) return outcome;
+    if (outcome != EXIT_DONE) {
+        atomic_file_drop(whole);
+        return outcome;
+    }
+    int old = open(whole->path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+    if (old >= 0) {
+        resemble(whole->fd, old, secret);
+        close(old);
+    }
+    if (atomic_file_commit(whole, &err) == 0) return outcome;
+    say("%s", err.text);
+    return EXIT_REFUSED;
+}

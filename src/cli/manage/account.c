@@ -1,0 +1,443 @@
+// The commands for identities.
+//
+//   modify, delete:  LOGIN ──GET──► UUID, noted with the intent ──PATCH, DELETE──► done, refused, unknown
+//
+// What has begun is found again by its intent, and goes on with the same UUID: the login may be another one
+// by then. Where that UUID is refused, the login is looked up after all.
+#include "cli/args.h"
+
+#include "base/uuid.h"
+#include "cli/local/password.h"
+#include "cli/manage/pages.h"
+#include "cli/plain.h"
+
+#include <pwd.h>
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+#define IDENTITIES "/v1/identities"
+#define JSON_TYPE  "Content-Type: application/json"
+
+// --- showing --------------------------------------------------------------------------------------------
+
+// What only they and admins are told.
+static int add_own(struct buf *line, const struct value *identity) {
+    struct str email = value_member_text(identity, "email");
+    bool verified = value_is_true(value_member(identity, "email_verified"));
+    int status = email.len > 0 ? plain_append_after(line, "\ne-mail    ", email) ||
+                                     (verified && buf_append_text(line, " (verified)"))
+                               : 0;
+    if (!status && value_is_true(value_member(identity, "disabled")))
+        status = buf_append_text(line, "\ndisabled  it is let in nowhere");
+    if (!status && value_is_true(value_member(identity, "admin")))
+        status = buf_append_text(line, "\nadmin     yes");
+    return status;
+}
+
+static bool show(struct api *api, const struct value *identity) {
+    struct buf line = {0};
+    struct str from = value_member_text(identity, "created_from"); // some servers keep it to themselves
+    int status;
+    if (api->args->json) {
+        status = value_write(api->parser, identity, &line);
+    } else {
+        status = plain_append_after(&line, "login     ", value_member_text(identity, "login")) ||
+                 plain_append_after(&line, "\nname      ", value_member_text(identity, "name")) ||
+                 plain_append_after(&line, "\nuuid      ", value_member_text(identity, "uuid")) ||
+                 plain_append_after(&line, "\ncreated   ", value_member_text(identity, "created_at")) ||
+                 (from.len > 0 && plain_append_after(&line, " from ", from)) ||
+                 plain_append_after(&line, "\nmodified  ", value_member_text(identity, "modified_at")) ||
+                 add_own(&line, identity);
+    }
+    bool shown = api_print(&line, status);
+    buf_free(&line);
+    return shown;
+}
+
+// "created alice: 7c9e6679-7425-40de-944b-e07fc1f90ae7"
+static enum exits show_done(struct api *api, const struct ask *ask, const char *did) {
+    const struct value *identity = api_value(api, ask);
+    struct buf line = {0};
+    if (!identity) return EXIT_REFUSED;
+    if (api->args->json) return show(api, identity) ? EXIT_DONE : EXIT_REFUSED;
+    int status = plain_append_after(&line, did, value_member_text(identity, "login")) ||
+                 plain_append_after(&line, ": ", value_member_text(identity, "uuid"));
+    bool shown = api_print(&line, status);
+    buf_free(&line);
+    return shown ? EXIT_DONE : EXIT_REFUSED;
+}
+
+static enum exits out_of_memory(void) {
+    say("memory is out");
+    return EXIT_REFUSED;
+}
+
+// --- create ---------------------------------------------------------------------------------------------
+
+// The words, else who runs this: the name in the list of users, or the login there.
+static int write_name(const struct args *args, struct buf *name) {
+    if (args->word_count > 1) {
+        int status = 0;
+        for (size_t i = 1; i < args->word_count && !status; i++)
+            status = (i > 1 && buf_append_text(name, " ")) || buf_append_text(name, args->words[i]);
+        return status;
+    }
+    const struct passwd *user = getpwuid(getuid());
+    if (!user) return 0;
+    struct str real = {user->pw_gecos, user->pw_gecos ? strcspn(user->pw_gecos, ",") : 0};
+    if (real.len == 0 || !text_is_utf8(real)) real = str_of(user->pw_name);
+    return text_is_utf8(real) ? buf_append_str(name, real) : 0;
+}
+
+static int add_word(struct buf *body, const char *name, const char *word) {
+    return buf_printf(body, "%s\"%s\":%s", body->len > 1 ? "," : "", name, word);
+}
+
+static int add_member(struct buf *body, const char *name, struct str text) {
+    return buf_append_text(body, body->len > 1 ? "," : "") || buf_printf(body, "\"%s\":", name) ||
+           value_write_text(body, text);
+}
+
+static bool is_chosen(const struct args_password *password) {
+    return password->given || password->ask || password->line || password->file;
+}
+
+// The body is what is to be done, and the intent's name; the password joins it last. -1: it was said what is
+// wrong.
+static int add_password(struct buf *body, const struct args_password *password) {
+    size_t len = password->given ? strlen(password->text.data) : 0;
+    if (buf_reserve(body, len * 6 + 32)) return -1; // so that it does not move with the password in it
+    return (password->given && add_member(body, "password", str_of(password->text.data))) ||
+           buf_append_text(body, "}");
+}
+
+static struct str password_text(const struct args_password *password) {
+    return str_of(password->given ? password->text.data : "");
+}
+
+static enum exits create(struct api *api, struct buf *body) {
+    struct args *args = api->args;
+    struct buf name = {0};
+    struct intent intent;
+    struct ask ask;
+    int status = write_name(args, &name) || buf_append_text(body, "{") ||
+                 add_member(body, "login", str_of(args->words[0])) ||
+                 add_member(body, "name", buf_str(&name));
+    buf_free(&name);
+    if (status) return out_of_memory();
+    intent_begin(&intent, buf_str(body));
+    if (add_password(body, &args->password)) return out_of_memory();
+    api_fill(api, &ask, "POST", IDENTITIES, (struct str){0});
+    ask.body = buf_str(body);
+    ask.type = JSON_TYPE;
+    enum exits outcome = api_change(api, &ask, &intent, password_text(&args->password));
+    if (outcome == EXIT_DONE) outcome = show_done(api, &ask, "created ");
+    if (outcome == EXIT_DONE && !args->password.given && !api->is_token && !args->json)
+        say("it has no password: only an administrator can change or delete it; --password asks for one");
+    ask_fini(&ask);
+    return outcome;
+}
+
+enum exits account_create(struct args *args) {
+    struct api api;
+    struct buf body = {0};
+    enum exits outcome;
+    if (is_chosen(&args->password) && !password_settle(&args->password, "--password", "password: ", true))
+        return EXIT_USAGE;
+    if (!api_open(&api, args, &outcome)) return outcome;
+    outcome = EXIT_USAGE;
+    if (api_identify_token(&api)) {
+        if (args->password.given || api.is_token) api_warn_plain(&api);
+        outcome = create(&api, &body);
+    }
+    buf_wipe(&body);
+    api_close(&api);
+    return outcome;
+}
+
+// --- lookup ---------------------------------------------------------------------------------------------
+
+static enum exits look_up(struct args *args, const char *path) {
+    struct api api;
+    struct ask ask;
+    enum exits outcome;
+    if (!api_open(&api, args, &outcome)) return outcome;
+    outcome = EXIT_USAGE;
+    if (api_identify(&api, args->user, false)) {
+        api_fill(&api, &ask, "GET", path, str_of(args->words[0]));
+        outcome = api_ask(&api, &ask);
+        const struct value *identity = outcome == EXIT_DONE ? api_value(&api, &ask) : NULL;
+        if (outcome == EXIT_DONE && (!identity || !show(&api, identity))) outcome = EXIT_REFUSED;
+        ask_fini(&ask);
+    }
+    api_close(&api);
+    return outcome;
+}
+
+enum exits account_lookup(struct args *args) {
+    return look_up(args, IDENTITIES "?login=");
+}
+
+enum exits account_reverse_lookup(struct args *args) {
+    struct uuid uuid;
+    if (uuid_parse(str_of(args->words[0]), &uuid)) return look_up(args, IDENTITIES "/");
+    say("%s is no UUID, such as 7c9e6679-7425-40de-944b-e07fc1f90ae7; herald list all shows them",
+        args->words[0]);
+    return EXIT_USAGE;
+}
+
+// --- modify, delete -------------------------------------------------------------------------------------
+
+// Which identity it is about: noted by an earlier command that did not learn the outcome, else looked up.
+static enum exits find(struct api *api, struct intent *intent) {
+    struct ask ask;
+    if (intent->note[0]) return EXIT_DONE;
+    api_fill(api, &ask, "GET", IDENTITIES "?login=", str_of(api->args->words[0]));
+    enum exits outcome = api_ask(api, &ask);
+    const struct value *identity = outcome == EXIT_DONE ? api_value(api, &ask) : NULL;
+    struct uuid uuid;
+    char text[UUID_TEXT_SIZE];
+    if (identity && uuid_parse(value_member_text(identity, "uuid"), &uuid)) {
+        uuid_format(&uuid, text);
+        intent_note(intent, text);
+    } else if (outcome == EXIT_DONE) {
+        outcome = EXIT_REFUSED;
+    }
+    ask_fini(&ask);
+    return outcome;
+}
+
+struct change {
+    const char *method;
+    struct str what;   // names the intent
+    struct str body;   // empty: none
+    struct str secret; // the new password, or empty
+};
+
+// Begins it, or goes on with it, and asks without a word. DONE: there is an outcome, to be settled.
+static enum exits try(struct api *api, const struct change *change, struct intent *intent, struct ask *ask) {
+    intent_begin(intent, change->what);
+    enum exits outcome = find(api, intent);
+    if (outcome != EXIT_DONE) {
+        intent_end(intent);
+        return outcome;
+    }
+    api_fill(api, ask, change->method, IDENTITIES "/", str_of(intent->note));
+    if (change->body.len > 0) {
+        ask->body = change->body;
+        ask->type = JSON_TYPE;
+    }
+    api_try(api, ask, intent, change->secret);
+    return EXIT_DONE;
+}
+
+// Is what an earlier command has noted not what is meant here: the identity of another roll, or one that does
+// not have this login any more? What was done is not refused: its key is looked at first.
+static bool is_another(const struct intent *intent, const struct ask *ask) {
+    return intent->again && ask->end == ASK_ANSWERED && (ask->status == 403 || ask->status == 404);
+}
+
+// `body`: what is to be done, but for the new password; empty: nothing is sent.
+static enum exits change(struct api *api, const char *method, struct buf *body, struct ask *ask) {
+    const struct args *args = api->args;
+    struct intent intent;
+    struct buf what = {0};
+    enum exits outcome;
+    if (buf_printf(&what, "%s %s ", method, args->words[0]) || buf_append_str(&what, buf_str(body)) ||
+        (body->len > 0 && add_password(body, &args->new_password))) {
+        outcome = out_of_memory();
+    } else {
+        const struct change change = {.method = method,
+                                      .what = buf_str(&what),
+                                      .body = buf_str(body),
+                                      .secret = password_text(&args->new_password)};
+        outcome = try(api, &change, &intent, ask);
+        if (outcome == EXIT_DONE && is_another(&intent, ask)) {
+            intent_end(&intent); // so that the login is looked up
+            ask_fini(ask);
+            outcome = try(api, &change, &intent, ask);
+        }
+        if (outcome == EXIT_DONE) outcome = api_settle(api, ask, &intent);
+    }
+    buf_free(&what);
+    return outcome;
+}
+
+static enum exits modify(struct api *api, struct buf *body) {
+    const struct args *args = api->args;
+    struct ask ask = {0};
+    if (buf_append_text(body, "{") || (args->login && add_member(body, "login", str_of(args->login))) ||
+        (args->name && add_member(body, "name", str_of(args->name))) ||
+        (args->email && (args->email[0] ? add_member(body, "email", str_of(args->email))
+                                        : add_word(body, "email", "null"))) ||
+        (args->disabled && add_word(body, "disabled", args->disabled)) ||
+        (args->is_admin && add_word(body, "admin", args->is_admin)))
+        return out_of_memory();
+    enum exits outcome = change(api, "PATCH", body, &ask);
+    if (outcome == EXIT_DONE) outcome = show_done(api, &ask, "modified ");
+    ask_fini(&ask);
+    return outcome;
+}
+
+enum exits account_modify(struct args *args) {
+    struct api api;
+    struct buf body = {0};
+    enum exits outcome;
+    bool renews = is_chosen(&args->new_password);
+    if (!args->login && !args->name && !args->email && !args->disabled && !args->is_admin && !renews) {
+        say("nothing is to be changed; give --login NEW, --name NAME or --new-password");
+        return EXIT_USAGE;
+    }
+    if (!api_open(&api, args, &outcome)) return outcome;
+    outcome = EXIT_USAGE;
+    if (api_identify(&api, args->user ? args->user : args->words[0], true) &&
+        (!renews || password_settle(&args->new_password, "--new-password", "new password: ", true)))
+        outcome = modify(&api, &body);
+    buf_wipe(&body);
+    api_close(&api);
+    return outcome;
+}
+
+static enum exits say_deleted(struct api *api) {
+    struct buf line = {0};
+    int status;
+    if (api->args->json)
+        status = buf_append_text(&line, "{\"deleted\":") ||
+                 value_write_text(&line, str_of(api->args->words[0])) || buf_append_text(&line, "}");
+    else
+        status = plain_append_after(&line, "deleted ", str_of(api->args->words[0]));
+    bool shown = api_print(&line, status);
+    buf_free(&line);
+    return shown ? EXIT_DONE : EXIT_REFUSED;
+}
+
+enum exits account_delete(struct args *args) {
+    struct api api;
+    struct buf body = {0};
+    struct ask ask = {0};
+    enum exits outcome;
+    if (!api_open(&api, args, &outcome)) return outcome;
+    outcome = EXIT_USAGE;
+    if (api_identify(&api, args->user ? args->user : args->words[0], true)) {
+        outcome = change(&api, "DELETE", &body, &ask);
+        if (outcome == EXIT_DONE) outcome = say_deleted(&api);
+        ask_fini(&ask);
+    }
+    api_close(&api);
+    return outcome;
+}
+
+// --- link -----------------------------------------------------------------------------------------------
+
+static enum exits link_to(struct api *api, const char *uuid) {
+    struct ask ask;
+    struct buf line = {0};
+    char path[128];
+    (void)snprintf(path, sizeof path, IDENTITIES "/%s/links", uuid);
+    api_fill(api, &ask, "POST", path, (struct str){0});
+    ask.changes = true;
+    enum exits outcome = api_ask(api, &ask);
+    const struct value *link = outcome == EXIT_DONE ? api_value(api, &ask) : NULL;
+    if (link) {
+        int status = api->args->json ? value_write(api->parser, link, &line)
+                                     : plain_append(&line, value_member_text(link, "address"));
+        if (!api_print(&line, status)) outcome = EXIT_REFUSED;
+        if (outcome == EXIT_DONE && !api->args->json)
+            say("whoever opens it sets the password of %s, once, within 7 days", api->args->words[0]);
+    } else if (outcome == EXIT_DONE) {
+        outcome = EXIT_REFUSED;
+    }
+    buf_wipe(&line);
+    ask_fini(&ask);
+    return outcome;
+}
+
+enum exits account_link(struct args *args) {
+    struct api api;
+    struct ask ask;
+    char uuid[UUID_TEXT_SIZE] = "";
+    enum exits outcome;
+    if (!api_open(&api, args, &outcome)) return outcome;
+    outcome = EXIT_USAGE;
+    if (api_identify(&api, args->user, true)) {
+        api_fill(&api, &ask, "GET", IDENTITIES "?login=", str_of(args->words[0]));
+        outcome = api_ask(&api, &ask);
+        const struct value *identity = outcome == EXIT_DONE ? api_value(&api, &ask) : NULL;
+        bool found = identity && str_copy(value_member_text(identity, "uuid"), uuid, sizeof uuid) && uuid[0];
+        ask_fini(&ask);
+        if (outcome == EXIT_DONE) outcome = found ? link_to(&api, uuid) : EXIT_REFUSED;
+    }
+    api_close(&api);
+    return outcome;
+}
+
+// --- list -----------------------------------------------------------------------------------------------
+
+enum columns { USERS, UUIDS, ALL };
+
+struct listing {
+    struct api api;
+    enum columns columns;
+};
+
+static int add_padded(struct buf *line, struct str text, size_t columns) {
+    size_t start = line->len;
+    if (plain_append(line, text)) return -1;
+    size_t width = plain_width((struct str){line->data + start, line->len - start});
+    return buf_printf(line, "%*s  ", width < columns ? (int)(columns - width) : 0, "");
+}
+
+static int add_row(void *context, struct buf *out, const struct value *identity) {
+    const struct listing *listing = context;
+    enum columns columns = listing->columns;
+    int status;
+    if (listing->api.args->json)
+        status = value_write(listing->api.parser, identity, out);
+    else if (columns != ALL)
+        status =
+            plain_append_after(out, "", value_member_text(identity, columns == USERS ? "login" : "uuid"));
+    else
+        status = add_padded(out, value_member_text(identity, "uuid"), 36) ||
+                 add_padded(out, value_member_text(identity, "created_at"), 24) ||
+                 add_padded(out, value_member_text(identity, "login"), 16) ||
+                 plain_append(out, value_member_text(identity, "name"));
+    return status || buf_append_text(out, "\n") ? -1 : 0;
+}
+
+static enum exits list(struct listing *listing) {
+    const struct args *args = listing->api.args;
+    struct buf words = {0};
+    for (size_t i = 1; i < args->word_count; i++)
+        if (buf_append_text(&words, i > 1 ? " " : "") || buf_append_text(&words, args->words[i]))
+            return out_of_memory();
+    struct pages pages = {.api = &listing->api,
+                          .path = words.len > 0 ? IDENTITIES "?" PAGES_LIMIT "&begins="
+                                                : IDENTITIES "?" PAGES_LIMIT,
+                          .tail = buf_str(&words),
+                          .things = "identities",
+                          .fd = STDOUT_FILENO,
+                          .where = "standard output",
+                          .add = add_row,
+                          .context = listing};
+    enum exits outcome = pages_write(&pages);
+    buf_free(&words);
+    return outcome;
+}
+
+enum exits account_list(struct args *args) {
+    static const char *const names[] = {[USERS] = "users", [UUIDS] = "uuids", [ALL] = "all"};
+    struct listing listing;
+    enum exits outcome;
+    unsigned columns = 0;
+    while (columns <= ALL && strcmp(args->words[0], names[columns]) != 0) columns++;
+    if (columns > ALL) {
+        say("%s: list what? herald list users, uuids or all", args->words[0]);
+        return EXIT_USAGE;
+    }
+    listing.columns = (enum columns)columns;
+    if (!api_open(&listing.api, args, &outcome)) return outcome;
+    outcome = api_identify(&listing.api, args->user, false) ? list(&listing) : EXIT_USAGE;
+    api_close(&listing.api);
+    return outcome;
+}

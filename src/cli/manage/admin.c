@@ -1,0 +1,165 @@
+// admin: tokens, by the control socket.
+#include "cli/args.h"
+
+#include "base/uuid.h"
+#include "cli/manage/api.h"
+#include "cli/manage/control.h"
+#include "cli/plain.h"
+
+#include <stdio.h>
+#include <string.h>
+
+// --- showing --------------------------------------------------------------------------------------------
+
+// The token on a line of its own, so that it can be piped into a file; what else there is to say beside it.
+static bool show_added(struct parser *parser, const struct args *args, const struct value *answer) {
+    struct str id = value_member_text(answer, "id");
+    char words[80];
+    struct buf line = {0};
+    int status = args->json ? value_write(parser, answer, &line)
+                            : plain_append(&line, value_member_text(answer, "token"));
+    bool shown = api_print(&line, status);
+    buf_wipe(&line);
+    if (say_unread()) say("nobody has read the token");
+    if (!shown || say_unread() || args->json) return shown && !say_unread();
+    say("this token is not shown again; keep it in ~/.config/herald/token (chmod 600), or in HERALD_TOKEN");
+    (void)snprintf(words, sizeof words, "admin token revoke %.*s", (int)id.len, id.ptr);
+    control_hint(args, "to revoke it", words);
+    return true;
+}
+
+static bool show_list(struct parser *parser, const struct args *args, const struct value *answer) {
+    struct value_walk walk = value_walk(value_member(answer, "tokens"));
+    const struct value *token;
+    struct buf line = {0};
+    bool shown = true;
+    while (shown && (token = value_next(&walk))) {
+        int status = args->json
+                         ? value_write(parser, token, &line)
+                         : plain_append_after(&line, "", value_member_text(token, "id")) ||
+                               plain_append_after(&line, "  ", value_member_text(token, "created_at")) ||
+                               plain_append_after(&line, "  ", value_member_text(token, "label"));
+        shown = api_print(&line, status);
+    }
+    buf_free(&line);
+    return shown;
+}
+
+static bool show_revoked(struct parser *parser, const struct args *args, const struct value *answer) {
+    struct buf line = {0};
+    (void)parser;
+    (void)answer;
+    int status = args->json
+                     ? buf_append_text(&line, "{\"revoked\":") ||
+                           value_write_text(&line, str_of(args->words[2])) || buf_append_text(&line, "}")
+                     : plain_append_after(&line, "revoked ", str_of(args->words[2]));
+    bool shown = api_print(&line, status);
+    buf_free(&line);
+    return shown;
+}
+
+// --- which ----------------------------------------------------------------------------------------------
+
+static bool show_login(const struct args *args, const struct value *answer, const char *what) {
+    struct str login = value_member_text(answer, "login");
+    struct buf line = {0};
+    int status = args->json ? buf_append_text(&line, "{\"login\":") || value_write_text(&line, login) ||
+                                  buf_append_text(&line, "}")
+                            : plain_append(&line, login) || buf_append_text(&line, what);
+    bool shown = api_print(&line, status);
+    buf_free(&line);
+    return shown;
+}
+
+static bool show_made(struct parser *parser, const struct args *args, const struct value *answer) {
+    (void)parser;
+    return show_login(args, answer, " is an admin");
+}
+
+static bool show_unmade(struct parser *parser, const struct args *args, const struct value *answer) {
+    (void)parser;
+    return show_login(args, answer, " is no admin any more");
+}
+
+static bool show_link(struct parser *parser, const struct args *args, const struct value *answer) {
+    struct str login = value_member_text(answer, "login");
+    struct buf line = {0};
+    int status = args->json ? value_write(parser, answer, &line)
+                            : plain_append(&line, value_member_text(answer, "address"));
+    bool shown = api_print(&line, status);
+    buf_wipe(&line);
+    if (shown && !args->json)
+        say("open it in a browser: %.*s sets a password there, once, within 7 days", (int)login.len,
+            login.ptr);
+    return shown;
+}
+
+static const struct action {
+    const char *words, *command, *member; // what the last word is; NULL: there is none
+    bool (*show)(struct parser *parser, const struct args *args, const struct value *answer);
+} actions[] = {
+    {"token add", "token_add", "label", show_added},      {"token list", "token_list", NULL, show_list},
+    {"token revoke", "token_revoke", "id", show_revoked}, {"add", "admin_add", "login", show_made},
+    {"remove", "admin_remove", "login", show_unmade},     {"link", "admin_link", "login", show_link},
+};
+
+// Then it is that of "admin".
+static bool is_bare_link(const struct action *action, const struct args *args) {
+    return action->show == show_link && args->word_count == 1;
+}
+
+static const struct action *find(const struct args *args) {
+    bool token = strcmp(args->words[0], "token") == 0;
+    if (args->word_count < 1u + token) return NULL;
+    const char *word = args->words[token ? 1 : 0];
+    for (size_t i = 0; i < sizeof actions / sizeof *actions; i++) {
+        const struct action *action = &actions[i];
+        const char *its = strrchr(action->words, ' ');
+        if (token == (its != NULL) && strcmp(its ? its + 1 : action->words, word) == 0 &&
+            (args->word_count == 1u + token + (action->member != NULL) || is_bare_link(action, args)))
+            return action;
+    }
+    return NULL;
+}
+
+static enum exits show(const struct action *action, const struct args *args, const struct buf *answer) {
+    struct parser *parser = parser_open(CONTROL_ANSWER_MOST + 65536, 8);
+    struct err err = {0};
+    const struct value *value = parser ? value_read(parser, buf_str(answer), &err) : NULL;
+    enum exits outcome = EXIT_REFUSED;
+    if (!value) {
+        say("cannot understand the answer: %s", parser ? err.text : "memory is out");
+    } else if (value_kind(value_member(value, "error")) == VALUE_TEXT) {
+        struct str why = value_member_text(value, "error");
+        say("refused: %.*s", (int)why.len, why.ptr);
+        if (action->member) say("use: herald admin %s", cli_command(CLI_admin)->words);
+    } else if (action->show(parser, args, value)) {
+        outcome = EXIT_DONE;
+    }
+    if (parser) parser_close(parser);
+    return outcome;
+}
+
+enum exits admin_run(struct args *args) {
+    const struct action *action = find(args);
+    struct buf line = {0}, answer = {0};
+    enum exits outcome = EXIT_REFUSED;
+    if (!action) {
+        say("use: herald admin %s", cli_command(CLI_admin)->words);
+        return EXIT_USAGE;
+    }
+    int status = buf_printf(&line, "{\"command\":\"%s\"", action->command);
+    if (!status && action->member)
+        status = buf_printf(&line, ",\"%s\":", action->member) ||
+                 value_write_text(
+                     &line, str_of(is_bare_link(action, args) ? "admin" : args->words[args->word_count - 1]));
+    if (status)
+        say("memory is out");
+    else
+        outcome = control_ask(args, &line, &answer);
+    if (outcome == EXIT_UNKNOWN) control_hint(args, "look at what it did", "admin token list");
+    if (outcome == EXIT_DONE) outcome = show(action, args, &answer);
+    buf_free(&line);
+    buf_wipe(&answer);
+    return outcome;
+}

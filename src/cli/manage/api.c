@@ -1,0 +1,494 @@
+// One command's talk with the servers of a roll.
+#include "cli/manage/api.h"
+
+#include "ask/basic.h"
+#include "base/clock.h"
+#include "base/secret.h"
+#include "cli/local/known.h"
+#include "cli/local/password.h"
+#include "cli/local/place.h"
+#include "cli/manage/control.h"
+#include "cli/manage/known_nodes.h"
+#include "cli/plain.h"
+#include "cli/signals.h"
+#include "net/tls.h"
+
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#define DEPTH       32
+#define PAUSE_FIRST 250u // ms
+
+// --- servers that nobody vouches for --------------------------------------------------------------------
+
+static bool meet(void *context, struct server_known *server, struct err *err) {
+    char key[HTTP_KEY_SIZE];
+    (void)context;
+    if (http_client_meet(server->url, SERVERS_CONNECT_MS, key, err)) return false;
+    if (known_add(server->url, key, err)) return false;
+    say("%s is new here; from now on it is known by its key, %s; heraldd prints that at its start",
+        server->url, key);
+    str_copy(str_of(key), server->key, sizeof server->key);
+    return true;
+}
+
+static bool is_sealed(const char *url) {
+    return strncmp(url, "https://", 8) == 0;
+}
+
+// What was given for this command is known from now on.
+static void keep_keys(const struct api *api) {
+    char key[HTTP_KEY_SIZE];
+    struct err err = {0};
+    for (size_t i = 0; i < api->args->server_count && api->args->fingerprint; i++)
+        if (is_sealed(api->urls[i]) && api->servers.list[i].reached &&
+            known_find(api->urls[i], key, &err) == 0)
+            (void)known_add(api->urls[i], api->args->fingerprint, &err);
+}
+
+static bool find_keys(struct api *api, struct err *err) {
+    const char *given = api->args->fingerprint;
+    for (size_t i = 0; i < api->args->server_count && given; i++)
+        (void)str_copy(str_of(given), api->servers.list[i].key, HTTP_KEY_SIZE);
+    if (given) return true;
+    for (size_t i = 0; i < api->args->server_count && !api->args->ca; i++)
+        if (is_sealed(api->urls[i]) && known_find(api->urls[i], api->servers.list[i].key, err) < 0)
+            return false;
+    return true;
+}
+
+// --- life -----------------------------------------------------------------------------------------------
+
+// Whom to ask first, of all; and what they have to have.
+static void use_memory(struct api *api, const struct ranking *ranking) {
+    struct servers_options *options = &api->servers.options;
+    struct stamp clock;
+    ranking_order(ranking, api->urls, options->count, api->args->server_count, clock_wall_ms() / 1000,
+                  options->order);
+    if (ranking_clock(ranking, api->urls, options->count, &clock)) api->servers.clock = clock;
+}
+
+static bool start(struct api *api, struct err *err) {
+    struct args *args = api->args;
+    const struct servers_options options = {
+        .urls = api->urls, .count = args->server_count, .ca = args->ca, .meet = meet};
+    api->parser = parser_open(HTTP_BODY_MAX, DEPTH);
+    if (!api->parser) return err_set(err, ERR_MEMORY, "memory is out") == 0;
+    if (secret_init(err) != 0 || servers_open(&api->servers, &options, err) != 0 || !find_keys(api, err))
+        return false;
+    struct ranking *ranking = malloc(sizeof *ranking);
+    if (!ranking) return err_set(err, ERR_MEMORY, "memory is out") == 0;
+    if (args->forget) memory_forget(api->urls, args->server_count);
+    memory_read(ranking);
+    if (!args->named_only) known_nodes_recall(api);
+    use_memory(api, ranking);
+    free(ranking);
+    return true;
+}
+
+// Whether a file can vouch for servers is known before one of them is asked. A pipe is left to libcurl, for
+// it can be read only once.
+static bool check_ca(const char *path) {
+    const struct tls_authorities authorities = {.file = path};
+    struct err err = {0};
+    struct stat file;
+    if (stat(path, &file) == 0 && S_ISFIFO(file.st_mode)) return true;
+    struct tls_context *context = tls_context_client(&authorities, &err);
+    if (!context) say("--ca: %s", err.text);
+    tls_context_close(context);
+    return context != NULL;
+}
+
+// A password that was taken for a server must not be asked of DNS, which tells it to the network. Only who types at a
+// shell is asked: it makes each command the leader of a group, and a script does not.
+static bool is_meant(const struct args *args) {
+    struct buf question = {0}, answer = {0};
+    struct err err = {0};
+    if (!args->unsure || !isatty(STDIN_FILENO) || getpgrp() != getpid()) return true;
+    const char *url = args->servers[args->unsure - 1];
+    if (memory_reached(url)) return true;
+    bool meant =
+        buf_printf(&question, "-s names a server here, no password: ask %s? y or n: %c", url, 0) == 0 &&
+        prompt_secret(question.data, "--server", &answer, &err) == 0 &&
+        (answer.data[0] == 'y' || answer.data[0] == 'Y');
+    if (!meant) say("nobody was asked; a password is given with -p");
+    buf_free(&question);
+    buf_free(&answer);
+    return meant;
+}
+
+bool api_open(struct api *api, struct args *args, enum exits *outcome) {
+    static const int signals[] = {SIGINT, SIGTERM, SIGHUP};
+    struct err err = {0};
+    *api = (struct api){.args = args, .signals = -1};
+    *outcome = EXIT_REFUSED;
+    for (size_t i = 0; i < args->server_count; i++) api->urls[i] = args->servers[i];
+    if (!is_meant(args) || (args->ca && !check_ca(args->ca))) {
+        *outcome = EXIT_USAGE;
+        return false;
+    }
+    if (!start(api, &err)) {
+        say("%s", err.text);
+        api_close(api);
+        return false;
+    }
+    api->signals = signals_open(signals, sizeof signals / sizeof *signals);
+    return true;
+}
+
+void api_close(struct api *api) {
+    if (api->servers.client) known_nodes_learn(api);
+    if (api->servers.client) memory_learn(&api->servers);
+    if (api->servers.client) keep_keys(api);
+    servers_close(&api->servers);
+    buf_wipe(&api->authorization);
+    if (api->parser) parser_close(api->parser);
+    if (api->signals >= 0) close(api->signals);
+    *api = (struct api){.signals = -1};
+}
+
+// --- who asks -------------------------------------------------------------------------------------------
+
+void api_warn_plain(const struct api *api) {
+    for (size_t i = 0; i < api->args->server_count; i++) {
+        if (strncmp(api->urls[i], "http://", 7) != 0 || known_nodes_is_here(api->urls[i])) continue;
+        say("%s is not encrypted: whoever listens between here and there can read secrets", api->urls[i]);
+    }
+}
+
+static bool set_token(struct api *api, struct str token) {
+    buf_wipe(&api->authorization);
+    if (buf_reserve(&api->authorization, token.len + 64) ||
+        buf_append_text(&api->authorization, "Authorization: Bearer ") ||
+        buf_append_str(&api->authorization, token) || buf_append(&api->authorization, "", 1)) {
+        say("memory is out");
+        return false;
+    }
+    api->is_token = api->is_admin = true;
+    return true;
+}
+
+// --token-file, else HERALD_TOKEN, else ~/.config/herald/token.
+bool api_identify_token(struct api *api) {
+    char path[PLACE_MAX];
+    struct buf line = {0};
+    const char *from = api->args->token_file, *given = getenv("HERALD_TOKEN");
+    bool done = true;
+    if (!from && given && given[0]) {
+        if (strpbrk(given, "\r\n")) {
+            say("HERALD_TOKEN must be one line");
+            return false;
+        }
+        return set_token(api, str_of(given));
+    }
+    if (!from && (place_config("token", 0, path, NULL) || access(path, F_OK) != 0)) return true;
+    if (password_file(from ? from : path, from ? "--token-file" : "the saved admin token", &line))
+        done = false;
+    else
+        done = set_token(api, buf_str(&line));
+    buf_wipe(&line);
+    return done;
+}
+
+static bool identify_password(struct api *api, const char *login) {
+    struct args_password *password = &api->args->password;
+    struct buf question = {0};
+    bool done = false;
+    if (!login) {
+        say("whose password is it? name the identity with --user LOGIN");
+    } else if (strchr(login, ':')) {
+        say("%s: a login with a colon cannot be used with a password over HTTP; use an admin token", login);
+    } else if (buf_printf(&question, "password of %s: %c", login, 0) == 0) {
+        done = password_settle(password, "--password", question.data, false);
+        if (!done && !password->file && !password->line)
+            say("one that has no password is changed with an admin token (--token-file, HERALD_TOKEN)");
+        done = done && basic_header(&api->authorization, str_of(login), str_of(password->text.data)) == 0;
+    }
+    buf_free(&question);
+    if (done) api_warn_plain(api);
+    return done;
+}
+
+bool api_identify(struct api *api, const char *login, bool must) {
+    const struct args_password *password = &api->args->password;
+    if (password->given || password->ask || password->line || password->file)
+        return identify_password(api, login);
+    if (!api_identify_token(api)) return false;
+    if (api->is_token) api_warn_plain(api);
+    return api->is_token || !must || identify_password(api, login);
+}
+
+const char *api_authorization(const struct api *api) {
+    return api->authorization.len > 0 ? api->authorization.data : NULL;
+}
+
+// --- asking ---------------------------------------------------------------------------------------------
+
+bool api_rest(struct api *api, unsigned ms) {
+    if (!api->interrupted) api->interrupted = signals_rest(api->signals, ms);
+    return api->interrupted;
+}
+
+void api_pause(struct api *api, unsigned *pause_ms, unsigned most_ms) {
+    unsigned chance;
+    *pause_ms = clock_backoff(*pause_ms, PAUSE_FIRST, most_ms);
+    secret_random(&chance, sizeof chance);
+    (void)api_rest(api, *pause_ms / 2 + chance % (*pause_ms / 2 + 1));
+}
+
+static void append_encoded(char *path, struct str text) {
+    static const char hex[] = "0123456789ABCDEF";
+    size_t at = strlen(path);
+    for (size_t i = 0; i < text.len && at + 4 < SERVERS_PATH_MAX; i++) {
+        unsigned char byte = (unsigned char)text.ptr[i];
+        bool plain = (byte >= 'a' && byte <= 'z') || (byte >= 'A' && byte <= 'Z') ||
+                     (byte >= '0' && byte <= '9') || byte == '-' || byte == '.' || byte == '_' || byte == '~';
+        if (!plain) {
+            path[at++] = '%';
+            path[at++] = hex[byte >> 4];
+            byte = (unsigned char)hex[byte & 15];
+        }
+        path[at++] = (char)byte;
+    }
+    path[at] = '\0';
+}
+
+void api_fill(const struct api *api, struct ask *ask, const char *method, const char *path, struct str tail) {
+    *ask =
+        (struct ask){.method = method,
+                     .authorization = api_authorization(api),
+                     .timeout_ms = api->args->timeout_ms ? (unsigned)api->args->timeout_ms : API_TIMEOUT_MS,
+                     .patient = api->args->timeout_ms > 0};
+    str_copy(str_of(path), ask->path, sizeof ask->path);
+    append_encoded(ask->path, tail);
+}
+
+bool api_wait(struct api *api, struct ask *ask) {
+    servers_start(&api->servers, ask, 0);
+    for (;;) {
+        struct ask *over = servers_wait(&api->servers, -1, api->signals);
+        if (over) return true;
+        if (signals_take(api->signals) == 0) continue;
+        api->interrupted = true;
+        servers_drop(&api->servers, ask);
+        ask->end = ask->changes ? ASK_UNKNOWN : ASK_UNREACHED;
+        return false;
+    }
+}
+
+static bool is_done(const struct ask *ask) {
+    return ask->end == ASK_ANSWERED && ask->status >= 200 && ask->status < 300;
+}
+
+enum exits api_ask(struct api *api, struct ask *ask) {
+    api_wait(api, ask);
+    return is_done(ask) ? EXIT_DONE : refusal_say(api, ask);
+}
+
+void api_try(struct api *api, struct ask *ask, const struct intent *intent, struct str password) {
+    char key[INTENT_HEADER_SIZE];
+    intent_header(intent, password, key);
+    ask->key = key;
+    ask->changes = true;
+    api_wait(api, ask);
+    ask->key = NULL;
+}
+
+enum exits api_settle(struct api *api, const struct ask *ask, struct intent *intent) {
+    bool known = ask->end != ASK_UNKNOWN, again = intent->again, kept = intent->kept;
+    if (known) intent_end(intent);
+    if (is_done(ask)) return EXIT_DONE;
+    enum exits outcome = refusal_say(api, ask);
+    if (!known && !kept)
+        say("but this command could not note down what it has asked for; look whether it was done before "
+            "that");
+    else if (ask->status == 409 && again)
+        say("an earlier command may have done it: its outcome was not known");
+    return outcome;
+}
+
+enum exits api_change(struct api *api, struct ask *ask, struct intent *intent, struct str password) {
+    api_try(api, ask, intent, password);
+    return api_settle(api, ask, intent);
+}
+
+enum exits api_find_admin(struct api *api, const char *login) {
+    struct ask ask = {0};
+    struct err err;
+    if (api->is_token || !api_authorization(api)) return EXIT_DONE;
+    api_fill(api, &ask, "GET", "/v1/identities?login=", str_of(login));
+    ask.patient = true;
+    enum exits outcome = api_ask(api, &ask);
+    api->is_admin = outcome == EXIT_DONE &&
+                    value_is_true(value_member(value_read(api->parser, buf_str(&ask.answer), &err), "admin"));
+    ask_fini(&ask);
+    return outcome;
+}
+
+bool api_knows_groups(struct api *api) {
+    struct ask ask = {0};
+    if (!api->is_admin) return false;
+    api_fill(api, &ask, "GET", "/v1/groups?limit=1", (struct str){0});
+    bool knows = api_wait(api, &ask) && ask.end == ASK_ANSWERED && ask.status == 200;
+    ask_fini(&ask);
+    return knows;
+}
+
+// --- answers --------------------------------------------------------------------------------------------
+
+const struct value *api_value(struct api *api, const struct ask *ask) {
+    struct err err = {0};
+    const struct value *value = value_read(api->parser, buf_str(&ask->answer), &err);
+    if (value_kind(value) == VALUE_OBJECT) return value;
+    say("%s: cannot understand the answer; is it a Herald?", api->urls[ask->server]);
+    return NULL;
+}
+
+bool api_print(struct buf *line, int status) {
+    if (!status) status = buf_append_text(line, "\n") || say_raw(STDOUT_FILENO, buf_str(line));
+    buf_truncate(line, 0);
+    if (status && say_unread()) return true;
+    if (status) say("cannot write to standard output");
+    return !status;
+}
+
+// --- refusals: what an ask that was not done has come to, and what to do next ---------------------------
+
+// What to do next where the server's words do not say it in terms of this command.
+static const struct {
+    const char *code, *next;
+} advice[] = {
+    {"identity_absent", "who is there: herald list users"},
+    {"setting_absent", "what is there: herald settings list"},
+    {"login_taken", "whose it is: herald lookup LOGIN"},
+    {"version_mismatch", "the version it has now: herald settings get KEY --json"},
+    {"changes_gone", "what there is now: herald settings list"},
+    {"no_such_resource", "the server may be older than this command: herald --version"},
+};
+// By who has asked.
+static const char wrong_password[] = "look at the login and the password; a forgotten one is replaced by an "
+                                     "administrator: herald modify LOGIN --new-password";
+static const char no_password[] =
+    "give --user LOGIN --password, or an admin token with --token-file or HERALD_TOKEN";
+
+// The server speaks to everybody who uses its API. What names a header or an address there is for programs: it is left out, from
+// where its part of the sentence begins.
+static struct str for_people(struct str text) {
+    static const char *const words[] = {"(Basic)",       "(Bearer)",        "Basic with",
+                                        "GET /",         "Herald-Clock",    "If-Match",
+                                        "If-None-Match", "Idempotency-Key", "Retry-After"};
+    size_t len = text.len;
+    for (size_t i = 0; i < sizeof words / sizeof *words; i++) {
+        const char *at = text.len > 0 ? memmem(text.ptr, len, words[i], strlen(words[i])) : NULL;
+        if (at) len = (size_t)(at - text.ptr);
+    }
+    if (len == text.len) return text;
+    while (len > 0 && !strchr(";:", text.ptr[len])) len--;
+    return (struct str){text.ptr, len};
+}
+
+const char *refusal_words(struct parser *parser, const struct ask *ask, struct buf *room) {
+    struct err err = {0};
+    const struct value *problem = value_read(parser, buf_str(&ask->answer), &err);
+    struct str title = value_member_text(problem, "title"),
+               detail = for_people(value_member_text(problem, "detail")),
+               field = value_member_text(problem, "field");
+    // Of what was given, its name says more than the kind of problem.
+    if (ask->status == 422 && field.len > 0 && detail.len > 0) title = field;
+    int status;
+    if (title.len == 0)
+        status = buf_printf(room, "it answered with status %u, and is perhaps no Herald", ask->status);
+    else
+        status = buf_append_str(room, title) || (detail.len > 0 && buf_append_text(room, ": ")) ||
+                 buf_append_str(room, detail);
+    if (status || buf_append(room, "", 1)) return "memory is out";
+    return room->data;
+}
+
+static const char *clock_of(const struct ask *ask) {
+    return ask->clock[0] ? ask->clock + strlen("Herald-Clock: ") : "?";
+}
+
+// Nobody has answered, and that may be for the clock.
+static void say_held(const struct ask *ask) {
+    say("a server waits for what was seen before here (up to %s), 5 s at most; if its data was replaced, add "
+        "--forget, else let --timeout be longer",
+        clock_of(ask));
+}
+
+static void say_next(const struct api *api, const struct ask *ask) {
+    struct err err = {0};
+    const struct value *problem = value_read(api->parser, buf_str(&ask->answer), &err);
+    struct str code = value_member_text(problem, "code");
+    if (str_equal_text(code, "clock_not_reached")) {
+        say("no server has what was seen before here (up to %s); if its data was replaced, add --forget",
+            clock_of(ask));
+        return;
+    }
+    if (ask->retry_after_s > 0) say("it can be tried again in %u s", ask->retry_after_s);
+    bool admin = strcmp(ask->method, "GET") != 0 || api->args->command == CLI_backup;
+    bool missing = str_equal_text(code, "credentials_missing"),
+         wrong = str_equal_text(code, "credentials_wrong");
+    if (missing && !admin) say("%s", no_password);
+    if (wrong && !api->is_token) say("%s", wrong_password);
+    if (missing && admin) say("give an admin token with --token-file or HERALD_TOKEN");
+    if ((missing && admin) || (wrong && api->is_token) || str_equal_text(code, "forbidden"))
+        say("an admin token is made on the server's machine: %s",
+            control_token(known_nodes_is_here(api->urls[ask->server])));
+    for (size_t i = 0; i < sizeof advice / sizeof *advice; i++)
+        if (str_equal_text(code, advice[i].code)) say("%s", advice[i].next);
+}
+
+static void say_strangers(const struct api *api, const struct ask *ask) {
+    char path[PLACE_MAX];
+    if (ask->misnamed)
+        say("nothing was sent. Ask for it by a name or address that its certificate has, or let it have a "
+            "certificate with this name");
+    if (!ask->strange) return;
+    if (api->args->ca) {
+        say("--ca must name the file of who vouches for it; without --ca it is known by its key");
+        return;
+    }
+    if (api->args->fingerprint) {
+        say("nothing was sent. heraldd prints at its start what --tls-fingerprint must be");
+        return;
+    }
+    if (known_path(path, NULL) == 0)
+        say("nothing was sent. Somebody may be listening in. If its key was changed on purpose, take its "
+            "line out of %s",
+            path);
+}
+
+enum exits refusal_say(const struct api *api, const struct ask *ask) {
+    struct buf words = {0};
+    const char *why = ask->why.len > 0 ? ask->why.data : "";
+    switch (ask->end) {
+    case ASK_ANSWERED:
+        say("refused: %s", refusal_words(api->parser, ask, &words));
+        buf_free(&words);
+        say_next(api, ask);
+        return EXIT_REFUSED;
+    case ASK_DISTRUSTED:
+        say("%s", why);
+        say_strangers(api, ask);
+        return EXIT_REFUSED;
+    case ASK_UNKNOWN:
+        say("outcome unknown: %s", api->interrupted ? "interrupted" : why);
+        say("the same command again is safe: nothing is done twice");
+        if (ask->held) say_held(ask);
+        return EXIT_UNKNOWN;
+    case ASK_UNREACHED: break;
+    }
+    if (api->interrupted) {
+        say("interrupted");
+        return EXIT_REFUSED;
+    }
+    say("no server reached: %s", why[0] ? why : "no time was left");
+    if (ask->held) say_held(ask);
+    say("start one with heraldd, or name another with --server URL");
+    return EXIT_UNREACHABLE;
+}

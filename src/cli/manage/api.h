@@ -1,0 +1,85 @@
+// One command's talk with the servers of a roll: who asks, what is remembered, and how it ended.
+//
+//   argv ─► args_parse ─► commands[] ─► api_open: ranking_order, the latest clock, known keys
+//                                           │
+//   what changes something: intent_begin, with its idempotency key, also that of an earlier try
+//                                           │
+//                     api_ask, api_change (once or more) ─► servers_start ─► a server, another, ...
+//                                           │
+//   intent_end: it is known what became of it; refusal_say: what is wrong, and what to do next
+//                                           │
+//                     api_close: what was learnt is remembered ─► exit status
+#pragma once
+
+#include "cli/args.h"
+#include "cli/local/memory.h"
+#include "cli/manage/known_nodes.h"
+#include "cli/say.h"
+#include "wire/value.h"
+
+#include <stdbool.h>
+
+#define API_TIMEOUT_MS 15000u
+
+struct api {
+    struct args *args;
+    struct servers servers;
+    struct parser *parser;
+    int signals;
+    const char *urls[SERVERS_MAX]; // those that were named, and then members of their cluster
+    struct known_nodes members;
+    struct buf authorization; // a header line, terminated; empty: nobody asks
+    bool is_token;            // of an admin
+    bool is_admin;            // by a token, or as api_find_admin has found
+    bool interrupted;
+};
+
+// False: it was said what is wrong; *outcome.
+bool api_open(struct api *api, struct args *args, enum exits *outcome);
+void api_close(struct api *api);
+
+// Who asks. `login` has a password, given or, when `must`, asked for; or there is an admin token; or nobody
+// does. False: it was said what is wrong.
+bool api_identify(struct api *api, const char *login, bool must);
+bool api_identify_token(struct api *api); // an admin, or nobody
+// Asks whether `login`, whose password was given, is an admin's. Not DONE: it was said why, such as that the password is wrong.
+enum exits api_find_admin(struct api *api, const char *login);
+void api_warn_plain(
+    const struct api *api); // of servers that a secret goes to in the clear; api_identify does
+const char *api_authorization(const struct api *api); // NULL: nobody asks
+
+// Waits for so long, or until a signal asks for the end. True: it does (api->interrupted).
+bool api_rest(struct api *api, unsigned ms);
+// Rests before what has failed is tried again: longer each time, `most_ms` at most, and by chance, or all that have lost a server
+// would come back to it at the same moment. *pause_ms is kept for the next time; 0: nothing has failed.
+#define API_PAUSE_MOST 10000u // while a server is looked for
+void api_pause(struct api *api, unsigned *pause_ms, unsigned most_ms);
+
+// Whether the server tells it of groups: it is an admin's question, and older servers know none.
+bool api_knows_groups(struct api *api);
+
+// An ask of this command's patience. `tail` is percent-encoded and put behind `path`.
+void api_fill(const struct api *api, struct ask *ask, const char *method, const char *path, struct str tail);
+// Asks and waits. DONE: it was answered with 2xx. Otherwise it was said why, and what to do next.
+enum exits api_ask(struct api *api, struct ask *ask);
+// The same without a word: answered, with any status, or interrupted. For those that ask more than once.
+bool api_wait(struct api *api, struct ask *ask);
+
+// A change: with the idempotency key of its intent, which is forgotten once the outcome is known. `password`:
+// the new one it has, or empty.
+enum exits api_change(struct api *api, struct ask *ask, struct intent *intent, struct str password);
+// Its two halves, for those that look at the answer in between: asks without a word; ends the intent and says
+// what there is to say.
+void api_try(struct api *api, struct ask *ask, const struct intent *intent, struct str password);
+enum exits api_settle(struct api *api, const struct ask *ask, struct intent *intent);
+
+// What an ask that was not done has come to. Says why, and what to do next.
+enum exits refusal_say(const struct api *api, const struct ask *ask);
+// The words of a problem, in one line: title, detail. They live in `room`.
+const char *refusal_words(struct parser *parser, const struct ask *ask, struct buf *room);
+
+// The answer as a value; NULL: it was said that it cannot be understood.
+const struct value *api_value(struct api *api, const struct ask *ask);
+// Writes the line and a newline to standard output, and empties it. False: it was said that this cannot be
+// done.
+bool api_print(struct buf *line, int status);

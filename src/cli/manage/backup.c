@@ -1,0 +1,214 @@
+// backup: the roll, as one server gives it, into a file that is there when it is whole, or to standard output.
+//
+// A server that is lost in the middle is asked again, or another one, and gives it from the beginning.
+#include "store/backup.h"
+#include "base/clock.h"
+#include "base/secret.h"
+#include "cli/args.h"
+#include "cli/local/place.h"
+#include "cli/manage/api.h"
+#include "cli/manage/progress.h"
+#include "cli/signals.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <signal.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#define SILENCE_S 3600u // while a server makes it, nothing comes
+#define TICK_MS   250
+
+struct saving {
+    struct api api;
+    struct ask ask;
+    struct atomic_file out;
+    struct progress progress;
+    uint64_t until_ms; // 0: never
+    const char *wrong; // what keeps it from being written; NULL: nothing
+};
+
+// --- taking it --------------------------------------------------------------------------------------------
+
+static bool begin_anew(struct saving *saving) {
+    if (saving->progress.done == 0) return true;
+    saving->progress.done = saving->progress.count = 0;
+    if (!saving->out.path[0])
+        saving->wrong = "the server was lost in the middle of it";
+    else if (lseek(saving->out.fd, 0, SEEK_SET) != 0 || ftruncate(saving->out.fd, 0) != 0)
+        saving->wrong = strerror(errno);
+    return !saving->wrong;
+}
+
+static bool take(struct ask *ask, struct str bytes) {
+    struct saving *saving = ask->context;
+    struct progress *progress = &saving->progress;
+    if (ask->request.taken == 0 && !begin_anew(saving)) return false;
+    if (say_raw(saving->out.fd, bytes)) {
+        saving->wrong = errno == ENOSPC || errno == EDQUOT ? "the disk is full" : strerror(errno);
+        return false;
+    }
+    progress->total = ask->request.length;
+    progress->done += bytes.len;
+    progress->count = progress->done >> 20;
+    progress->note = NULL;
+    progress_show(progress, clock_monotonic_ms());
+    return true;
+}
+
+static enum exits give_up(struct saving *saving, const char *why) {
+    struct ask *ask = &saving->ask;
+    servers_drop(&saving->api.servers, ask);
+    progress_hide(&saving->progress);
+    bool asked = ask->why.len > 0 && buf_append(&ask->why, "", 1) == 0;
+    say("%s%s%s", why, asked ? ": " : "", asked ? ask->why.data : "");
+    return saving->api.interrupted || ask->status || saving->progress.done ? EXIT_REFUSED : EXIT_UNREACHABLE;
+}
+
+static enum exits fetch(struct saving *saving) {
+    struct api *api = &saving->api;
+    struct ask *over = NULL;
+    servers_start(&api->servers, &saving->ask, 0);
+    while (!over) {
+        over = servers_wait(&api->servers, TICK_MS, api->signals);
+        uint64_t now = clock_monotonic_ms();
+        progress_show(&saving->progress, now);
+        if (over) break;
+        api->interrupted = signals_take(api->signals) != 0;
+        if (api->interrupted) return give_up(saving, "interrupted");
+        if (saving->until_ms && now >= saving->until_ms)
+            return give_up(saving, "it has not come within --timeout");
+    }
+    progress_hide(&saving->progress);
+    if (saving->wrong) {
+        say("cannot write %s: %s", saving->out.path[0] ? api->args->words[0] : "to standard output",
+            saving->wrong);
+        return EXIT_REFUSED;
+    }
+    return over->end == ASK_ANSWERED && over->status == 200 ? EXIT_DONE : refusal_say(api, over);
+}
+
+// --- the whole --------------------------------------------------------------------------------------------
+
+static enum exits check(struct saving *saving) {
+    struct err err = {0};
+    uint64_t size;
+    if (!saving->out.path[0]) return EXIT_DONE;
+    int sealed = store_backup_check(saving->out.fd, &size, &err);
+    if (sealed == 1) return EXIT_DONE;
+    say("%s: %s", saving->api.args->words[0],
+        sealed < 0 ? err.text : "what came is no backup; is that a Herald?");
+    return EXIT_REFUSED;
+}
+
+static enum exits save(struct saving *saving) {
+    struct api *api = &saving->api;
+    const struct args *args = api->args;
+    uint64_t now = clock_monotonic_ms();
+    api_fill(api, &saving->ask, "GET", args->with_key ? "/v1/backup?with=key" : "/v1/backup",
+             (struct str){0});
+    saving->ask.timeout_ms = 0; // it takes as long as it takes
+    saving->ask.on_bytes = take;
+    saving->ask.silence_s = SILENCE_S;
+    saving->ask.context = saving;
+    saving->until_ms = args->timeout_ms ? now + args->timeout_ms : 0;
+    progress_begin(&saving->progress, "MiB", now);
+    saving->progress.note = "the server makes it";
+    enum exits outcome = fetch(saving);
+    return outcome == EXIT_DONE ? check(saving) : outcome;
+}
+
+enum exits backup_run(struct args *args) {
+    static struct saving saving;
+    enum exits outcome;
+    if (strcmp(args->words[0], "-") == 0 && isatty(STDOUT_FILENO)) {
+        say("a backup is no text for a terminal: give a FILE, or send standard output to one");
+        return EXIT_USAGE;
+    }
+    if (!api_open(&saving.api, args, &outcome)) return outcome;
+    outcome = api_identify(&saving.api, NULL, false) ? place_output(&saving.out, args->words[0]) : EXIT_USAGE;
+    if (outcome == EXIT_DONE) {
+        outcome = place_deliver(&saving.out, true, save(&saving));
+        if (outcome == EXIT_DONE && saving.progress.visible)
+            say("%s: %" PRIu64 " MiB, the roll at %s", args->words[0], saving.progress.count,
+                saving.ask.request.clock);
+        ask_fini(&saving.ask);
+    }
+    api_close(&saving.api);
+    return outcome;
+}
+
+// --- restore: a data directory out of a backup. It asks no server ------------------------------------------
+
+struct restoring {
+    struct progress progress;
+    int signals;
+};
+
+static bool go_on(void *context, uint64_t copied, const char *doing) {
+    struct restoring *restoring = context;
+    struct progress *progress = &restoring->progress;
+    if (!doing) progress->done = copied;
+    progress->count = progress->done >> 20;
+    progress->note = doing;
+    if (doing) progress->shown_ms = progress->shown_ms ? 1 : 0; // a while passes before the next one
+    progress_show(progress, clock_monotonic_ms());
+    return signals_take(restoring->signals) == 0;
+}
+
+static void report(const char *directory, const struct store_restored *restored) {
+    char at[CLOCK_RFC3339_SIZE];
+    struct buf count = {0};
+    clock_rfc3339(restored->at_ms, at);
+    if (progress_number(&count, restored->accounts) == 0)
+        say("%s: %.*s identities, as they were at %s", directory, (int)count.len, count.data, at);
+    buf_free(&count);
+    if (restored->tokens > 0)
+        say("admin tokens that were revoked since then hold again: herald admin token list");
+    if (restored->stay) say("the TLS key that was there stays; that of the backup is not used");
+    say("start it: heraldd --data %s", directory);
+}
+
+static enum exits restore(int from, const char *path, const char *directory) {
+    static const int signals[] = {SIGINT, SIGTERM, SIGHUP};
+    struct restoring restoring = {.signals = signals_open(signals, sizeof signals / sizeof *signals)};
+    struct store_restore how = {.from = from,
+                                .path = path,
+                                .directory = directory,
+                                .now_ms = clock_wall_ms(),
+                                .on = go_on,
+                                .context = &restoring};
+    struct store_restored restored;
+    struct stat stat;
+    struct err err = {0};
+    progress_begin(&restoring.progress, "MiB", clock_monotonic_ms());
+    if (fstat(from, &stat) == 0 && S_ISREG(stat.st_mode)) restoring.progress.total = (uint64_t)stat.st_size;
+    int rc = store_restore(&how, &restored, &err);
+    progress_hide(&restoring.progress);
+    if (restoring.signals >= 0) close(restoring.signals);
+    if (rc == 0)
+        report(directory, &restored);
+    else
+        say("%s", err.text);
+    return rc == 0 ? EXIT_DONE : EXIT_REFUSED;
+}
+
+enum exits restore_run(struct args *args) {
+    char usual[PLACE_MAX];
+    struct err err = {0};
+    if (secret_init(&err) != 0 || (!args->data && place_data(1, usual, &err) != 0)) {
+        say("%s", err.text);
+        return EXIT_REFUSED;
+    }
+    const char *path = args->words[0];
+    int from = strcmp(path, "-") == 0 ? STDIN_FILENO : open(path, O_RDONLY | O_CLOEXEC);
+    if (from < 0) {
+        say("cannot open %s: %s", path, strerror(errno));
+        return EXIT_USAGE;
+    }
+    enum exits outcome = restore(from, from == STDIN_FILENO ? NULL : path, args->data ? args->data : usual);
+    if (from != STDIN_FILENO) close(from);
+    return outcome;
+}

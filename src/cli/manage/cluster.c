@@ -1,0 +1,310 @@
+// The commands for a cluster.
+//
+//   cluster 3f0a..., epoch 1, clock 314, coordinator s1 (stable)
+//   s1  coordinator  voter    clock 314            http://192.0.2.1:3781
+//   s2  follower     voter    clock 312, 40 ms     http://192.0.2.2:3781
+//   s3  away         standby  clock 290, 61 s      http://192.0.2.3:3781
+#include "cli/manage/cluster.h"
+
+#include "base/clock.h"
+#include "cli/manage/api.h"
+#include "cli/manage/cluster_events.h"
+#include "cli/manage/control.h"
+#include "cli/manage/transfer.h"
+#include "cli/plain.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+#include <time.h>
+
+#define CLUSTER "/v1/cluster"
+
+static enum exits printed(bool shown) {
+    return shown ? EXIT_DONE : EXIT_REFUSED;
+}
+
+static enum exits print_answer(struct api *api, const struct value *answer) {
+    struct buf line = {0};
+    bool shown = api_print(&line, value_write(api->parser, answer, &line));
+    buf_free(&line);
+    return printed(shown);
+}
+
+// --- status -----------------------------------------------------------------------------------------------
+
+static int add_lag(struct buf *line, struct str lag_ms) {
+    uint64_t ms;
+    if (!text_parse_u64(lag_ms, &ms) || ms == 0) return 0;
+    return ms < 10000 ? buf_printf(line, ", %u ms behind", (unsigned)ms)
+                      : buf_printf(line, ", %u s behind", (unsigned)(ms / 1000));
+}
+
+// On a line of its own, below what it is about.
+static int add_trouble(struct buf *line, const struct value *about) {
+    struct str trouble = value_member_text(about, "trouble");
+    return trouble.len > 0 && plain_append_after(line, "\n    ", trouble) ? -1 : 0;
+}
+
+static int add_member(struct buf *line, const struct value *member) {
+    struct str state = value_member_text(member, "state"), role = value_member_text(member, "role");
+    return plain_append(line, value_member_text(member, "name")) ||
+           buf_printf(line, "  %-11.*s  %-7.*s  ", (int)state.len, state.len ? state.ptr : "", (int)role.len,
+                      role.len ? role.ptr : "") ||
+           plain_append_after(line, "clock ", value_member_text(member, "clock")) ||
+           add_lag(line, value_member_text(member, "lag_ms")) ||
+           plain_append_after(line, "  ", value_member_text(member, "http")) || add_trouble(line, member);
+}
+
+int cluster_write(const struct value *cluster, struct buf *out) {
+    struct str coordinator = value_member_text(cluster, "coordinator");
+    int rc = plain_append_after(out, "cluster ", value_member_text(cluster, "id")) ||
+             plain_append_after(out, ", epoch ", value_member_text(cluster, "epoch")) ||
+             plain_append_after(out, ", clock ", value_member_text(cluster, "clock")) ||
+             (coordinator.len > 0 ? plain_append_after(out, ", coordinator ", coordinator)
+                                  : buf_append_text(out, ", nobody coordinates")) ||
+             (value_member(cluster, "election") &&
+              (plain_append_after(out, " (", value_member_text(cluster, "election")) ||
+               buf_append_text(out, ")"))) ||
+             add_trouble(out, cluster);
+    struct value_walk walk = value_walk(value_member(cluster, "members"));
+    const struct value *member;
+    while (!rc && (member = value_next(&walk))) rc = buf_append_text(out, "\n") || add_member(out, member);
+    return rc ? -1 : 0;
+}
+
+static enum exits status(struct api *api) {
+    struct ask ask;
+    struct buf lines = {0};
+    api_fill(api, &ask, "GET", CLUSTER, (struct str){0});
+    enum exits outcome = api_ask(api, &ask);
+    const struct value *cluster = outcome == EXIT_DONE ? api_value(api, &ask) : NULL;
+    if (cluster && api->args->json)
+        outcome = print_answer(api, cluster);
+    else if (cluster)
+        outcome = printed(api_print(&lines, cluster_write(cluster, &lines)));
+    else if (outcome == EXIT_DONE)
+        outcome = EXIT_REFUSED;
+    buf_free(&lines);
+    ask_fini(&ask);
+    return outcome;
+}
+
+// --- token, remove, leave ---------------------------------------------------------------------------------
+
+// On a line of its own, so that it can be piped into a file; what else there is to say beside it.
+static enum exits token(struct api *api) {
+    struct ask ask;
+    struct buf line = {0};
+    api_fill(api, &ask, "POST", CLUSTER "/tokens", (struct str){0});
+    enum exits outcome = api_ask(api, &ask);
+    const struct value *answer = outcome == EXIT_DONE ? api_value(api, &ask) : NULL;
+    if (answer && api->args->json) {
+        outcome = print_answer(api, answer);
+    } else if (answer) {
+        outcome = printed(api_print(&line, plain_append(&line, value_member_text(answer, "token"))));
+        say("it lets one machine in, within an hour: heraldd --join-file FILE, where FILE (mode 0600) holds "
+            "it");
+    } else if (outcome == EXIT_DONE) {
+        outcome = EXIT_REFUSED;
+    }
+    buf_wipe(&line);
+    ask_fini(&ask);
+    return outcome;
+}
+
+static enum exits take_out(struct api *api, const char *path, const char *tail, const char *said) {
+    struct ask ask;
+    struct buf line = {0};
+    api_fill(api, &ask, "DELETE", path, str_of(tail));
+    enum exits outcome = api_ask(api, &ask);
+    if (outcome == EXIT_DONE) {
+        int rc = api->args->json
+                     ? buf_append_text(&line, "{\"leaving\":") || value_write_text(&line, str_of(said)) ||
+                           buf_append_text(&line, "}")
+                     : plain_append(&line, str_of(said)) || buf_append_text(&line, " leaves the cluster");
+        outcome = printed(api_print(&line, rc));
+    }
+    buf_free(&line);
+    ask_fini(&ask);
+    return outcome;
+}
+
+static enum exits take_away(struct api *api) {
+    return take_out(api, CLUSTER "/members/", api->args->words[1], api->args->words[1]);
+}
+
+static enum exits leave(struct api *api) {
+    return take_out(api, CLUSTER "/members/self", "", "this server");
+}
+
+// --- going on without a majority --------------------------------------------------------------------------
+// The questions are those of src/http/internal/control.c.
+
+#define LOOK_MS 100
+
+// An answer, for as long as it is looked at.
+struct heard {
+    struct parser *parser;
+    struct buf text;
+    const struct value *value;
+};
+
+static void forget(struct heard *heard) {
+    if (heard->parser) parser_close(heard->parser);
+    buf_free(&heard->text);
+    *heard = (struct heard){0};
+}
+
+// What is wrong is said.
+static enum exits ask(const struct args *args, const char *command, struct heard *heard) {
+    struct buf line = {0};
+    struct err err = {0};
+    enum exits outcome = buf_printf(&line, "{\"command\":\"%s\"", command) == 0
+                             ? control_ask(args, &line, &heard->text)
+                             : EXIT_REFUSED;
+    buf_free(&line);
+    if (outcome != EXIT_DONE) return outcome;
+    heard->parser = parser_open(CONTROL_ANSWER_MOST + 65536, 8);
+    heard->value = heard->parser ? value_read(heard->parser, buf_str(&heard->text), &err) : NULL;
+    struct str why = value_member_text(heard->value, "error");
+    if (!heard->value) say("cannot understand the answer: %s", heard->parser ? err.text : "memory is out");
+    if (why.len > 0) say("refused: %.*s", (int)why.len, why.ptr);
+    return heard->value && why.len == 0 ? EXIT_DONE : EXIT_REFUSED;
+}
+
+static uint64_t number_of(const struct value *object, const char *name) {
+    uint64_t number = 0;
+    return text_parse_u64(value_member_text(object, name), &number) ? number : 0;
+}
+
+// --- recover ------------------------------------------------------------------------------------------------
+
+static void tell_losses(const struct value *losses) {
+    uint64_t clock = number_of(losses, "clock");
+    const struct value *other;
+    say("this server has everything up to clock %" PRIu64, clock);
+    struct value_walk walk = value_walk(value_member(losses, "others"));
+    while ((other = value_next(&walk))) {
+        struct str name = value_member_text(other, "name");
+        uint64_t theirs = number_of(other, "clock");
+        if (theirs > clock)
+            say("%.*s had come to %" PRIu64 ": what this server's own log does not have of that is lost",
+                (int)name.len, name.ptr, theirs);
+    }
+    say("the last changes of a moment before the others were lost may be missing, too");
+}
+
+// Until it is there, or the time is over.
+static enum exits await_generation(const struct args *args) {
+    uint64_t end_ms = clock_monotonic_ms() + (args->timeout_ms ? args->timeout_ms : API_TIMEOUT_MS);
+    struct timespec pause = {.tv_nsec = LOOK_MS * 1000000L};
+    for (;;) {
+        struct heard heard = {0};
+        enum exits outcome = ask(args, "cluster_standing", &heard);
+        bool there = outcome == EXIT_DONE && value_is_true(value_member(heard.value, "majority"));
+        uint64_t generation = number_of(heard.value, "generation");
+        forget(&heard);
+        if (there) {
+            say("the cluster goes on from this server, as generation %" PRIu64, generation);
+            say("other machines join it with cluster.token in its data directory; members that come back do "
+                "so by "
+                "themselves");
+            return EXIT_DONE;
+        }
+        if (outcome != EXIT_DONE) return outcome;
+        if (clock_monotonic_ms() > end_ms) {
+            say("outcome unknown: it is still under way; the server's log tells what is wrong");
+            return EXIT_UNKNOWN;
+        }
+        (void)nanosleep(&pause, NULL);
+    }
+}
+
+static enum exits recover_run(struct args *args) {
+    struct heard losses = {0}, begun = {0};
+    enum exits outcome = ask(args, "cluster_losses", &losses);
+    if (outcome == EXIT_DONE) tell_losses(losses.value);
+    forget(&losses);
+    if (outcome != EXIT_DONE) return outcome;
+    if (!args->yes) {
+        control_hint(args, "nothing was changed; to go on with what this server has",
+                     "cluster recover --yes");
+        return EXIT_REFUSED;
+    }
+    outcome = ask(args, "cluster_recover", &begun);
+    forget(&begun);
+    return outcome == EXIT_DONE ? await_generation(args) : outcome;
+}
+
+// --- conflicts ----------------------------------------------------------------------------------------------
+
+// 2026-12-19T18:14:55Z  modify  alice  Alice Liddell  (in the cluster: alice Alice Hargreaves)
+static int put_change(struct buf *line, const struct value *change) {
+    struct str name = value_member_text(change, "name"), login = value_member_text(change, "login");
+    const struct value *here = value_member(change, "here"), *there = value_member(change, "cluster");
+    bool account = login.len > 0;
+    struct str value = account ? name : value_member_text(here, "value");
+    int rc = plain_append(line, value_member_text(change, "at")) |
+             plain_append_after(line, "  ", value_member_text(change, "kind")) |
+             plain_append_after(line, "  ", account ? login : value_member_text(change, "key"));
+    if (value.len > 0) rc |= plain_append_after(line, "  ", value);
+    if (value_kind(there) != VALUE_OBJECT) return rc;
+    rc |= plain_append_after(line,
+                             "  (in the cluster: ", value_member_text(there, account ? "login" : "value"));
+    if (account && value_member_text(there, "name").len > 0)
+        rc |= plain_append_after(line, " ", value_member_text(there, "name"));
+    return rc | buf_append_text(line, ")");
+}
+
+static enum exits recover_conflicts(struct args *args) {
+    struct heard heard = {0};
+    struct buf line = {0};
+    const struct value *change;
+    enum exits outcome = ask(args, "cluster_conflicts", &heard);
+    struct value_walk walk = value_walk(value_member(heard.value, "changes"));
+    while (outcome == EXIT_DONE && (change = value_next(&walk))) {
+        int rc = args->json ? value_write(heard.parser, change, &line) : put_change(&line, change);
+        if (!api_print(&line, rc)) outcome = EXIT_REFUSED;
+    }
+    buf_free(&line);
+    forget(&heard);
+    return outcome;
+}
+
+// --- which ------------------------------------------------------------------------------------------------
+
+static const struct {
+    const char *name;
+    size_t words; // itself included
+    bool admin;
+    enum exits (*run)(struct api *api);
+} actions[] = {{"status", 1, false, status},        {"events", 1, false, cluster_watch},
+               {"token", 1, true, token},           {"remove", 2, true, take_away},
+               {"transfer", 2, true, transfer_run}, {"leave", 1, true, leave}};
+
+// These are asked of the server of this machine.
+static bool runs_here(struct args *args, enum exits *outcome) {
+    bool recover = strcmp(args->words[0], "recover") == 0,
+         conflicts = strcmp(args->words[0], "conflicts") == 0;
+    if (args->word_count != 1 || (!recover && !conflicts)) return false;
+    *outcome = recover ? recover_run(args) : recover_conflicts(args);
+    return true;
+}
+
+enum exits cluster_run(struct args *args) {
+    struct api api;
+    enum exits outcome = EXIT_USAGE;
+    size_t i = 0, count = sizeof actions / sizeof *actions;
+    if (runs_here(args, &outcome)) return outcome;
+    while (i < count && strcmp(args->words[0], actions[i].name) != 0) i++;
+    if (i == count || args->word_count != actions[i].words) {
+        say("use: herald cluster %s", cli_command(CLI_cluster)->words);
+        return EXIT_USAGE;
+    }
+    args->named_only = actions[i].run == leave;
+    if (!api_open(&api, args, &outcome)) return outcome;
+    outcome = api_identify(&api, args->user, false) ? actions[i].run(&api) : EXIT_USAGE;
+    api_close(&api);
+    return outcome;
+}

@@ -1,0 +1,211 @@
+// What has happened in a cluster. See cluster_events.h.
+#include "cli/manage/cluster_events.h"
+
+#include "base/clock.h"
+#include "cli/manage/known_nodes.h"
+#include "cli/plain.h"
+
+#include <stdio.h>
+#include <string.h>
+#include <time.h>
+#include <unistd.h>
+
+enum kind { RECOVERED, LEFT, JOINED, BACK, AWAY, READY, VOTER, STANDBY, COORDINATOR, ELECTION, LOST, FOUND };
+
+// `what`: the member of the JSON object that says who or what.
+static const struct {
+    const char *name, *what, *before, *after;
+} kinds[] = {
+    [RECOVERED] = {"recovered", "epoch", "the cluster was recovered, and goes on in epoch ", ""},
+    [LEFT] = {"left", "member", "", " has left the cluster"},
+    [JOINED] = {"joined", "member", "", " has joined"},
+    [BACK] = {"back", "member", "", " is back"},
+    [AWAY] = {"away", "member", "", " is away"},
+    [READY] = {"ready", "member", "", " has caught up"},
+    [VOTER] = {"voter", "member", "", " decides now, as a voter"},
+    [STANDBY] = {"standby", "member", "", " is a standby now"},
+    [COORDINATOR] = {"coordinator", "member", "", " coordinates now"},
+    [ELECTION] = {"election", "election", "who coordinates is now decided by: ", ""},
+    [LOST] = {"majority_lost", NULL, "no majority is there: nothing can be changed", ""},
+    [FOUND] = {"majority_back", NULL, "a majority is there again", ""},
+};
+
+struct page {
+    struct buf *out;
+    const struct tm *utc, *here;
+    bool json;
+    int status;
+};
+
+static void put(struct page *page, enum kind kind, const char *who) {
+    struct buf *out = page->out;
+    char time[32];
+    (void)strftime(time, sizeof time, page->json ? "%Y-%m-%dT%H:%M:%SZ" : "%Y-%m-%d %H:%M:%S",
+                   page->json ? page->utc : page->here);
+    if (page->json)
+        page->status |=
+            buf_printf(out, "{\"time\":\"%s\",\"event\":\"%s\"", time, kinds[kind].name) ||
+            (kinds[kind].what &&
+             (buf_printf(out, ",\"%s\":", kinds[kind].what) ||
+              (kind == RECOVERED ? buf_append_text(out, who) : value_write_text(out, str_of(who))))) ||
+            buf_append_text(out, "}\n");
+    else
+        page->status |= buf_printf(out, "%s  %s", time, kinds[kind].before) ||
+                        plain_append(out, str_of(who)) || buf_printf(out, "%s\n", kinds[kind].after);
+}
+
+// --- looking ----------------------------------------------------------------------------------------------
+
+static bool is(const struct value *value, const char *name, const char *text) {
+    return str_equal_text(value_member_text(value, name), text);
+}
+
+bool scene_read(const struct value *cluster, struct scene *scene) {
+    struct value_walk walk = value_walk(value_member(cluster, "members"));
+    const struct value *member;
+    *scene = (struct scene){.majority = value_is_true(value_member(cluster, "majority"))};
+    (void)str_copy(value_member_text(cluster, "coordinator"), scene->coordinator, SCENE_NAME);
+    (void)str_copy(value_member_text(cluster, "election"), scene->election, SCENE_NAME);
+    (void)text_parse_u64(value_member_text(cluster, "epoch"), &scene->epoch);
+    while ((member = value_next(&walk)) && scene->count < SCENE_MEMBERS) {
+        struct scene_member *one = &scene->members[scene->count];
+        if (!str_copy(value_member_text(member, "name"), one->name, SCENE_NAME)) continue;
+        one->away = is(member, "state", "away");
+        one->ready = is(member, "state", "follower") || is(member, "state", "coordinator");
+        one->votes = is(member, "role", "voter");
+        scene->count++;
+    }
+    return scene->count > 0;
+}
+
+// --- comparing --------------------------------------------------------------------------------------------
+
+static const struct scene_member *find(const struct scene *scene, const char *name) {
+    for (size_t i = 0; i < scene->count; i++)
+        if (strcmp(scene->members[i].name, name) == 0) return &scene->members[i];
+    return NULL;
+}
+
+// `now` takes over from `before` what cannot be seen of one that is away.
+static void compare_member(struct page *page, const struct scene_member *before, struct scene_member *now) {
+    const struct scene_member none = {0};
+    if (!before) put(page, JOINED, now->name);
+    if (!before) before = &none;
+    if (before->away && !now->away) put(page, BACK, now->name);
+    if (!before->away && now->away) put(page, AWAY, now->name);
+    if (now->away) now->ready = before->ready;
+    if (!before->ready && now->ready) put(page, READY, now->name);
+    if (!before->votes && now->votes) put(page, VOTER, now->name);
+    if (before->votes && !now->votes) put(page, STANDBY, now->name);
+}
+
+static void compare(struct page *page, const struct scene *before, struct scene *now) {
+    char epoch[24];
+    (void)snprintf(epoch, sizeof epoch, "%llu", (unsigned long long)now->epoch);
+    if (!before->majority) put(page, FOUND, "");
+    if (before->epoch != now->epoch) put(page, RECOVERED, epoch);
+    for (size_t i = 0; i < before->count; i++)
+        if (!find(now, before->members[i].name)) put(page, LEFT, before->members[i].name);
+    for (size_t i = 0; i < now->count; i++)
+        compare_member(page, find(before, now->members[i].name), &now->members[i]);
+    if (strcmp(before->election, now->election) != 0) put(page, ELECTION, now->election);
+    // Between two of them there is none for a moment: that is no news.
+    if (!now->coordinator[0]) memcpy(now->coordinator, before->coordinator, SCENE_NAME);
+    if (strcmp(before->coordinator, now->coordinator) != 0) put(page, COORDINATOR, now->coordinator);
+}
+
+int events_write(struct scene *scene, const struct scene *now, int64_t time_s, bool json, struct buf *out) {
+    struct tm utc, here;
+    time_t time = (time_t)time_s;
+    struct scene next = *now;
+    struct page page = {.out = out,
+                        .utc = gmtime_r(&time, &utc),
+                        .here = clock_here(time, &here) ? &here : NULL,
+                        .json = json};
+    if (!page.utc || !page.here) return -1;
+    if (now->majority) {
+        compare(&page, scene, &next);
+        *scene = next;
+    } else if (scene->majority) {
+        put(&page, LOST, "");
+        scene->majority = false;
+    }
+    return page.status ? -1 : 0;
+}
+
+// --- herald cluster events ----------------------------------------------------------------------------------
+// Looks at the cluster again and again, and tells what has changed.
+//
+//   GET /v1/cluster ──► scene_read ──► events_write ──► standard output
+//        ▲                  │ no majority from there, or it is gone: another member
+//        └──── LOOK_MS ◄────┘
+
+#define LOOK_MS 500
+
+struct watch {
+    struct api *api;
+    struct scene scene;
+    unsigned alone; // looks in a row at members that reach no majority
+    bool apart;     // it was said that none answers
+    unsigned pause_ms;
+};
+
+// False: there was nothing to see. *outcome: of the first look, after which it was said why.
+static bool look(struct watch *watch, bool first, struct scene *now, enum exits *outcome) {
+    struct api *api = watch->api;
+    struct ask ask;
+    struct err err = {0};
+    api_fill(api, &ask, "GET", "/v1/cluster", (struct str){0});
+    *outcome = EXIT_DONE;
+    if (first)
+        *outcome = api_ask(api, &ask);
+    else
+        (void)api_wait(api, &ask);
+    bool answered = ask.end == ASK_ANSWERED && ask.status == 200;
+    const struct value *cluster = answered ? value_read(api->parser, buf_str(&ask.answer), &err) : NULL;
+    bool seen = scene_read(cluster, now);
+    if (seen) known_nodes_take(api, cluster, ask.server);
+    if (first && answered && !seen) {
+        say("%s: cannot understand the answer; is it a Herald?", api->urls[ask.server]);
+        *outcome = EXIT_REFUSED;
+    }
+    // Another one is asked next, if there is one.
+    if (ask.end == ASK_ANSWERED && (!seen || !now->majority)) api->servers.list[ask.server].busy = true;
+    ask_fini(&ask);
+    return seen;
+}
+
+// False: it cannot be written.
+static bool tell(struct watch *watch, const struct scene *now) {
+    struct buf lines = {0};
+    watch->alone = now->majority ? 0 : watch->alone + 1;
+    if (!now->majority && watch->alone <= watch->api->servers.options.count)
+        return true; // others may see more
+    int status = events_write(&watch->scene, now, clock_wall_ms() / 1000, watch->api->args->json, &lines);
+    if (status == 0 && lines.len > 0) status = say_raw(STDOUT_FILENO, buf_str(&lines));
+    buf_free(&lines);
+    if (status != 0 && !say_unread()) say("cannot write to standard output");
+    return status == 0;
+}
+
+enum exits cluster_watch(struct api *api) {
+    struct watch watch = {.api = api};
+    struct scene now;
+    enum exits outcome;
+    if (!look(&watch, true, &watch.scene, &outcome)) return outcome;
+    say("%zu members; %s coordinates; Ctrl-C ends this", watch.scene.count,
+        watch.scene.coordinator[0] ? watch.scene.coordinator : "nobody");
+    while (!api_rest(api, LOOK_MS)) {
+        bool seen = look(&watch, false, &now, &outcome);
+        if (api->interrupted) break;
+        if (seen == watch.apart)
+            say(seen ? "a member answers again" : "no member answers; it is tried again");
+        watch.apart = !seen;
+        if (seen)
+            watch.pause_ms = 0;
+        else
+            api_pause(api, &watch.pause_ms, API_PAUSE_MOST);
+        if (seen && !tell(&watch, &now)) return say_unread() ? EXIT_DONE : EXIT_REFUSED;
+    }
+    return EXIT_DONE;
+}

@@ -1,0 +1,126 @@
+// A line of JSON to DATA/control.sock, and one back. See control.h.
+#include "cli/manage/control.h"
+
+#include "base/clock.h"
+#include "cli/local/place.h"
+#include "cli/manage/api.h"
+
+#include <errno.h>
+#include <poll.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <sys/un.h>
+#include <unistd.h>
+
+#define CONTROL_FILE "control.sock"
+
+static int socket_path(const struct args *args, char path[PLACE_MAX], struct err *err) {
+    char usual[PLACE_MAX];
+    if (!args->data && place_data(0, usual, err) != 0) return -1;
+    int len = snprintf(path, PLACE_MAX, "%s/" CONTROL_FILE, args->data ? args->data : usual);
+    return len < PLACE_MAX ? 0 : err_set(err, ERR_INVALID, "--data: the path is too long");
+}
+
+// The service's, which only root can ask.
+static bool is_service_here(void) {
+    return getuid() != 0 && access(PLACE_SERVICE, F_OK) == 0;
+}
+
+const char *control_token(bool here) {
+    char usual[PLACE_MAX], path[PLACE_MAX];
+    bool own = place_data(0, usual, NULL) == 0 &&
+               snprintf(path, sizeof path, "%s/" CONTROL_FILE, usual) < PLACE_MAX && access(path, F_OK) == 0;
+    if (here && own) return "herald admin token add LABEL";
+    if (!here || is_service_here()) return "sudo herald admin token add LABEL";
+    return "herald admin token add LABEL --data DIR, where DIR is the server's data directory";
+}
+
+// As a shell takes it for one word.
+static int append_word(struct buf *line, const char *word) {
+    bool plain =
+        word[0] && strspn(word, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_./:=@%+,-") ==
+                       strlen(word);
+    if (plain) return buf_append_text(line, " ") || buf_append_text(line, word);
+    int status = buf_append_text(line, " '");
+    for (; *word && !status; word++)
+        status = *word == '\'' ? buf_append_text(line, "'\\''") : buf_append(line, word, 1);
+    return status || buf_append_text(line, "'");
+}
+
+static void hint(const struct args *args, bool root, const char *why, const char *words) {
+    struct buf data = {0};
+    int status = args->data ? buf_append_text(&data, " --data") || append_word(&data, args->data) : 0;
+    if (!status && buf_append(&data, "", 1) == 0)
+        say("%s: %sherald %s%s", why, root ? "sudo " : "", words, data.data);
+    buf_free(&data);
+}
+
+void control_hint(const struct args *args, const char *why, const char *words) {
+    hint(args, getuid() == 0 && getenv("SUDO_USER"), why, words);
+}
+
+// What was typed, for root.
+static void say_sudo(const struct args *args, const char *why) {
+    struct buf line = {0};
+    int status = buf_append_text(&line, cli_command(args->command)->name);
+    for (size_t i = 0; i < args->word_count && !status; i++) status = append_word(&line, args->words[i]);
+    if (!status && buf_append(&line, "", 1) == 0) hint(args, true, why, line.data);
+    buf_free(&line);
+}
+
+static enum exits cannot_connect(const struct args *args, const char *path, int number) {
+    say("cannot reach a server at %s: %s", path, strerror(number));
+    if (number == EACCES)
+        say_sudo(args, "it is for the server's own user and root");
+    else if (!args->data && is_service_here())
+        say_sudo(args, "the installed service is asked by root");
+    else
+        say("this is for the machine of a server that runs; its data directory is named with --data DIR");
+    return number == EACCES ? EXIT_REFUSED : EXIT_UNREACHABLE;
+}
+
+static enum exits dial(const struct args *args, int *fd) {
+    struct sockaddr_un address = {.sun_family = AF_UNIX};
+    char path[PLACE_MAX];
+    struct err err = {0};
+    if (socket_path(args, path, &err)) {
+        say("%s", err.text);
+        return EXIT_USAGE;
+    }
+    if (!str_copy(str_of(path), address.sun_path, sizeof address.sun_path))
+        return cannot_connect(args, path, ENAMETOOLONG);
+    *fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
+    if (*fd >= 0 && connect(*fd, (const struct sockaddr *)&address, sizeof address) == 0) return EXIT_DONE;
+    int number = errno;
+    if (*fd >= 0) close(*fd);
+    return cannot_connect(args, path, number);
+}
+
+static enum exits await(int fd, uint64_t patience_ms, struct buf *answer) {
+    uint64_t until = clock_monotonic_ms() + patience_ms;
+    for (;;) {
+        struct pollfd wait = {.fd = fd, .events = POLLIN};
+        uint64_t now = clock_monotonic_ms();
+        if (buf_reserve(answer, 65536)) break;
+        if (now >= until || (poll(&wait, 1, (int)(until - now)) <= 0 && errno != EINTR)) break;
+        ssize_t got = recv(fd, answer->data + answer->len, 65536, MSG_DONTWAIT);
+        if (got < 0 && (errno == EAGAIN || errno == EINTR)) continue;
+        if (got <= 0 || answer->len > CONTROL_ANSWER_MOST) break;
+        answer->len += (size_t)got;
+        if (answer->data[answer->len - 1] == '\n') return EXIT_DONE;
+    }
+    say("outcome unknown: the server has not answered");
+    return EXIT_UNKNOWN;
+}
+
+enum exits control_ask(const struct args *args, struct buf *line, struct buf *answer) {
+    int fd = -1;
+    enum exits outcome = dial(args, &fd);
+    if (outcome != EXIT_DONE) return outcome;
+    if (buf_append_text(line, "}\n") == 0) (void)send(fd, line->data, line->len, MSG_NOSIGNAL);
+    outcome = await(fd, args->timeout_ms ? args->timeout_ms : API_TIMEOUT_MS, answer);
+    close(fd);
+    return outcome;
+}

@@ -1,0 +1,332 @@
+// group: who belongs together, and who of them may speak.
+//
+//   GROUP ──GET──► its UUID     LOGIN ──GET──► a UUID ──PUT, DELETE──► is a member, or no more
+//
+// What is asked for twice is done once without a key of its own: a group is made when there is none of that name.
+#include "cli/args.h"
+
+#include "base/uuid.h"
+#include "cli/manage/pages.h"
+#include "cli/plain.h"
+
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+#define GROUPS "/v1/groups"
+
+struct talk {
+    struct api api;
+    char uuid[64]; // of the group
+    bool is_in;    // who was asked about last
+};
+
+// What is done to each of several members.
+struct deed {
+    const char *body; // NULL: they are taken out
+    bool of_members;  // alone: the same request would take others in, and they would hear the room
+    const char *words, *json;
+};
+
+static enum exits out_of_memory(void) {
+    say("memory is out");
+    return EXIT_REFUSED;
+}
+
+// --- asking ---------------------------------------------------------------------------------------------
+
+// The member "uuid" of what was answered.
+static enum exits take_uuid(struct api *api, const struct ask *ask, char uuid[64]) {
+    const struct value *value = api_value(api, ask);
+    if (!value) return EXIT_REFUSED;
+    return str_copy(value_member_text(value, "uuid"), uuid, 64) && uuid[0] ? EXIT_DONE : EXIT_REFUSED;
+}
+
+// 1 there, 0 not; -1: it was said what is wrong.
+static int find_group(struct talk *talk, const char *name, char uuid[64]) {
+    struct ask ask;
+    int found = -1;
+    api_fill(&talk->api, &ask, "GET", GROUPS "?name=", str_of(name));
+    if (api_wait(&talk->api, &ask) && ask.end == ASK_ANSWERED && ask.status == 404)
+        found = 0;
+    else if (ask.end == ASK_ANSWERED && ask.status == 200)
+        found = take_uuid(&talk->api, &ask, uuid) == EXIT_DONE ? 1 : -1;
+    else
+        (void)refusal_say(&talk->api, &ask);
+    ask_fini(&ask);
+    return found;
+}
+
+static enum exits need_named(struct talk *talk, const char *name, char uuid[64]) {
+    int found = find_group(talk, name, uuid);
+    if (found == 0) say("there is no group %s; herald group list shows those that there are", name);
+    return found == 1 ? EXIT_DONE : EXIT_REFUSED;
+}
+
+static enum exits need_group(struct talk *talk) {
+    return need_named(talk, talk->api.args->words[1], talk->uuid);
+}
+
+// `body` NULL: none.
+static enum exits send(struct talk *talk, const char *method, const char *path, const struct buf *body,
+                       struct ask *ask) {
+    api_fill(&talk->api, ask, method, path, (struct str){0});
+    ask->changes = true;
+    if (body) {
+        ask->body = buf_str(body);
+        ask->type = "Content-Type: application/json";
+    }
+    return api_ask(&talk->api, ask);
+}
+
+static enum exits send_name(struct talk *talk, const char *method, const char *path, const char *name) {
+    struct buf body = {0};
+    struct ask ask = {0};
+    if (buf_append_text(&body, "{\"name\":") || value_write_text(&body, str_of(name)) ||
+        buf_append_text(&body, "}"))
+        return out_of_memory();
+    enum exits outcome = send(talk, method, path, &body, &ask);
+    if (outcome == EXIT_DONE) outcome = take_uuid(&talk->api, &ask, talk->uuid);
+    ask_fini(&ask);
+    buf_free(&body);
+    return outcome;
+}
+
+// --- saying ---------------------------------------------------------------------------------------------
+
+// "7b: carla is a member"; as JSON {"group":"7b","login":"carla","member":true}
+static enum exits tell(struct talk *talk, const char *login, const char *words, const char *member) {
+    const struct args *args = talk->api.args;
+    struct buf line = {0};
+    int status;
+    if (args->json)
+        status =
+            buf_append_text(&line, "{\"group\":") || value_write_text(&line, str_of(args->words[1])) ||
+            (login && (buf_append_text(&line, ",\"login\":") || value_write_text(&line, str_of(login)))) ||
+            buf_printf(&line, ",%s}", member);
+    else
+        status = plain_append_after(&line, "", str_of(args->words[1])) || buf_append_text(&line, ": ") ||
+                 (login && (plain_append(&line, str_of(login)) || buf_append_text(&line, " "))) ||
+                 buf_append_text(&line, words);
+    bool shown = api_print(&line, status);
+    buf_free(&line);
+    return shown ? EXIT_DONE : EXIT_REFUSED;
+}
+
+// --- what there is to do ----------------------------------------------------------------------------------
+
+static int add_row(void *context, struct buf *out, const struct value *thing) {
+    const struct talk *talk = context;
+    const struct args *args = talk->api.args;
+    int status = args->json
+                     ? value_write(talk->api.parser, thing, out)
+                     : plain_append(out, value_member_text(thing, args->word_count > 1 ? "login" : "name"));
+    if (!status && !args->json && value_is_true(value_member(thing, "muted")))
+        status = buf_append_text(out, " (muted)");
+    return status || buf_append_text(out, "\n") ? -1 : 0;
+}
+
+static enum exits list(struct talk *talk) {
+    bool members = talk->api.args->word_count > 1;
+    char path[128] = GROUPS "?" PAGES_LIMIT;
+    if (members && need_group(talk) != EXIT_DONE) return EXIT_REFUSED;
+    if (members) (void)snprintf(path, sizeof path, GROUPS "/%s/members?" PAGES_LIMIT, talk->uuid);
+    const struct pages pages = {.api = &talk->api,
+                                .path = path,
+                                .things = members ? "members" : "groups",
+                                .fd = STDOUT_FILENO,
+                                .where = "standard output",
+                                .add = add_row,
+                                .context = talk};
+    return pages_write(&pages);
+}
+
+static int note_group(void *context, struct buf *out, const struct value *group) {
+    struct talk *talk = context;
+    (void)out;
+    talk->is_in |= str_equal_text(value_member_text(group, "uuid"), talk->uuid);
+    return 0;
+}
+
+static enum exits need_member(struct talk *talk, const char *login, const char *uuid) {
+    char path[128];
+    (void)snprintf(path, sizeof path, "/v1/identities/%s/groups?" PAGES_LIMIT, uuid);
+    const struct pages pages = {.api = &talk->api,
+                                .path = path,
+                                .things = "groups",
+                                .fd = STDOUT_FILENO,
+                                .where = "standard output",
+                                .add = note_group,
+                                .context = talk};
+    talk->is_in = false;
+    enum exits outcome = pages_write(&pages);
+    if (outcome != EXIT_DONE || talk->is_in) return outcome;
+    say("%s is no member of %s; herald group list GROUP shows who is", login, talk->api.args->words[1]);
+    return EXIT_REFUSED;
+}
+
+static enum exits change_member(struct talk *talk, const char *login, const struct deed *deed) {
+    struct ask ask = {0};
+    struct buf body = {0};
+    char uuid[64], path[192];
+    api_fill(&talk->api, &ask, "GET", "/v1/identities?login=", str_of(login));
+    enum exits outcome = api_ask(&talk->api, &ask);
+    if (outcome == EXIT_DONE) outcome = take_uuid(&talk->api, &ask, uuid);
+    ask_fini(&ask);
+    if (outcome == EXIT_DONE && deed->of_members) outcome = need_member(talk, login, uuid);
+    if (outcome != EXIT_DONE) return outcome;
+    (void)snprintf(path, sizeof path, GROUPS "/%s/members/%s", talk->uuid, uuid);
+    if (deed->body && buf_append_text(&body, deed->body)) return out_of_memory();
+    outcome = send(talk, deed->body ? "PUT" : "DELETE", path, deed->body ? &body : NULL, &ask);
+    ask_fini(&ask);
+    buf_free(&body);
+    if (outcome != EXIT_DONE) return outcome;
+    return tell(talk, login, deed->words, deed->json);
+}
+
+// All that can be done is; the worst is how it ends.
+static enum exits change_members(struct talk *talk, const struct deed *deed) {
+    const struct args *args = talk->api.args;
+    enum exits worst = EXIT_DONE;
+    for (size_t i = 2; i < args->word_count && !talk->api.interrupted; i++) {
+        enum exits outcome = change_member(talk, args->words[i], deed);
+        if (outcome > worst) worst = outcome;
+    }
+    return worst;
+}
+
+static enum exits add(struct talk *talk) {
+    const char *name = talk->api.args->words[1];
+    int found = find_group(talk, name, talk->uuid);
+    if (found < 0) return EXIT_REFUSED;
+    if (found == 0) {
+        enum exits outcome = send_name(talk, "POST", GROUPS, name);
+        if (outcome == EXIT_DONE) outcome = tell(talk, NULL, "made", "\"made\":true");
+        if (outcome != EXIT_DONE) return outcome;
+    }
+    return change_members(talk, &(struct deed){"{}", false, "is a member", "\"member\":true"});
+}
+
+static enum exits change_within(struct talk *talk, const struct deed *deed) {
+    enum exits outcome = need_group(talk);
+    return outcome == EXIT_DONE ? change_members(talk, deed) : outcome;
+}
+
+static enum exits take_out(struct talk *talk) {
+    return change_within(talk, &(struct deed){NULL, false, "is no member any more", "\"member\":false"});
+}
+
+static enum exits mute(struct talk *talk) {
+    return change_within(talk, &(struct deed){"{\"muted\":true}", true, "is muted", "\"muted\":true"});
+}
+
+static enum exits unmute(struct talk *talk) {
+    return change_within(talk, &(struct deed){"{\"muted\":false}", true, "is not muted", "\"muted\":false"});
+}
+
+// Of a group as it was answered. Its speakers may be a group that is deleted, or that who asks is not in.
+static enum exits tell_speakers(struct talk *talk, const struct ask *group) {
+    struct ask ask = {0};
+    struct buf words = {0};
+    char uuid[64] = "", json[96];
+    const struct value *value = api_value(&talk->api, group);
+    if (!value) return EXIT_REFUSED;
+    struct uuid parsed;
+    if (!uuid_parse(value_member_text(value, "speakers"), &parsed))
+        return tell(talk, NULL, "all members speak", "\"speakers\":null");
+    uuid_format(&parsed, uuid);
+    (void)snprintf(json, sizeof json, "\"speakers\":\"%s\"", uuid);
+    api_fill(&talk->api, &ask, "GET", GROUPS "/", str_of(uuid));
+    enum exits outcome = EXIT_REFUSED;
+    if (!api_wait(&talk->api, &ask) || ask.end != ASK_ANSWERED || (ask.status != 200 && ask.status != 404)) {
+        outcome = refusal_say(&talk->api, &ask);
+    } else if (ask.status == 404) {
+        outcome =
+            tell(talk, NULL, "only those speak who are in a group that is deleted, or hidden from you", json);
+    } else {
+        struct str name = value_member_text(api_value(&talk->api, &ask), "name");
+        bool failed = plain_append_after(&words, "only those speak who are also in ", name) ||
+                      buf_append(&words, "", 1);
+        if (name.len > 0) outcome = failed ? out_of_memory() : tell(talk, NULL, words.data, json);
+    }
+    ask_fini(&ask);
+    buf_free(&words);
+    return outcome;
+}
+
+static enum exits speakers(struct talk *talk) {
+    const struct args *args = talk->api.args;
+    struct ask ask = {0};
+    struct buf body = {0};
+    char path[128], uuid[64] = "";
+    enum exits outcome = need_group(talk);
+    if (outcome == EXIT_DONE && args->word_count > 2 && args->words[2][0])
+        outcome = need_named(talk, args->words[2], uuid);
+    if (outcome != EXIT_DONE) return outcome;
+    (void)snprintf(path, sizeof path, GROUPS "/%s", talk->uuid);
+    if (args->word_count == 2) {
+        api_fill(&talk->api, &ask, "GET", path, (struct str){0});
+        outcome = api_ask(&talk->api, &ask);
+    } else {
+        int status = uuid[0] ? buf_printf(&body, "{\"speakers\":\"%s\"}", uuid)
+                             : buf_append_text(&body, "{\"speakers\":null}");
+        outcome = status ? out_of_memory() : send(talk, "PATCH", path, &body, &ask);
+    }
+    if (outcome == EXIT_DONE) outcome = tell_speakers(talk, &ask);
+    ask_fini(&ask);
+    buf_free(&body);
+    return outcome;
+}
+
+static enum exits rename_it(struct talk *talk) {
+    char path[128];
+    enum exits outcome = need_group(talk);
+    if (outcome != EXIT_DONE) return outcome;
+    (void)snprintf(path, sizeof path, GROUPS "/%s", talk->uuid);
+    outcome = send_name(talk, "PATCH", path, talk->api.args->words[2]);
+    return outcome == EXIT_DONE ? tell(talk, NULL, "renamed", "\"renamed\":true") : outcome;
+}
+
+static enum exits delete_it(struct talk *talk) {
+    struct ask ask = {0};
+    char path[128];
+    enum exits outcome = need_group(talk);
+    if (outcome != EXIT_DONE) return outcome;
+    (void)snprintf(path, sizeof path, GROUPS "/%s", talk->uuid);
+    outcome = send(talk, "DELETE", path, NULL, &ask);
+    ask_fini(&ask);
+    return outcome == EXIT_DONE ? tell(talk, NULL, "deleted", "\"deleted\":true") : outcome;
+}
+
+static const struct action {
+    const char *word;
+    size_t least, most; // words, with this one
+    enum exits (*run)(struct talk *talk);
+} actions[] = {
+    {"list", 1, 2, list},
+    {"add", 2, SIZE_MAX, add},
+    {"remove", 3, SIZE_MAX, take_out},
+    {"rename", 3, 3, rename_it},
+    {"delete", 2, 2, delete_it},
+    {"mute", 3, SIZE_MAX, mute},
+    {"unmute", 3, SIZE_MAX, unmute},
+    {"speakers", 2, 3, speakers},
+};
+
+enum exits group_run(struct args *args) {
+    struct talk talk = {0};
+    enum exits outcome;
+    const struct action *action = NULL;
+    for (size_t i = 0; i < sizeof actions / sizeof *actions; i++)
+        if (strcmp(args->words[0], actions[i].word) == 0 && args->word_count >= actions[i].least &&
+            args->word_count <= actions[i].most)
+            action = &actions[i];
+    if (!action) {
+        say("use: herald group %s", cli_command(CLI_group)->words);
+        return EXIT_USAGE;
+    }
+    if (!api_open(&talk.api, args, &outcome)) return outcome;
+    outcome = api_identify(&talk.api, args->user, true) ? action->run(&talk) : EXIT_USAGE;
+    api_close(&talk.api);
+    return outcome;
+}

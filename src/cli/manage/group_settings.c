@@ -1,0 +1,233 @@
+// Exports and imports mutes, speakers and empty groups. See group_settings.h.
+#include "cli/manage/group_settings.h"
+
+#include "base/clock.h"
+#include "base/uuid.h"
+#include "cli/manage/pages.h"
+#include "wire/change.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#define GROUPS "/v1/groups"
+
+// Sends a request and waits. Returns the status, or 0 if no server responded. An empty body is not sent.
+static unsigned request(struct api *api, struct ask *ask, const char *method, const char *path,
+                        struct str tail, struct str body) {
+    ask_fini(ask);
+    api_fill(api, ask, method, path, tail);
+    ask->patient = true;
+    ask->body = body;
+    ask->changes = body.len > 0;
+    if (body.len > 0) ask->type = "Content-Type: application/json";
+    return api_wait(api, ask) && ask->end == ASK_ANSWERED ? ask->status : 0;
+}
+
+static unsigned get(struct api *api, struct ask *ask, const char *path, struct str tail) {
+    return request(api, ask, "GET", path, tail, (struct str){0});
+}
+
+bool group_settings_may_exist(struct api *api) {
+    struct ask ask = {0};
+    bool none = get(api, &ask, GROUPS "?limit=1", (struct str){0}) == 200 &&
+                value_count(value_member(api_value(api, &ask), "groups")) == 0;
+    ask_fini(&ask);
+    return !none;
+}
+
+// --- export ---------------------------------------------------------------------------------------------
+
+struct group_entry {
+    char uuid[UUID_TEXT_SIZE], speakers[UUID_TEXT_SIZE]; // `speakers` is "" if every member may post
+    char name[sizeof((struct login *)0)->name];
+    bool empty;
+};
+
+static int add_entry(void *context, struct buf *out, const struct value *group) {
+    struct group_entry entry = {.empty = str_equal_text(value_member_text(group, "members"), "0")};
+    (void)out;
+    str_copy(value_member_text(group, "uuid"), entry.uuid, sizeof entry.uuid);
+    str_copy(value_member_text(group, "speakers"), entry.speakers, sizeof entry.speakers);
+    str_copy(value_member_text(group, "name"), entry.name, sizeof entry.name);
+    return buf_append(context, &entry, sizeof entry);
+}
+
+// `field` is NULL for a line that only names the group.
+static int add_line(struct buf *out, const struct group_entry *group, const char *field, struct str value) {
+    return buf_append_text(out, "{\"group_settings\":") || value_write_text(out, str_of(group->name)) ||
+           (field && (buf_printf(out, ",\"%s\":", field) || value_write_text(out, value))) ||
+           buf_append_text(out, "}\n");
+}
+
+static int add_mute(void *context, struct buf *out, const struct value *member) {
+    if (!value_is_true(value_member(member, "muted"))) return 0;
+    return add_line(out, context, "muted", value_member_text(member, "login"));
+}
+
+static const char *name_of(const struct buf *entries, const char *uuid) {
+    const struct group_entry *all = (const void *)entries->data;
+    for (size_t i = 0; i < entries->len / sizeof *all; i++)
+        if (strcmp(all[i].uuid, uuid) == 0) return all[i].name;
+    return "";
+}
+
+static enum exits export_group(struct api *api, int fd, const struct buf *entries,
+                               struct group_entry *group) {
+    struct buf line = {0};
+    char path[128];
+    int status = 0;
+    if (group->speakers[0])
+        status = add_line(&line, group, "speakers", str_of(name_of(entries, group->speakers)));
+    else if (group->empty)
+        status = add_line(&line, group, NULL, (struct str){0});
+    if (status || say_raw(fd, buf_str(&line))) {
+        say("cannot write the settings of the groups: %s", strerror(status ? ENOMEM : errno));
+        buf_free(&line);
+        return EXIT_REFUSED;
+    }
+    buf_free(&line);
+    (void)snprintf(path, sizeof path, GROUPS "/%s/members?" PAGES_LIMIT, group->uuid);
+    const struct pages pages = {.api = api,
+                                .path = path,
+                                .things = "members",
+                                .fd = fd,
+                                .where = "the file",
+                                .patient = true,
+                                .add = add_mute,
+                                .context = group};
+    return group->empty ? EXIT_DONE : pages_write(&pages);
+}
+
+enum exits group_settings_export(struct api *api, int fd) {
+    struct buf entries = {0};
+    const struct pages pages = {.api = api,
+                                .path = GROUPS "?" PAGES_LIMIT,
+                                .things = "groups",
+                                .fd = fd,
+                                .where = "the file",
+                                .patient = true,
+                                .add = add_entry,
+                                .context = &entries};
+    enum exits outcome = pages_write(&pages);
+    struct group_entry *all = (void *)entries.data;
+    for (size_t i = 0; outcome == EXIT_DONE && i < entries.len / sizeof *all; i++)
+        outcome = export_group(api, fd, &entries, &all[i]);
+    buf_free(&entries);
+    return outcome;
+}
+
+// --- import ---------------------------------------------------------------------------------------------
+
+struct applying {
+    struct api *api;
+    uint64_t line;
+    struct ask ask;
+    struct buf body;
+};
+
+static enum exits refuse(const struct applying *applying, const char *why) {
+    say("line %" PRIu64 ": %s", applying->line, why);
+    return EXIT_REFUSED;
+}
+
+static enum exits settle(struct applying *applying, unsigned status) {
+    struct buf words = {0};
+    if (status >= 200 && status < 300) return EXIT_DONE;
+    if (status == 0 || status >= 500) return refusal_say(applying->api, &applying->ask);
+    enum exits outcome = refuse(applying, refusal_words(applying->api->parser, &applying->ask, &words));
+    buf_free(&words);
+    return outcome;
+}
+
+// Sends an object with one text field.
+static enum exits send_field(struct applying *applying, const char *method, const char *path,
+                             const char *field, const char *value) {
+    struct buf *body = &applying->body;
+    buf_truncate(body, 0);
+    if (buf_printf(body, "{\"%s\":", field) || value_write_text(body, str_of(value)) ||
+        buf_append_text(body, "}"))
+        return refuse(applying, "out of memory");
+    return settle(applying,
+                  request(applying->api, &applying->ask, method, path, (struct str){0}, buf_str(body)));
+}
+
+static enum exits find_or_create(struct applying *applying, const char *name, struct group_entry *group) {
+    unsigned status = get(applying->api, &applying->ask, GROUPS "?name=", str_of(name));
+    enum exits outcome =
+        status == 404 ? send_field(applying, "POST", GROUPS, "name", name) : settle(applying, status);
+    if (outcome != EXIT_DONE) return outcome;
+    const struct value *value = api_value(applying->api, &applying->ask);
+    str_copy(value_member_text(value, "uuid"), group->uuid, sizeof group->uuid);
+    str_copy(value_member_text(value, "speakers"), group->speakers, sizeof group->speakers);
+    return value ? EXIT_DONE : EXIT_REFUSED;
+}
+
+// `name` is "" for a deleted group. A new UUID has the same effect: no member may post.
+static enum exits set_speakers(struct applying *applying, const struct group_entry *group, const char *name) {
+    struct group_entry speakers = {0};
+    struct uuid nobody;
+    char path[128];
+    if (!name[0] && group->speakers[0] &&
+        get(applying->api, &applying->ask, GROUPS "/", str_of(group->speakers)) == 404)
+        return EXIT_DONE;
+    uuid_timed(&nobody, clock_wall_ms());
+    uuid_format(&nobody, speakers.uuid);
+    enum exits outcome = name[0] ? find_or_create(applying, name, &speakers) : EXIT_DONE;
+    if (outcome != EXIT_DONE || strcmp(group->speakers, speakers.uuid) == 0) return outcome;
+    if (group->speakers[0] && !applying->api->args->update)
+        return refuse(applying, "the group already has other speakers; --update replaces them");
+    (void)snprintf(path, sizeof path, GROUPS "/%s", group->uuid);
+    return send_field(applying, "PATCH", path, "speakers", speakers.uuid);
+}
+
+static bool is_in(const struct value *identity, const struct login *group) {
+    struct value_walk walk = value_walk(value_member(identity, "groups"));
+    const struct value *name;
+    struct login held;
+    while ((name = value_next(&walk)))
+        if (group_name_parse(value_text(name), &held, NULL) == 0 && strcmp(held.fold, group->fold) == 0)
+            return true;
+    return false;
+}
+
+// The request that mutes a user would also add them. If their own line was refused, the login belongs to someone else, who must
+// not get into the group.
+static enum exits mute(struct applying *applying, const struct group_entry *group, const struct login *name,
+                       const char *login) {
+    char path[128], uuid[UUID_TEXT_SIZE] = "";
+    unsigned status = get(applying->api, &applying->ask, "/v1/identities?groups=true&login=", str_of(login));
+    if (status != 200) return settle(applying, status);
+    const struct value *identity = api_value(applying->api, &applying->ask);
+    if (!is_in(identity, name)) return refuse(applying, "the muted user is not a member of the group");
+    str_copy(value_member_text(identity, "uuid"), uuid, sizeof uuid);
+    (void)snprintf(path, sizeof path, GROUPS "/%s/members/%s", group->uuid, uuid);
+    return settle(applying, request(applying->api, &applying->ask, "PUT", path, (struct str){0},
+                                    STR("{\"muted\":true}")));
+}
+
+enum exits group_settings_import(struct api *api, uint64_t line, struct str text) {
+    struct applying applying = {.api = api, .line = line};
+    struct group_entry group = {0};
+    struct login name, speakers = {0}, muted = {0};
+    struct err err;
+    const struct value *object = value_read(api->parser, text, &err);
+    const struct value *restricted = value_member(object, "speakers"),
+                       *member = value_member(object, "muted");
+    if (!api->is_admin) return refuse(&applying, "only an admin can import the settings of a group");
+    if (restricted && value_kind(restricted) != VALUE_TEXT)
+        return refuse(&applying, "speakers must be a group's name");
+    if (group_name_parse(value_member_text(object, "group_settings"), &name, &err) != 0 ||
+        (value_text(restricted).len > 0 && group_name_parse(value_text(restricted), &speakers, &err) != 0) ||
+        (member && login_parse(value_text(member), &muted, &err) != 0))
+        return refuse(&applying, err.text);
+    if (api->args->dry_run) return EXIT_DONE;
+    bool restricts = restricted != NULL; // The requests below reuse the parser.
+    enum exits outcome = find_or_create(&applying, name.name, &group);
+    if (outcome == EXIT_DONE && restricts) outcome = set_speakers(&applying, &group, speakers.name);
+    if (outcome == EXIT_DONE && muted.name[0]) outcome = mute(&applying, &group, &name, muted.name);
+    ask_fini(&applying.ask);
+    buf_free(&applying.body);
+    return outcome;
+}

@@ -1,0 +1,313 @@
+// The commands for settings.
+#include "cli/manage/setting.h"
+
+#include "base/base64.h"
+#include "cli/local/place.h"
+#include "cli/manage/changes.h"
+#include "cli/manage/pages.h"
+#include "cli/plain.h"
+#include "cli/signals.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+#define SETTINGS   "/v1/settings"
+#define BYTES_TYPE "Content-Type: application/octet-stream"
+
+static enum exits printed(bool shown) {
+    return shown ? EXIT_DONE : EXIT_REFUSED;
+}
+
+bool setting_version(const char *etag, uint64_t *version) {
+    size_t len = strlen(etag);
+    return len > 2 && etag[0] == '"' && etag[len - 1] == '"' &&
+           text_parse_u64((struct str){etag + 1, len - 2}, version);
+}
+
+// --- get ------------------------------------------------------------------------------------------------
+
+// {"key":...,"version":...,"value":...}; of a value that is no text, "base64" in its place.
+static int write_object(struct buf *line, const char *key, const struct ask *ask) {
+    struct str value = buf_str(&ask->answer);
+    uint64_t version = 0;
+    (void)setting_version(ask->etag, &version);
+    if (buf_append_text(line, "{\"key\":") || value_write_text(line, str_of(key)) ||
+        buf_printf(line, ",\"version\":%" PRIu64, version))
+        return -1;
+    if (text_is_utf8(value))
+        return buf_append_text(line, ",\"value\":") || value_write_text(line, value) ||
+               buf_append_text(line, "}");
+    return buf_append_text(line, ",\"base64\":\"") || base64_encode(value, line) ||
+           buf_append_text(line, "\"}");
+}
+
+static enum exits get(struct api *api) {
+    struct ask ask;
+    struct buf line = {0};
+    api_fill(api, &ask, "GET", SETTINGS "/", str_of(api->args->words[1]));
+    enum exits outcome = api_ask(api, &ask);
+    if (outcome == EXIT_DONE && api->args->json) {
+        outcome = printed(api_print(&line, write_object(&line, api->args->words[1], &ask)));
+    } else if (outcome == EXIT_DONE) {
+        // As it is, for files; a terminal gets a line.
+        bool open =
+            isatty(STDOUT_FILENO) && (ask.answer.len == 0 || ask.answer.data[ask.answer.len - 1] != '\n');
+        if (say_raw(STDOUT_FILENO, buf_str(&ask.answer)) || (open && say_raw(STDOUT_FILENO, STR("\n")))) {
+            if (!say_unread()) say("cannot write to standard output");
+            outcome = say_unread() ? EXIT_DONE : EXIT_REFUSED;
+        }
+    }
+    buf_free(&line);
+    ask_fini(&ask);
+    return outcome;
+}
+
+// --- set, delete ----------------------------------------------------------------------------------------
+
+static int read_input(struct buf *value) {
+    while (value->len <= SETTING_MOST) {
+        if (buf_reserve(value, 4096)) return -1;
+        ssize_t got = read(STDIN_FILENO, value->data + value->len, 4096);
+        if (got < 0 && errno == EINTR) continue;
+        if (got <= 0) return (int)got;
+        value->len += (size_t)got;
+    }
+    return 0;
+}
+
+static enum exits take_value(const struct args *args, struct buf *value) {
+    struct err err = {0};
+    int status;
+    if ((args->word_count == 3) == (args->file != NULL)) {
+        say("which value? herald settings set KEY VALUE, or KEY --file FILE, or KEY - for standard input");
+        return EXIT_USAGE;
+    }
+    if (args->file)
+        status = place_read(args->file, SETTING_MOST, 0, value, &err);
+    else if (strcmp(args->words[2], "-") == 0)
+        status = read_input(value) ? err_set(&err, ERR_SYSTEM, "cannot read standard input") : 0;
+    else
+        status = buf_append_text(value, args->words[2]) ? err_set(&err, ERR_MEMORY, "memory is out") : 0;
+    if (!status && value->len > SETTING_MOST) status = err_set(&err, ERR_LIMIT, SETTING_TOO_LARGE);
+    if (!status && buf_append(value, "", 1)) status = err_set(&err, ERR_MEMORY, "memory is out");
+    if (!status) {
+        value->len--; // there is memory, also of an empty one
+        return EXIT_DONE;
+    }
+    say("%s", err.text);
+    if (args->file && err.code == ERR_INVALID) say(SETTING_TOO_LARGE);
+    return EXIT_USAGE;
+}
+
+enum exits setting_change(struct api *api, const struct setting_change *change, struct ask *ask) {
+    char condition[64] = "";
+    struct intent intent;
+    struct buf what = {0};
+    if (change->expects && change->expected == 0 && strcmp(change->method, "PUT") == 0)
+        (void)snprintf(condition, sizeof condition, "If-None-Match: *");
+    else if (change->expects)
+        (void)snprintf(condition, sizeof condition, "If-Match: \"%" PRIu64 "\"", change->expected);
+    int status = buf_printf(&what, "%s setting %s %s ", change->method, change->key, condition) ||
+                 buf_append_str(&what, change->value);
+    if (!status) intent_begin(&intent, buf_str(&what));
+    buf_free(&what);
+    if (status) {
+        say("memory is out");
+        return EXIT_REFUSED;
+    }
+    api_fill(api, ask, change->method, SETTINGS "/", str_of(change->key));
+    if (condition[0]) ask->condition = condition;
+    if (change->value.ptr) {
+        ask->body = change->value;
+        ask->type = BYTES_TYPE;
+    }
+    enum exits outcome = api_change(api, ask, &intent, (struct str){0});
+    ask->condition = NULL;
+    return outcome;
+}
+
+static enum exits change(struct api *api, const char *method, struct str value, struct ask *ask) {
+    const struct args *args = api->args;
+    const struct setting_change change = {.method = method,
+                                          .key = args->words[1],
+                                          .value = value,
+                                          .expects = args->expects,
+                                          .expected = args->expected};
+    return setting_change(api, &change, ask);
+}
+
+static enum exits set(struct api *api) {
+    struct buf value = {0}, line = {0};
+    struct ask ask = {0};
+    enum exits outcome = take_value(api->args, &value);
+    if (outcome == EXIT_DONE) outcome = change(api, "PUT", buf_str(&value), &ask);
+    const struct value *setting = outcome == EXIT_DONE ? api_value(api, &ask) : NULL;
+    if (outcome == EXIT_DONE && !setting) outcome = EXIT_REFUSED;
+    if (outcome == EXIT_DONE) {
+        int status = api->args->json
+                         ? value_write(api->parser, setting, &line)
+                         : plain_append_after(&line, "set ", value_member_text(setting, "key")) ||
+                               plain_append_after(&line, ", version ", value_member_text(setting, "version"));
+        outcome = printed(api_print(&line, status));
+    }
+    buf_free(&value);
+    buf_free(&line);
+    ask_fini(&ask);
+    return outcome;
+}
+
+static enum exits erase(struct api *api) {
+    struct buf line = {0};
+    struct ask ask = {0};
+    enum exits outcome = change(api, "DELETE", (struct str){0}, &ask);
+    if (outcome == EXIT_DONE) {
+        int status = api->args->json ? buf_append_text(&line, "{\"deleted\":") ||
+                                           value_write_text(&line, str_of(api->args->words[1])) ||
+                                           buf_append_text(&line, "}")
+                                     : plain_append_after(&line, "deleted ", str_of(api->args->words[1]));
+        outcome = printed(api_print(&line, status));
+    }
+    buf_free(&line);
+    ask_fini(&ask);
+    return outcome;
+}
+
+// --- list -----------------------------------------------------------------------------------------------
+
+static int add_row(void *context, struct buf *out, const struct value *setting) {
+    struct api *api = context;
+    int status = api->args->json
+                     ? value_write(api->parser, setting, out)
+                     : plain_append_after(out, "", value_member_text(setting, "key")) ||
+                           plain_append_after(out, "  version ", value_member_text(setting, "version")) ||
+                           plain_append_after(out, ", ", value_member_text(setting, "size")) ||
+                           plain_append_after(out, " bytes, ", value_member_text(setting, "modified_at"));
+    return status || buf_append_text(out, "\n") ? -1 : 0;
+}
+
+static enum exits list(struct api *api) {
+    struct pages pages = {.api = api,
+                          .path = SETTINGS "?" PAGES_LIMIT "&prefix=",
+                          .tail = str_of(api->args->word_count > 1 ? api->args->words[1] : ""),
+                          .things = "settings",
+                          .fd = STDOUT_FILENO,
+                          .where = "standard output",
+                          .add = add_row,
+                          .context = api};
+    return pages_write(&pages);
+}
+
+// --- watch ----------------------------------------------------------------------------------------------
+
+struct watch {
+    struct changes changes;
+    struct str prefix;
+    bool heard; // there was a server: another one is looked for when it is lost
+    bool apart; // from all of them, and it was said
+    unsigned pause_ms;
+};
+
+static bool show_event(struct watch *watch, const struct value *event) {
+    struct api *api = watch->changes.api;
+    struct str key = value_member_text(event, "key"), kind = value_member_text(event, "kind");
+    struct buf line = {0};
+    if (key.len < watch->prefix.len || memcmp(key.ptr, watch->prefix.ptr, watch->prefix.len) != 0)
+        return true;
+    int status =
+        api->args->json
+            ? value_write(api->parser, event, &line)
+            : plain_append(&line, value_member_text(event, "at")) ||
+                  buf_append_text(&line, str_equal_text(kind, "setting_put") ? " set " : " deleted ") ||
+                  plain_append(&line, key);
+    bool shown = api_print(&line, status);
+    buf_free(&line);
+    return shown && !say_unread();
+}
+
+static bool take_change(void *context, const struct value *change) {
+    struct str kind = value_member_text(change, "kind");
+    return kind.len <= 8 || memcmp(kind.ptr, "setting_", 8) != 0 || show_event(context, change);
+}
+
+static void hear(void *context) {
+    struct watch *watch = context;
+    if (watch->apart) say("%s answers; it goes on", watch->changes.api->urls[watch->changes.ask.server]);
+    watch->heard = true;
+    watch->apart = false;
+    watch->pause_ms = 0;
+}
+
+// An answer is over. DONE: another one is asked for, soon.
+static enum exits take_over(struct watch *watch, const struct ask *over) {
+    if (watch->changes.broken) return say_unread() ? EXIT_DONE : EXIT_REFUSED;
+    if (over->end == ASK_ANSWERED && over->status == 200) return EXIT_DONE; // the server stops, in good order
+    bool lasts = changes_refused(over);
+    if (watch->apart && !lasts) return EXIT_DONE;
+    enum exits outcome = refusal_say(watch->changes.api, over);
+    if (lasts || !watch->heard) return outcome;
+    say("it is tried again until a server is there; no change is missed");
+    watch->apart = true;
+    return EXIT_DONE;
+}
+
+// False: it is over, for a signal came or for *outcome.
+static bool watch_once(struct watch *watch, enum exits *outcome) {
+    struct api *api = watch->changes.api;
+    struct ask *over = NULL;
+    changes_begin(&watch->changes);
+    servers_start(&api->servers, &watch->changes.ask, 0);
+    while (!over && !api->interrupted) {
+        over = servers_wait(&api->servers, -1, api->signals);
+        if (!over) api->interrupted = signals_take(api->signals) != 0;
+    }
+    if (over)
+        *outcome = take_over(watch, over);
+    else
+        servers_drop(&api->servers, &watch->changes.ask);
+    changes_end(&watch->changes);
+    return over && *outcome == EXIT_DONE && !watch->changes.broken;
+}
+
+static enum exits watch(struct api *api) {
+    struct watch watch = {.changes = {.api = api, .heard = hear, .take = take_change},
+                          .prefix = str_of(api->args->word_count > 1 ? api->args->words[1] : "")};
+    enum exits outcome = EXIT_DONE;
+    watch.changes.context = &watch;
+    while (!api->interrupted && watch_once(&watch, &outcome)) api_pause(api, &watch.pause_ms, API_PAUSE_MOST);
+    return outcome;
+}
+
+// --- which ----------------------------------------------------------------------------------------------
+
+static const struct {
+    const char *name;
+    size_t least, most; // words, itself included
+    bool admin;
+    enum exits (*run)(struct api *api);
+} actions[] = {{"get", 2, 2, false, get},
+               {"set", 2, 3, true, set},
+               {"delete", 2, 2, true, erase},
+               {"list", 1, 2, false, list},
+               {"watch", 1, 2, false, watch}};
+
+enum exits setting_run(struct args *args) {
+    struct api api;
+    enum exits outcome = EXIT_USAGE;
+    size_t i = 0, count = sizeof actions / sizeof *actions;
+    while (i < count && strcmp(args->words[0], actions[i].name) != 0) i++;
+    if (i == count || args->word_count < actions[i].least || args->word_count > actions[i].most) {
+        say("use: herald settings %s", cli_command(CLI_settings)->words);
+        return EXIT_USAGE;
+    }
+    if (!actions[i].admin && (args->file || args->expects)) {
+        say("%s is for settings set%s", args->file ? "--file" : "--expect", args->file ? "" : " and delete");
+        return EXIT_USAGE;
+    }
+    if (!api_open(&api, args, &outcome)) return outcome;
+    outcome = api_identify(&api, args->user, false) ? actions[i].run(&api) : EXIT_USAGE;
+    api_close(&api);
+    return outcome;
+}

@@ -1,0 +1,150 @@
+// top: asks a server for its metrics again and again, and shows what happened in between. Where the output is no terminal,
+// once.
+//
+//   http://127.0.0.1:3781  ready  up 3 d 4 h
+//
+//   stream    activities 1,204/s  deliveries 120,400/s  99% within 2 ms
+//   ...
+#include "cli/args.h"
+
+#include "base/clock.h"
+#include "cli/manage/api.h"
+#include "cli/manage/cluster.h"
+#include "cli/manage/gauges.h"
+#include "cli/plain.h"
+
+#include <string.h>
+#include <sys/ioctl.h>
+#include <unistd.h>
+
+#define EACH_MS 1000
+
+struct top {
+    struct api api;
+    struct gauges before, now;
+    size_t server; // whose they are
+    bool window;   // standard output is a terminal
+    bool alone;    // in no cluster
+};
+
+// --- asking -----------------------------------------------------------------------------------------------
+
+// False: there is nothing new. *outcome not DONE: nor will there be, and it was said why.
+static bool look(struct top *top, enum exits *outcome) {
+    struct api *api = &top->api;
+    struct ask ask;
+    struct gauges now;
+    bool first = top->now.at_ms == 0;
+    *outcome = EXIT_DONE;
+    api_fill(api, &ask, "GET", "/metrics", (struct str){0});
+    if (first || !top->window)
+        *outcome = api_ask(api, &ask);
+    else
+        api_wait(api, &ask); // it may come back
+    bool fresh = *outcome == EXIT_DONE && ask.end == ASK_ANSWERED && ask.status == 200;
+    if (fresh && !gauges_read(buf_str(&ask.answer), clock_monotonic_ms(), &now)) {
+        say("%s: cannot understand its metrics; is it a Herald of this version?", api->urls[ask.server]);
+        *outcome = EXIT_REFUSED;
+        fresh = false;
+    }
+    if (fresh) {
+        // Another server, or one that was started again, has nothing to do with what was before.
+        bool same = !first && top->server == ask.server && top->now.started == now.started;
+        top->before = same ? top->now : now;
+        top->now = now;
+        top->server = ask.server;
+    }
+    ask_fini(&ask);
+    return fresh;
+}
+
+// Who else is in its cluster, if it is in one.
+static int add_members(struct top *top, struct buf *out) {
+    struct api *api = &top->api;
+    struct ask ask;
+    if (top->alone) return 0;
+    api_fill(api, &ask, "GET", "/v1/cluster", (struct str){0});
+    api_wait(api, &ask);
+    bool told = ask.end == ASK_ANSWERED && ask.status == 200;
+    const struct value *cluster = told ? api_value(api, &ask) : NULL;
+    int rc = cluster ? buf_append_text(out, "\n") || cluster_write(cluster, out) : 0;
+    top->alone = ask.end == ASK_ANSWERED && !told;
+    ask_fini(&ask);
+    return rc;
+}
+
+// --- showing ----------------------------------------------------------------------------------------------
+
+static int add_heading(const struct top *top, bool fresh, struct buf *out) {
+    double since_s = (double)clock_wall_ms() / 1000 - top->now.started;
+    unsigned up_s = since_s > 0 && since_s < 1e9 ? (unsigned)since_s : 0;
+    unsigned minutes = up_s / 60;
+    const char *state = !fresh               ? "does not answer"
+                        : top->now.ready > 0 ? "ready"
+                                             : "not ready: it changes nothing just now, and its log says why";
+    int rc = buf_printf(out, "%s  %s  up ", top->api.urls[top->server], state);
+    if (minutes >= 24 * 60)
+        rc |= buf_printf(out, "%u d %u h", minutes / (24 * 60), minutes / 60 % 24);
+    else if (minutes >= 60)
+        rc |= buf_printf(out, "%u h %u min", minutes / 60, minutes % 60);
+    else
+        rc |= buf_printf(out, "%u min %u s", minutes, up_s % 60);
+    return rc | buf_append_text(out, "\n\n");
+}
+
+// From the top of the window, over what was there before; what it has no room for is left out.
+static int add_picture(struct str lines, struct buf *out) {
+    struct winsize size;
+    bool known = ioctl(STDOUT_FILENO, TIOCGWINSZ, &size) == 0 && size.ws_row > 0 && size.ws_col > 0;
+    unsigned rows = known ? size.ws_row : 24, columns = known ? size.ws_col : 80;
+    int rc = buf_append_text(out, "\033[H");
+    while (lines.len > 0 && rows > 1) {
+        const char *end = memchr(lines.ptr, '\n', lines.len);
+        size_t len = end ? (size_t)(end - lines.ptr) : lines.len;
+        rc |= buf_append(out, lines.ptr, plain_fit((struct str){lines.ptr, len}, columns)) |
+              buf_append_text(out, "\033[K\r\n");
+        lines.ptr += end ? len + 1 : len;
+        lines.len -= end ? len + 1 : len;
+        rows--;
+    }
+    return rc | buf_append_text(out, "\033[J");
+}
+
+static enum exits show(struct top *top, bool fresh) {
+    struct buf lines = {0}, picture = {0};
+    int rc = add_heading(top, fresh, &lines) || gauges_write(&top->before, &top->now, &lines) ||
+             (fresh && add_members(top, &lines));
+    if (rc == 0 && top->window) rc = add_picture(buf_str(&lines), &picture);
+    if (rc == 0) rc = say_raw(STDOUT_FILENO, buf_str(top->window ? &picture : &lines));
+    if (rc != 0 && say_unread()) rc = 0; // a picture is for a terminal, and there is no other one behind this
+    if (rc != 0) say("cannot write to standard output");
+    buf_free(&lines);
+    buf_free(&picture);
+    return rc == 0 ? EXIT_DONE : EXIT_REFUSED;
+}
+
+// --- the whole --------------------------------------------------------------------------------------------
+
+static enum exits watch(struct top *top) {
+    enum exits outcome;
+    if (!look(top, &outcome)) return outcome;
+    if (top->window) (void)say_raw(STDOUT_FILENO, STR("\033[H\033[2J"));
+    while (!api_rest(&top->api, EACH_MS)) {
+        bool fresh = look(top, &outcome);
+        if (top->api.interrupted || outcome != EXIT_DONE) break;
+        outcome = show(top, fresh);
+        if (outcome != EXIT_DONE || !top->window) break;
+    }
+    if (top->window) (void)say_raw(STDOUT_FILENO, STR("\n")); // behind ^C
+    return outcome;
+}
+
+enum exits top_run(struct args *args) {
+    struct top top = {.window = isatty(STDOUT_FILENO)};
+    enum exits outcome;
+    args->named_only = true;
+    if (!api_open(&top.api, args, &outcome)) return outcome;
+    outcome = api_identify(&top.api, args->user, false) ? watch(&top) : EXIT_USAGE;
+    api_close(&top.api);
+    return outcome;
+}

@@ -1,0 +1,168 @@
+// The role of the coordinator, given to somebody. See transfer.h.
+#include "cli/manage/transfer.h"
+
+#include "base/clock.h"
+#include "cli/manage/api.h"
+#include "cli/manage/setting.h"
+#include "cli/plain.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#define ELECTION "cluster.election"
+#define LOOK_MS  100
+#define AWAY_MS  3000 // without a word: then it is
+
+struct transfer {
+    struct api *api;
+    const char *name;
+    bool leads, absent; // it coordinates; it is no member
+    const char *why;    // ... it cannot; NULL: it can
+    struct buf before;  // the setting; without a version there was none
+    uint64_t version;
+};
+
+// --- looking ----------------------------------------------------------------------------------------------
+
+static const struct value *find_member(const struct value *cluster, const char *name) {
+    struct value_walk walk = value_walk(value_member(cluster, "members"));
+    const struct value *member;
+    while ((member = value_next(&walk)) && !str_equal_text(value_member_text(member, "name"), name)) {
+    }
+    return member;
+}
+
+static enum exits look(struct transfer *transfer) {
+    struct ask ask;
+    api_fill(transfer->api, &ask, "GET", "/v1/cluster", (struct str){0});
+    enum exits outcome = api_ask(transfer->api, &ask);
+    const struct value *cluster = outcome == EXIT_DONE ? api_value(transfer->api, &ask) : NULL;
+    const struct value *member = find_member(cluster, transfer->name);
+    struct str state = value_member_text(member, "state");
+    transfer->absent = cluster && !member;
+    transfer->leads = str_equal_text(value_member_text(cluster, "coordinator"), transfer->name);
+    transfer->why = !member                         ? "%s is no member; herald cluster status lists them"
+                    : str_equal_text(state, "away") ? "%s is away; only a member that is there can coordinate"
+                    : str_equal_text(state, "joining") ? "%s has not caught up yet; try again when it has"
+                                                       : NULL;
+    ask_fini(&ask);
+    return outcome == EXIT_DONE && !cluster ? EXIT_REFUSED : outcome;
+}
+
+// Until it has the role, or could have it: one that is busy may seem to be away for a moment.
+static enum exits await(struct transfer *transfer, bool role, uint64_t patience_ms) {
+    struct api *api = transfer->api;
+    uint64_t end_ms = clock_monotonic_ms() + patience_ms;
+    enum exits outcome;
+    while ((outcome = look(transfer)) == EXIT_DONE && (role ? !transfer->leads : transfer->why != NULL)) {
+        if (!transfer->absent) (void)api_rest(api, LOOK_MS);
+        if (!transfer->absent && !api->interrupted && clock_monotonic_ms() < end_ms) continue;
+        say(api->interrupted ? "interrupted: %s does not coordinate yet"
+            : transfer->why  ? transfer->why
+                             : "%s has not taken the role in time; herald cluster status shows who is there",
+            transfer->name);
+        return EXIT_REFUSED;
+    }
+    return outcome;
+}
+
+static enum exits read_setting(struct transfer *transfer) {
+    struct ask ask;
+    enum exits outcome = EXIT_DONE;
+    api_fill(transfer->api, &ask, "GET", "/v1/settings/" ELECTION, (struct str){0});
+    (void)api_wait(transfer->api, &ask);
+    if (ask.end != ASK_ANSWERED || (ask.status != 200 && ask.status != 404))
+        outcome = refusal_say(transfer->api, &ask);
+    else if (ask.status == 200 && (!setting_version(ask.etag, &transfer->version) ||
+                                   buf_append_str(&transfer->before, buf_str(&ask.answer))))
+        outcome = EXIT_REFUSED;
+    ask_fini(&ask);
+    return outcome;
+}
+
+// --- changing ---------------------------------------------------------------------------------------------
+
+// As members read the setting. Empty: there is no other word.
+static struct str next_word(struct str *rule) {
+    while (rule->len > 0 && strchr(" \t\r\n,", rule->ptr[0])) rule->ptr++, rule->len--;
+    if (rule->len == 0) return *rule; // without a setting there is no text at all
+    struct str word = {rule->ptr, 0};
+    while (word.len < rule->len && !strchr(" \t\r\n,", word.ptr[word.len])) word.len++;
+    rule->ptr += word.len;
+    rule->len -= word.len;
+    return word;
+}
+
+int transfer_chain(struct str rule, const char *name, struct buf *chain) {
+    int status = buf_printf(chain, "chain %s", name);
+    struct str word;
+    (void)next_word(&rule); // `chain`
+    while (!status && (word = next_word(&rule)).len > 0)
+        if (!str_equal_text(word, name)) status = buf_append_text(chain, " ") || buf_append_str(chain, word);
+    return status ? -1 : 0;
+}
+
+// What stands there must be of transfer->version, which is then that of the new value. Without a value: none stands there.
+static enum exits set(struct transfer *transfer, struct str value) {
+    struct setting_change change = {.method = value.len > 0 ? "PUT" : "DELETE",
+                                    .key = ELECTION,
+                                    .value = value,
+                                    .expects = true,
+                                    .expected = transfer->version};
+    struct ask ask = {0};
+    enum exits outcome = setting_change(transfer->api, &change, &ask);
+    const struct value *answer =
+        outcome == EXIT_DONE && value.len > 0 ? api_value(transfer->api, &ask) : NULL;
+    (void)text_parse_u64(value_member_text(answer, "version"), &transfer->version);
+    ask_fini(&ask);
+    return outcome;
+}
+
+static enum exits hand_over(struct transfer *transfer, bool stable) {
+    struct buf chain = {0};
+    const struct args *args = transfer->api->args;
+    struct str before = buf_str(&transfer->before);
+    enum exits outcome = EXIT_REFUSED;
+    if (transfer_chain(stable ? (struct str){0} : before, transfer->name, &chain) != 0)
+        say("memory is out");
+    else
+        outcome = set(transfer, buf_str(&chain));
+    buf_free(&chain);
+    if (outcome != EXIT_DONE) return outcome;
+    outcome = await(transfer, true, args->timeout_ms ? args->timeout_ms : API_TIMEOUT_MS);
+    if (!stable) return outcome;
+    enum exits restored = set(transfer, before); // rule 2, whatever came of it
+    if (restored != EXIT_DONE) say("the setting " ELECTION " is now: chain %s", transfer->name);
+    return outcome == EXIT_DONE ? restored : outcome;
+}
+
+static enum exits transfer_by_rule(struct transfer *transfer) {
+    struct str rest = buf_str(&transfer->before), rule = next_word(&rest);
+    bool stable = rule.len == 0 || str_equal_text(rule, "stable");
+    if (stable && transfer->leads) return EXIT_DONE;
+    if (stable || str_equal_text(rule, "chain")) return hand_over(transfer, stable);
+    say("refused: the setting " ELECTION " is %.*s, which says itself who coordinates", (int)rule.len,
+        rule.ptr); // plain: servers take no other words
+    say("let it be stable, or a chain of names: herald settings set " ELECTION " stable");
+    return EXIT_REFUSED;
+}
+
+enum exits transfer_run(struct api *api) {
+    struct transfer transfer = {.api = api, .name = api->args->words[1]};
+    struct buf line = {0};
+    enum exits outcome = await(&transfer, false, AWAY_MS);
+    if (outcome == EXIT_DONE) outcome = read_setting(&transfer);
+    if (outcome == EXIT_DONE) outcome = transfer_by_rule(&transfer);
+    if (outcome == EXIT_DONE) {
+        int status =
+            api->args->json
+                ? buf_append_text(&line, "{\"coordinator\":") ||
+                      value_write_text(&line, str_of(transfer.name)) || buf_append_text(&line, "}")
+                : plain_append(&line, str_of(transfer.name)) || buf_append_text(&line, " coordinates");
+        outcome = api_print(&line, status) ? EXIT_DONE : EXIT_REFUSED;
+    }
+    buf_free(&line);
+    buf_free(&transfer.before);
+    return outcome;
+}

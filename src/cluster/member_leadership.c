@@ -1,0 +1,170 @@
+// Who is to decide. By which rule members elect (member_election.h), and what goes with being elected: etcd's leadership, so
+// that what the coordinator writes travels least. And whether an etcd would run on this machine at all.
+#include "base/log.h"
+#include "cluster/member_private.h"
+#include "cluster/recover_decide.h"
+
+#include <string.h>
+
+#define SLOW_MS       100u // a write takes so long,
+#define SLOW_TIMES    3u   // so many times in a row
+#define SLOW_LEAST_MS 60000u
+#define SLOW_MOST_MS  3600000u
+
+// --- who coordinates, and whose etcd leads ------------------------------------------------------------------
+
+// The setting, when the roll has changed. One that cannot be read leaves the rule as it is.
+void member_read_election(struct member *member, struct proposer *proposer) {
+    struct setting setting;
+    struct election election = {0};
+    struct buf value = {0};
+    struct err err = {0};
+    uint64_t clock = proposer_clock(proposer), epoch = proposer_epoch(proposer);
+    if (member->election.reader && clock == member->election.read[1] && epoch == member->election.read[0])
+        return;
+    if (!member->election.reader) member->election.reader = store_open_reader(member->data, &err);
+    int found = member->election.reader
+                    ? store_setting(member->election.reader, ELECTION_SETTING, &setting, &value, &err)
+                    : -1;
+    bool right = found == 0 || (found == 1 && election_read(buf_str(&value), &election, &err) == 0);
+    buf_free(&value);
+    bool said = found == 1 && setting.version == member->election.refused;
+    if (!right && !said) log_warn(L_MSG("the coordinator is elected as before"), L_STR("why", err.text));
+    if (!right && found == 1) member->election.refused = setting.version;
+    if (found < 0) return; // again in the next turn
+    member->election.read[0] = epoch;
+    member->election.read[1] = clock;
+    if (!right || election_same(&election, &member->election.rule)) return;
+    member->election.rule = election;
+    log_info(L_MSG("the coordinator is elected by another rule"),
+             L_STR("election", election_name(&election)));
+}
+
+// The sync of whoever leads is in every write; that of another one is not, as long as most are quicker. So when writes
+// stay slow and our own etcd leads, its disk counts as slow for a while, and each time for longer.
+void member_time_write(struct member *member, uint64_t took_ms, uint64_t now_ms) {
+    struct etcd_state state;
+    struct err err;
+    member->slow.writes = took_ms >= SLOW_MS ? member->slow.writes + 1 : 0;
+    if (member->slow.writes < SLOW_TIMES || !member->state.votes || member->stands == ETCD_WAITS ||
+        now_ms < member->slow.until_ms || etcd_status(member->etcd, &state, &err) != 0 ||
+        state.leader != state.member)
+        return;
+    member->slow.for_ms = member->slow.for_ms == 0 ? SLOW_LEAST_MS : 2 * member->slow.for_ms;
+    if (member->slow.for_ms > SLOW_MOST_MS) member->slow.for_ms = SLOW_MOST_MS;
+    member->slow.until_ms = now_ms + member->slow.for_ms;
+    member->last.reported_ms = 0; // the next leader is to know it soon, or it gives the leadership back
+    log_warn(L_MSG("writing takes long here: is this disk slow? Another member's etcd is to lead"),
+             L_UINT("ms", took_ms));
+}
+
+// Of our own disk we know more than our last report says.
+static bool can_lead(const struct member *member, const struct roster_member *one, uint64_t now_ms) {
+    if (!one || one->role != ROSTER_VOTER || !one->ready) return false;
+    if (strcmp(one->id, member->state.id) == 0) return now_ms >= member->slow.until_ms;
+    return !one->unfit && presence_is_there(&member->presence, one->id, now_ms);
+}
+
+// Whose etcd is to lead: the coordinator's. When that one cannot, whichever does, and can. NULL: nobody can.
+static const struct roster_member *find_leader(const struct member *member, uint64_t now_ms) {
+    const struct roster *roster = &member->view.roster;
+    const struct roster_member *coordinator = roster_find(roster, roster->coordinator);
+    const struct roster_member *own = roster_find(roster, member->state.id);
+    if (can_lead(member, coordinator, now_ms)) return coordinator;
+    if (can_lead(member, own, now_ms)) return own;
+    for (size_t i = 0; i < roster->count; i++)
+        if (can_lead(member, &roster->members[i], now_ms)) return &roster->members[i];
+    return NULL;
+}
+
+void member_lead_along(struct member *member, uint64_t now_ms) {
+    struct etcd_state state;
+    struct err err;
+    if (!member->state.votes || member->stands == ETCD_WAITS ||
+        now_ms - member->election.led_ms < MEMBER_REPORT_MS)
+        return;
+    const struct roster_member *leader = find_leader(member, now_ms);
+    if (!leader || strcmp(leader->id, member->state.id) == 0) return;
+    member->election.led_ms = now_ms;
+    if (etcd_status(member->etcd, &state, &err) == 0 && state.leader != 0 && state.leader == state.member)
+        (void)etcd_lead(member->etcd, leader->etcd, &err); // if it does not work out, it is tried again
+}
+
+void member_miss_coordinator(struct member *member) {
+    pthread_mutex_lock(&member->mutex);
+    member->asked.misses = true;
+    pthread_cond_broadcast(&member->changed);
+    pthread_mutex_unlock(&member->mutex);
+}
+
+// To be wrong does no harm: what a coordinator writes is compared with its key, and it gets the role back.
+void member_look_after_coordinator(struct member *member, uint64_t now_ms) {
+    const struct roster *roster = &member->view.roster;
+    const struct roster_member *coordinator = roster_find(roster, roster->coordinator);
+    struct standing standing;
+    struct err err;
+    pthread_mutex_lock(&member->mutex);
+    bool misses = member->asked.misses;
+    member->asked.misses = false;
+    pthread_mutex_unlock(&member->mutex);
+    if (!misses || !coordinator || strcmp(coordinator->id, member->state.id) == 0 ||
+        member_ask_standing(member, coordinator->address, &standing))
+        return;
+    log_info(L_MSG("who coordinated does not answer any more"), L_STR("member", coordinator->name));
+    presence_lose(&member->presence, coordinator->id, now_ms);
+    (void)etcd_lease_end(member->etcd, roster->coordinator_lease, &err); // another one may have done it
+    member->hurries = true;
+}
+
+// --- whether this one could decide ---------------------------------------------------------------------------
+//
+// Who has no etcd that does cannot decide with others, and says so in its report:
+// then the coordinator passes it over, and does not wait for it (member_coordinator.h).
+//
+//   standby ── the program is missing, or of another series ──► unable, until the right one is there
+//   learner ── its etcd does not come to run ──► unable for a while, each time for longer
+
+#define STUMBLE_MS 15000u // for what a learner's etcd misses: a port, room on the disk
+#define LOOK_MS    60000u // until the program is looked at again
+#define LEAST_MS   10000u // until it is tried again
+#define MOST_MS    3600000u
+
+static bool fails(const struct member *member, uint64_t now_ms) {
+    return member->stands == ETCD_WAITS ||
+           (member->able.stumbled_ms > 0 && now_ms - member->able.stumbled_ms >= STUMBLE_MS);
+}
+
+static void give_up(struct member *member, uint64_t now_ms) {
+    member->able.pause_ms = member->able.pause_ms == 0 ? LEAST_MS : 2 * member->able.pause_ms;
+    if (member->able.pause_ms > MOST_MS) member->able.pause_ms = MOST_MS;
+    member->able.fails = true;
+    member->able.look_ms = now_ms + member->able.pause_ms;
+    member->last.reported_ms = 0; // the coordinator waits for it
+    log_warn(L_MSG("etcd does not come to run here, so another member is to decide"),
+             L_STR("why", member->child ? child_why(member->child) : ""),
+             L_UINT("again_s", member->able.pause_ms / 1000));
+}
+
+static void look_at_program(struct member *member, uint64_t now_ms) {
+    struct err err = {0};
+    bool fits = member_check_etcd(member, &err) == 0;
+    if (!fits && !member->able.fails)
+        log_warn(L_MSG("this member follows, and could not decide with others"), L_STR("why", err.text));
+    member->able.fails = !fits;
+    member->able.look_ms = fits ? UINT64_MAX : now_ms + LOOK_MS;
+}
+
+void member_judge_etcd(struct member *member, uint64_t now_ms) {
+    const struct roster_member *own = roster_find(&member->view.roster, member->state.id);
+    if (!own) return;
+    if (own->role == ROSTER_VOTER) {
+        member->able.fails = false;
+        member->able.pause_ms = 0;
+    } else if (own->role == ROSTER_LEARNER) {
+        if (!member->child && member->able.stumbled_ms == 0) member->able.stumbled_ms = now_ms;
+        if (!member->able.fails && fails(member, now_ms)) give_up(member, now_ms);
+    } else if (now_ms >= member->able.look_ms) {
+        look_at_program(member, now_ms);
+    }
+    if (own->role != ROSTER_LEARNER) member->able.stumbled_ms = 0;
+}

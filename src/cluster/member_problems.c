@@ -1,0 +1,77 @@
+// What is wrong in a cluster. See member_problems.h.
+#include "cluster/member_private.h"
+
+#include <stdio.h>
+#include <string.h>
+
+void member_own_trouble(const struct member *member, char text[]) {
+    size_t len = 0;
+    text[0] = '\0';
+    for (unsigned i = 0; i < TROUBLE_COUNT; i++) {
+        const char *one = member->troubles[i];
+        if (!one[0] || len + strlen(one) + sizeof "; " > ROSTER_TROUBLE) continue;
+        len += (size_t)snprintf(text + len, ROSTER_TROUBLE - len, "%s%s", len > 0 ? "; " : "", one);
+    }
+}
+
+bool member_trouble(struct member *member, enum member_trouble which, const char *text) {
+    char *now = member->troubles[which];
+    if (strcmp(now, text) == 0) return false;
+    (void)str_copy(str_of(text), now, sizeof member->troubles[which]);
+    return true;
+}
+
+void member_note_unlinked(struct member *member, const char *names) {
+    pthread_mutex_lock(&member->mutex);
+    (void)str_copy(str_of(names), member->asked.unlinked, sizeof member->asked.unlinked);
+    pthread_mutex_unlock(&member->mutex);
+}
+
+void member_check_links(struct member *member) {
+    char text[ROSTER_TROUBLE] = "";
+    pthread_mutex_lock(&member->mutex);
+    if (member->asked.unlinked[0])
+        (void)snprintf(
+            text, sizeof text,
+            "this node has no link to %s, so it exchanges no room messages with them: check that the "
+            "nodes reach each other's cluster port, and look for \"link\" in their logs",
+            member->asked.unlinked);
+    pthread_mutex_unlock(&member->mutex);
+    if (member_trouble(member, TROUBLE_LINKS, text) && text[0])
+        log_warn(L_MSG("links to other nodes are missing"), L_STR("why", text));
+}
+
+// Of those that decide and do not answer: " (s2, s3)"; empty when there is no room for all.
+static void name_silent(const struct member_view *view, char *text, size_t size) {
+    size_t len = 0;
+    for (size_t i = 0; i < view->roster.count && len < size; i++) {
+        if (view->answers[i] || view->roster.members[i].role == ROSTER_STANDBY) continue;
+        len += (size_t)snprintf(text + len, size - len, "%s%s", len > 0 ? ", " : " (",
+                                view->roster.members[i].name);
+    }
+    if (len + 1 < size)
+        memcpy(text + len, ")", 2);
+    else
+        text[0] = '\0';
+}
+
+void member_tell_lost(struct member_view *view) {
+    char names[ROSTER_TROUBLE / 4];
+    unsigned voters = 0, silent = 0;
+    for (size_t i = 0; i < view->roster.count; i++) {
+        bool votes = view->roster.members[i].role != ROSTER_STANDBY;
+        voters += votes;
+        silent += votes && !view->answers[i];
+    }
+    name_silent(view, names, sizeof names);
+    if (silent * 2 < voters || silent == 0) // they may be about to agree again
+        (void)snprintf(view->trouble, sizeof view->trouble,
+                       "the members do not agree just now, so nothing can be changed; if that lasts, their "
+                       "logs say why");
+    else
+        (void)snprintf(
+            view->trouble, sizeof view->trouble,
+            "%u of %u members that decide do not answer%s, so nothing can be changed: start %s, or, if "
+            "they are lost for good, run herald cluster recover on this machine",
+            silent, voters, names, silent == 1 ? "it" : "one of them");
+}

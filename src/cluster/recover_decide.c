@@ -1,0 +1,41 @@
+// By what others say. See recover_decide.h, whose rules have the same numbers.
+#include "cluster/recover_decide.h"
+
+#include <string.h>
+
+static bool goes_before(const struct standing *one, const struct standing *other) {
+    if (one->root != other->root) return one->root > other->root;
+    if (one->generation != other->generation) return one->generation < other->generation;
+    return strcmp(one->journal, other->journal) < 0;
+}
+
+bool standing_yields(const struct standing *own, const struct standing *other) {
+    return other->reached && own->root < own->generation && goes_before(other, own);
+}
+
+// As far as this one, and placed before it.
+static bool survives_first(const struct standing *own, const struct standing *other) {
+    return other->survives && strcmp(other->journal, own->journal) == 0 && other->clock == own->clock &&
+           strcmp(other->address, own->address) < 0;
+}
+
+struct outlook standing_judge(const struct standing *own, const struct standing *others, size_t count,
+                              uint64_t alone_ms, uint64_t survive_ms) {
+    struct outlook outlook = {MOVE_STAY, NULL, NULL};
+    bool first = true;
+    for (size_t i = 0; i < count; i++) {
+        const struct standing *other = &others[i];
+        bool same = strcmp(other->journal, own->journal) == 0;
+        if (other->reached && same && !other->member) return (struct outlook){.move = MOVE_GO}; // rule 1
+        if (other->reached && !same && alone_ms >= STANDING_PATIENCE_MS &&                      // rule 2
+            other->root >= own->root && (!outlook.other || goes_before(other, outlook.other)))
+            outlook = (struct outlook){MOVE_JOIN, other, NULL};
+        const struct standing *best = outlook.better;
+        bool ahead = same && other->clock > (best ? best->clock : own->clock);
+        if (other->reached || (ahead && !(best && best->reached))) outlook.better = other; // rule 3
+        first &= !survives_first(own, other);
+    }
+    if (outlook.move == MOVE_STAY && !outlook.better && first && survive_ms > 0 && alone_ms >= survive_ms)
+        outlook.move = MOVE_FOUND; // rule 4
+    return outlook;
+}

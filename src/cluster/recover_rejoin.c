@@ -1,0 +1,210 @@
+// Whether a member may come back with what it has. If not it stops, and all stays as it is.
+//
+// One member is one process. Two with one member's data, such as a machine and its clone, would both vote for it in etcd, and
+// write to the same slots of the journal.
+//
+//   at the start    whoever is where this one was, and the others, say whether it runs: then it does not start
+//   in each turn    its record names another place than it did: the other process has come after all, and this one stops
+//
+// So the one stays that is where the cluster knows it. Who comes to another address looks for longer than a start takes: of two
+// that start at once, too, the one stays that did not move.
+//
+// One roll is in one cluster. Who has founded another one with it, from a backup, wants that one: the members of before do not
+// go on beside it, unless a majority of them does already. They know it by the certificate that is shown where a member was:
+// there the journals stand that the roll had followed, as digests.
+#include "cluster/member_private.h"
+
+#include "base/clock.h"
+#include "base/secret.h"
+#include "cluster/member_token.h"
+#include "cluster/recover_decide.h"
+#include "store/journal.h"
+
+#include <inttypes.h>
+#include <signal.h>
+#include <stdio.h>
+#include <string.h>
+#include <time.h>
+#include <unistd.h>
+
+#define LOOK_MS  1500u                     // for one question to all
+#define MOVES_MS (PRESENCE_AWAY_MS + 500u) // who comes to another address looks for so long
+#define THERE_MS 10000u                    // so long it may still count as there where it was
+#define TELL_MS  60000u                    // that a copy wanted to start
+#define STRANGE  3u // one report may have been on its way when the process before ended
+
+struct elsewhere {
+    bool later;   // a majority is in a later generation, and none in this one
+    bool awaited; // somebody of this generation is there, who may lack only this member for a majority
+    struct standing place;
+    char anew[ROSTER_ADDRESS]; // there the roll is in another cluster
+};
+
+static bool is_elsewhere(const struct member *member, const struct standing *place) {
+    return place->place[0] && strcmp(place->place, member->address) != 0;
+}
+
+// True: it is this member itself, or has a majority of the same generation.
+static bool ask(struct member *member, const char *address, struct elsewhere *seen) {
+    struct standing other;
+    if (!member_ask_standing(member, address, &other)) {
+        if (other.anew) (void)str_copy(str_of(address), seen->anew, sizeof seen->anew);
+        return false;
+    }
+    bool same = strcmp(other.journal, member->state.journal) == 0;
+    seen->awaited |= same;
+    seen->later |= other.reached && !same && other.root > member->state.root;
+    if (!other.twin && !(other.reached && same)) return false;
+    seen->place = other;
+    if (other.twin) (void)str_copy(str_of(address), seen->place.place, sizeof seen->place.place);
+    return true;
+}
+
+static void look(struct member *member, const char *before, struct elsewhere *seen) {
+    uint64_t end_ms = clock_monotonic_ms() + LOOK_MS;
+    char place[ROSTER_ADDRESS];
+    bool known = strcmp(before, member->address) != 0 && ask(member, before, seen);
+    for (size_t i = 0; i < member->state.count && !known && clock_monotonic_ms() < end_ms; i++)
+        known = ask(member, member->state.others[i].address, seen);
+    if (known) seen->later = false;
+    if (seen->place.twin || !is_elsewhere(member, &seen->place)) return;
+    memcpy(place, seen->place.place, sizeof place);
+    (void)ask(member, place, seen);
+}
+
+static int say(const char *name, const char *place, struct err *err) {
+    return err_set(
+        err, ERR_EXISTS,
+        "this member%s%s%s runs at %s already, and here is a copy of its data: to let another member in, "
+        "give it an empty --data and a new join token; to move this one, stop it there first",
+        name[0] ? " (" : "", name, name[0] ? ")" : "", place);
+}
+
+// What it had promised in etcd after that copy was made is not in the copy's etcd.
+static int compare(struct member *member, const struct standing *place, struct err *err) {
+    struct store_journal journal;
+    struct store *store = store_open_writer(member->data, err);
+    int rc = store ? store_journal(store, &journal, err) : -1;
+    store_close(store);
+    if (rc != 0 || strcmp(journal.identity, member->state.journal) != 0 || journal.revision >= place->synced)
+        return rc;
+    log_warn(L_MSG("what is here is older than what this member had: a copy, or a disk that was set back; it "
+                   "takes the rest "
+                   "from the others"));
+    if (member->state.votes) (void)member_lose_etcd(member);
+    return 0;
+}
+
+int member_may_return(struct member *member, const char *before, struct err *err) {
+    uint64_t began_ms = clock_monotonic_ms();
+    bool moves = strcmp(before, member->address) != 0;
+    for (;;) {
+        struct timespec pause = {.tv_nsec = 100 * 1000000};
+        struct elsewhere seen = {0};
+        look(member, before, &seen);
+        const struct standing *place = &seen.place;
+        bool elsewhere = is_elsewhere(member, place), there = elsewhere && place->there;
+        uint64_t looked_ms = clock_monotonic_ms() - began_ms;
+        if (place->twin || (there && looked_ms >= THERE_MS)) return say(place->name, place->place, err);
+        if (seen.anew[0] && !seen.awaited) return member_refuse_old(member, seen.anew, err);
+        // With others that come back, or alone, it would be a majority of what a person has given up: recover.c sees to it.
+        member->stands = member->state.votes && seen.later ? ETCD_SURPASSED : ETCD_AS_KNOWN;
+        member->own_record.asked = place->place[0] != '\0';
+        if (!there && (looked_ms >= MOVES_MS || !(moves || elsewhere))) return compare(member, place, err);
+        (void)clock_nanosleep(CLOCK_MONOTONIC, 0, &pause, NULL);
+    }
+}
+
+void member_stop(struct member *member, const struct err *err) {
+    log_error(L_MSG("this server stops"), L_STR("why", err->text));
+    member->gone = true;
+    child_close(member->child, 0);
+    member->child = NULL;
+    (void)kill(getpid(), SIGTERM);
+}
+
+static void tell_twin(struct member *member, uint64_t now_ms) {
+    char text[ROSTER_TROUBLE] = "";
+    pthread_mutex_lock(&member->mutex);
+    if (member->asked.twin_ms > 0 && now_ms - member->asked.twin_ms < TELL_MS)
+        (void)snprintf(text, sizeof text,
+                       "a copy of this member's data was started at %s, and refused: to be another member, "
+                       "it needs an empty "
+                       "--data and a join token",
+                       member->asked.twin);
+    pthread_mutex_unlock(&member->mutex);
+    if (member_trouble(member, TROUBLE_TWIN, text) && text[0]) log_warn(L_MSG(text));
+}
+
+// Where both have one address, such as two machines with one image, nobody can say which is meant: the numbers decide.
+bool member_has_twin(struct member *member) {
+    const struct roster_member *own = roster_find(&member->view.roster, member->state.id);
+    struct err err;
+    if (!own) return false;
+    tell_twin(member, clock_monotonic_ms());
+    bool here = strcmp(own->address, member->state.address) == 0,
+         news = own->report != member->own_record.report;
+    if (news && member->own_record.report > 0 && own->number != member->number) member->own_record.strange++;
+    member->own_record.report = own->report;
+    bool displaced =
+        !here && member->own_record.place[0] && strcmp(own->address, member->own_record.place) != 0;
+    bool yields = member->own_record.strange >= STRANGE && own->number > member->number;
+    // Nobody had answered before the start: the other one may be there, and has to be silent before this one takes its place.
+    bool unsure = !here && !member->own_record.place[0] && !member->own_record.asked;
+    displaced |= unsure && member->own_record.strange > 1;
+    if (here) memcpy(member->own_record.place, own->address, sizeof member->own_record.place);
+    if (!displaced && !yields)
+        return unsure && presence_is_there(&member->presence, own->id, clock_monotonic_ms());
+    (void)say(own->name, own->address, &err);
+    member_stop(member, &err);
+    return true;
+}
+
+// --- the roll of another cluster ----------------------------------------------------------------------------
+
+int member_refuse_old(const struct member *member, const char *address, struct err *err) {
+    char line[4 * sizeof member->data + 64];
+    (void)snprintf(line, sizeof line, "mkdir %s/before && mv %s/state.db* %s/cluster %s/before", member->data,
+                   member->data, member->data, member->data);
+    log_error(L_MSG("to join the other cluster, move away what is here, and start this server with "
+                    "--join-file and a token "
+                    "from there: a copy of its cluster.token, or what herald cluster token makes"),
+              L_STR("type", line));
+    return err_set(
+        err, ERR_INVALID,
+        "%s is in another cluster, and what is here is of the one before: it is not mixed with that",
+        address);
+}
+
+int member_check_cluster(const struct member *member, const struct token *token, struct err *err) {
+    struct str secret = {(const char *)member->state.secret, sizeof member->state.secret};
+    struct tls_certificate *authority = tls_authority_of_cluster(secret, err);
+    bool same = authority && strcmp(tls_certificate_fingerprint(authority), token->authority) == 0;
+    tls_certificate_close(authority);
+    return same || !authority ? same - 1 : member_refuse_old(member, token->addresses[0], err);
+}
+
+static void name_after(const char *journal, char name[MEMBER_AFTER_SIZE]) {
+    const struct secret_key none = {0};
+    struct secret_digest digest;
+    secret_digest(&none, str_of(journal), &digest);
+    size_t len = (size_t)snprintf(name, MEMBER_AFTER_SIZE, "after-");
+    hex_write(digest.bytes, 16, name + len);
+}
+
+size_t member_names_before(const struct member *member,
+                           char names[STORE_JOURNALS_BEFORE][MEMBER_AFTER_SIZE]) {
+    char journals[STORE_JOURNALS_BEFORE][STORE_JOURNAL_ID_SIZE];
+    size_t count = 0;
+    struct store *store = store_open_reader(member->data, NULL);
+    if (store && store_journals_before(store, journals, &count, NULL) != 0) count = 0;
+    store_close(store);
+    for (size_t i = 0; i < count; i++) name_after(journals[i], names[i]);
+    return count;
+}
+
+bool member_is_anew(const struct member *member, struct member_client *ask) {
+    char name[MEMBER_AFTER_SIZE];
+    name_after(member->state.journal, name);
+    return member_client_is_foreign(ask) && member_client_finds(ask, name);
+}

@@ -1,0 +1,84 @@
+// What a service manager and heraldd tell each other: one datagram a word, as sd_notify(3) describes them.
+#include "daemon/systemd.h"
+
+#include "base/log.h"
+#include "base/text.h"
+#include "net/inherited_sockets.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <stddef.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <sys/un.h>
+#include <time.h>
+#include <unistd.h>
+
+#define FIRST_SOCKET 3 // sd_listen_fds(3)
+
+static struct sockaddr_un manager; // sun_family 0: there is none
+static socklen_t manager_len;
+static uint64_t patience_ms;
+
+// A number that is meant for this process, or 0.
+static uint64_t number_for_us(const char *text, const char *pid) {
+    uint64_t number, meant;
+    if (!text || !text_parse_u64(str_of(text), &number)) return 0;
+    if (pid && (!text_parse_u64(str_of(pid), &meant) || meant != (uint64_t)getpid())) return 0;
+    return number;
+}
+
+void systemd_meet(void) {
+    static const char *const names[] = {"NOTIFY_SOCKET", "WATCHDOG_USEC", "WATCHDOG_PID",
+                                        "LISTEN_FDS",    "LISTEN_PID",    "LISTEN_FDNAMES"};
+    const char *path = getenv("NOTIFY_SOCKET");
+    size_t len = path ? strlen(path) : 0;
+    if (len > 1 && len < sizeof manager.sun_path && (path[0] == '/' || path[0] == '@')) {
+        manager.sun_family = AF_UNIX;
+        memcpy(manager.sun_path, path, len);
+        if (path[0] == '@') manager.sun_path[0] = '\0'; // an abstract name
+        manager_len = (socklen_t)(offsetof(struct sockaddr_un, sun_path) + len);
+    }
+    patience_ms = number_for_us(getenv("WATCHDOG_USEC"), getenv("WATCHDOG_PID")) / 2000;
+    const char *pid = getenv("LISTEN_PID");
+    uint64_t sockets = pid ? number_for_us(getenv("LISTEN_FDS"), pid) : 0;
+    inherited_sockets_over(FIRST_SOCKET, sockets < 1024 ? (int)sockets : 0);
+    for (size_t i = 0; i < sizeof names / sizeof *names; i++) unsetenv(names[i]);
+}
+
+static void say(const char *words) {
+    if (manager.sun_family == 0) return;
+    int fd = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+    ssize_t sent = fd < 0 ? -1
+                          : sendto(fd, words, strlen(words), MSG_NOSIGNAL, (const struct sockaddr *)&manager,
+                                   manager_len);
+    if (sent < 0) log_warn(L_MSG("the service manager does not hear"), L_STR("cause", strerror(errno)));
+    if (fd >= 0) close(fd);
+}
+
+void systemd_ready(void) {
+    say("READY=1");
+}
+
+void systemd_reloading(void) {
+    struct timespec now;
+    char words[64];
+    clock_gettime(CLOCK_MONOTONIC, &now);
+    (void)snprintf(words, sizeof words, "RELOADING=1\nMONOTONIC_USEC=%" PRIu64,
+                   (uint64_t)now.tv_sec * 1000000 + (uint64_t)now.tv_nsec / 1000);
+    say(words);
+}
+
+void systemd_stopping(void) {
+    say("STOPPING=1");
+}
+
+void systemd_alive(void) {
+    say("WATCHDOG=1");
+}
+
+uint64_t systemd_patience_ms(void) {
+    return patience_ms;
+}

@@ -1,0 +1,155 @@
+// Serving other members. See node_port.h.
+#include "http/internal/node_port.h"
+
+#include "base/secret.h"
+#include "cluster/member.h"
+#include "http/server_private.h"
+#include "net/tls_mutual.h"
+#include "net/tls_tunnel.h"
+#include "wire/value.h"
+
+#include <inttypes.h>
+#include <string.h>
+#include <unistd.h>
+
+#define JOIN      "/cluster/1/join"
+#define IMAGE     "/cluster/1/image"
+#define STANDING  "/cluster/1/standing"
+#define JOIN_MOST 4096u
+
+static void reply(struct conn *conn, unsigned status, const char *type, struct str headers, struct str body) {
+    struct http_reply answer = {.status = status, .type = type, .headers = headers, .body = body};
+    conn_reply(conn, &answer);
+}
+
+static void refuse(struct conn *conn, enum problem problem, const char *why) {
+    conn_problem(conn, problem, why, NULL, (struct str){0});
+}
+
+static bool on_head(struct conn *conn, size_t *body_max) {
+    const struct http_request *request = &conn->http.request;
+    bool join = str_equal_text(request->path, JOIN);
+    bool reads = str_equal_text(request->path, IMAGE) || str_equal_text(request->path, STANDING);
+    *body_max = join ? JOIN_MOST : 0;
+    if ((join && request->method == METHOD_POST) || (reads && request->method == METHOD_GET)) return true;
+    refuse(conn, PROBLEM_NO_ROUTE, "this port is for members of the cluster, of this version or a newer one");
+    return false;
+}
+
+// --- join ---------------------------------------------------------------------------------------------------
+
+static void join(struct conn *conn, const struct tls_visitor *visitor) {
+    struct http_worker *worker = conn->worker;
+    struct err err;
+    struct buf answer = {0};
+    const struct value *body = value_read(worker->parser, conn->http.request.body, &err);
+    struct member_comer comer = {.token = visitor->token,
+                                 .key = visitor->key,
+                                 .address = value_member_text(body, "address"),
+                                 .journal = value_member_text(body, "journal"),
+                                 .name = value_member_text(body, "name")};
+    uint64_t generation = 0;
+    (void)text_parse_u64(value_member_text(body, "generation"), &generation);
+    (void)text_parse_u64(value_member_text(body, "rank"), &comer.rank);
+    (void)text_parse_u64(value_member_text(body, "epoch"), &comer.epoch);
+    (void)text_parse_u64(value_member_text(body, "clock"), &comer.clock);
+    if (visitor->token[0] == '\0' && !member_may_come(worker->server->member, generation, comer.journal)) {
+        refuse(conn, PROBLEM_FORBIDDEN, "who asks is, or was, a member of this generation already");
+        return;
+    }
+    int rc = member_host_join(worker->server->member, &comer, &answer, &err);
+    if (rc < 0)
+        refuse(conn, PROBLEM_BUSY, err.text);
+    else
+        reply(conn, rc == 1 ? 200 : 202, "application/json", (struct str){0},
+              rc == 1 ? buf_str(&answer) : STR("{}"));
+    buf_wipe(&answer);
+}
+
+// --- image --------------------------------------------------------------------------------------------------
+
+static void image(struct conn *conn) {
+    struct http_worker *worker = conn->worker;
+    struct str query = conn->http.request.query, name, value;
+    struct buf piece = {0}, header = {0};
+    uint64_t from = 0, clock = 0, of = 0, size = 0;
+    struct err err;
+    while (http_parameter(&query, &name, &value)) {
+        if (str_equal_text(name, "from")) (void)text_parse_u64(value, &from);
+        if (str_equal_text(name, "of")) (void)text_parse_u64(value, &of);
+        if (str_equal_text(name, "clock")) (void)text_parse_u64(value, &clock);
+    }
+    int rc = member_host_image(worker->server->member, from, clock, &of, &piece, &size, &err);
+    if (rc < 0)
+        refuse(conn, PROBLEM_BUSY, err.text);
+    else if (rc == 0)
+        reply(conn, 202, "application/json", (struct str){0}, STR("{}"));
+    else if (buf_printf(&header, "Herald-Size: %" PRIu64 "\r\nHerald-Image: %" PRIu64 "\r\n", size, of) != 0)
+        conn->doomed = true;
+    else
+        reply(conn, from + piece.len < size ? 206 : 200, "application/octet-stream", buf_str(&header),
+              buf_str(&piece));
+    buf_free(&header);
+    buf_wipe(&piece);
+}
+
+// --- standing -----------------------------------------------------------------------------------------------
+
+static void standing(struct conn *conn, const struct tls_visitor *visitor) {
+    struct buf answer = {0};
+    struct str query = conn->http.request.query, name, value, at = {0};
+    uint64_t run = 0;
+    while (http_parameter(&query, &name, &value)) {
+        if (str_equal_text(name, "at")) at = value;
+        if (str_equal_text(name, "run")) (void)text_parse_u64(value, &run);
+    }
+    if (member_host_standing(conn->worker->server->member, visitor->member, run, at, &answer) != 0)
+        conn->doomed = true;
+    else
+        reply(conn, 200, "application/json", (struct str){0}, buf_str(&answer));
+    buf_free(&answer);
+}
+
+static void on_request(struct conn *conn) {
+    struct tls_visitor visitor;
+    if (tls_visitor(conn->tls, &visitor) != 0)
+        refuse(conn, PROBLEM_BUSY, "the server is out of memory; try again later");
+    else if (str_equal_text(conn->http.request.path, JOIN))
+        join(conn, &visitor);
+    else if (visitor.member[0] != '\0' && str_equal_text(conn->http.request.path, STANDING))
+        standing(conn, &visitor);
+    else if (visitor.member[0] != '\0')
+        image(conn);
+    else
+        refuse(conn, PROBLEM_FORBIDDEN, "this is for members; join first");
+}
+
+// The first word of another member's server on the stream. What it was sent so far is not all of it: the pipe goes on.
+static bool on_words(struct conn *conn, struct str plain) {
+    struct tls_visitor visitor;
+    if (plain.ptr[0] != '{') return false;
+    conn->doomed = true;
+    if (tls_visitor(conn->tls, &visitor) != 0 || visitor.member[0] == '\0') return true;
+    struct tls_tunnel_end far = {.fd = sock_detach(conn->sock), .tls = conn->tls, .out = conn->out};
+    conn->sock = NULL;
+    conn->tls = NULL;
+    conn->out = (struct buf){0};
+    if (stream_take_member(conn->worker->stream, conn->worker->index, &far, &conn->from, plain)) return true;
+    tls_close(far.tls);
+    buf_wipe(&far.out);
+    close(far.fd);
+    return true;
+}
+
+static void on_answered(struct conn *conn, unsigned status) {
+    (void)conn, (void)status;
+}
+
+struct conn_ops node_port_ops(const struct conn_ops *others) {
+    struct conn_ops ops = *others;
+    ops.words = on_words;
+    ops.head = on_head;
+    ops.request = on_request;
+    ops.answered = on_answered;
+    return ops;
+}

@@ -1,0 +1,169 @@
+// What lists say of who may log in.
+#include "lists/account_status.h"
+
+#include <string.h>
+#include <strings.h>
+
+#define DISABLED_BIT 2u          // of Active Directory's userAccountControl
+#define CONTROL_MAX  0x10000000u // greater numbers are times
+
+static bool is_one_of(struct str text, const char *const *words, size_t count) {
+    for (size_t i = 0; i < count; i++)
+        if (strlen(words[i]) == text.len && strncasecmp(words[i], text.ptr, text.len) == 0) return true;
+    return false;
+}
+#define IS_ONE_OF(text, words) is_one_of(text, words, sizeof(words) / sizeof *(words))
+
+// "2026-11-30 08:12", "20261130081244Z"; those of the year 1 or of 1970 are none.
+static int time_truth(struct str text) {
+    size_t digits = 0;
+    while (digits < text.len && text.ptr[digits] >= '0' && text.ptr[digits] <= '9') digits++;
+    // LDAP may omit the seconds, as in OpenLDAP's permanent lock "000001010000Z".
+    if ((digits == 10 || digits == 12) && text.len == digits + 1 && text.ptr[digits] == 'Z') digits = 14;
+    if (digits != 4 && digits != 14) return -1;
+    if (digits == 4 ? text.len < 10 || text.ptr[4] != '-' : text.len > 15 && text.ptr[14] != '.') return -1;
+    return strncmp(text.ptr, "1970", 4) != 0 && strncmp(text.ptr, "0001-", 5) != 0;
+}
+
+int account_status_truth(struct str text) {
+    // As spreadsheets write them in their languages, too.
+    static const char *const yes[] = {"1",    "true", "yes",  "y",    "t",         "on",         "x",
+                                      "1.0",  "1,0",  "ja",   "oui",  "si",        "s\u00ed",    "sim",
+                                      "tak",  "WAHR", "VRAI", "VERO", "VERDADERO", "VERDADEIRO", "WAAR",
+                                      "SAND", "SANT", "SANN", "TOSI", "PRAWDA",    "ИСТИНА"};
+    static const char *const no[] = {"0",      "false",        "no",         "n",      "f",        "off",
+                                     "-",      "0.0",          "0,0",        "never",  "nein",     "non",
+                                     "nej",    "nei",          "nee",        "nie",    "n\u00e3o", "null",
+                                     "FALSCH", "FAUX",         "FALSO",      "ONWAAR", "FALSK",    "USANT",
+                                     "FALSKT", "EP\u00c4TOSI", "FA\u0141SZ", "ЛОЖЬ"};
+    uint64_t number;
+    if (text.len == 0 || IS_ONE_OF(text, no)) return 0;
+    if (IS_ONE_OF(text, yes)) return 1;
+    if (text_parse_u64(text, &number)) return number > CONTROL_MAX || (number & DISABLED_BIT) != 0;
+    return time_truth(text);
+}
+
+// 0: `standing`; -1: no word for any.
+static int read_status(struct str text, bool loose, enum account_status *standing) {
+    // Of Google, GitLab, Okta, Canvas, Zammad and others.
+    static const char *const free[] = {
+        "active", "enabled", "ok", "normal", "current", "unlocked", "unblocked", "provisioned", "staged",
+        "recovery", "password_expired", "aktiv", "actif", "activo",
+        // Slack writes the role of an active user.
+        "member", "full member", "admin", "owner", "primary owner", "workspace admin", "workspace owner",
+        "workspace primary owner", "org admin", "org owner", "guest", "single-channel guest",
+        "multi-channel guest", "bot"};
+    static const char *const disabled[] = {
+        "suspended",   "blocked",     "inactive", "disabled",      "locked",       "locked_out",
+        "deactivated", "banned",      "archived", "deprovisioned", "ldap_blocked", "blocked_pending_approval",
+        "not active",  "gesperrt",    "inaktiv",  "suspendu",      "inactif",      "terminated",
+        "expired",     "deaktiviert", "bloqué",   "désactivé",     "inactivo",     "bloqueado",
+        "suspendido",  "desactivado"};
+    static const char *const deleted[] = {"deleted",       "removed",   "gel\u00f6scht",
+                                          "supprim\u00e9", "eliminado", "tobedeleted"};
+    uint64_t code;
+    // Each product has its own numeric codes, so only 0 and 1 are understood.
+    int truth = loose || (text_parse_u64(text, &code) && code > 1) ? -1 : account_status_truth(text);
+    if (IS_ONE_OF(text, deleted))
+        *standing = ACCOUNT_STATUS_DELETED;
+    else if (IS_ONE_OF(text, disabled) || (text.len > 0 && truth == 0))
+        *standing = ACCOUNT_STATUS_DISABLED;
+    else if (text.len == 0 || loose || IS_ONE_OF(text, free) || truth == 1)
+        *standing = ACCOUNT_STATUS_FREE;
+    else
+        return -1;
+    return 0;
+}
+
+bool account_status_blocks(enum column column, struct str text) {
+    enum account_status standing;
+    if (column == COLUMN_STATUS)
+        return read_status(text, true, &standing) == 0 && standing != ACCOUNT_STATUS_FREE;
+    return column == COLUMN_DISABLED && account_status_truth(text) == 1;
+}
+
+// --- headings -----------------------------------------------------------------------------------------------
+
+// The lists have a space between words. "inactive" comes before "active", which it contains.
+static const struct {
+    enum column column;
+    const char *words;
+} heading_words[] = {
+    {COLUMN_DISABLED,
+     "disabled suspended blocked lockedout locked banned archived deactivated inactive prohibited prohibit "
+     "gesperrt deaktiviert inaktiv bloqué désactivé suspendu inactif bloqueado suspendido desactivado "
+     "inactivo"},
+    {COLUMN_DELETED, "deleted removed gelöscht supprimé eliminado"},
+    {COLUMN_ENABLED, "enabled activated active aktiviert aktiv activé actif activo habilitado"},
+    {COLUMN_STATUS, "status statut"},
+};
+#define SUBJECTS                                                                                             \
+    "is user account login signin flag msds dspwp benutzer konto utilisateur compte usuario cuenta"
+#define TIMES " at on date time since"
+
+// Returns true if the text is a sequence of the given words.
+static bool consists_of(struct str text, const char *words) {
+    while (text.len > 0) {
+        size_t len = text.len < 16 ? text.len : 16;
+        while (len > 0 && !text_has(words, (struct str){text.ptr, len})) len--;
+        if (len == 0) return false;
+        text = (struct str){text.ptr + len, text.len - len};
+    }
+    return true;
+}
+
+// Finds the first status word in a heading. *plain tells whether the rest of the heading leaves its meaning unchanged.
+static enum column find_word(const char *heading, bool *plain) {
+    size_t heading_len = strlen(heading);
+    for (size_t i = 0; i < sizeof heading_words / sizeof *heading_words; i++) {
+        enum column column = heading_words[i].column;
+        for (const char *word = heading_words[i].words; *word; word += strspn(word, " ")) {
+            size_t len = strcspn(word, " ");
+            const char *found = memmem(heading, heading_len, word, len);
+            word += len;
+            if (!found) continue;
+            *plain = consists_of((struct str){heading, (size_t)(found - heading)}, SUBJECTS) &&
+                     consists_of(str_of(found + len), column == COLUMN_ENABLED ? SUBJECTS : SUBJECTS TIMES);
+            return column;
+        }
+    }
+    return COLUMN_COUNT;
+}
+
+enum column account_status_column(const char *heading) {
+    bool plain = false;
+    enum column column = find_word(heading, &plain);
+    // "user_status" is 0 for every user of WordPress, so a status needs one of its exact headings.
+    return plain && column != COLUMN_STATUS ? column : COLUMN_COUNT;
+}
+
+enum column account_status_suspect(const char *heading) {
+    bool plain;
+    enum column column = find_word(heading, &plain);
+    if (column == COLUMN_DELETED) return COLUMN_DISABLED;
+    if (column != COLUMN_COUNT) return column;
+    if (strcmp(heading, "state") == 0) return COLUMN_STATUS;
+    return strstr(heading, "expir") ? COLUMN_ENABLED : COLUMN_COUNT;
+}
+
+// --- rows ---------------------------------------------------------------------------------------------------
+
+static int unclear(struct err *err, const char *column, const char *wanted) {
+    return err_set(err, ERR_INVALID, "its %s is %s; mend it, or say --columns %s= and it does not count",
+                   column, wanted, column);
+}
+
+int account_status_of(const struct str texts[COLUMN_COUNT], bool loose, enum account_status *standing,
+                      struct err *err) {
+    int disabled = account_status_truth(texts[COLUMN_DISABLED]),
+        deleted = account_status_truth(texts[COLUMN_DELETED]);
+    int enabled = texts[COLUMN_ENABLED].len > 0 ? account_status_truth(texts[COLUMN_ENABLED]) : 1;
+    if (disabled < 0) return unclear(err, "disabled", "neither yes nor no");
+    if (deleted < 0) return unclear(err, "deleted", "neither yes nor no");
+    if (enabled < 0) return unclear(err, "enabled", "neither yes nor no");
+    if (read_status(texts[COLUMN_STATUS], loose, standing))
+        return unclear(err, "status", "no word that tells whether it may log in");
+    if (deleted) *standing = ACCOUNT_STATUS_DELETED;
+    if ((disabled || !enabled) && *standing == ACCOUNT_STATUS_FREE) *standing = ACCOUNT_STATUS_DISABLED;
+    return 0;
+}

@@ -1,0 +1,84 @@
+// Saying something to whoever listens. See multicast.h.
+#include "net/multicast.h"
+
+#include <errno.h>
+#include <ifaddrs.h>
+#include <net/if.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#define PLACES 16
+
+static struct address group_at(uint16_t port) {
+    struct address group;
+    (void)address_parse(MULTICAST_GROUP, port, &group);
+    return group;
+}
+
+size_t multicast_places(struct address *all, size_t most) {
+    struct ifaddrs *interfaces = NULL;
+    size_t count = 0;
+    if (getifaddrs(&interfaces) != 0) return 0;
+    for (const struct ifaddrs *one = interfaces; one != NULL && count < most; one = one->ifa_next) {
+        if (one->ifa_addr == NULL || one->ifa_addr->sa_family != AF_INET || !(one->ifa_flags & IFF_UP) ||
+            !(one->ifa_flags & (IFF_MULTICAST | IFF_LOOPBACK)))
+            continue;
+        all[count] = (struct address){.len = sizeof all->storage.v4};
+        memcpy(&all[count++].storage.v4, one->ifa_addr, sizeof all->storage.v4);
+    }
+    freeifaddrs(interfaces);
+    return count;
+}
+
+// A wildcard would need a route for the group, which not every machine has.
+static struct in_addr first_interface(void) {
+    struct address all[PLACES];
+    size_t count = multicast_places(all, PLACES);
+    for (size_t i = 0; i < count; i++)
+        if (!address_is_loopback(&all[i])) return all[i].storage.v4.sin_addr;
+    return (struct in_addr){htonl(INADDR_LOOPBACK)};
+}
+
+static int listen_in(int fd, struct in_addr at, uint16_t port) {
+    const struct address group = group_at(port);
+    const struct ip_mreqn where = {.imr_multiaddr = group.storage.v4.sin_addr, .imr_address = at};
+    const int yes = 1, here = ntohl(at.s_addr) >> 24 == IN_LOOPBACKNET;
+    const int all = !here; // else what others on this machine listen to elsewhere would come here, too
+    return setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &yes, sizeof yes) |
+           bind(fd, &group.storage.any, group.len) |
+           setsockopt(fd, IPPROTO_IP, IP_MULTICAST_ALL, &all, sizeof all) |
+           setsockopt(fd, IPPROTO_IP, IP_ADD_MEMBERSHIP, &where, sizeof where) |
+           setsockopt(fd, IPPROTO_IP, IP_MULTICAST_IF, &where, sizeof where);
+}
+
+int multicast_open(const struct address *at, uint16_t port, struct err *err) {
+    if (at->storage.any.sa_family != AF_INET)
+        return err_set(err, ERR_INVALID, "members find each other by IPv4 only");
+    int fd = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+    struct in_addr where = address_is_wildcard(at) ? first_interface() : at->storage.v4.sin_addr;
+    if (fd >= 0 && listen_in(fd, where, port) == 0) return fd;
+    (void)err_system(err, errno, "cannot listen to what is said to all on this network");
+    if (fd >= 0) close(fd);
+    return -1;
+}
+
+void multicast_say(int fd, uint16_t port, struct str text) {
+    const struct address group = group_at(port);
+    (void)!sendto(fd, text.ptr, text.len, MSG_DONTWAIT, &group.storage.any, group.len);
+}
+
+bool multicast_hear(int fd, char text[MULTICAST_MAX], size_t *len) {
+    ssize_t got = recv(fd, text, MULTICAST_MAX, MSG_DONTWAIT);
+    *len = got > 0 ? (size_t)got : 0;
+    return got >= 0 || errno == EINTR;
+}
+
+bool multicast_from(const struct address *to, struct address *from) {
+    int fd = socket(to->storage.any.sa_family, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+    from->len = sizeof from->storage;
+    bool found = fd >= 0 && connect(fd, &to->storage.any, to->len) == 0 &&
+                 getsockname(fd, &from->storage.any, &from->len) == 0;
+    if (fd >= 0) close(fd);
+    return found;
+}

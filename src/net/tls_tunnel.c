@@ -1,0 +1,145 @@
+// A connection in the clear, sealed on its way. See tls_tunnel.h.
+#include "net/tls_tunnel.h"
+
+#include "net/send.h"
+#include "net/sock.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdlib.h>
+#include <sys/socket.h>
+#include <unistd.h>
+#include <utlist.h>
+
+struct side {
+    struct sock *sock;
+    struct buf unsent; // what it has not taken yet
+    bool ended;        // it says no more
+    bool told;         // that nothing more comes
+};
+
+struct tls_tunnel {
+    struct side near, far;
+    struct tls *tls;
+    struct tls_tunnel **all;
+    struct tls_tunnel *prev, *next;
+};
+
+static void pipe_close(struct tls_tunnel *pipe) {
+    DL_DELETE(*pipe->all, pipe);
+    sock_close(pipe->near.sock);
+    sock_close(pipe->far.sock);
+    buf_wipe(&pipe->near.unsent);
+    buf_wipe(&pipe->far.unsent);
+    tls_close(pipe->tls);
+    free(pipe);
+}
+
+// More than 0: bytes; 0: nothing now; -1: it is lost. The end of what it says is noted.
+static ssize_t take(struct side *side, char *piece) {
+    ssize_t got = recv(sock_fd(side->sock), piece, TLS_TUNNEL_PIECE, MSG_DONTWAIT);
+    if (got == 0) side->ended = true;
+    return got < 0 && (errno == EAGAIN || errno == EINTR) ? 0 : got;
+}
+
+// -1: it is broken.
+static int from_near(struct tls_tunnel *pipe) {
+    char piece[TLS_TUNNEL_PIECE];
+    ssize_t got = take(&pipe->near, piece);
+    if (got <= 0) return (int)got;
+    return tls_send(pipe->tls, (struct str){piece, (size_t)got}, &pipe->far.unsent, NULL);
+}
+
+static int from_far(struct tls_tunnel *pipe) {
+    char piece[TLS_TUNNEL_PIECE];
+    ssize_t got = take(&pipe->far, piece);
+    if (got <= 0) return (int)got;
+    int rc =
+        tls_receive(pipe->tls, (struct str){piece, (size_t)got}, &pipe->near.unsent, &pipe->far.unsent, NULL);
+    pipe->far.ended |= tls_ended(pipe->tls);
+    return rc;
+}
+
+static int flush(struct side *side) {
+    return send_held(sock_fd(side->sock), &side->unsent, (struct str){0}) == SENT_LOST ? -1 : 0;
+}
+
+// All that the other side has said is sent, and it says no more.
+static void tell_end(struct side *side, const struct side *other) {
+    if (!other->ended || side->told || side->unsent.len > 0) return;
+    side->told = true;
+    (void)shutdown(sock_fd(side->sock), SHUT_WR);
+}
+
+static void want(struct side *side, bool reads) {
+    sock_want(side->sock,
+              (reads && !side->ended ? SOCK_WANT_READ : 0) | (side->unsent.len > 0 ? SOCK_WANT_WRITE : 0));
+}
+
+// What each has said goes on; then it is decided what is waited for.
+static void settle(struct tls_tunnel *pipe) {
+    struct side *near = &pipe->near, *far = &pipe->far;
+    int rc = flush(near) | flush(far);
+    if (near->ended && !far->told && far->unsent.len == 0) {
+        rc |= tls_finish(pipe->tls, &far->unsent, NULL); // once; then it adds nothing
+        rc |= flush(far);
+    }
+    tell_end(far, near);
+    tell_end(near, far);
+    if (rc != 0 || (near->told && far->told)) {
+        pipe_close(pipe);
+        return;
+    }
+    want(near, far->unsent.len == 0 && tls_ready(pipe->tls));
+    want(far, near->unsent.len == 0);
+}
+
+static void on_near(void *context, unsigned events) {
+    struct tls_tunnel *pipe = context;
+    if ((events & SOCK_WANT_READ) != 0 && from_near(pipe) != 0)
+        pipe_close(pipe);
+    else
+        settle(pipe);
+}
+
+static void on_far(void *context, unsigned events) {
+    struct tls_tunnel *pipe = context;
+    if ((events & SOCK_WANT_READ) != 0 && from_far(pipe) != 0) {
+        (void)flush(&pipe->far); // the alert says why
+        pipe_close(pipe);
+    } else {
+        settle(pipe);
+    }
+}
+
+int tls_tunnel_open(struct tls_tunnel **all, struct loop *loop, struct tls_tunnel_end *far, struct err *err) {
+    int pair[2];
+    if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0, pair) != 0)
+        return err_system(err, errno, "cannot make a pair of sockets");
+    struct tls_tunnel *pipe = calloc(1, sizeof *pipe);
+    if (pipe == NULL) {
+        err_set(err, ERR_MEMORY, "memory is out");
+    } else {
+        pipe->near.sock = sock_open(loop, pair[1], 0, on_near, pipe, err);
+        if (pipe->near.sock != NULL) pipe->far.sock = sock_open(loop, far->fd, 0, on_far, pipe, err);
+        if (pipe->far.sock != NULL) {
+            pipe->tls = far->tls;
+            pipe->far.unsent = far->out;
+            pipe->all = all;
+            *far = (struct tls_tunnel_end){.fd = -1};
+            DL_APPEND(*all, pipe);
+            settle(pipe);
+            return pair[0];
+        }
+        if (pipe->near.sock != NULL) (void)sock_detach(pipe->near.sock);
+        free(pipe);
+    }
+    close(pair[0]);
+    close(pair[1]);
+    return -1;
+}
+
+void tls_tunnel_close_all(struct tls_tunnel **all) {
+    struct tls_tunnel *pipe, *next;
+    DL_FOREACH_SAFE(*all, pipe, next) pipe_close(pipe);
+}

@@ -1,0 +1,48 @@
+// What a client says, and takes back: to its shard, and the answer to the client. See client.h.
+#include "stream/clients/client.h"
+
+#define KEPT    "you have not said it here, or it was taken back, or it is too long ago"
+#define KEPT_MS 20 // it was sought in the whole reel: others come first
+
+static struct speaker speaker_of(struct client *client, struct str user) {
+    return (struct speaker){.uuid = client->account,
+                            .as_of = client->as_of,
+                            .user = user,
+                            .paid_us = &client->paid_us,
+                            .listen = client->listen};
+}
+
+static bool client_said(struct client *client, enum said said) {
+    struct shard *shard = client->shard;
+    if (said == SAID_BUSY) return false;
+    if (said == SAID_MEMORY) shard_doom(shard, client, CLOSE_MEMORY);
+    uint64_t rest_ms = said == SAID_INVALID ? KEPT_MS : shard_rest_ms(shard, client->paid_us);
+    if (rest_ms > 0 && !client->resting) { // not read until it is paid
+        client->resting = true;
+        shard_deadline(shard, client, &shard->resting, rest_ms);
+    }
+    return true;
+}
+
+bool client_publish(void *context, const struct message *message, struct str user) {
+    struct client *client = context;
+    struct speaker speaker = speaker_of(client, user);
+    if (client->listen != NULL && subscriber_is_ahead(client->listen))
+        return false; // it may answer what is not here yet
+    enum said said = shard_publish(client->shard, &speaker, message);
+    if (said != SAID_BUSY) client->said++;
+    if (said_why(said) != NULL && !client->in_rooms)
+        client->silenced = true;
+    else if (said_why(said) != NULL && said_write_refused(client_lane(client), said, client->said) != 0)
+        said = SAID_MEMORY;
+    return client_said(client, said);
+}
+
+bool client_take_back(void *context, const struct message *message, struct str user) {
+    struct client *client = context;
+    struct speaker speaker = speaker_of(client, user);
+    enum said said = shard_take_back(client->shard, &speaker, false, &message->name);
+    if (said == SAID_INVALID && message_write_delete(client_lane(client), &message->name, KEPT) != 0)
+        said = SAID_MEMORY;
+    return client_said(client, said);
+}

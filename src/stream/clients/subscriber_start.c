@@ -1,0 +1,197 @@
+// Where a listener begins. See subscriber.h.
+//
+//   its cursor ──► `theirs`, what is known here of that; the rest is strange ──► back to where it lacks something ──► gone: MISSED
+#include "stream/clients/subscriber_private.h"
+
+#include "base/clock.h"
+#include "tree/node.h"
+
+#include <stdlib.h>
+
+#define NO_LINK UINT32_MAX // as the source of frames: everything is for clients
+
+// The cursor that it came with, and behind its dot where it begins in rooms.
+static int with_half(struct subscriber *listen, struct str *cursor) {
+    struct buf *text = &listen->listeners->shared->cursor;
+    const char *dot = memchr(cursor->ptr, '.', cursor->len);
+    struct str half;
+    buf_truncate(text, 0);
+    if (subscriber_half(listen, &half) != 0 ||
+        buf_append(text, cursor->ptr, dot != NULL ? (size_t)(dot - cursor->ptr) : cursor->len) != 0 ||
+        buf_append_text(text, ".") != 0 || buf_append_str(text, half) != 0)
+        return -1;
+    *cursor = buf_str(text);
+    return 0;
+}
+
+static int begin_said(struct subscriber *listen, struct subscriber_thing *thing, struct buf *first) {
+    struct listeners *listeners = listen->listeners;
+    listeners->shared->whose = listen;
+    if (subscriber_list_go(listeners, listen->way.cursor, listen->way.loss) != 0) return -1;
+    thing->rooms = thing->kind == SUBSCRIBER_PLACE && listen->ask.rooms != NULL;
+    if (thing->kind != SUBSCRIBER_PLACE || thing->cursor.len == 0)
+        return subscriber_say(listen, first, thing) > 0 ? 0 : -1;
+    if (thing->rooms && with_half(listen, &thing->cursor) != 0) return -1;
+    return listen->ask.write(first, thing);
+}
+
+// Of what its cursor has, what is known here becomes `theirs`; the rest is strange. *known: how many runs.
+static int take_cursor(struct subscriber *listen, struct cursor *cursor, size_t *known) {
+    struct listeners *listeners = listen->listeners;
+    const struct watermarks_list *heard = &listeners->shared->heard;
+    *known = 0;
+    for (uint32_t origin = 0; origin < heard->count && cursor->count > 0; origin++) {
+        for (unsigned i = 0; i < WATERMARKS_RUNS && heard->of[origin].last[i] != 0; i++) {
+            uint64_t number = heard->of[origin].last[i];
+            const struct cursor_run *run =
+                cursor_find(cursor, subscriber_tag(listeners, origin, number >> 32));
+            struct watermarks *theirs = run != NULL ? watermarks_at(&listen->theirs, origin) : NULL;
+            if (run == NULL) continue;
+            if (theirs == NULL) return -1;
+            watermarks_raise(theirs, (number >> 32) << 32 | run->place);
+            cursor_drop(cursor, run);
+            ++*known;
+        }
+        int below = subscriber_take_floor(listen, cursor, origin);
+        if (below < 0) return -1;
+        *known += (size_t)below;
+    }
+    if (cursor->behind.len > 0 && listen->behind == NULL && listen->ask.rooms == NULL) {
+        listen->behind = strndup(cursor->behind.ptr, cursor->behind.len);
+        if (listen->behind == NULL) return -1;
+    }
+    for (size_t i = cursor->count; i-- > 0;)
+        if (cursor->runs[i].place == 0) cursor_drop(cursor, &cursor->runs[i]); // nothing was heard of it
+    listen->strange = *cursor;
+    *cursor = (struct cursor){0};
+    return 0;
+}
+
+// What is gone, as `lacks` has it left. unsure: there may be more, of which nobody knows.
+static int tell_gone(struct subscriber *listen, const struct lacks *lacks, bool unsure, struct buf *first) {
+    uint32_t at = 0, origin, before = UINT32_MAX;
+    uint64_t until;
+    struct subscriber_thing thing = {.kind = SUBSCRIBER_MISSED};
+    struct message_run *missed = calloc(lacks->ours->count + (size_t)1, sizeof *missed);
+    if (missed == NULL) return -1;
+    while (lacks_gone(lacks, &at, &origin, &until)) {
+        if (origin != before) missed[thing.missed_count++].id = known_name(listen->listeners->known, origin);
+        before = origin;
+        missed[thing.missed_count - 1].last +=
+            lacks->count[(at - 1) / WATERMARKS_RUNS][(at - 1) % WATERMARKS_RUNS];
+    }
+    thing.missed = missed;
+    bool any = unsure || thing.missed_count > 0;
+    if (unsure) thing.missed_count = 0;
+    int rc = any ? begin_said(listen, &thing, first) : 0;
+    free(missed);
+    return rc;
+}
+
+// Goes back to where it lacks something. It stands apart if it has anything beyond that.
+static int go_back_to(struct subscriber *listen, bool unsure, struct buf *first) {
+    struct listeners *listeners = listen->listeners;
+    struct subscriber_shared *shared = listeners->shared;
+    struct lacks lacks;
+    struct watermarks_list now = {0}; // the shared one goes back meanwhile
+    listen->way.lists = &listen->theirs;
+    int rc = watermarks_copy(&shared->heard, &now);
+    if (rc != 0 || lacks_begin(&lacks, &now, &listen->theirs) != 0) {
+        watermarks_fini(&now);
+        return -1;
+    }
+    link_output_back(&listen->way, listeners->reel, &shared->losses, shared->at, listeners->tail, &lacks);
+    rc = tell_gone(listen, &lacks, unsure, first);
+    lacks_end(&lacks);
+    watermarks_fini(&now);
+    if (rc != 0 || subscriber_list_go(listeners, listen->way.cursor, listen->way.loss) != 0) return -1;
+    subscriber_settle(listen, listen->way.cursor);
+    return 0;
+}
+
+static void wait_longer(const struct subscriber *listen) {
+    struct listeners *listeners = listen->listeners;
+    uint64_t until = listen->since_ms + KNOWN_MS;
+    if (listeners->due_ms == 0 || until < listeners->due_ms) listeners->due_ms = until;
+}
+
+// Whether what it has heard is known here by now. After a while it is taken for another tree's: it would lack everything.
+int subscriber_find_out(struct subscriber *listen) {
+    struct listeners *listeners = listen->listeners;
+    struct cursor cursor = listen->strange;
+    size_t runs;
+    listen->strange = (struct cursor){0};
+    if (subscriber_list_renew(listeners) != 0 || take_cursor(listen, &cursor, &runs) != 0) {
+        cursor_free(&cursor);
+        return -1;
+    }
+    if (runs == 0 && listeners->now_ms - listen->since_ms < KNOWN_MS) {
+        wait_longer(listen);
+        return 0;
+    }
+    listen->unknown = false;
+    if (runs > 0) return go_back_to(listen, false, &listen->rest);
+    return begin_said(listen, &(struct subscriber_thing){.kind = SUBSCRIBER_MISSED}, &listen->rest);
+}
+
+// It has heard of our run before this one, of which nobody knows how far it went. Once it was told, it has heard of this one, too.
+static bool is_unsure(struct listeners *listeners, const struct cursor *cursor) {
+    uint64_t before = listeners->known->unsure, now = listeners->shared->heard.of[NODE_OURS].last[0];
+    return before != 0 && cursor_find(cursor, subscriber_tag(listeners, NODE_OURS, before >> 32)) != NULL &&
+           cursor_find(cursor, subscriber_tag(listeners, NODE_OURS, now >> 32)) == NULL;
+}
+
+static int begin_at_cursor(struct subscriber *listen, struct cursor *cursor, struct buf *first) {
+    struct listeners *listeners = listen->listeners;
+    struct subscriber_thing place = {
+        .kind = SUBSCRIBER_PLACE, .cursor = listen->ask.since, .context = listen->ask.context};
+    size_t runs;
+    bool unsure = is_unsure(listeners, cursor);
+    if (take_cursor(listen, cursor, &runs) != 0) return -1;
+    if (listen->strange.count > 0 && runs == 0 && !unsure) {
+        listen->way.lists = &listen->theirs;
+        listen->unknown = true;
+        wait_longer(listen);
+        return begin_said(listen, &place, first);
+    }
+    if (begin_said(listen, &place, first) != 0) return -1;
+    return go_back_to(listen, unsure, first);
+}
+
+// By so many frames, and to the first one that was said since then: news of another part of the tree may be older than what
+// came before it.
+static void go_back_by(struct subscriber *listen, uint64_t frames, uint64_t since_ms) {
+    struct listeners *listeners = listen->listeners;
+    struct reel_back back = reel_back_from(listeners->reel, listen->way.cursor);
+    struct reel_frame frame;
+    for (uint64_t i = 0; (i < frames || since_ms < UINT64_MAX) &&
+                         reel_frame_before(listeners->reel, listeners->tail, &back, &frame);
+         i++)
+        if (i < frames || frame.at_ms >= since_ms) listen->way.cursor = back.pos;
+    listen->way.loss = losses_from(&listeners->shared->losses, listen->way.cursor);
+}
+
+int subscriber_start(struct subscriber *listen, struct buf *first) {
+    struct listeners *listeners = listen->listeners;
+    struct cursor cursor;
+    struct subscriber_thing place = {.kind = SUBSCRIBER_PLACE, .context = listen->ask.context};
+    if (listeners->shared == NULL) listeners->shared = calloc(1, sizeof *listeners->shared);
+    if (listeners->shared == NULL || subscriber_list_renew(listeners) != 0) return -1;
+    listen->since_ms = listeners->now_ms;
+    listen->way = (struct link_output){
+        .cursor = listeners->shared->at, .loss = listeners->shared->loss, .link = NO_LINK, .resumes = true};
+    if (cursor_read(listen->ask.since, &cursor) == 0) {
+        int rc = begin_at_cursor(listen, &cursor, first);
+        cursor_free(&cursor);
+        return rc;
+    }
+    uint64_t ago_ms, now_ms = (uint64_t)clock_wall_ms();
+    bool ago = text_parse_duration(listen->ask.since, &ago_ms);
+    if (ago)
+        go_back_by(listen, 0, ago_ms < now_ms ? now_ms - ago_ms : 0);
+    else if (listen->ask.since.len == 0 && listen->ask.last > 0)
+        go_back_by(listen, listen->ask.last, UINT64_MAX);
+    if (begin_said(listen, &place, first) != 0) return -1;
+    if (ago || listen->ask.since.len == 0) return 0;
+    return begin_said(listen, &(struct subscriber_thing){.kind = SUBSCRIBER_MISSED}, first);
+}

@@ -1,0 +1,34 @@
+// The other members of this server's cluster. See cluster_nodes.h.
+#include "stream/links/cluster_nodes.h"
+
+#include "cluster/member.h"
+
+#include <stdio.h>
+#include <string.h>
+
+static bool begins(const char *text, const char *with) {
+    return strncmp(text, with, strlen(with)) == 0;
+}
+
+static bool is_loopback(const char *address) {
+    return begins(address, "127.") || begins(address, "[::1]:");
+}
+
+// Where others reach it: one that listens at all its addresses, at that of its members' port.
+static void add(const struct roster_member *member, char others[CLUSTER_NODES_SIZE]) {
+    const char *port = strrchr(member->stream, ':'), *end = strrchr(member->address, ':');
+    size_t at = strlen(others);
+    if (!port || !end || (is_loopback(member->stream) && !is_loopback(member->address))) return;
+    bool anywhere = begins(member->stream, "0.0.0.0:") || begins(member->stream, "[::]:");
+    int host = (int)(anywhere ? end - member->address : port - member->stream);
+    int len = snprintf(others + at, CLUSTER_NODES_SIZE - at, "%s%.*s%s", at > 0 ? " " : "", host,
+                       anywhere ? member->address : member->stream, port);
+    if (len < 0 || (size_t)len >= CLUSTER_NODES_SIZE - at) others[at] = '\0'; // there is no room
+}
+
+void cluster_nodes_of(const struct member_view *view, char others[CLUSTER_NODES_SIZE]) {
+    others[0] = '\0';
+    for (size_t i = 0; i < view->roster.count; i++)
+        if (view->there[i] && strcmp(view->roster.members[i].id, view->self) != 0)
+            add(&view->roster.members[i], others);
+}

@@ -1,0 +1,103 @@
+// Who this server is among servers. See server_id.h.
+#include "stream/links/server_id.h"
+
+#include "base/atomic_file.h"
+#include "base/log.h"
+
+#include <fcntl.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#define PATH_MOST  4096
+#define PLACE_SIZE 64
+
+// False: it cannot be told from that of a copy.
+static bool place_of(const char *directory, char place[PLACE_SIZE]) {
+    char path[PATH_MOST];
+    struct statx status;
+    if (snprintf(path, sizeof path, "%s/lock", directory) >= (int)sizeof path) return false;
+    if (statx(AT_FDCWD, path, 0, STATX_INO | STATX_BTIME, &status) != 0) return false;
+    if ((status.stx_mask & STATX_BTIME) == 0) return false;
+    snprintf(place, PLACE_SIZE, "%" PRIu64 ".%" PRId64 ".%" PRIu32, (uint64_t)status.stx_ino,
+             (int64_t)status.stx_btime.tv_sec, (uint32_t)status.stx_btime.tv_nsec);
+    return true;
+}
+
+#define LINKED    "linked\n"
+#define ENDED     "ended "
+#define LINE_SIZE 192
+
+// The line is ID PLACE NUMBER; LINKED may follow, and ENDED with a number.
+static bool ident_parse(struct str text, const char *place, int64_t wall_ms, struct server_id *ident) {
+    char line[LINE_SIZE], was[PLACE_SIZE];
+    uint64_t last;
+    if (!str_copy(text, line, sizeof line)) return false;
+    if (sscanf(line, "%26s %63s %" SCNu64, ident->id, was, &last) != 3) return false;
+    if (strlen(ident->id) != SECRET_TOKEN_SIZE - 1 || strcmp(was, place) != 0) return false;
+    if (last > INT64_MAX - 2 * SERVER_ID_STEP) return false;
+    // The clock may have been set back, and a start may follow the other at once. Where the last run did not begin at
+    // place 1, an older Herald numbered it, which may have gone on into the next one.
+    uint64_t run = (wall_ms > 0 ? (uint64_t)wall_ms * 1000 : 0) / SERVER_ID_STEP;
+    uint64_t next = last / SERVER_ID_STEP + (last % SERVER_ID_STEP > 1 ? 2 : 1);
+    ident->before = last;
+    ident->linked = strstr(line, "\n" LINKED) != NULL;
+    const char *ended = strstr(line, "\n" ENDED);
+    if (ended == NULL || sscanf(ended, "\n" ENDED "%" SCNu64 "\n", &ident->ended) != 1) ident->ended = 0;
+    ident->first = (run > next ? run : next) * SERVER_ID_STEP + 1;
+    return true;
+}
+
+static void ident_new(struct server_id *ident) {
+    secret_token(ident->id);
+    ident->first = 1;
+    ident->linked = false;
+    ident->before = ident->ended = 0;
+}
+
+void server_id_take(const char *directory, int64_t wall_ms, struct server_id *ident) {
+    char path[PATH_MOST], place[PLACE_SIZE], line[SECRET_TOKEN_SIZE + PLACE_SIZE + 32];
+    struct buf bytes = {0};
+    struct err err = {0};
+    ident_new(ident);
+    if (!place_of(directory, place)) {
+        log_info(L_MSG("this server has a new id at each start"),
+                 L_STR("why", "its file system does not tell when a file was made"));
+        return;
+    }
+    snprintf(path, sizeof path, "%s/" SERVER_ID_FILE, directory);
+    int rc = atomic_file_read(path, false, &bytes, &err);
+    if (rc == 0 && !ident_parse(buf_str(&bytes), place, wall_ms, ident)) {
+        log_info(L_MSG("this server has a new id"),
+                 L_STR("why", SERVER_ID_FILE " was written for another directory"));
+        ident_new(ident);
+    }
+    int len = snprintf(line, sizeof line, "%s %s %" PRIu64 "\n", ident->id, place, ident->first);
+    if ((rc != 0 && err.code != ERR_ABSENT) ||
+        atomic_file_write(path, 0600, (struct str){line, (size_t)len}, &err) != 0) {
+        log_warn(L_MSG("this server has a new id"), L_STR("why", err.text));
+        ident_new(ident);
+    }
+    buf_free(&bytes);
+}
+
+static void ident_add(const char *directory, struct str line) {
+    char path[PATH_MOST];
+    snprintf(path, sizeof path, "%s/" SERVER_ID_FILE, directory);
+    int fd = open(path, O_WRONLY | O_APPEND | O_CLOEXEC);
+    if (fd < 0) return; // it has a new id at each start
+    if (write(fd, line.ptr, line.len) < 0) log_debug(L_MSG("not kept"), L_STR("path", path));
+    close(fd);
+}
+
+void server_id_linked(const char *directory) {
+    ident_add(directory, STR(LINKED));
+}
+
+void server_id_ended(const char *directory, uint64_t last) {
+    char line[32];
+    int len = snprintf(line, sizeof line, ENDED "%" PRIu64 "\n", last);
+    ident_add(directory, (struct str){line, (size_t)len});
+}

@@ -1,0 +1,135 @@
+// One person, beside the list: who they are, what they may, where they are signed in.
+import { signedIn } from "./account.js";
+import { box, button, closer, form, inRow, make, name, toast, when } from "./dom.js";
+import { date } from "./list.js";
+import { Entry, panel } from "./panel.js";
+import { called, shield } from "./avatar.js";
+
+// A password of 57 bits such as "4829-7352-9463-2857-3924". It has no letters, so it cannot spell a word.
+// src/cli/import/passwords.c builds the same form and explains it.
+export function newPassword() {
+  let digit = 0;
+  const digits = Array.from(crypto.getRandomValues(new Uint32Array(20)), (random, at) => 2 + (digit = (at % 4 ? digit + 1 + random % 7 : random) % 8));
+  return digits.join("").replace(/....(?=.)/g, "$&-");
+}
+
+// A secret that nobody will see again.
+/** @param {string} title @param {Content} words @param {string} secret */
+export function once(title, words, secret) {
+  const copy = navigator.clipboard ? [button("Copy", () => navigator.clipboard.writeText(secret))] : []; // none without TLS
+  const done = closer("Done");
+  done.className = "main";
+  box(title, make("p", {}, ...words), make("p", {}, make("code", { className: "secret", translate: false }, secret)),
+    make("p", "soft", "Write it down: it is not shown again."), inRow(done, ...copy));
+}
+
+// Refused, without a word, unless they say yes.
+/** @param {Record<string, any>} who @returns {Promise<void>} */
+const mayBeAdmin = ({ login, name: real }) => new Promise((yes, no) => {
+  const [sure, cancel] = [closer("Make admin"), closer("Cancel")];
+  sure.className = "main";
+  sure.addEventListener("click", () => yes());
+  box(`Make ${login} an admin?`, make("p", {}, name(real || login), " will be able to change and delete every account, yours too."),
+    inRow(sure, cancel)).onclose = () => no(new Error());
+  cancel.focus();
+});
+
+// A tick that holds at once. `is`: what somebody is who has it.
+/** @param {Entry} entry @param {Node | string} label @param {string} hint @param {string} is @param {boolean} checked @param {(wanted: boolean) => Promise<unknown>} set */
+function tick(entry, label, hint, is, checked, set) {
+  const wrong = make("small", { className: "wrong", role: "alert" });
+  let last = Promise.resolve();
+  const input = make("input", { type: "checkbox", checked, onchange: () => {
+    const wanted = input.checked;
+    last = last.then(async () => {
+      wrong.textContent = "";
+      await set(wanted).then(() => toast(make("span", {}, "Saved: ", name(entry.now.login), wanted ? " is now " : " is no longer ", name(is), ".")), (why) => {
+        input.checked = !wanted;
+        wrong.textContent = why.message;
+      });
+    });
+  } });
+  return { input, whole: make("label", "tick", input, make("span", {}, label, make("small", "soft", hint), wrong)) };
+}
+
+const FIELDS = { login: "login", name: "real name", email: "e-mail" };
+
+/**
+ * @param {Page} page @param {string} uuid @param {Group[]} groups All that there are.
+ * @param {{close: () => void, changed: () => void}} on
+ */
+export async function person({ herald }, uuid, groups, on) {
+  const path = `/v1/identities/${uuid}`;
+  const self = uuid === herald.me?.uuid;
+  const entry = new Entry(herald, path);
+  const [{ groups: theirs }, [places, end]] = await Promise.all([herald.request("GET", `${path}/groups?limit=1000`), signedIn(herald, uuid), entry.read()]);
+  const whole = panel(on.close);
+  const draw = () => whole.querySelector("h2")?.replaceChildren(shield(entry.now.login), called(entry.now.login));
+  const changed = () => {
+    disabled.input.checked = !!entry.now.disabled;
+    draw();
+    on.changed();
+  };
+
+  const reset = () => {
+    const { login } = entry.now;
+    const link = button("Make a link instead", async () => {
+      const { address, until } = await herald.request("POST", `${path}/links`);
+      dialog.close();
+      once("Link", ["At this address ", name(login), ` chooses a password, once, until ${date(until)}:`], address);
+    }, { hidden: self });
+    const dialog = box("New password", make("p", "soft", "Setting it will sign ", name(login), self ? " out everywhere else." : " out everywhere. With a link they choose one themselves, and you never see it."),
+      form([{ name: "password", label: "New password", hint: "Made up just now. Type another one if you like.", value: newPassword() }],
+        "Set it", async ({ password }) => {
+          await entry.change({ password });
+          if (self) await herald.signIn(login, password);
+          dialog.close();
+          once("Password", [name(login), " signs in with"], password);
+        }, link, closer("Cancel")));
+  };
+  const fields = when(form([{ name: "login", label: "Login" }, { name: "name", label: "Real name", required: false, autocapitalize: "words" },
+    { name: "email", label: "E-mail", required: false, inputMode: "email" }].map((field) => ({ ...field, value: entry.now[field.name] || "" })),
+  "Save", async (values) => {
+    const { login } = entry.now;
+    await entry.save(values, FIELDS);
+    if (self && values.login !== login) location.reload(); // all of the page has the old one
+    changed();
+    toast("Saved.");
+  }, make("button", { onclick: reset }, "New password…")), (field) => whole.classList.toggle("unsaved", Object.keys(FIELDS).some((key) => !entry.has(key, field(key)))));
+
+  const change = (/** @type {Record<string, any>} */ patch) => entry.change(patch).then(changed);
+  const admin = tick(entry, "Admin", "May do all that you may here", "an admin", !!entry.now.admin, async (wanted) => {
+    if (wanted) await mayBeAdmin(entry.now);
+    await change({ admin: wanted });
+  });
+  const disabled = tick(entry, "Disabled", "Cannot sign in; keeps everything", "disabled", !!entry.now.disabled, (wanted) => change({ disabled: wanted }));
+  admin.input.disabled = disabled.input.disabled = self; // or nobody is left to take it back
+
+  const remove = () => {
+    const { login, name: real } = entry.now;
+    const mild = button("Disable instead", async () => {
+      await change({ disabled: true });
+      /** @type {HTMLDialogElement} */ (mild.closest("dialog")).close();
+    }, { hidden: entry.now.disabled });
+    entry.remove(login, [make("p", {}, name(real || login), " will be signed out at once, and anybody may take the login. This cannot be taken back."),
+      make("p", "soft", "Who is disabled cannot sign in, and keeps everything until you let them in again.")], () => {
+      on.changed();
+      on.close();
+    }, mild);
+  };
+
+  const their = new Set(theirs.map((/** @type {Group} */ group) => group.uuid));
+  const ticks = [...theirs, ...groups.filter((group) => !their.has(group.uuid))].map((group) => tick(entry, name(group.name), "", `in ${group.name}`, their.has(group.uuid), async (wanted) => {
+    await herald.request(wanted ? "PUT" : "DELETE", `/v1/groups/${group.uuid}/members/${uuid}`, wanted ? {} : undefined);
+    on.changed();
+  }).whole);
+
+  draw();
+  whole.append(fields, make("fieldset", {}, make("legend", {}, "Rights"), admin.whole, disabled.whole),
+    make("fieldset", {}, make("legend", {}, "Groups"), make("div", "ticks", ...ticks), ticks.length ? "" : make("a", { href: "#groups" }, "There are none yet: make one")),
+    make("div", {}, make("h3", {}, "Signed in"), places, end),
+    inRow(make("p", "soft small grow", `Made ${date(entry.now.created_at)}${entry.now.created_from && ` from ${entry.now.created_from}`}`),
+      make("button", { className: "alarm", onclick: remove, hidden: self }, "Delete…")),
+    make("code", { className: "soft small", translate: false }, uuid));
+  return whole;
+}

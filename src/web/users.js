@@ -1,0 +1,164 @@
+// People, for admins: found by the first letters of login or real name, or by their group.
+import { button, form, box, closer, make, name, toast } from "./dom.js";
+import { address, byLogin, byName, columns, list, search, sheet } from "./list.js";
+import { newPassword, once, person } from "./user.js";
+import { called, shield } from "./avatar.js";
+
+// As the server compares them: words without case and accents.
+/** @param {string} text */
+const words = (text) => text.normalize("NFKD").replace(/\p{M}/gu, "").toLowerCase().split(/[^\p{L}\p{N}]+/u).filter(Boolean);
+
+/** @param {string} text @param {Person} one */
+function begins(text, one) {
+  const of = words(`${one.login} ${one.name}`);
+  return words(text).every((word) => of.some((whole) => whole.startsWith(word)));
+}
+
+// All but those that nobody would find in a choice: by name.
+/** @param {Herald} herald @returns {Promise<Group[]>} */
+export async function allGroups(herald) {
+  const { groups } = await herald.request("GET", "/v1/groups?limit=1000");
+  return groups.sort((/** @type {Group} */ a, /** @type {Group} */ b) => byName(a.name, b.name));
+}
+
+/** @param {{admin?: true, disabled?: true, muted?: true}} one */
+export const marks = (one) => [one.admin && "admin", one.disabled && "disabled", one.muted && "muted"].filter(Boolean)
+  .map((text) => make("span", "mark", /** @type {string} */ (text)));
+
+/**
+ * A new person. `at`: what was looked for.
+ * @param {Page} page @param {{begins: string, group: string}} at @param {Group | undefined} group @param {(uuid: string) => void} made
+ */
+function create({ herald }, at, group, made) {
+  const real = /\s/.test(at.begins.trim());
+  let key = newPassword(); // if an answer was lost, the same again is done once
+  const fields = form([{ name: "login", label: "Login", value: real ? "" : at.begins.trim() },
+    { name: "name", label: "Real name", value: real ? at.begins.trim() : "", required: false, autocapitalize: "words" },
+    { name: "password", label: "Password", hint: "Made up for them. Type another one if you like.", value: newPassword() },
+    ...(group ? [{ name: "member", label: `In ${group.name}`, type: "checkbox", checked: true }] : []),
+    { name: "admin", label: "Admin: may do all that you may here", type: "checkbox" }],
+  "Make this person", async ({ member, ...values }) => {
+    const { uuid } = await herald.request("POST", "/v1/identities", values, { "Idempotency-Key": key });
+    if (group && member) await herald.request("PUT", `/v1/groups/${group.uuid}/members/${uuid}`, {});
+    dialog.close();
+    made(uuid);
+    once("Password", [name(values.login), " signs in with"], values.password);
+  }, closer("Cancel"));
+  fields.onchange = () => (key = newPassword());
+  const dialog = box("New person", fields);
+}
+
+// "7b; choir", as src/lists/row.c writes it: a name that an import would cut or change is spelled as LDAP does.
+/** @param {string[]} names */
+function cell(names) {
+  const text = names.map((one) => (/;|^\/|^cn=|^[\da-f-]{36}$/i.test(one) ? `cn=${one.replace(/[;,|\\]/g, (sign) => `\\${sign.charCodeAt(0).toString(16)}`)}` : one)).join("; ");
+  return /^[^;]*[,|][^;]*$/.test(text) ? `${text};` : text;
+}
+
+// Everybody, whatever is looked for; a file only when it is whole.
+/** @param {Herald} herald */
+async function exportAll(herald) {
+  const rows = [["login", "name", "email", "groups", "disabled"]];
+  const verified = ["email_verified"];
+  let next = "";
+  do {
+    const part = await herald.request("GET", `/v1/identities?groups=true&limit=1000${next && `&after=${encodeURIComponent(next)}`}`);
+    for (const one of part.identities) rows.push([one.login, one.name || "", one.email || "", cell(one.groups || []), one.disabled ? "yes" : "no"]);
+    for (const one of part.identities) verified.push(one.email_verified ? "yes" : "");
+    next = part.next;
+  } while (next);
+  if (verified.includes("yes")) rows.forEach((row, at) => row.push(verified[at]));
+  sheet("people.csv", rows).click();
+  toast("Saved people.csv. It leaves out passwords, admin permissions, mutes, speakers and empty groups.");
+}
+
+/** @type {Tab} */
+export const open = (root, page) => {
+  const { herald } = page;
+  const at = { begins: "", group: "", open: "" };
+  /** @type {Group[]} */
+  let groups = [];
+  const here = (/** @type {Partial<typeof at>} */ change = {}) => address("people", { ...at, ...change });
+  const ours = () => groups.find(({ uuid }) => uuid === at.group);
+
+  // A group is read whole, for it has no search; it is a class, not a town.
+  /** @type {Person | null} */
+  let first = null;
+  const ask = async (/** @type {string} */ after) => {
+    if (at.group) {
+      const { members, next } = await herald.request("GET", `/v1/groups/${at.group}/members?limit=1000${after}`);
+      return { rows: members.filter((/** @type {Person} */ one) => begins(at.begins, one)).sort(byLogin), next };
+    }
+    const looked = at.begins.trim() && `&begins=${encodeURIComponent(at.begins)}`;
+    const { identities, next } = await herald.request("GET", `/v1/identities?groups=true&limit=100${looked}${after}`);
+    // A hundred others may have been there before the one who is called so.
+    if (!after) first = looked && next && await herald.request("GET", `/v1/identities?groups=true&login=${encodeURIComponent(at.begins.trim())}`).catch(() => null);
+    const rows = identities.filter((/** @type {Person} */ { uuid }) => uuid !== first?.uuid);
+    return { rows: first && !after ? [first, ...rows] : rows, next };
+  };
+  const row = (/** @type {Person} */ one) => {
+    const link = make("a", { href: here({ open: one.uuid }), "aria-current": one.uuid === at.open ? "true" : undefined },
+      shield(one.login), make("span", {}, called(one.login), ...marks(one), make("span", "narrow soft small", name(one.name))));
+    link.dataset.uuid = one.uuid;
+    return make("tr", {}, make("td", "who", link), make("td", "wide", name(one.name)),
+      make("td", "wide soft", name((one.groups || []).sort(byName).join(", "))));
+  };
+  const end = (/** @type {number} */ count) => {
+    const text = at.begins.trim();
+    const where = ours() ? [" in ", name(ours()?.name || "")] : [];
+    const whose = text ? [" matching “", name(text), "”"] : [];
+    if (count) return [make("span", {}, count === 1 ? "The only one" : `All ${count}`, ...where, ...whose)];
+    // Who looks for a class finds it, and makes no person of its name.
+    const meant = at.group || !text ? [] : groups.filter((one) => words(text).some((word) => words(one.name).some((of) => of.startsWith(word)))).slice(0, 3);
+    return [make("span", "grow", "Nobody", ...where, ...whose),
+      ...meant.map((one) => button(`Show group ${one.name}`, async () => (location.hash = address("people", { group: one.uuid })), { className: "main" })),
+      button(text && !meant.length ? `Make ${text}` : "New person", async () => create(page, at, ours(), made), { className: meant.length ? "" : "main" })];
+  };
+  const body = make("tbody");
+  const people = list(body, ask, row, end);
+  const find = search("Search people", "Login, name or e-mail…", body, async (text) => {
+    const { open } = at;
+    at.begins = text;
+    history.replaceState(null, "", here());
+    await people.load();
+    // Who is open beside a list of others is taken for one of them. What was typed there keeps it open.
+    if (!open || open !== at.open || root.hidden || root.querySelector(`.unsaved, [data-uuid="${CSS.escape(open)}"]`)) return;
+    at.open = "";
+    history.replaceState(null, "", here());
+    look(null, /** @type {HTMLElement} */ (document.activeElement));
+  });
+  const choice = make("select", { "aria-label": "Group", onchange: () => (location.hash = here({ group: choice.value, open: "" })) });
+  const made = (/** @type {string} */ uuid) => {
+    people.load();
+    location.hash = here({ open: uuid });
+  };
+  const close = () => (location.hash = here({ open: "" }));
+  const table = make("table", {}, make("thead", {}, make("tr", {}, make("th", {}, "Login"), make("th", "wide", "Real name"),
+    make("th", "wide", "Groups"))), body);
+  const look = columns(root, "People", "Who has an account here",
+    [make("a", { href: "#import" }, "Import a list"), button("Export", () => exportAll(herald)), button("New person", async () => create(page, { begins: "", group: at.group }, ours(), made), { className: "main" })],
+    [find.whole, choice, make("span", "soft small wide", make("kbd", {}, "/"), " to search")], [table, people.foot], close);
+
+  let seen = false;
+  return {
+    shown: async (query) => {
+      const next = { begins: query.get("begins") || "", group: query.get("group") || "", open: query.get("open") || "" };
+      const moved = next.open !== at.open;
+      const same = next.begins === at.begins && next.group === at.group;
+      const left = at.open;
+      Object.assign(at, next);
+      table.classList.toggle("one-group", at.group !== "");
+      if (!seen || !moved || !same) { // it came into view, or something else is looked for
+        groups = await allGroups(herald).catch(() => groups);
+        choice.replaceChildren(...[{ uuid: "", name: "All groups" }, ...groups].map((one) =>
+          make("option", { value: one.uuid, selected: one.uuid === at.group }, one.name)));
+        find.input.value = at.begins;
+        people.load();
+      }
+      seen = true;
+      const links = Array.from(body.querySelectorAll("a"));
+      for (const link of links) link.ariaCurrent = link.dataset.uuid === at.open ? "true" : null;
+      await look(at.open ? person(page, at.open, groups, { close, changed: people.load }) : null, links.find(({ dataset }) => dataset.uuid === left) || find.input);
+    },
+  };
+};
