@@ -9,7 +9,7 @@
 struct held {
     struct secret_digest secret;
     bool over; // the roll may have it still
-    struct session session;
+    struct stored_session session;
     uint64_t credential; // the version that let them in
     struct held *prev, *next;
 };
@@ -54,12 +54,12 @@ static bool look(struct signed_in *all, const struct secret_digest *secret, stru
     return held != NULL;
 }
 
-static bool is_past(const struct session *session, int64_t now_ms) {
+static bool is_past(const struct stored_session *session, int64_t now_ms) {
     return now_ms >= session->made_ms + (int64_t)session->lasts_ms;
 }
 
 int signed_in_find(struct signed_in *all, struct store *store, const struct secret_digest *secret,
-                   int64_t now_ms, struct session *session, struct account *account, struct err *err) {
+                   int64_t now_ms, struct stored_session *session, struct account *account, struct err *err) {
     struct held held;
     bool here = look(all, secret, &held);
     if (here && held.over) return 0;
@@ -101,11 +101,11 @@ static int hold(struct signed_in *all, const struct held *what) {
 
 int signed_in_hold(struct signed_in *all, const struct change *change) {
     struct held held = {.secret = change->token, .credential = change->credential};
-    held.session = (struct session){.id = change->uuid,
-                                    .kind = change->session,
-                                    .account = change->member,
-                                    .made_ms = change->at_ms,
-                                    .lasts_ms = change->lasts_ms};
+    held.session = (struct stored_session){.id = change->uuid,
+                                           .kind = change->session,
+                                           .account = change->member,
+                                           .made_ms = change->at_ms,
+                                           .lasts_ms = change->lasts_ms};
     memcpy(held.session.client, change->label, sizeof held.session.client);
     memcpy(held.session.address, change->created_from, sizeof held.session.address);
     return hold(all, &held);
@@ -119,12 +119,12 @@ int signed_in_leave(struct signed_in *all, const struct secret_digest *secret, c
 
 struct listing {
     int64_t now_ms;
-    bool (*each)(const struct session *session, void *context);
+    bool (*each)(const struct stored_session *session, void *context);
     void *context;
     bool over;
 };
 
-static bool give(const struct session *session, void *context) {
+static bool give(const struct stored_session *session, void *context) {
     struct listing *listing = context;
     if (session->kind == SESSION_BROWSER && !is_past(session, listing->now_ms))
         listing->over = !listing->each(session, listing->context);
@@ -136,7 +136,7 @@ static bool is_of(const struct held *held, const struct uuid *account) {
 }
 
 int signed_in_each(struct signed_in *all, struct store *store, const struct uuid *account, int64_t now_ms,
-                   bool (*each)(const struct session *session, void *context), void *context,
+                   bool (*each)(const struct stored_session *session, void *context), void *context,
                    struct err *err) {
     struct listing listing = {.now_ms = now_ms, .each = each, .context = context};
     const struct held *held;

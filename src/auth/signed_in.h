@@ -16,14 +16,14 @@ void signed_in_close(struct signed_in *all);
 
 // Whose it is, looked up with `store`: of a browser, or a link. 1 found, 0 not there (any more), -1.
 int signed_in_find(struct signed_in *all, struct store *store, const struct secret_digest *secret,
-                   int64_t now_ms, struct session *session, struct account *account, struct err *err);
+                   int64_t now_ms, struct stored_session *session, struct account *account, struct err *err);
 // What the roll could not be told: that somebody has signed in (a SESSION_ADD), or out. -1: memory is out.
 int signed_in_hold(struct signed_in *all, const struct change *change);
 int signed_in_leave(struct signed_in *all, const struct secret_digest *secret, const struct uuid *account);
 
 // Browsers by which an account is signed in: of the roll, then those that are held here. -1: the store failed.
 int signed_in_each(struct signed_in *all, struct store *store, const struct uuid *account, int64_t now_ms,
-                   bool (*each)(const struct session *session, void *context), void *context,
+                   bool (*each)(const struct stored_session *session, void *context), void *context,
                    struct err *err);
 // Ends those that are held here: the one of that id, or (NULL) all but `spared`. False: there was none.
 bool signed_in_end(struct signed_in *all, const struct uuid *account, const struct uuid *id,

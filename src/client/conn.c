@@ -16,11 +16,11 @@
 
 #define IDLE_S 30 // then a machine that says nothing is asked whether it is there
 
-void conn_init(struct conn *conn, int epoll, unsigned slot) {
-    *conn = (struct conn){.fd = -1, .epoll = epoll, .tag = slot};
+void conn_init(struct client_conn *conn, int epoll, unsigned slot) {
+    *conn = (struct client_conn){.fd = -1, .epoll = epoll, .tag = slot};
 }
 
-static void close_socket(struct conn *conn) {
+static void close_socket(struct client_conn *conn) {
     cloak_close(conn->cloak);
     conn->cloak = NULL;
     // Closing alone does not take it out of the set while a child of the program has a copy of it.
@@ -30,42 +30,42 @@ static void close_socket(struct conn *conn) {
     conn->wanted = 0;
 }
 
-void conn_close(struct conn *conn) {
+void conn_close(struct client_conn *conn) {
     close_socket(conn);
     framer_fini(&conn->framer);
     buf_wipe(&conn->out);
     uint32_t serial = conn->serial + 1;
     uint64_t tag = (conn->tag & CONN_SLOT) | (uint64_t)serial << CONN_SLOT_BITS;
-    *conn = (struct conn){.fd = -1, .epoll = conn->epoll, .tag = tag, .serial = serial};
+    *conn = (struct client_conn){.fd = -1, .epoll = conn->epoll, .tag = tag, .serial = serial};
 }
 
-void conn_begin(struct conn *conn, size_t max_message, uint64_t give_up) {
+void conn_begin(struct client_conn *conn, size_t max_message, uint64_t give_up) {
     assert(conn->state == CONN_NONE);
     conn->state = CONN_FINDING;
     conn->give_up = conn->deadline = give_up;
     framer_init(&conn->framer, max_message);
 }
 
-void conn_cloak(struct conn *conn, struct trust *trust, const struct where *server) {
+void conn_cloak(struct client_conn *conn, struct trust *trust, const struct where *server) {
     conn->trust = trust;
     conn->server = *server;
 }
 
-bool conn_is_opening(const struct conn *conn) {
+bool conn_is_opening(const struct client_conn *conn) {
     return conn->state == CONN_DIALLING || conn->state == CONN_GREETING;
 }
 
-bool conn_holds(const struct conn *conn) {
+bool conn_holds(const struct client_conn *conn) {
     return conn->cloak && cloak_holds(conn->cloak);
 }
 
-void conn_fail(struct conn *conn, const char *why) {
+void conn_fail(struct client_conn *conn, const char *why) {
     close_socket(conn);
     (void)str_copy(str_of(why), conn->why, sizeof conn->why);
     conn->state = CONN_FAILED;
 }
 
-void conn_want(struct conn *conn, bool input, bool output) {
+void conn_want(struct client_conn *conn, bool input, bool output) {
     uint32_t wanted = (input ? (uint32_t)EPOLLIN : 0u) | (output ? (uint32_t)EPOLLOUT : 0u);
     if (conn->fd < 0 || wanted == conn->wanted) return;
     // One that wants nothing leaves the set: an error would wake the program again and again.
@@ -80,7 +80,7 @@ void conn_want(struct conn *conn, bool input, bool output) {
 // --- dialling ------------------------------------------------------------------------------------------
 
 // Sends and takes what there is of the greeting.
-static void greet(struct conn *conn) {
+static void greet(struct client_conn *conn) {
     char bytes[4096];
     struct err err;
     ssize_t got = recv(conn->fd, bytes, sizeof bytes, MSG_DONTWAIT);
@@ -105,7 +105,7 @@ static void greet(struct conn *conn) {
     conn_want(conn, true, !sent);
 }
 
-static void begin_greeting(struct conn *conn) {
+static void begin_greeting(struct client_conn *conn) {
     struct err err;
     conn->state = CONN_GREETING;
     conn->cloak = cloak_open(conn->trust, &conn->server, &err);
@@ -115,7 +115,7 @@ static void begin_greeting(struct conn *conn) {
         conn_fail(conn, err.text);
 }
 
-static void opened(struct conn *conn) {
+static void opened(struct client_conn *conn) {
     conn->state = CONN_OPEN;
     liveness_tune(conn->fd, IDLE_S);
     if (conn->trust)
@@ -125,7 +125,7 @@ static void opened(struct conn *conn) {
 }
 
 // 0, or the errno of why this address cannot be dialled.
-static int dial_spot(struct conn *conn, const struct spot *spot) {
+static int dial_spot(struct client_conn *conn, const struct spot *spot) {
     conn->fd = socket(spot->addr.any.sa_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
     if (conn->fd < 0) return errno;
     conn->state = CONN_DIALLING;
@@ -138,7 +138,7 @@ static int dial_spot(struct conn *conn, const struct spot *spot) {
     return 0;
 }
 
-static void dial_next(struct conn *conn, int error, uint64_t now) {
+static void dial_next(struct client_conn *conn, int error, uint64_t now) {
     while (conn->spot_next < conn->spot_count) {
         close_socket(conn);
         uint64_t left = conn->give_up > now ? conn->give_up - now : 0;
@@ -150,7 +150,8 @@ static void dial_next(struct conn *conn, int error, uint64_t now) {
     conn_fail(conn, strerror(error));
 }
 
-void conn_found(struct conn *conn, const struct spot *spots, unsigned count, const char *why, uint64_t now) {
+void conn_found(struct client_conn *conn, const struct spot *spots, unsigned count, const char *why,
+                uint64_t now) {
     assert(conn->state == CONN_FINDING);
     if (count == 0) {
         conn_fail(conn, why);
@@ -162,7 +163,7 @@ void conn_found(struct conn *conn, const struct spot *spots, unsigned count, con
     dial_next(conn, 0, now);
 }
 
-void conn_dial_step(struct conn *conn, bool ready, uint64_t now) {
+void conn_dial_step(struct client_conn *conn, bool ready, uint64_t now) {
     if (conn->state == CONN_GREETING && ready) greet(conn);
     if (conn->state == CONN_GREETING && now >= conn->deadline) {
         if (conn->spot_next < conn->spot_count)
@@ -185,14 +186,14 @@ void conn_dial_step(struct conn *conn, bool ready, uint64_t now) {
 
 // --- bytes ---------------------------------------------------------------------------------------------
 
-static enum conn_result broken(struct conn *conn) {
+static enum conn_result broken(struct client_conn *conn) {
     if (errno == EAGAIN || errno == EINTR) return CONN_BLOCKED;
     (void)snprintf(conn->why, sizeof conn->why, "%s", strerror(errno));
     return CONN_OVER;
 }
 
 // What was sealed counts as sent: it goes out before anything else, or not at all.
-static enum conn_result send_cloaked(struct conn *conn, struct str bytes, size_t *sent) {
+static enum conn_result send_cloaked(struct client_conn *conn, struct str bytes, size_t *sent) {
     struct err err;
     *sent = 0;
     if (cloak_flush(conn->cloak, conn->fd) != 0) return broken(conn);
@@ -206,7 +207,7 @@ static enum conn_result send_cloaked(struct conn *conn, struct str bytes, size_t
                                                                                         : broken(conn);
 }
 
-enum conn_result conn_send(struct conn *conn, struct str bytes, size_t *sent) {
+enum conn_result conn_send(struct client_conn *conn, struct str bytes, size_t *sent) {
     if (conn->cloak) {
         enum conn_result cloaked = send_cloaked(conn, bytes, sent);
         conn->broken = conn->broken || cloaked == CONN_OVER;
@@ -220,7 +221,7 @@ enum conn_result conn_send(struct conn *conn, struct str bytes, size_t *sent) {
     return result;
 }
 
-enum conn_result conn_flush(struct conn *conn) {
+enum conn_result conn_flush(struct client_conn *conn) {
     while (conn->out_sent < conn->out.len) {
         size_t sent;
         struct str rest = {conn->out.data + conn->out_sent, conn->out.len - conn->out_sent};
@@ -239,25 +240,25 @@ enum conn_result conn_flush(struct conn *conn) {
 #define BEATS_MISSED           3u
 #define BEAT_PATIENCE_LEAST_MS 5000u
 
-void conn_beat(struct conn *conn, uint64_t now) {
+void conn_beat(struct client_conn *conn, uint64_t now) {
     uint64_t gap = conn->beat_ms != 0 ? now - conn->beat_ms : 0;
     if (gap > conn->beat_gap_ms) conn->beat_gap_ms = gap;
     conn->beat_ms = now;
 }
 
-uint64_t conn_patience(const struct conn *conn) {
+uint64_t conn_patience(const struct client_conn *conn) {
     uint64_t patience = BEATS_MISSED * conn->beat_gap_ms;
     if (conn->beat_gap_ms == 0) return UINT64_MAX;
     return conn->heard_ms + (patience > BEAT_PATIENCE_LEAST_MS ? patience : BEAT_PATIENCE_LEAST_MS);
 }
 
 // Bytes sent that the other side has not acknowledged; -1: nobody knows.
-static int untaken(const struct conn *conn) {
+static int untaken(const struct client_conn *conn) {
     int bytes = 0;
     return conn->fd >= 0 && ioctl(conn->fd, SIOCOUTQ, &bytes) == 0 ? bytes : -1;
 }
 
-bool conn_moves(struct conn *conn) {
+bool conn_moves(struct client_conn *conn) {
     int left = untaken(conn);
     bool moves = conn->received > conn->received_before || left < conn->untaken_before;
     conn->received_before = conn->received;
@@ -267,7 +268,7 @@ bool conn_moves(struct conn *conn) {
 
 // All that we have sent has arrived, as far as can be known: a server that closes after it has read a LOGOUT
 // has acknowledged it by then; one that closed before has not, and a reset is on its way.
-static bool all_arrived(const struct conn *conn) {
+static bool all_arrived(const struct client_conn *conn) {
     int error = 0;
     socklen_t len = sizeof error;
     return !conn->broken && !conn_holds(conn) && untaken(conn) == 0 &&
@@ -275,7 +276,7 @@ static bool all_arrived(const struct conn *conn) {
 }
 
 // An end without a goodbye is not in order: anybody on the path can make one.
-static enum conn_result receive_cloaked(struct conn *conn, char *bytes, size_t capacity, size_t *got,
+static enum conn_result receive_cloaked(struct client_conn *conn, char *bytes, size_t capacity, size_t *got,
                                         bool *in_order) {
     struct err err;
     assert(capacity >= CONN_INPUT_LEAST);
@@ -297,7 +298,8 @@ static enum conn_result receive_cloaked(struct conn *conn, char *bytes, size_t c
     return *got > 0 ? CONN_DONE : CONN_BLOCKED;
 }
 
-enum conn_result conn_receive(struct conn *conn, char *bytes, size_t capacity, size_t *got, bool *in_order) {
+enum conn_result conn_receive(struct client_conn *conn, char *bytes, size_t capacity, size_t *got,
+                              bool *in_order) {
     if (conn->cloak) return receive_cloaked(conn, bytes, capacity, got, in_order);
     ssize_t len = recv(conn->fd, bytes, capacity, MSG_DONTWAIT);
     *in_order = len == 0 && all_arrived(conn);

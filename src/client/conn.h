@@ -22,7 +22,7 @@
 
 enum conn_state { CONN_NONE, CONN_FINDING, CONN_DIALLING, CONN_GREETING, CONN_OPEN, CONN_FAILED };
 
-struct conn {
+struct client_conn {
     enum conn_state state;
     int fd, epoll;
     uint32_t wanted; // what epoll watches for
@@ -48,33 +48,36 @@ struct conn {
     size_t out_sent;
 };
 
-void conn_init(struct conn *conn, int epoll, unsigned slot);
-void conn_close(struct conn *conn); // to CONN_NONE; wipes
+void conn_init(struct client_conn *conn, int epoll, unsigned slot);
+void conn_close(struct client_conn *conn); // to CONN_NONE; wipes
 
 // CONN_FINDING: conn_found is to follow.
-void conn_begin(struct conn *conn, size_t max_message, uint64_t give_up);
+void conn_begin(struct client_conn *conn, size_t max_message, uint64_t give_up);
 // With TLS: after conn_begin. The trust outlives the connection.
-void conn_cloak(struct conn *conn, struct trust *trust, const struct where *server);
+void conn_cloak(struct client_conn *conn, struct trust *trust, const struct where *server);
 // Begins to dial; CONN_FAILED when none can be.
-void conn_found(struct conn *conn, const struct spot *spots, unsigned count, const char *why, uint64_t now);
-bool conn_is_opening(const struct conn *conn); // DIALLING or GREETING
+void conn_found(struct client_conn *conn, const struct spot *spots, unsigned count, const char *why,
+                uint64_t now);
+bool conn_is_opening(const struct client_conn *conn); // DIALLING or GREETING
 // The descriptor is ready, or the deadline has passed: goes on with dialling and greeting.
-void conn_dial_step(struct conn *conn, bool ready, uint64_t now);
-void conn_fail(struct conn *conn, const char *why);
+void conn_dial_step(struct client_conn *conn, bool ready, uint64_t now);
+void conn_fail(struct client_conn *conn, const char *why);
 
-void conn_want(struct conn *conn, bool input, bool output);
+void conn_want(struct client_conn *conn, bool input, bool output);
 // The other side has taken or said something since this was asked last.
-bool conn_moves(struct conn *conn);
+bool conn_moves(struct client_conn *conn);
 // Heartbeats: lines with nothing but a tab, of a server that knows that we want them.
-void conn_beat(struct conn *conn, uint64_t now);
-uint64_t conn_patience(const struct conn *conn); // when a server that stays silent hangs; UINT64_MAX: never
-bool conn_holds(const struct conn *conn);        // sealed words wait for the socket
+void conn_beat(struct client_conn *conn, uint64_t now);
+uint64_t
+conn_patience(const struct client_conn *conn);   // when a server that stays silent hangs; UINT64_MAX: never
+bool conn_holds(const struct client_conn *conn); // sealed words wait for the socket
 
 enum conn_result { CONN_DONE, CONN_BLOCKED, CONN_OVER };
 // Sends what is in `out`. CONN_OVER: the connection is broken, conn->why says how.
-enum conn_result conn_flush(struct conn *conn);
+enum conn_result conn_flush(struct client_conn *conn);
 // Sends part of `bytes`; *sent is how much was taken.
-enum conn_result conn_send(struct conn *conn, struct str bytes, size_t *sent);
+enum conn_result conn_send(struct client_conn *conn, struct str bytes, size_t *sent);
 // Reads into `bytes`, of CONN_INPUT_LEAST at least. CONN_DONE with *got > 0; CONN_OVER with *in_order: the
 // other side has closed, and not before all that was sent had arrived.
-enum conn_result conn_receive(struct conn *conn, char *bytes, size_t capacity, size_t *got, bool *in_order);
+enum conn_result conn_receive(struct client_conn *conn, char *bytes, size_t capacity, size_t *got,
+                              bool *in_order);

@@ -34,14 +34,14 @@ static bool is_home(const struct herald *session, unsigned slot) {
 static void on_found(void *context, uint64_t ticket, const struct spot *spots, unsigned count,
                      const char *why) {
     struct herald *session = context;
-    struct conn *conn = &session->conns[ticket & CONN_SLOT];
+    struct client_conn *conn = &session->conns[ticket & CONN_SLOT];
     if (conn->tag == ticket && conn->state == CONN_FINDING)
         conn_found(conn, spots, count, why, clock_monotonic_ms());
 }
 
 static void on_dial(void *context, unsigned slot, const struct where *where, unsigned skip) {
     struct herald *session = context;
-    struct conn *conn = &session->conns[slot];
+    struct client_conn *conn = &session->conns[slot];
     uint64_t now = clock_monotonic_ms();
     struct spot spot;
     conn_begin(conn, session->max_message, now + session->connect_timeout_ms);
@@ -60,7 +60,7 @@ static void on_dial(void *context, unsigned slot, const struct where *where, uns
 
 static unsigned on_dialled(void *context, unsigned slot) {
     const struct herald *session = context;
-    const struct conn *conn = &session->conns[slot];
+    const struct client_conn *conn = &session->conns[slot];
     return conn->spot_next < conn->spot_count ? conn->spot_next : 0;
 }
 
@@ -138,7 +138,7 @@ const struct plan_ops session_plan_ops = {
 // Protocol: a wrong message is answered by INVALID_MESSAGE and a close. The answer is a courtesy: it goes out
 // when it can at once.
 static void refuse(struct herald *session, unsigned slot, const char *info) {
-    struct conn *conn = &session->conns[slot];
+    struct client_conn *conn = &session->conns[slot];
     struct buf line = {0};
     char why[sizeof(struct err)];
     size_t sent;
@@ -362,7 +362,7 @@ static void take_line(struct herald *session, unsigned slot, struct str line) {
 }
 
 void session_take(struct herald *session, unsigned slot, struct str input) {
-    struct conn *conn = &session->conns[slot];
+    struct client_conn *conn = &session->conns[slot];
     uint32_t serial = conn->serial;
     struct str line;
     if (input.len > 0) conn->heard_ms = clock_monotonic_ms();
@@ -382,7 +382,7 @@ void session_take(struct herald *session, unsigned slot, struct str input) {
 }
 
 static void read_from(struct herald *session, unsigned slot) {
-    struct conn *conn = &session->conns[slot];
+    struct client_conn *conn = &session->conns[slot];
     uint32_t serial = conn->serial;
     for (unsigned i = 0; i < READS_A_STEP && !events_full(&session->events); i++) {
         size_t got;
@@ -411,7 +411,7 @@ static void resume(struct herald *session) {
 
 // --- sending -------------------------------------------------------------------------------------------
 
-static enum conn_result send_publications(struct herald *session, struct conn *conn) {
+static enum conn_result send_publications(struct herald *session, struct client_conn *conn) {
     for (size_t budget = SEND_A_STEP; budget > 0 && outbox_unsent(&session->outbox) > 0;) {
         struct str bytes = outbox_next(&session->outbox);
         size_t sent;
@@ -427,7 +427,7 @@ static enum conn_result send_publications(struct herald *session, struct conn *c
 }
 
 static void flush(struct herald *session, unsigned slot) {
-    struct conn *conn = &session->conns[slot];
+    struct client_conn *conn = &session->conns[slot];
     if (conn->state != CONN_OPEN) return;
     uint32_t serial = conn->serial;
     enum conn_result result = conn_flush(conn);
@@ -450,7 +450,7 @@ static void flush(struct herald *session, unsigned slot) {
 void session_arm(struct herald *session) {
     bool full = events_full(&session->events);
     for (unsigned i = 0; i < PLAN_SLOTS; i++) {
-        struct conn *conn = &session->conns[i];
+        struct client_conn *conn = &session->conns[i];
         if (conn->state != CONN_OPEN) continue;
         bool unsent =
             session->plan.phase == PLAN_IN && is_home(session, i) && outbox_unsent(&session->outbox) > 0;
@@ -460,11 +460,11 @@ void session_arm(struct herald *session) {
 
 // --- stepping ------------------------------------------------------------------------------------------
 
-static bool has_news(const struct conn *conn) {
+static bool has_news(const struct client_conn *conn) {
     return conn->state == CONN_FAILED || (conn->state == CONN_OPEN && !conn->announced);
 }
 
-static void tell_met(struct herald *session, struct conn *conn) {
+static void tell_met(struct herald *session, struct client_conn *conn) {
     if (!conn->met[0]) return;
     struct herald_event event = {.kind = HERALD_MET, .server = conn->server.text, .text = conn->met};
     if (events_add(&session->events, &event, (struct str){0})) session->no_memory = true;
@@ -475,7 +475,7 @@ static void tell_met(struct herald *session, struct conn *conn) {
 static bool sweep(struct herald *session, uint64_t now) {
     bool news = false;
     for (unsigned i = 0; i < PLAN_SLOTS; i++) {
-        struct conn *conn = &session->conns[i];
+        struct client_conn *conn = &session->conns[i];
         if (conn_is_opening(conn) && now >= conn->deadline) conn_dial_step(conn, false, now);
         if (!has_news(conn)) continue;
         news = true;
@@ -498,7 +498,7 @@ static void on_ready(struct herald *session, const struct epoll_event *event) {
         return;
     }
     unsigned slot = (unsigned)(event->data.u64 & CONN_SLOT);
-    struct conn *conn = &session->conns[slot];
+    struct client_conn *conn = &session->conns[slot];
     if (conn->tag != event->data.u64) return; // of a connection that was closed a moment ago
     if (conn_is_opening(conn))
         conn_dial_step(conn, true, clock_monotonic_ms());
@@ -559,7 +559,7 @@ int session_timeout(const struct herald *session) {
     if (session->look_ms && session->look_ms < due) due = session->look_ms;
     if (patience(session) < due) due = patience(session);
     for (unsigned i = 0; i < PLAN_SLOTS; i++) {
-        const struct conn *conn = &session->conns[i];
+        const struct client_conn *conn = &session->conns[i];
         if (has_news(conn)) return 0;
         if (conn_is_opening(conn) && conn->deadline < due) due = conn->deadline;
     }

@@ -59,7 +59,7 @@ struct call {
     struct request *told; // what the desk has answered; NULL: nothing yet
     enum asker asker;
     struct account account;           // ASKER_ACCOUNT
-    struct session session;           // by which they are signed in, with CREDENTIALS_COOKIE
+    struct stored_session session;    // by which they are signed in, with CREDENTIALS_COOKIE
     bool lapsed;                      // they were, and are no more
     struct uuid admin;                // ASKER_ADMIN: id of the token
     char label[CHANGE_LABEL_MAX + 1]; // and what it is for

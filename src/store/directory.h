@@ -84,7 +84,7 @@ int store_groups_of(struct store *store, const struct uuid *account, uint64_t af
 
 #define LINK_BY_MACHINE "control socket"
 
-struct session {
+struct stored_session {
     struct uuid id;
     enum session_kind kind;
     struct uuid account;
@@ -100,11 +100,11 @@ struct session {
 };
 
 // By the digest of its secret, with its account, which is enabled. 1 found, 0 not there (any more), -1.
-int store_find_session(struct store *store, const struct secret_digest *secret, struct session *session,
-                       struct account *account, struct err *err);
+int store_find_session(struct store *store, const struct secret_digest *secret,
+                       struct stored_session *session, struct account *account, struct err *err);
 // Of an account, of both kinds, oldest first.
 int store_sessions(struct store *store, const struct uuid *account,
-                   bool (*each)(const struct session *session, void *context), void *context,
+                   bool (*each)(const struct stored_session *session, void *context), void *context,
                    struct err *err);
 
 // Returns 1 if an enabled admin has a password, 0 if none has, and -1 on error.

@@ -140,7 +140,7 @@ int links_revoke(struct store *store, const struct uuid *issuer, struct err *err
 int links_follow(struct store *store, const struct change *change, const struct account *before,
                  const struct account *after, struct err *err);
 // Returns 1 if the issuer of the link could still issue it for `account`, 0 if not, or -1.
-int link_issuer_holds(struct store *store, const struct session *link, const struct account *account,
+int link_issuer_holds(struct store *store, const struct stored_session *link, const struct account *account,
                       struct err *err);
 
 // --- reserved.c --------------------------------------------------------------------------------------------

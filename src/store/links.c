@@ -40,7 +40,7 @@ int links_follow(struct store *store, const struct change *change, const struct 
 }
 
 // This check covers revocations without the `strict` flag, which a cluster applies while it has an older or a joining node.
-int link_issuer_holds(struct store *store, const struct session *link, const struct account *account,
+int link_issuer_holds(struct store *store, const struct stored_session *link, const struct account *account,
                       struct err *err) {
     struct uuid issuer;
     struct account admin;

@@ -7,11 +7,11 @@
 #include <assert.h>
 #include <string.h>
 
-static bool copy_session(struct row *row, struct session *session, struct account *account) {
-    *session = (struct session){.kind = (enum session_kind)row_number(row, ACCOUNT_END + 1),
-                                .made_ms = row_number(row, ACCOUNT_END + 4),
-                                .lasts_ms = (uint32_t)row_natural(row, ACCOUNT_END + 5),
-                                .number = row_natural(row, ACCOUNT_END + 6)};
+static bool copy_session(struct row *row, struct stored_session *session, struct account *account) {
+    *session = (struct stored_session){.kind = (enum session_kind)row_number(row, ACCOUNT_END + 1),
+                                       .made_ms = row_number(row, ACCOUNT_END + 4),
+                                       .lasts_ms = (uint32_t)row_natural(row, ACCOUNT_END + 5),
+                                       .number = row_natural(row, ACCOUNT_END + 6)};
     if (!row_account(row, account)) return false;
     session->account = account->uuid;
     return row_bytes(row, ACCOUNT_END, session->id.bytes, sizeof session->id.bytes) &&
@@ -19,8 +19,8 @@ static bool copy_session(struct row *row, struct session *session, struct accoun
            row_text(row, ACCOUNT_END + 3, session->address, sizeof session->address);
 }
 
-int store_find_session(struct store *store, const struct secret_digest *secret, struct session *session,
-                       struct account *account, struct err *err) {
+int store_find_session(struct store *store, const struct secret_digest *secret,
+                       struct stored_session *session, struct account *account, struct err *err) {
     struct row row = row_begin(store, STATEMENT_SESSION);
     row_put_bytes(&row, secret->bytes, sizeof secret->bytes);
     int found = row_next(&row, err);
@@ -40,10 +40,10 @@ int session_owner(struct store *store, const struct uuid *id, bool *of_admin, st
 }
 
 int store_sessions(struct store *store, const struct uuid *account,
-                   bool (*each)(const struct session *session, void *context), void *context,
+                   bool (*each)(const struct stored_session *session, void *context), void *context,
                    struct err *err) {
     struct row row = row_begin(store, STATEMENT_SESSIONS);
-    struct session session;
+    struct stored_session session;
     struct account owner;
     int count = 0, more;
     row_put_bytes(&row, account->bytes, sizeof account->bytes);

@@ -148,7 +148,7 @@ void link_cut(struct server *one, struct server *other) {
 // False: what comes next is gone.
 static bool flush(struct link_end *end, struct link_output *way, struct reel *reel,
                   const struct losses *losses, struct link_output_words words) {
-    static struct batch batch;
+    static struct link_batch batch;
     reel_pos tail = reel_enter(reel, REEL_CORE, 0), head = reel_head(reel);
     bool lapped = reel_lapped(reel, &way->cursor, tail);
     while (!lapped && !end->stalled && link_output_more(way, losses, head)) {

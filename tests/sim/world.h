@@ -65,7 +65,7 @@ struct server {
     atomic_uint listening;
     atomic_uint_fast64_t deliveries, lapped;
     struct world_way *ways; // of its links
-    struct batch batch;
+    struct link_batch batch;
     uint64_t first;    // number of its own activities
     atomic_bool open;  // clients are let in
     unsigned old_news; // that they heard: said before it started

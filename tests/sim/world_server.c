@@ -246,7 +246,7 @@ void world_open_reel(struct server *server) {
 
 // What cable_flush_reel does. False: what comes next is gone.
 static bool flush(struct server *server, struct world_way *way, reel_pos head, reel_pos tail) {
-    struct batch *batch = &server->batch;
+    struct link_batch *batch = &server->batch;
     if (reel_lapped(server->reel, &way->way.cursor, tail)) return false;
     while (link_output_more(&way->way, &server->known.losses, head)) {
         if (!batch_serves(batch, &way->way, head)) {

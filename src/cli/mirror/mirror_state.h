@@ -19,7 +19,7 @@
 
 #define MIRROR_SUM_SIZE 33
 
-enum edit {
+enum mirror_edit {
     EDIT_NONE,
     EDIT_GOES_ON, // somebody writes into the file
     EDIT_MADE,    // it is to be sent
@@ -31,7 +31,7 @@ struct mirror_setting {
     char sum[MIRROR_SUM_SIZE]; // of what came
     bool due;                  // it is to be asked for
     bool sent;                 // something was sent, and there was no answer
-    enum edit edit;
+    enum mirror_edit edit;
 };
 
 struct mirror_state {

@@ -339,7 +339,7 @@ struct listed {
     bool begun, found;
 };
 
-static bool write_session(const struct session *session, void *context) {
+static bool write_session(const struct stored_session *session, void *context) {
     struct listed *listed = context;
     struct call *call = listed->call;
     struct buf *out = &call->worker->body;
@@ -372,7 +372,7 @@ void sessions_list(struct call *call) {
     call_json(call, 200);
 }
 
-static bool look_for(const struct session *session, void *context) {
+static bool look_for(const struct stored_session *session, void *context) {
     struct listed *listed = context;
     // Ending all sessions also ends the password link, which would open a new one.
     listed->found = listed->wanted != NULL
@@ -415,7 +415,7 @@ static bool is_unwritten(enum outcome outcome) {
 }
 
 bool session_lasts(struct http_worker *worker, const struct secret_digest *secret) {
-    struct session session;
+    struct stored_session session;
     struct account account;
     struct err err;
     worker_let_go(worker); // no clock tells of them

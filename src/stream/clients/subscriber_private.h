@@ -43,7 +43,7 @@ struct subscriber_shared {
     uint32_t tag_count;
     struct losses losses; // a copy
     struct made {
-        struct batch batch;
+        struct link_batch batch;
         subscriber_write *write;
         struct buf half; // of its cursors
     } made[MADE];

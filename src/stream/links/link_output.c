@@ -154,7 +154,7 @@ bool link_output_more(const struct link_output *way, const struct losses *losses
     return way->cursor < head || (way->resumes && way->loss < losses->count);
 }
 
-bool batch_serves(const struct batch *batch, const struct link_output *way, reel_pos head) {
+bool batch_serves(const struct link_batch *batch, const struct link_output *way, reel_pos head) {
     if (batch->from.cursor != way->cursor || batch->head != head || batch->from.herald != way->herald ||
         batch->from.resumes != way->resumes || batch->from.member != way->member ||
         batch->from.loss != way->loss || batch->from.lists != NULL || way->lists != NULL ||
@@ -165,7 +165,7 @@ bool batch_serves(const struct batch *batch, const struct link_output *way, reel
     return true;
 }
 
-static void batch_added(struct batch *batch, int said, uint32_t source) {
+static void batch_added(struct link_batch *batch, int said, uint32_t source) {
     if (said == 0) {
         batch->left_out++;
         return;
@@ -178,7 +178,7 @@ static void batch_added(struct batch *batch, int said, uint32_t source) {
 }
 
 // Those that are noted up to `pos`.
-static int batch_add_losses(struct batch *batch, const struct losses *losses,
+static int batch_add_losses(struct link_batch *batch, const struct losses *losses,
                             const struct link_output_words *words, reel_pos pos) {
     if (batch->next_loss < losses_oldest(losses)) batch->next_loss = losses_oldest(losses);
     while (batch->next_loss < losses->count && batch->count < BATCH_FRAMES) {
@@ -192,7 +192,7 @@ static int batch_add_losses(struct batch *batch, const struct losses *losses,
     return 0;
 }
 
-int batch_fill(struct batch *batch, const struct link_output *way, const struct reel *reel,
+int batch_fill(struct link_batch *batch, const struct link_output *way, const struct reel *reel,
                const struct losses *losses, const struct link_output_words *words, reel_pos head) {
     struct reel_frame frame;
     buf_truncate(&batch->bytes, 0);
@@ -215,7 +215,7 @@ int batch_fill(struct batch *batch, const struct link_output *way, const struct 
     return !more && batch->next_loss < losses->count ? batch_add_losses(batch, losses, words, head) : 0;
 }
 
-int batch_sent(const struct batch *batch, struct link_output *way, size_t sent, struct buf *rest) {
+int batch_sent(const struct link_batch *batch, struct link_output *way, size_t sent, struct buf *rest) {
     if (sent == batch->bytes.len) {
         link_output_go(way, batch->next, batch->next_loss);
         return 0;

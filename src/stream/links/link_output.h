@@ -67,7 +67,7 @@ int link_output_begin(struct link_output *way, struct reel *reel, const struct l
 #define BATCH_BYTES  (256u * 1024)
 
 // What goes out on a link next, and on every other that stands where it does.
-struct batch {
+struct link_batch {
     struct link_output from; // it was gathered for this one
     reel_pos head;           // and at most up to there
     reel_pos next;           // and this follows
@@ -98,11 +98,11 @@ void link_output_go(struct link_output *way, reel_pos cursor, uint64_t loss);
 void link_output_settle(struct link_output *way, const struct watermarks_list *ours, reel_pos head);
 bool link_output_more(const struct link_output *way, const struct losses *losses, reel_pos head);
 // Whether what was gathered for another link is what this one needs.
-bool batch_serves(const struct batch *batch, const struct link_output *way, reel_pos head);
-int batch_fill(struct batch *batch, const struct link_output *way, const struct reel *reel,
+bool batch_serves(const struct link_batch *batch, const struct link_output *way, reel_pos head);
+int batch_fill(struct link_batch *batch, const struct link_output *way, const struct reel *reel,
                const struct losses *losses, const struct link_output_words *words,
                reel_pos head);                                            // -1: memory is out
 struct link_output_words link_output_link_words(const struct node *node); // as links say it
 // `sent` bytes of it went out: the way goes on behind the last frame that was begun, and what is missing of that is kept in
 // `rest`. -1: memory is out.
-int batch_sent(const struct batch *batch, struct link_output *way, size_t sent, struct buf *rest);
+int batch_sent(const struct link_batch *batch, struct link_output *way, size_t sent, struct buf *rest);

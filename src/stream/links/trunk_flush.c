@@ -8,11 +8,11 @@ struct source {
     const struct reel *reel;
     const struct losses *losses;
     struct link_output_words words;
-    struct batch *batch;
+    struct link_batch *batch;
     reel_pos head;
 };
 
-static enum reader_result batch_send(const struct batch *batch, struct cable *cable,
+static enum reader_result batch_send(const struct link_batch *batch, struct cable *cable,
                                      struct link_output *way) {
     struct str rest = buf_str(&batch->bytes);
     enum sent sent = send_bytes(sock_fd(cable->sock), &rest);
@@ -22,7 +22,7 @@ static enum reader_result batch_send(const struct batch *batch, struct cable *ca
 }
 
 static enum reader_result way_flush(struct cable *cable, struct link_output *way, const struct source *from) {
-    struct batch *batch = from->batch;
+    struct link_batch *batch = from->batch;
     while (link_output_more(way, from->losses, from->head)) {
         if (!batch_serves(batch, way, from->head) &&
             batch_fill(batch, way, from->reel, from->losses, &from->words, from->head) != 0) {

@@ -40,8 +40,8 @@ struct trunk {
     struct dial *dial;
     bool to_member; // it is dialled
     struct parser *parser;
-    struct buf frame;          // scratch: the frame being encoded
-    struct batch batch, words; // scratch, for a pass: of the reel, of rooms
+    struct buf frame;               // scratch: the frame being encoded
+    struct link_batch batch, words; // scratch, for a pass: of the reel, of rooms
     char *input;
     bool appended;
     uint32_t named;   // origins whose names are kept with the reel

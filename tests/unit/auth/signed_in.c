@@ -18,7 +18,7 @@ static struct change session(unsigned number, unsigned whose) {
 
 static bool is_in_at(struct signed_in *all, struct store *store, unsigned number, int64_t now_ms) {
     struct change change = session(number, 1);
-    struct session found;
+    struct stored_session found;
     struct account account;
     int in = signed_in_find(all, store, &change.token, now_ms, &found, &account, NULL);
     assert_in_range(in, 0, 1);

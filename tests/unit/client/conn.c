@@ -17,7 +17,7 @@
 struct place {
     int listener, epoll;
     struct spot open, shut; // one that accepts, one that refuses
-    struct conn conn;
+    struct client_conn conn;
 };
 
 static int listen_at(struct spot *spot) {

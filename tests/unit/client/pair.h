@@ -26,7 +26,7 @@ static struct pair *pair_current; // the plan's context is the session
 
 static void pair_dial(void *context, unsigned slot, const struct where *where, unsigned skip) {
     struct herald *session = context;
-    struct conn *conn = &session->conns[slot];
+    struct client_conn *conn = &session->conns[slot];
     int ends[2];
     (void)where, (void)skip;
     pair_current->dials++;

@@ -435,7 +435,7 @@ static struct change session(unsigned number, unsigned whose, enum session_kind 
 
 static bool is_in(struct store *store, unsigned number, unsigned whose) {
     struct change change = session(number, whose, SESSION_BROWSER);
-    struct session found;
+    struct stored_session found;
     struct account account;
     int in = store_find_session(store, &change.token, &found, &account, NULL);
     if (in != 1) return false;
@@ -490,7 +490,7 @@ static void a_link_takes_an_admin_and_one_to_an_admin_a_person(void **state) {
     done(store, by_machine(session(2, 1, SESSION_LINK)));
 }
 
-static bool count_session(const struct session *one, void *context) {
+static bool count_session(const struct stored_session *one, void *context) {
     assert_int_equal(one->id.bytes[0], (uint8_t)(1000 + ++*(unsigned *)context + 5));
     return true;
 }
