@@ -1,12 +1,13 @@
 // Answers: every one that a call gets is written here.
+#include "http/call_answer.h"
 #include "base/clock.h"
 #include "base/hash_text.h"
 #include "cluster/member.h"
-#include "http/call.h"
 #include "http/json_entries.h"
 #include "http/proto/problem.h"
 #include "http/proto/reverse_proxy.h"
 #include "http/server_private.h"
+#include "http/signin/sessions.h"
 #include "wire/value.h"
 
 #include <inttypes.h>

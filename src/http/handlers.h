@@ -60,3 +60,12 @@ void health_live(struct call *call);
 void health_ready(struct call *call);
 bool health_is_ready(struct http_worker *worker); // what health_ready answers
 void metrics_get(struct call *call);
+
+// --- many people (import.c)
+// What became of its last change. False: it cannot go on, which is the answer.
+bool import_took(struct call *call);
+
+// --- the cluster
+// What a member is doing: as GET /v1/cluster tells it (cluster.c).
+struct member_view;
+const char *member_state(const struct member_view *view, size_t i);

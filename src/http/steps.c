@@ -8,10 +8,15 @@
 #include "base/clock.h"
 #include "cluster/member.h"
 #include "cluster/propose.h"
+#include "http/call_answer.h"
 #include "http/call_audit.h"
+#include "http/call_read.h"
+#include "http/directory/edit.h"
 #include "http/handlers.h"
 #include "http/routes.h"
 #include "http/server_private.h"
+#include "http/signin/credentials.h"
+#include "http/signin/sessions.h"
 
 #include <stddef.h>
 #include <stdlib.h>

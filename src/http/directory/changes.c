@@ -8,6 +8,9 @@
 #include "http/messaging/follow.h"
 #include "http/server_private.h"
 
+#include "http/call_answer.h"
+#include "http/call_read.h"
+#include "http/signin/credentials.h"
 #include "wire/value.h"
 
 #include <inttypes.h>

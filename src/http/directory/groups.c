@@ -1,9 +1,13 @@
 // Groups over HTTP: told to their members and to admins. To others there is no such group.
 #include "base/clock.h"
+#include "http/call_answer.h"
+#include "http/call_read.h"
 #include "http/cursor.h"
+#include "http/directory/edit.h"
 #include "http/fields.h"
 #include "http/handlers.h"
 #include "http/json_entries.h"
+#include "http/signin/credentials.h"
 #include "store/directory.h"
 
 // --- reading --------------------------------------------------------------------------------------------

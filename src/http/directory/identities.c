@@ -3,11 +3,15 @@
 #include "base/clock.h"
 #include "base/hash_text.h"
 #include "base/password.h"
+#include "http/call_answer.h"
 #include "http/call_audit.h"
+#include "http/call_read.h"
 #include "http/cursor.h"
+#include "http/directory/edit.h"
 #include "http/fields.h"
 #include "http/handlers.h"
 #include "http/json_entries.h"
+#include "http/signin/credentials.h"
 #include "store/directory.h"
 
 #include <inttypes.h>

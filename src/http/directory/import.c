@@ -7,7 +7,10 @@
 // An answer comes after a second or so, with the place where the same list goes on: who sends it again from there, or from
 // the beginning, does nothing twice.
 #include "base/clock.h"
+#include "http/call_answer.h"
+#include "http/call_read.h"
 #include "http/cursor.h"
+#include "http/directory/edit.h"
 #include "http/handlers.h"
 #include "lists/line_check.h"
 #include "store/directory.h"

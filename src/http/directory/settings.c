@@ -1,6 +1,9 @@
 // Settings over HTTP: bytes under a key, in the same log under the same clock as the accounts.
 #include "cluster/member_election.h"
+#include "http/call_answer.h"
+#include "http/call_read.h"
 #include "http/cursor.h"
+#include "http/directory/edit.h"
 #include "http/handlers.h"
 #include "http/json_entries.h"
 #include "http/server_private.h"

@@ -20,6 +20,9 @@
 #include "http/handlers.h"
 #include "http/messaging/websocket.h"
 
+#include "http/call_answer.h"
+#include "http/call_read.h"
+#include "http/signin/credentials.h"
 #include "wire/value.h"
 
 #define TRIES_MAX       1000u        // turns of the loop in which the reel may be busy

@@ -1,8 +1,12 @@
 // Followers of a worker, whatever they follow. See follow.h.
 #include "http/messaging/follow.h"
 
+#include "http/call_answer.h"
+#include "http/call_read.h"
 #include "http/handlers.h"
 #include "http/messaging/websocket.h"
+#include "http/signin/credentials.h"
+#include "http/signin/sessions.h"
 
 #include <stdlib.h>
 #include <string.h>

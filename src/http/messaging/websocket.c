@@ -8,7 +8,9 @@
 
 #include "base/base64.h"
 #include "base/imported_hash.h"
+#include "http/call_answer.h"
 #include "http/handlers.h"
+#include "http/signin/sessions.h"
 
 #include <assert.h>
 #include <stdio.h>

@@ -1,9 +1,12 @@
 // Making backups for those who ask. See backups.h.
 #include "http/ops/backups.h"
 
+#include "http/call_answer.h"
 #include "http/call_audit.h"
+#include "http/call_read.h"
 #include "http/handlers.h"
 #include "http/server_private.h"
+#include "http/signin/credentials.h"
 #include "store/backup.h"
 
 #include <errno.h>

@@ -1,5 +1,6 @@
 // The cluster as people see it: who is in it, who comes and who goes.
 #include "cluster/member.h"
+#include "http/call_answer.h"
 #include "http/call_audit.h"
 #include "http/handlers.h"
 #include "http/server_private.h"

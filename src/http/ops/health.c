@@ -2,6 +2,7 @@
 #include "http/handlers.h"
 
 #include "cluster/member.h"
+#include "http/call_answer.h"
 #include "http/server_private.h"
 #include "serve/conn_limits.h"
 #include "wire/value.h"

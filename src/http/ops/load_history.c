@@ -4,6 +4,8 @@
 #include "auth/desk.h"
 #include "base/clock.h"
 #include "cluster/member.h"
+#include "http/call_answer.h"
+#include "http/call_read.h"
 #include "http/handlers.h"
 #include "http/server_private.h"
 #include "serve/conn_limits.h"

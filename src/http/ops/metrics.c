@@ -3,6 +3,7 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "cluster/member.h"
+#include "http/call_answer.h"
 #include "http/handlers.h"
 #include "http/proto/http.h"
 #include "http/server_private.h"

@@ -1,5 +1,6 @@
 // The tree of servers as people see it: what the stream's thread knows of it, with what the cluster knows of its members.
 #include "cluster/member.h"
+#include "http/call_answer.h"
 #include "http/handlers.h"
 #include "http/server_private.h"
 #include "wire/value.h"

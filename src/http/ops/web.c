@@ -1,6 +1,7 @@
 // The page for people: GET / and what it asks for. src/web has its files.
 #include "http/ops/web.h"
 
+#include "http/call_answer.h"
 #include "http/handlers.h"
 #include "http/server_private.h"
 

@@ -1,11 +1,14 @@
 // Who asks, as Authorization says: an account by login and password, which the desk verifies; or an admin by a token, whose
 // digest is looked up here. Without it, whoever is signed in by the cookie (sessions.c).
+#include "http/signin/credentials.h"
 #include "auth/audit.h"
 #include "auth/signed_in.h"
 #include "base/base64.h"
 #include "base/clock.h"
-#include "http/call.h"
+#include "http/call_answer.h"
+#include "http/call_read.h"
 #include "http/handlers.h"
+#include "http/signin/sessions.h"
 #include "http/signin/token.h"
 
 #include <stdio.h>

@@ -5,8 +5,12 @@
 //
 // Browsers send a cookie along whoever has made the request: it counts only if they say that it was a page of this server. They
 // send it to all ports of a host, too, so its name has the port.
+#include "http/signin/sessions.h"
 #include "auth/signed_in.h"
 #include "base/clock.h"
+#include "http/call_answer.h"
+#include "http/call_read.h"
+#include "http/directory/edit.h"
 #include "http/fields.h"
 #include "http/handlers.h"
 #include "http/json_entries.h"
