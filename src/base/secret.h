@@ -1,7 +1,7 @@
 // Secrets: making, hashing, comparing and wiping them. The door to libsodium.
 //
 // A stored credential is argon2id over a keyed digest of the secret, not over the secret itself: the
-// digest is all that a pending registration has to keep (protocol, "Registration locks"), so that a name
+// digest is all that a pending registration has to keep (server-protocol.md, "Registration locks"), so that a name
 // becomes an account without its plain secret having been kept. The key lies beside the hash; it is salt,
 // not a secret of its own.
 #pragma once

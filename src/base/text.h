@@ -42,7 +42,7 @@ bool text_parse_size(struct str text, uint64_t *bytes);
 // "250ms", "5s", "2m", "1h"; a bare number is milliseconds, as in the course flag -a.
 bool text_parse_duration(struct str text, uint64_t *milliseconds);
 
-// Logins (protocol, "Names and secrets"): 1-64 characters after NFC, UTF-8, without white space, control, format
+// Logins (client-protocol.md, "Usernames and passwords"): 1-64 characters after NFC, UTF-8, without white space, control, format
 // (bidirectional overrides among them), otherwise invisible (fillers, variation selectors) or unassigned
 // characters; unique without regard to case. They are the same on every server, or a name would mean two people.
 #define LOGIN_MAX_CHARS 64

@@ -7,7 +7,7 @@
 //   server    1 2 3 4 5 6 7 8 9 …        a server numbers what it passes on, from its start on
 //   heard     ├─────┤       ├──►         first told 1, then 8: the four from 4 on were missed
 //
-// After LOGIN_SUCCESS a Herald says which one comes next (protocol, "Clients"). It remembers nothing of its readers:
+// After LOGIN_SUCCESS a Herald says which one comes next (client-protocol.md, "Clients"). It remembers nothing of its readers:
 // counting is ours. Where that is not said, or by another server, nothing is known.
 #pragma once
 

@@ -53,7 +53,7 @@
     X(addresses, CHOICE, http.addresses, "public", "public|admin", NULL, NULL, RELOAD, SERVER,               \
       "who is told the address that an account was made from")                                               \
     X(metrics, CHOICE, http.metrics, "public", "public|authenticated|admin", NULL, NULL, RELOAD, SERVER,     \
-      "clients that may read /metrics")                                                                              \
+      "clients that may read /metrics")                                                                      \
     X(self_service, CHOICE, http.self_service, "all", "all|password", NULL, NULL, RELOAD, SERVER,            \
       "what users may change in their own account")                                                          \
     X(password_min, COUNT, desk.password_min, "1", "1", "64", NULL, RELOAD, SERVER,                          \

@@ -1,4 +1,4 @@
-// Spreading clients over servers (protocol.md, "Spreading clients"). A pure core: the time is an argument. The
+// Spreading clients over servers (server-protocol.md, "Spreading clients"). A pure core: the time is an argument. The
 // owner guards it with a mutex, held for some lookups, because every shard asks it: a question to the core
 // thread would put a round trip into each login.
 //

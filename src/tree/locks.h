@@ -1,4 +1,4 @@
-// Registration locks (seed 004, LOCK_*; protocol.md, "Registration locks"). A pure core.
+// Registration locks (seed 004, LOCK_*; server-protocol.md, "Registration locks"). A pure core.
 //
 // A name that is not an account yet has at most one lock here:
 //

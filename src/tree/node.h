@@ -2,7 +2,7 @@
 // and the time go in, actions come out through node_ops; stream/links/trunk.c puts it on sockets, tests/sim/ into
 // virtual time.
 //
-// A link (protocol.md, "Servers" and "Between Herald servers"):
+// A link (server-protocol.md, "Servers" and "Between Herald servers"):
 //
 //   dialled:   node_linked_out ──► GREETING ──HERALD, any message, or GREETING_MS of silence──► UP
 //   accepted:  node_linked_in ───right secret──► UP (QUIET until the next announce, if not Herald)

@@ -10,7 +10,7 @@
 #define SETTINGS_MAX_CONNECT 16
 #define SETTINGS_SECRET_MAX  256
 
-// lock_allowed_server: when LOCK_ALLOWED carries "server" (protocol, "Registration locks").
+// lock_allowed_server: when LOCK_ALLOWED carries "server" (server-protocol.md, "Registration locks").
 enum lock_allowed_server { LOCK_SERVER_AUTO, LOCK_SERVER_YES, LOCK_SERVER_NO };
 
 struct settings_target { // one --connect, or a member

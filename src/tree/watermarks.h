@@ -1,5 +1,5 @@
 // What was heard of each server. Every server hears each run of another in order, and passes on in order, so one number for
-// each run tells it all: the last one. Numbers are run * 2^32 + place, places from 1 (protocol.md, "Origin and sequence").
+// each run tells it all: the last one. Numbers are run * 2^32 + place, places from 1 (server-protocol.md, "Origin and sequence").
 //
 // Lists have a place for each origin, as the node counts them; NODE_OURS is ourselves.
 #pragma once

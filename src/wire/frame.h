@@ -1,4 +1,4 @@
-// Lines out of a byte stream (protocol, "Framing and JSON"): `\n` ends one, a `\r` before it is dropped.
+// Lines out of a byte stream (client-protocol.md, "Framing and JSON"): `\n` ends one, a `\r` before it is dropped.
 //
 //   bytes from the socket ──► framer_next ──► lines, in place where a line lies whole in the input,
 //                                             out of `held` where it came in pieces

@@ -14,7 +14,7 @@
 #define FROM_SERVER 2u
 #define FROM_EITHER 3u
 
-// name, who sends it. HERALD is spoken between Herald servers (protocol, "Between Herald servers"), and to clients that
+// name, who sends it. HERALD is spoken between Herald servers (server-protocol.md, "Between Herald servers"), and to clients that
 // have asked for it ("Clients").
 #define COMMANDS(X)                                                                                          \
     X(AUTHENTICATE, FROM_SERVER)                                                                             \

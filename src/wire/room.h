@@ -1,4 +1,4 @@
-// What is said in rooms, as lines (protocol.md, "Rooms"). Each encoder appends one with its newline; -1: memory is out, `out` as before.
+// What is said in rooms, as lines (client-protocol.md, "Rooms"). Each encoder appends one with its newline; -1: memory is out, `out` as before.
 #pragma once
 
 #include "base/uuid.h"

@@ -111,7 +111,7 @@ static bool secret_matches(const struct session *session, struct str secret) {
     return same;
 }
 
-// The name to stamp (protocol, "Clients"), or an empty slice: this session may not say that.
+// The name to stamp (client-protocol.md, "Clients"), or an empty slice: this session may not say that.
 //   session alice, message alice with her secret   alice
 //   any session,   message anonymous               anonymous
 //   anything else                                  refused, the right secret of another user included

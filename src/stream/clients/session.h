@@ -1,4 +1,4 @@
-// A client's session: a pure state machine from messages to actions (seed 004; protocol.md, "Clients").
+// A client's session: a pure state machine from messages to actions (seed 004; client-protocol.md, "Clients").
 //
 //             LOGIN            session_login_done(ok)
 //     NEW ───────────► ASKING ─────────────────────► IN ──┐ LOGIN: ASKING again, still hearing; the later counts

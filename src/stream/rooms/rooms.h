@@ -1,5 +1,5 @@
 // What is said in rooms: one more reel, for all of them together, with numbers and lists of its own. Who has not asked for rooms never
-// reads it, so nothing of them shows in the common stream. The rules are numbered in protocol.md, "Rooms".
+// reads it, so nothing of them shows in the common stream. The rules are numbered in client-protocol.md, "Rooms".
 //
 //   a client ──► rooms_say ───┐                   ┌──► rooms_listen.h ──► who is in the group (rooms_seats.h), on each shard
 //                             ├──► [word][word] ──┤
