@@ -69,7 +69,7 @@ static unsigned least(unsigned a, uint64_t b) {
 }
 
 static void give_up_memory(struct ask *ask) {
-    (void)buf_append_text(&ask->why, "memory is out");
+    (void)buf_append_text(&ask->why, "out of memory");
     settle(ask, ask->doubt ? ASK_UNKNOWN : ASK_UNREACHED);
 }
 

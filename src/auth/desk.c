@@ -531,7 +531,7 @@ static int start(struct desk *desk, const char *directory, struct err *err) {
     const struct desk_settings *settings = &desk->settings;
     desk->throttle = throttle_open(&(struct throttle_limits){0});
     desk->verified = verified_open(settings->verified_entries, settings->verified_ms);
-    if (desk->throttle == NULL || desk->verified == NULL) return err_set(err, ERR_MEMORY, "memory is out");
+    if (desk->throttle == NULL || desk->verified == NULL) return err_set(err, ERR_MEMORY, "out of memory");
     set_limits(desk);
     desk->timer = timer_open(desk->loop, on_timer, desk, err);
     if (desk->timer != NULL) desk->store = store_open_reader(directory, err);
@@ -543,7 +543,7 @@ struct desk *desk_open(struct loop *loop, struct mailbox *mailbox, struct propos
                        const char *directory, const struct desk_settings *settings, struct err *err) {
     struct desk *desk = calloc(1, sizeof *desk);
     if (desk == NULL) {
-        err_set(err, ERR_MEMORY, "memory is out");
+        err_set(err, ERR_MEMORY, "out of memory");
         return NULL;
     }
     desk->loop = loop;

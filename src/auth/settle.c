@@ -78,7 +78,7 @@ static void settle_hashed(struct mail *mail, void *context) {
         return;
     }
     err_set(&settle->proposal.err, ERR_BUSY,
-            settle->hashed ? "the server is stopping" : "memory is out for hashing");
+            settle->hashed ? "the server is stopping" : "out of memory for hashing");
     settle_end(settle, OUTCOME_FAILED);
 }
 

@@ -31,7 +31,7 @@ int atomic_file_read(const char *path, bool secret, struct buf *bytes, struct er
     } else if (secret && !is_private(&status)) {
         err_set(err, ERR_INVALID, "others may read the key in %s: chmod 600 %s", path, path);
     } else if (buf_reserve(bytes, (size_t)status.st_size + 1) != 0) {
-        err_set(err, ERR_MEMORY, "memory is out");
+        err_set(err, ERR_MEMORY, "out of memory");
     } else {
         ssize_t got = 1;
         while (bytes->len < bytes->cap &&

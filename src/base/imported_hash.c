@@ -133,7 +133,7 @@ static int check_readable(const char *hash, struct err *err) {
     str_copy(str_of(hash), text, sizeof text);
     errno = 0;
     if (crypto_pwhash_str_needs_rehash(text, 1, 8192) >= 0) return 0;
-    return errno == EINVAL ? cut(err) : err_set(err, ERR_MEMORY, "memory is out");
+    return errno == EINVAL ? cut(err) : err_set(err, ERR_MEMORY, "out of memory");
 }
 
 // A number of yescrypt's, from 1 on, in as few digits as it needs. False: there is none.

@@ -202,7 +202,7 @@ static int take_password(struct walk *walk, const char *name, char *value, struc
     int status = args_set_password(password, str_of(value));
     secret_wipe(value, strlen(value)); // ps shows argv
     walk->suspect = walk->at;
-    return status ? wrong(walk, name, "memory is out") : 0;
+    return status ? wrong(walk, name, "out of memory") : 0;
 }
 
 static int take_password_file(struct walk *walk, const char *name, const char *value,

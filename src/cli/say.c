@@ -35,10 +35,10 @@ void say(const char *format, ...) {
     va_start(list, format);
     if (vasprintf(&text, format, list) < 0) text = NULL;
     va_end(list);
-    if (buf_append_text(&line, "herald: ") || plain_append(&line, str_of(text ? text : "memory is out")) ||
+    if (buf_append_text(&line, "herald: ") || plain_append(&line, str_of(text ? text : "out of memory")) ||
         buf_append_text(&line, "\n"))
         line.len = 0;
-    (void)say_raw(STDERR_FILENO, line.len > 0 ? buf_str(&line) : STR("herald: memory is out\n"));
+    (void)say_raw(STDERR_FILENO, line.len > 0 ? buf_str(&line) : STR("herald: out of memory\n"));
     buf_free(&line);
     free(text);
 }

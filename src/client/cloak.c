@@ -35,7 +35,7 @@ struct cloak {
 struct trust *trust_open(bool first_use, const char *ca_file, struct err *err) {
     struct trust *trust = calloc(1, sizeof *trust);
     if (!trust) {
-        err_set(err, ERR_MEMORY, "memory is out");
+        err_set(err, ERR_MEMORY, "out of memory");
         return NULL;
     }
     trust->first_use = first_use;
@@ -103,7 +103,7 @@ static bool judge(void *context, const struct tls_peer *peer) {
 struct cloak *cloak_open(struct trust *trust, const struct where *server, struct err *err) {
     struct cloak *cloak = calloc(1, sizeof *cloak);
     if (!cloak) {
-        err_set(err, ERR_MEMORY, "memory is out");
+        err_set(err, ERR_MEMORY, "out of memory");
         return NULL;
     }
     cloak->trust = trust;
@@ -146,7 +146,7 @@ int cloak_take(struct cloak *cloak, struct str bytes, struct err *err) {
         return cloak->refused[0] ? err_set(err, ERR_INVALID, "%s", cloak->refused) : -1;
     if (greeted || !tls_ready(cloak->tls) || !cloak->met[0]) return 0;
     if (trust_know(cloak->trust, cloak->server, cloak->met) == 0) return 0;
-    return err_set(err, ERR_MEMORY, "memory is out");
+    return err_set(err, ERR_MEMORY, "out of memory");
 }
 
 size_t cloak_plain(struct cloak *cloak, char *to, size_t capacity) {

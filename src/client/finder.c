@@ -100,7 +100,7 @@ static void on_found(void *context, int status, int timeouts, struct ares_addrin
 void finder_find(struct finder *finder, const struct where *where, uint64_t ticket) {
     struct finding *finding = calloc(1, sizeof *finding);
     if (!finding) {
-        finder->found(finder->context, ticket, NULL, 0, "memory is out");
+        finder->found(finder->context, ticket, NULL, 0, "out of memory");
         return;
     }
     *finding = (struct finding){finder, ticket, where->port};

@@ -112,7 +112,7 @@ static int take_servers(struct herald *session, const struct herald_options *opt
     if (!options->servers || options->server_count == 0 || options->server_count > MOST_SERVERS)
         return err_set(err, ERR_INVALID, "name 1 to %u servers", MOST_SERVERS);
     struct where *servers = calloc(options->server_count, sizeof *servers);
-    if (!servers) return err_set(err, ERR_MEMORY, "memory is out");
+    if (!servers) return err_set(err, ERR_MEMORY, "out of memory");
     for (size_t i = 0; i < options->server_count; i++) {
         const char *text = options->servers[i];
         struct where server;
@@ -131,7 +131,7 @@ static int take_servers(struct herald *session, const struct herald_options *opt
                                      .max_redirects = options->max_redirects};
     status =
         plan_init(&session->plan, &settings, servers, count, secret_random_u64(), &session_plan_ops, session);
-    if (status) err_set(err, ERR_MEMORY, "memory is out");
+    if (status) err_set(err, ERR_MEMORY, "out of memory");
 out:
     free(servers);
     return status;
@@ -146,7 +146,7 @@ static int take_since(struct herald *session, const char *since, struct err *err
             return err_set(err, ERR_INVALID,
                            "since must be a cursor, a time such as 5m, or empty: from now on");
     if (buf_append_text(&session->tally.since, since) == 0) return 0;
-    return err_set(err, ERR_MEMORY, "memory is out");
+    return err_set(err, ERR_MEMORY, "out of memory");
 }
 
 static int take_trust(struct herald *session, const struct herald_options *options, struct err *err) {
@@ -171,7 +171,7 @@ static int build(struct herald *session, const struct herald_options *options, s
     session->input = malloc(SESSION_INPUT);
     if (!session->parser || !session->input || take_identity(session, options) ||
         take_outbox(session, options))
-        return err_set(err, ERR_MEMORY, "memory is out");
+        return err_set(err, ERR_MEMORY, "out of memory");
     err_set(&session->error, ERR_NONE, "no call has failed");
     return take_servers(session, options, err);
 }
@@ -183,7 +183,7 @@ herald *herald_open(const struct herald_options *given, char *error, size_t capa
     if (take_options(given, &options, &err)) goto failed;
     session = calloc(1, sizeof *session);
     if (!session) {
-        err_set(&err, ERR_MEMORY, "memory is out");
+        err_set(&err, ERR_MEMORY, "out of memory");
         goto failed;
     }
     session->epoll = -1;
@@ -257,7 +257,7 @@ int herald_next(herald *session, struct herald_event *event) {
                                 .status = HERALD_NO_MEMORY,
                                 .server = "",
                                 .user = "",
-                                .text = "memory is out",
+                                .text = "out of memory",
                                 .json = "",
                                 .cursor = "",
                                 .origin = "",
@@ -334,7 +334,7 @@ int herald_take_back(herald *session, const char *origin, uint64_t number) {
         return -2;
     }
     if (message_write_delete(out, &(struct message_run){str_of(origin), number}, NULL))
-        return err_set(&session->error, ERR_MEMORY, "memory is out");
+        return err_set(&session->error, ERR_MEMORY, "out of memory");
     session_arm(session);
     return 0;
 }
@@ -348,7 +348,7 @@ int herald_know(herald *session, const char *server, const char *key) {
     if (!key || strlen(key) != TLS_FINGERPRINT_SIZE - 1 || strncmp(key, "SHA256:", 7) != 0)
         return err_set(&session->error, ERR_INVALID, "a key is SHA256: and 44 characters of base64");
     if (trust_know(session->trust, where.text, key) == 0) return 0;
-    return err_set(&session->error, ERR_MEMORY, "memory is out");
+    return err_set(&session->error, ERR_MEMORY, "out of memory");
 }
 
 size_t herald_unsent(const herald *session) {

@@ -546,7 +546,7 @@ void session_step(struct herald *session) {
     if (session->plan.phase == PLAN_ENDED) return;
     if (!session->no_memory) work(session);
     if (session->no_memory)
-        plan_abort(&session->plan, HERALD_NO_MEMORY, "memory is out");
+        plan_abort(&session->plan, HERALD_NO_MEMORY, "out of memory");
     else
         session_arm(session);
 }

@@ -303,7 +303,7 @@ static int read_left(const char *path, int (*each)(uint64_t clock, void *context
     uint64_t clock;
     (void)snprintf(file, sizeof file, "%s/left", path);
     int rc = atomic_file_read(file, true, &text, err);
-    if (rc == 0 && buf_append(&text, "", 1) != 0) rc = err_set(err, ERR_MEMORY, "memory is out");
+    if (rc == 0 && buf_append(&text, "", 1) != 0) rc = err_set(err, ERR_MEMORY, "out of memory");
     char *rest = text.data, *line;
     while (rc == 0 && (line = strsep(&rest, "\n")) != NULL)
         if (text_parse_u64(str_of(line), &clock) && clock > 0) rc = each(clock, context);
@@ -350,7 +350,7 @@ int merging_keep(const struct merging *merging, bool over, struct err *err) {
         rc |= buf_printf(&text, "%" PRIu64 "\n", merging->left[i]);
     (void)snprintf(file, sizeof file, "%s/left", merging->path);
     rc = rc == 0 ? atomic_file_write(file, 0600, buf_str(&text), err)
-                 : err_set(err, ERR_MEMORY, "memory is out");
+                 : err_set(err, ERR_MEMORY, "out of memory");
     buf_free(&text);
     if (rc != 0 || !over) return rc == 0 ? write_clock(merging->path, "merging", merging->at, err) : -1;
     if (merging->left_count == 0) return remove_roll(merging->path, err);

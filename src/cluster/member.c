@@ -63,7 +63,7 @@ struct order *member_order(void *context, struct proposer *proposer, struct err 
     struct order *order = journal ? order_journal_open(journal, member->state.id) : NULL;
     if (journal && !order) {
         journal->ops->close(journal);
-        (void)err_set(err, ERR_MEMORY, "memory is out");
+        (void)err_set(err, ERR_MEMORY, "out of memory");
     }
     if (order) atomic_store(&member->journal, journal);
     return order;

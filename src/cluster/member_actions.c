@@ -46,7 +46,7 @@ static int commit(struct etcd *etcd, struct writing *writing, const struct etcd_
     for (size_t i = 0; i < writing->count; i++) writing->writes[i].value = buf_str(&writing->values[i]);
     int rc = writing->status == 0
                  ? etcd_commit(etcd, guards, count, writing->writes, writing->count, &done, err)
-                 : err_set(err, ERR_MEMORY, "memory is out");
+                 : err_set(err, ERR_MEMORY, "out of memory");
     for (size_t i = 0; i < writing->count; i++) buf_free(&writing->values[i]);
     return rc; // not done: somebody else was quicker, and the next look shows it
 }

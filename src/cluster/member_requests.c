@@ -33,7 +33,7 @@ static int note_write(struct member *member, const char *prefix, const char *nam
     struct member_write *made = calloc(1, sizeof *made);
     if (!made || buf_append_str(&made->value, buf_str(value)) != 0) {
         free(made);
-        return err_set(err, ERR_MEMORY, "memory is out");
+        return err_set(err, ERR_MEMORY, "out of memory");
     }
     (void)snprintf(made->key, sizeof made->key, "%s%s", prefix, name);
     made->lease_s = lease_s;
@@ -61,7 +61,7 @@ static int take_out(struct member *member, const char *id, bool *done, struct er
     leaving.role = ROSTER_LEAVING;
     (void)snprintf(key, sizeof key, "member/%s", id);
     struct etcd_guard guard = {key, found->record};
-    int rc = roster_write_record(&leaving, &value) == 0 ? 0 : err_set(err, ERR_MEMORY, "memory is out");
+    int rc = roster_write_record(&leaving, &value) == 0 ? 0 : err_set(err, ERR_MEMORY, "out of memory");
     struct etcd_write write = {.key = key, .value = buf_str(&value)};
     if (rc == 0) rc = etcd_commit(member->etcd, &guard, 1, &write, 1, done, err);
     buf_free(&value);
@@ -133,7 +133,7 @@ static int tend_token(struct member *member, const struct roster_token *token, u
     bool done; // if not: a machine was let in
     (void)snprintf(key, sizeof key, "token/%s", token->print);
     now.left_s = (unsigned)left_s;
-    int rc = roster_write_token(&now, &value) == 0 ? 0 : err_set(err, ERR_MEMORY, "memory is out");
+    int rc = roster_write_token(&now, &value) == 0 ? 0 : err_set(err, ERR_MEMORY, "out of memory");
     struct etcd_guard guard = {key, token->revision};
     struct etcd_write write = {
         .key = key, .value = buf_str(&value), .lease = token->lease, .deletes = left_s == 0};
@@ -179,7 +179,7 @@ int member_write_token(struct member *member, const struct member_view *view, un
                        sizeof token.authority);
         fill_addresses(&token, view, member->state.address);
         rc = token_write(&token, text, err);
-        if (rc == 0 && roster_write_token(&open, &value) != 0) rc = err_set(err, ERR_MEMORY, "memory is out");
+        if (rc == 0 && roster_write_token(&open, &value) != 0) rc = err_set(err, ERR_MEMORY, "out of memory");
     }
     if (rc == 0 && uses > 0) rc = note_write(member, "token/", open.print, &value, TOKEN_S, 0, err);
     tls_certificate_close(made);
@@ -190,7 +190,7 @@ int member_write_token(struct member *member, const struct member_view *view, un
 
 int member_make_token(struct member *member, struct buf *text, struct err *err) {
     struct member_view *view = malloc(sizeof *view);
-    if (!view) return err_set(err, ERR_MEMORY, "memory is out");
+    if (!view) return err_set(err, ERR_MEMORY, "out of memory");
     member_look(member, view);
     int rc = view->reached ? member_write_token(member, view, 1, text, err)
                            : err_set(err, ERR_BUSY, "no majority of the members answers");
@@ -248,7 +248,7 @@ static int ask_in(struct member *member, const struct member_view *view, const s
     if (join->token[0] == '\0') { // a member of another generation needs none
         int rc = roster_write_join(join, &value) == 0
                      ? note_write(member, "join/", join->key, &value, JOIN_LEASE_S, 0, err)
-                     : err_set(err, ERR_MEMORY, "memory is out");
+                     : err_set(err, ERR_MEMORY, "out of memory");
         buf_free(&value);
         return rc;
     }
@@ -261,7 +261,7 @@ static int ask_in(struct member *member, const struct member_view *view, const s
     left.uses--;
     int rc = roster_write_join(join, &value) == 0
                  ? note_write(member, "join/", join->key, &value, JOIN_LEASE_S, 0, err)
-                 : err_set(err, ERR_MEMORY, "memory is out");
+                 : err_set(err, ERR_MEMORY, "out of memory");
     buf_truncate(&value, 0);
     if (rc == 0 && roster_write_token(&left, &value) == 0)
         rc = note_write(member, "token/", token->print, &value, TOKEN_S, token->revision, err);
@@ -311,7 +311,7 @@ static int host_join(struct member *member, const struct member_view *view, cons
         if (!known->member[0]) return 0;
         return write_welcome(member, view, known->member, out) == 0
                    ? 1
-                   : err_set(err, ERR_MEMORY, "memory is out");
+                   : err_set(err, ERR_MEMORY, "out of memory");
     }
     if (!is_as_late(member, comer->epoch, comer->clock)) return 0;
     // Who returns from another generation takes the place that it had (member_coordinator.h), when it is seen that nobody is
@@ -335,7 +335,7 @@ int member_host_join(struct member *member, const struct member_comer *comer, st
                        comer->key + strlen("SHA256:"));
     else
         (void)str_copy(str_of(comer->key), join.key, sizeof join.key);
-    if (!view) return err_set(err, ERR_MEMORY, "memory is out");
+    if (!view) return err_set(err, ERR_MEMORY, "out of memory");
     member_look(member, view);
     int rc = comer->address.len > 0 && str_copy(comer->address, join.address, sizeof join.address)
                  ? host_join(member, view, comer, &join, out, err)
@@ -463,14 +463,14 @@ static int dismiss(struct member *member, const struct member_view *view, struct
         return 0;
     }
     struct member_write *made = calloc(1, sizeof *made);
-    if (!made) return err_set(err, ERR_MEMORY, "memory is out");
+    if (!made) return err_set(err, ERR_MEMORY, "out of memory");
     memcpy(made->leaves, leaver->id, sizeof made->leaves);
     return member_note(member, made, err);
 }
 
 int member_dismiss(struct member *member, struct str name, struct err *err) {
     struct member_view *view = malloc(sizeof *view);
-    if (!view) return err_set(err, ERR_MEMORY, "memory is out");
+    if (!view) return err_set(err, ERR_MEMORY, "out of memory");
     member_look(member, view);
     int rc = dismiss(member, view, name, err);
     free(view);

@@ -136,7 +136,7 @@ static int list_cluster(struct member *member, const char *peer, struct buf *lis
     for (size_t i = 0; i < count; i++)
         if (others[i].name[0] && strcmp(others[i].name, member->state.id) != 0)
             rc |= buf_printf(list, ",%s=%s", others[i].name, others[i].peer);
-    return rc == 0 ? 0 : err_set(err, ERR_MEMORY, "memory is out");
+    return rc == 0 ? 0 : err_set(err, ERR_MEMORY, "out of memory");
 }
 
 static const char *series_of(const struct member *member) {
@@ -241,7 +241,7 @@ static int leave_token(struct member *member, unsigned uses, char path[4200], st
     struct buf token = {0};
     (void)snprintf(path, 4200, "%s/cluster.token", member->data);
     int rc = member_write_token(member, &nobody, uses, &token, err);
-    if (rc == 0 && buf_append_text(&token, "\n") != 0) rc = err_set(err, ERR_MEMORY, "memory is out");
+    if (rc == 0 && buf_append_text(&token, "\n") != 0) rc = err_set(err, ERR_MEMORY, "out of memory");
     if (rc == 0) rc = atomic_file_write(path, 0600, buf_str(&token), err);
     buf_wipe(&token);
     return rc;

@@ -26,7 +26,7 @@ static void path_of(const char *home, const char *name, char path[PATH_MOST]) {
 }
 
 static int out_of_memory(struct err *err) {
-    return err_set(err, ERR_MEMORY, "memory is out");
+    return err_set(err, ERR_MEMORY, "out of memory");
 }
 
 static int damaged(const char *home, const char *name, struct err *err) {

@@ -462,7 +462,7 @@ struct member *member_open(const struct member_settings *settings, struct err *e
     if (member) member->parser = parser_open(64u * 1024, 8);
     if (!member || !member->parser) {
         free(member);
-        (void)err_set(err, ERR_MEMORY, "memory is out");
+        (void)err_set(err, ERR_MEMORY, "out of memory");
         return NULL;
     }
     member->settings = *settings; // its texts outlive the start

@@ -116,7 +116,7 @@ int token_write(const struct token *token, struct buf *text, struct err *err) {
     }
     if (rc != 0) buf_truncate(text, before);
     buf_wipe(&bytes);
-    return rc == 0 ? 0 : err_set(err, ERR_MEMORY, "memory is out");
+    return rc == 0 ? 0 : err_set(err, ERR_MEMORY, "out of memory");
 }
 
 // --- reading ----------------------------------------------------------------------------------------------

@@ -53,7 +53,7 @@ int merge_ends_read(struct merge_ends *ends, struct store *store, uint64_t after
     int given = store_history(store, after, UINT32_MAX, note_end, &reading, err);
     if (given < 0 || !reading.whole) {
         merge_ends_free(ends);
-        return given < 0 ? -1 : err_set(err, ERR_MEMORY, "memory is out");
+        return given < 0 ? -1 : err_set(err, ERR_MEMORY, "out of memory");
     }
     if (ends->count > 0) qsort(ends->things, ends->count, sizeof *ends->things, compare_things);
     return 0;
@@ -462,7 +462,7 @@ static struct store *open_abandoned(const char *path, struct err *err) {
 
 static int prepare(struct merger *merger, const char *data, struct err *err) {
     merger->attempts = calloc(PAGE, sizeof *merger->attempts);
-    if (!merger->attempts) return err_set(err, ERR_MEMORY, "memory is out");
+    if (!merger->attempts) return err_set(err, ERR_MEMORY, "out of memory");
     merger->rolls.had = open_abandoned(merger->merging.path, err);
     if (merger->rolls.had) merger->rolls.has = store_open_reader(data, err);
     merger->rolls.shared = merger->merging.shared;
@@ -475,7 +475,7 @@ static int prepare(struct merger *merger, const char *data, struct err *err) {
 int merger_open(struct merger **merger, const char *home, const char *data, struct err *err) {
     struct merger *made = calloc(1, sizeof *made);
     int found = made ? merging_find(home, &made->merging) : -1;
-    if (found < 0) (void)err_set(err, ERR_MEMORY, "memory is out");
+    if (found < 0) (void)err_set(err, ERR_MEMORY, "out of memory");
     if (found > 0) found = prepare(made, data, err);
     if (found <= 0) {
         merger_close(made);

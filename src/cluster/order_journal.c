@@ -315,7 +315,7 @@ static int resume(struct order *order, struct store *store, struct err *err) {
     forget_seen(to);
     if (store_journal(store, &journal, err) != 0 || store_slots(store, read_slot, &reading, err) != 0)
         return -1;
-    if (reading.failed) return err_set(err, ERR_MEMORY, "memory is out");
+    if (reading.failed) return err_set(err, ERR_MEMORY, "out of memory");
     to->revision = journal.revision; // rule 5
     to->lost = false;
     to->follow_ms = 0;

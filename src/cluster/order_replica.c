@@ -106,7 +106,7 @@ int replica_init(struct replica *replica, struct store *store, struct order *ord
     struct store_journal journal;
     memset(replica, 0, sizeof *replica);
     struct watches *watches = watches_open();
-    if (!watches) return err_set(err, ERR_MEMORY, "memory is out");
+    if (!watches) return err_set(err, ERR_MEMORY, "out of memory");
     if (store_meta(store, &meta, err) != 0 || store_journal(store, &journal, err) != 0 ||
         order->ops->resume(order, store, err) != 0) {
         watches_close(watches);
@@ -205,7 +205,7 @@ static int apply_change(struct replica *replica, const struct change *change, st
     if (outcome == OUTCOME_DONE) step->last = answer->clock;
     if (!answer->ended) return 0;
     step->ended = answer->clock;
-    return watches_end(replica->watches, answer) == 0 ? 0 : err_set(err, ERR_MEMORY, "memory is out");
+    return watches_end(replica->watches, answer) == 0 ? 0 : err_set(err, ERR_MEMORY, "out of memory");
 }
 
 // As they lie in the proposals.

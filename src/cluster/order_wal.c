@@ -32,7 +32,7 @@ static int keep(void *context, const struct wal_batch *batch, struct err *err) {
     struct remain *remain = calloc(1, sizeof *remain);
     if (!remain || buf_append_str(&remain->bytes, batch->bytes) != 0) {
         free(remain);
-        return err_set(err, ERR_MEMORY, "memory is out");
+        return err_set(err, ERR_MEMORY, "out of memory");
     }
     (void)str_copy(str_of(batch->member), remain->slot.member, sizeof remain->slot.member);
     remain->slot.slot = batch->slot;
@@ -103,7 +103,7 @@ static int sift(struct remains *remains, struct remains_seen *seen, uint64_t *lo
     while (*at) {
         struct remain *remain = *at;
         struct store_slot *slot = find(seen, &remain->slot);
-        if (!slot) return err_set(err, ERR_MEMORY, "memory is out");
+        if (!slot) return err_set(err, ERR_MEMORY, "out of memory");
         bool follows = remain->slot.version == slot->version + 1;
         if (remain->slot.version > slot->version && (*lost > 0 || !follows || remain->bytes.len == 0)) {
             *lost += remain->slot.version - slot->version;
@@ -192,7 +192,7 @@ struct order *order_remains_of(remains_reader *read, void *log, const char *else
                                          .close = close_order};
     struct remains *remains = calloc(1, sizeof *remains);
     if (!remains) {
-        (void)err_set(err, ERR_MEMORY, "memory is out");
+        (void)err_set(err, ERR_MEMORY, "out of memory");
         return NULL;
     }
     remains->order = (struct order){.ops = &ops, .encodes = true};

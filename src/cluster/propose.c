@@ -294,7 +294,7 @@ static uint64_t take_turn(struct proposer *proposer, const struct turn *turn) {
     uint64_t began_us = now_us(), before = proposer_clock(proposer), again_ms;
     for (struct proposal *p = turn->batch; p; p = p->next) p->waited_us = began_us - p->proposed_us;
     if (turn->batch && replica_take(replica, turn->batch, began_us / 1000) != 0)
-        fail(proposer, turn->batch, ERR_MEMORY, "memory is out");
+        fail(proposer, turn->batch, ERR_MEMORY, "out of memory");
     run_task(proposer);
     struct proposal *answered = replica_step(replica, began_us / 1000, &again_ms);
     proposer->warming |= proposer->cache && proposer_clock(proposer) != before;
@@ -345,7 +345,7 @@ static void free_proposer(struct proposer *proposer) {
 static struct order *open_alone(void *context, struct proposer *proposer, struct err *err) {
     (void)context, (void)proposer;
     struct order *order = order_alone_open();
-    if (!order) (void)err_set(err, ERR_MEMORY, "memory is out");
+    if (!order) (void)err_set(err, ERR_MEMORY, "out of memory");
     return order;
 }
 
@@ -358,7 +358,7 @@ struct proposer *proposer_open_ordered(const char *directory, struct cache *cach
                                        order_opener *open, void *context, struct err *err) {
     struct proposer *proposer = calloc(1, sizeof *proposer);
     if (!proposer) {
-        (void)err_set(err, ERR_MEMORY, "memory is out");
+        (void)err_set(err, ERR_MEMORY, "out of memory");
         return NULL;
     }
     // Neither can fail with default attributes on Linux.

@@ -35,7 +35,7 @@ void member_merge_end(struct member *member) {
 // 1: begun; 0: there is nothing to merge; -1.
 static int begin(struct member *member, struct err *err) {
     struct member_merge *merge = calloc(1, sizeof *merge);
-    if (!merge) return err_set(err, ERR_MEMORY, "memory is out");
+    if (!merge) return err_set(err, ERR_MEMORY, "out of memory");
     member->merging.now = merge;
     memcpy(merge->journal, member->state.journal, sizeof merge->journal);
     int found = merger_open(&merge->merger, member->home, member->data, err);

@@ -94,7 +94,7 @@ static void reload(struct daemon *daemon) {
     struct err err;
     bool changed[OPTION_COUNT];
     struct config *fresh = malloc(sizeof *fresh);
-    if (!fresh) complain(&complaints, "SIGHUP", "memory is out");
+    if (!fresh) complain(&complaints, "SIGHUP", "out of memory");
     // It must fit after a restart, and now, with what only a restart changes put back.
     if (fresh && config_reload(daemon->config, fresh, &complaints) == 0 &&
         config_settings(fresh, daemon->machine, &settings, &complaints) == 0) {
@@ -379,7 +379,7 @@ struct daemon *daemon_open(struct config *config, const struct machine *machine,
                            struct err *err) {
     struct daemon *daemon = calloc(1, sizeof *daemon);
     if (!daemon) {
-        err_set(err, ERR_MEMORY, "memory is out");
+        err_set(err, ERR_MEMORY, "out of memory");
         return NULL;
     }
     daemon->config = config;

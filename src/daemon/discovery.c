@@ -82,7 +82,7 @@ struct discovery *discovery_open(struct loop *loop, struct member *member, struc
     if (discovery) discovery->parser = parser_open(MULTICAST_MAX, 4);
     if (!discovery || !discovery->parser) {
         free(discovery);
-        (void)err_set(err, ERR_MEMORY, "memory is out");
+        (void)err_set(err, ERR_MEMORY, "out of memory");
         return NULL;
     }
     discovery->member = member;

@@ -148,7 +148,7 @@ void file_parse(struct config *config, const char *path, struct complaints *comp
     int wrong = ini_parse_stream(next_line, &reading, take_pair, &reading);
     if (wrong > 0)
         complain_here(&reading, (unsigned)wrong, "is neither `key = value` nor `[section]` nor a comment");
-    if (wrong < 0) complain(complaints, path, "memory is out");
+    if (wrong < 0) complain(complaints, path, "out of memory");
     if (reading.seen[OPTION_secret] != 0 && mode & 077)
         buf_printf(&complaints->warnings,
                    "%s:%u: the secret stands in a file that others may read: chmod 600 %s\n", path,

@@ -22,7 +22,7 @@
 
 static int read_input(struct buf *token, struct err *err) {
     while (token->len < TOKEN_MOST) {
-        if (buf_reserve(token, 1024) != 0) return err_set(err, ERR_MEMORY, "memory is out");
+        if (buf_reserve(token, 1024) != 0) return err_set(err, ERR_MEMORY, "out of memory");
         ssize_t got = read(STDIN_FILENO, token->data + token->len, 1024);
         if (got < 0 && errno == EINTR) continue;
         if (got < 0) return err_system(err, errno, "cannot read the join token from standard input");
@@ -166,7 +166,7 @@ struct membership *membership_serve(struct loop *loop, const struct config *conf
                                     struct stream *stream, bool http, struct err *err) {
     struct membership *membership = calloc(1, sizeof *membership);
     if (!membership) {
-        (void)err_set(err, ERR_MEMORY, "memory is out");
+        (void)err_set(err, ERR_MEMORY, "out of memory");
         return NULL;
     }
     membership->member = member;

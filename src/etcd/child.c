@@ -193,7 +193,7 @@ struct child *child_open(const struct child_settings *settings, struct err *err)
     if (child) child->words = words_open();
     if (!child || !child->words || write_line(child, settings) != 0) {
         child_close(child, 0);
-        err_set(err, ERR_MEMORY, "memory is out");
+        err_set(err, ERR_MEMORY, "out of memory");
         return NULL;
     }
     str_copy(str_of(settings->program ? settings->program : "etcd"), child->program, sizeof child->program);

@@ -14,7 +14,7 @@
 struct etcd *etcd_open(const struct etcd_place *place, struct err *err) {
     struct etcd *etcd = calloc(1, sizeof *etcd);
     if (!etcd) {
-        err_set(err, ERR_MEMORY, "memory is out");
+        err_set(err, ERR_MEMORY, "out of memory");
         return NULL;
     }
     rpc_init(&etcd->rpc, ANSWER_MAX);

@@ -61,7 +61,7 @@ static bool take_event(struct etcd_journal *journal, struct str message) {
     event.version = pair.version;
     event.bytes = pair.value;
     if (feed_put(&journal->feed, &event, following->number) != 0) {
-        following->end = broken("memory is out");
+        following->end = broken("out of memory");
         return false;
     }
     journal->news = true;
@@ -127,7 +127,7 @@ static void perform(struct etcd_journal *journal, const struct proto *question, 
                     enum rpc_manner manner) {
     struct following *following = &journal->following;
     struct journal_event event;
-    struct err err = {ERR_MEMORY, "memory is out"};
+    struct err err = {ERR_MEMORY, "out of memory"};
     following->end = (struct journal_event){0};
     following->paused = false;
     following->deadline = clock_monotonic_ms() + FOLLOW_SILENT;

@@ -157,7 +157,7 @@ static void journal_close(struct journal *base) {
 static int begin(struct etcd_journal *journal, struct err *err) {
     sigset_t all, before;
     journal->exchanges = http2_open();
-    if (!journal->exchanges) return err_set(err, ERR_MEMORY, "memory is out");
+    if (!journal->exchanges) return err_set(err, ERR_MEMORY, "out of memory");
     following_init(journal);
     for (unsigned i = 0; i < JOURNAL_SLOTS; i++) {
         journal->slots[i].number = i;
@@ -177,7 +177,7 @@ struct journal *etcd_journal_open(const struct etcd_place *place, const char *me
     static const struct journal_ops ops = {journal_write, journal_follow, journal_next, journal_close};
     struct etcd_journal *journal = calloc(1, sizeof *journal);
     if (!journal) {
-        err_set(err, ERR_MEMORY, "memory is out");
+        err_set(err, ERR_MEMORY, "out of memory");
         return NULL;
     }
     journal->journal.ops = &ops;

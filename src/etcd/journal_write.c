@@ -20,7 +20,7 @@ static void answer(struct etcd_journal *journal, struct journal_slot *slot, enum
 
 void slot_write(struct etcd_journal *journal, struct journal_slot *slot, const struct slot_wanted *wish) {
     struct proto txn = rpc_question(&slot->rpc);
-    struct err err = {ERR_MEMORY, "memory is out"};
+    struct err err = {ERR_MEMORY, "out of memory"};
     char key[32];
     slot_key(journal, slot, key);
     slot->version = wish->version;

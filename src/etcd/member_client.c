@@ -29,7 +29,7 @@ static int say_failure(struct member_client *client, struct err *err) {
     case HTTP_BAD_PAPERS:
         return err_set(err, ERR_INVALID, "a certificate of this machine, or its key, cannot be used: %s",
                        request->words);
-    case HTTP_NO_MEMORY: return err_set(err, ERR_MEMORY, "memory is out");
+    case HTTP_NO_MEMORY: return err_set(err, ERR_MEMORY, "out of memory");
     case HTTP_TOO_LONG:
         return err_set(err, ERR_LIMIT, "%s answers with more than was expected", client->address);
     case HTTP_NO_NAME: why = "its name is not known"; break;
@@ -99,7 +99,7 @@ struct member_client *member_client_open(const char *address, const struct membe
                                          struct err *err) {
     struct member_client *client = calloc(1, sizeof *client);
     if (client == NULL) {
-        (void)err_set(err, ERR_MEMORY, "memory is out");
+        (void)err_set(err, ERR_MEMORY, "out of memory");
         return NULL;
     }
     client->request = (struct client_request){.url = client->url,
@@ -147,7 +147,7 @@ int member_client_ask(struct member_client *client, const char *method, const ch
     int rc = request->end == HTTP_ANSWERED ? buf_append_str(answer, buf_str(&request->answer)) : -1;
     buf_wipe(&request->answer); // it may have the secret of the cluster
     if (request->end != HTTP_ANSWERED) return say_failure(client, err);
-    if (rc != 0) return err_set(err, ERR_MEMORY, "memory is out");
+    if (rc != 0) return err_set(err, ERR_MEMORY, "out of memory");
     *status = request->status;
     if (whole != NULL) *whole = (struct member_whole){.size = request->size, .image = request->image};
     return 0;

@@ -82,7 +82,7 @@ int process_start(struct process *process, const char *const *words, struct err 
     sigset_t all, before;
     pid_t parent = getpid();
     *process = (struct process){.output = -1};
-    if (make_environment(environment) != 0) return err_set(err, ERR_MEMORY, "memory is out");
+    if (make_environment(environment) != 0) return err_set(err, ERR_MEMORY, "out of memory");
     if (pipe2(ends, O_CLOEXEC) != 0) {
         free_environment(environment);
         return err_system(err, errno, "cannot start %s", words[0]);

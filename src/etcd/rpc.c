@@ -11,7 +11,7 @@
 #define KEPT       (4u << 20) // bytes of memory, for the next answer
 
 static int out_of_memory(struct err *err) {
-    return err_set(err, ERR_MEMORY, "memory is out");
+    return err_set(err, ERR_MEMORY, "out of memory");
 }
 
 // --- what comes ---------------------------------------------------------------------------------------------

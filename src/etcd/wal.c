@@ -59,7 +59,7 @@ static int keep_entry(struct log *log, const struct entry *entry, struct err *er
     if (log->count == log->capacity) {
         size_t capacity = log->capacity ? log->capacity * 2 : 1024;
         struct entry *more = realloc(log->entries, capacity * sizeof *more);
-        if (!more) return err_set(err, ERR_MEMORY, "memory is out");
+        if (!more) return err_set(err, ERR_MEMORY, "out of memory");
         log->entries = more;
         log->capacity = capacity;
     }
@@ -217,7 +217,7 @@ static int map_all(struct log *log, const char *directory, struct err *err) {
     size_t count = found > 0 ? (size_t)found : 0;
     if (count > 0) log->files = calloc(count, sizeof *log->files);
     if (!log->files)
-        rc = count > 0 ? err_set(err, ERR_MEMORY, "memory is out")
+        rc = count > 0 ? err_set(err, ERR_MEMORY, "out of memory")
                        : err_set(err, ERR_ABSENT, "there is no log of etcd in %s", path);
     for (size_t i = 0; i < count; i++) {
         if (log->files && rc == 0)

@@ -79,7 +79,7 @@ static int start(struct http_server *server, struct err *err) {
     server->signed_in = signed_in_open();
     if (server->workers == NULL || server->drain_mails == NULL || server->signed_in == NULL ||
         http_server_openapi(&server->document) != 0)
-        return err_set(err, ERR_MEMORY, "memory is out");
+        return err_set(err, ERR_MEMORY, "out of memory");
     if (backups_init(&server->backups, on->directory, err) != 0) return -1;
     for (unsigned i = 0; i < METRICS_ROUTES && route_at(i) != NULL; i++)
         server->operations[i] = route_at(i)->operation;
@@ -97,7 +97,7 @@ struct http_server *http_server_open(const struct serving *on, const struct http
                                      struct stream *stream, struct member *member, struct err *err) {
     struct http_server *server = calloc(1, sizeof *server);
     if (server == NULL) {
-        err_set(err, ERR_MEMORY, "memory is out");
+        err_set(err, ERR_MEMORY, "out of memory");
         return NULL;
     }
     server->on = *on;

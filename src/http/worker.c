@@ -20,7 +20,7 @@ int worker_init(struct http_worker *worker, const char *directory, struct err *e
     worker->date_s = -1;
     worker->input = malloc(WORKER_INPUT);
     worker->parser = parser_open(WORKER_INPUT, WORKER_DEPTH);
-    if (worker->input == NULL || worker->parser == NULL) return err_set(err, ERR_MEMORY, "memory is out");
+    if (worker->input == NULL || worker->parser == NULL) return err_set(err, ERR_MEMORY, "out of memory");
     worker->store = store_open_reader(directory, err);
     if (worker->store == NULL) return -1;
     store_use(worker->store, proposer_cache(worker->proposer));
@@ -154,7 +154,7 @@ int worker_open(struct http_worker *worker, struct http_server *server, unsigned
     if (worker->mailbox != NULL) worker->timer = timer_open(worker->loop, on_tick, worker, err);
     if (worker->timer != NULL) {
         worker->watch = proposer_watch(worker->proposer, worker->mailbox, on_told, worker);
-        if (worker->watch == NULL) err_set(err, ERR_MEMORY, "memory is out");
+        if (worker->watch == NULL) err_set(err, ERR_MEMORY, "out of memory");
     }
     if (worker->watch == NULL) {
         worker_close(worker);
@@ -196,7 +196,7 @@ struct order {
 static void give_order(struct http_worker *worker, struct order order) {
     struct order *mailed = malloc(sizeof *mailed);
     if (mailed == NULL) {
-        log_error(L_MSG("memory is out: a worker is not told of an order"));
+        log_error(L_MSG("out of memory: a worker is not told of an order"));
         if (order.drained != NULL) mailbox_post(worker->server->mailbox, order.drained);
         return;
     }

@@ -28,7 +28,7 @@ size_t csv_measure(const struct csv_form *form, struct str text, bool last) {
 }
 
 static int out_of_memory(struct err *err) {
-    return err_set(err, ERR_MEMORY, "memory is out");
+    return err_set(err, ERR_MEMORY, "out of memory");
 }
 
 static void skip_blanks(const struct csv_form *form, struct str record, size_t *at) {

@@ -28,7 +28,7 @@ int decode_open(struct decode *decode, int fd, const char *encoding, struct err 
 }
 
 int decode_put(struct decode *decode, struct str text, struct err *err) {
-    if (buf_append_str(&decode->raw, text)) return err_set(err, ERR_MEMORY, "memory is out");
+    if (buf_append_str(&decode->raw, text)) return err_set(err, ERR_MEMORY, "out of memory");
     decode->in += text.len;
     return 0;
 }
@@ -100,7 +100,7 @@ static int convert(struct decode *decode, struct buf *out, struct err *err) {
     while (at < decode->raw.len) {
         char *from = decode->raw.data + at;
         size_t left = decode->raw.len - at;
-        if (buf_reserve(out, 2 * left + 16)) return err_set(err, ERR_MEMORY, "memory is out");
+        if (buf_reserve(out, 2 * left + 16)) return err_set(err, ERR_MEMORY, "out of memory");
         char *to = out->data + out->len;
         size_t room = out->cap - out->len;
         bool failed = iconv(decode->converter, &from, &left, &to, &room) == (size_t)-1;
@@ -110,7 +110,7 @@ static int convert(struct decode *decode, struct buf *out, struct err *err) {
         if (why == EINVAL && !decode->ended) break; // the rest of a character is still to come
         if (why != EILSEQ && why != EINVAL) continue;
         at += left < unit_of(decode) ? left : unit_of(decode);
-        if (buf_append(out, "\xff", 1)) return err_set(err, ERR_MEMORY, "memory is out");
+        if (buf_append(out, "\xff", 1)) return err_set(err, ERR_MEMORY, "out of memory");
     }
     buf_consume(&decode->raw, at);
     return 0;
@@ -127,7 +127,7 @@ static int read_more(struct decode *decode, struct err *err) {
         decode->ended = true;
         return 0;
     }
-    if (buf_reserve(&decode->raw, READ_SIZE)) return err_set(err, ERR_MEMORY, "memory is out");
+    if (buf_reserve(&decode->raw, READ_SIZE)) return err_set(err, ERR_MEMORY, "out of memory");
     ssize_t got;
     do got = read(decode->fd, decode->raw.data + decode->raw.len, READ_SIZE);
     while (got < 0 && (errno == EINTR || (errno == EAGAIN && is_awaited(decode->fd))));
@@ -148,7 +148,7 @@ static bool tells_enough(const struct decode *decode) {
 static int give(struct decode *decode, struct buf *out, struct err *err) {
     if (!decode->begun && begin(decode, err)) return -1;
     if (decode->encoding) return convert(decode, out, err);
-    if (buf_append_str(out, buf_str(&decode->raw))) return err_set(err, ERR_MEMORY, "memory is out");
+    if (buf_append_str(out, buf_str(&decode->raw))) return err_set(err, ERR_MEMORY, "out of memory");
     buf_truncate(&decode->raw, 0);
     return 0;
 }

@@ -102,7 +102,7 @@ static int begin(struct list *reader, struct str text, char separator, struct er
     if (columns_find(reader->chosen, names, reader->fields, &reader->columns, err)) return -1;
     reader->headed = true;
     return keep(reader, names, reader->fields) || tell(reader, names)
-               ? err_set(err, ERR_MEMORY, "memory is out")
+               ? err_set(err, ERR_MEMORY, "out of memory")
                : 0;
 }
 

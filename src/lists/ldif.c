@@ -174,12 +174,12 @@ static int take(struct list *reader, struct str name, struct str value, struct m
         about->person |= person > 0;
         about->other |= person < 0;
     } else if (is_named(name, "memberOf")) {
-        if (record_add_group(record, value)) return err_set(err, ERR_MEMORY, "memory is out");
+        if (record_add_group(record, value)) return err_set(err, ERR_MEMORY, "out of memory");
     } else if (is_any(name, listing, sizeof listing / sizeof *listing)) {
         struct in_group one = {digest_of(value), reader->groups.names.len};
         about->listing = true;
         if (reader->groups.gathers && buf_append(&reader->groups.members, &one, sizeof one))
-            return err_set(err, ERR_MEMORY, "memory is out");
+            return err_set(err, ERR_MEMORY, "out of memory");
     } else {
         return add(members, name, value, err);
     }
@@ -192,7 +192,7 @@ static int take_all(struct list *reader, struct str entry, struct members *membe
     struct buf *room = &reader->room;
     members->count = 0;
     buf_truncate(room, 0);
-    if (buf_reserve(room, 3 * entry.len + 64)) return err_set(err, ERR_MEMORY, "memory is out");
+    if (buf_reserve(room, 3 * entry.len + 64)) return err_set(err, ERR_MEMORY, "out of memory");
     while (next_line(&entry, room, &line)) {
         int is = cut(line, room, &name, &value, err);
         if (is < 0 || (is > 0 && take(reader, name, value, members, record, about, err))) return -1;
@@ -223,12 +223,12 @@ int ldif_read(struct list *reader, struct str entry, struct members *members, st
     check_outcome(reader, &about);
     bool group = !status && about.listing && about.cn.len > 0;
     if (group && reader->groups.gathers && (buf_append_str(names, about.cn) || buf_append(names, "", 1)))
-        status = err_set(err, ERR_MEMORY, "memory is out");
+        status = err_set(err, ERR_MEMORY, "out of memory");
     if (!group || status) buf_truncate(&reader->groups.members, before);
     if (group && !reader->groups.gathered) record_note(&reader->groups.unread, reader->line);
     if (status) return -1;
     if (!about.named || about.other || (about.classed ? !about.person : group)) return 0;
     if (add_groups_of(reader, about.dn, record) || add_groups_of(reader, about.uid, record))
-        return err_set(err, ERR_MEMORY, "memory is out");
+        return err_set(err, ERR_MEMORY, "out of memory");
     return 1;
 }

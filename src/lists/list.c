@@ -76,7 +76,7 @@ static int gather_groups(struct list *reader, const struct list_source *source, 
         record_clear(&record);
         (void)ldif_read(&first, text, &members, &record, &fault);
     }
-    if (fault.code == ERR_MEMORY) status = err_set(err, ERR_MEMORY, "memory is out");
+    if (fault.code == ERR_MEMORY) status = err_set(err, ERR_MEMORY, "out of memory");
     if (!status && source->fd >= 0 && lseek(source->fd, start, SEEK_SET) < 0)
         status = err_system(err, errno, "cannot read %s again", source->name);
     ldif_take_groups(reader, &first);

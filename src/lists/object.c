@@ -87,7 +87,7 @@ static int find_members(struct list *reader, const struct members *members, stru
     int status = 0;
     for (size_t i = 0; i < members->count && !status; i++)
         status = buf_append_str(&names, members->names[i]) || buf_append(&names, "", 1);
-    if (status) err_set(err, ERR_MEMORY, "memory is out");
+    if (status) err_set(err, ERR_MEMORY, "out of memory");
     bool known = reader->headed && names.len > 0 && str_equal(buf_str(&names), buf_str(&reader->names));
     if (!status && !known) {
         status = find_columns(reader, members, err);

@@ -32,7 +32,7 @@ void record_clear(struct list_record *record) {
 }
 
 enum list_result record_no_memory(struct err *err) {
-    err_set(err, ERR_MEMORY, "memory is out");
+    err_set(err, ERR_MEMORY, "out of memory");
     return LIST_FAILED;
 }
 

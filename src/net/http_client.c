@@ -33,7 +33,7 @@ struct http_client *http_client_open(struct err *err) {
         return client;
     }
     free(client);
-    err_set(err, ERR_MEMORY, "memory is out");
+    err_set(err, ERR_MEMORY, "out of memory");
     return NULL;
 }
 
@@ -233,7 +233,7 @@ int http_client_send(struct http_client *client, struct client_request *request,
         curl_easy_cleanup(request->handle);
         curl_slist_free_all(request->lines);
         request->handle = request->lines = NULL;
-        return err_set(err, ERR_MEMORY, "memory is out");
+        return err_set(err, ERR_MEMORY, "out of memory");
     }
     client->busy++;
     return 0;

@@ -241,7 +241,7 @@ struct proxies *proxies_open(struct loop *loop, uint64_t patience_ms,
                              void *context, struct err *err) {
     struct proxies *proxies = calloc(1, sizeof *proxies);
     if (proxies == NULL) {
-        err_set(err, ERR_MEMORY, "memory is out");
+        err_set(err, ERR_MEMORY, "out of memory");
         return NULL;
     }
     *proxies =

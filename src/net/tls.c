@@ -123,7 +123,7 @@ static int tls_break(struct tls *tls, struct err *err) {
     const char *fault = server_fault(tls);
     tls->broken = true;
     if (tls->no_memory)
-        err_set(err, ERR_MEMORY, "memory is out");
+        err_set(err, ERR_MEMORY, "out of memory");
     else if (reason > SSL_AD_REASON_OFFSET)
         err_set(err, ERR_INVALID, "TLS: the other side refused: %s",
                 SSL_alert_desc_string_long(reason - SSL_AD_REASON_OFFSET));
@@ -221,7 +221,7 @@ int tls_send(struct tls *tls, struct str plain, struct buf *out, struct err *err
     if (tls->broken) return err_set(err, ERR_INVALID, "TLS: the connection is broken");
     if (plain.len == 0) return 0;
     if (buf_reserve(out, plain.len + (records + 1) * TLS_OVERHEAD * 2) != 0)
-        return err_set(err, ERR_MEMORY, "memory is out");
+        return err_set(err, ERR_MEMORY, "out of memory");
     tls->out = out;
     ERR_clear_error();
     int done = SSL_write_ex(tls->ssl, plain.ptr, plain.len, &written);
@@ -233,7 +233,7 @@ int tls_send(struct tls *tls, struct str plain, struct buf *out, struct err *err
 
 int tls_finish(struct tls *tls, struct buf *out, struct err *err) {
     if (!tls_ready(tls) || tls->finished) return 0;
-    if (buf_reserve(out, 4 * TLS_OVERHEAD) != 0) return err_set(err, ERR_MEMORY, "memory is out");
+    if (buf_reserve(out, 4 * TLS_OVERHEAD) != 0) return err_set(err, ERR_MEMORY, "out of memory");
     tls->finished = true;
     tls->out = out;
     (void)SSL_shutdown(tls->ssl);

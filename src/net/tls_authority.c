@@ -77,7 +77,7 @@ static struct tls_certificate *papers(const char *directory, struct tls_draft *d
     }
     if (sk_X509_push(made->chain, draft->by->own) <= 0) {
         X509_free(draft->by->own);
-        err_set(err, ERR_MEMORY, "memory is out");
+        err_set(err, ERR_MEMORY, "out of memory");
         goto failed;
     }
     if (path_in(directory, TLS_NODE_FILE, path, err) == 0 && tls_write_chain(path, made, err) == 0)

@@ -60,7 +60,7 @@ struct tls_certificate *tls_certificate_new(struct err *err) {
     struct tls_certificate *certificate = calloc(1, sizeof *certificate);
     if (certificate != NULL && (certificate->chain = sk_X509_new_null()) != NULL) return certificate;
     free(certificate);
-    err_set(err, ERR_MEMORY, "memory is out");
+    err_set(err, ERR_MEMORY, "out of memory");
     return NULL;
 }
 
@@ -202,7 +202,7 @@ struct tls_certificate *tls_certificate_own(const char *directory, const struct 
     if (certificate == NULL) return NULL;
     if (buf_printf(&key, "%s/" TLS_OWN_KEY "%c", directory, 0) != 0 ||
         buf_printf(&own, "%s/" TLS_OWN_CERTIFICATE "%c", directory, 0) != 0) {
-        err_set(err, ERR_MEMORY, "memory is out");
+        err_set(err, ERR_MEMORY, "out of memory");
         goto failed;
     }
     if (tls_certificate_key(certificate, key.data, err) != 0 || own_found(certificate, own.data, err) != 0)

@@ -13,7 +13,7 @@ int tls_error(struct err *err, const char *what) {
     const char *why = code != 0 ? ERR_reason_error_string(code) : NULL;
     bool memory = code == 0 || ERR_GET_REASON(code) == ERR_R_MALLOC_FAILURE;
     ERR_clear_error();
-    if (memory) return err_set(err, ERR_MEMORY, "%s: memory is out", what);
+    if (memory) return err_set(err, ERR_MEMORY, "%s: out of memory", what);
     return err_set(err, ERR_INVALID, "%s: %s", what, why != NULL ? why : "unknown error");
 }
 
@@ -79,7 +79,7 @@ static struct tls_base *base_of(SSL_CTX *made, struct err *err) {
     if (made == NULL) return NULL;
     struct tls_base *base = malloc(sizeof *base);
     if (base == NULL) {
-        err_set(err, ERR_MEMORY, "memory is out");
+        err_set(err, ERR_MEMORY, "out of memory");
         SSL_CTX_free(made);
         return NULL;
     }
@@ -99,7 +99,7 @@ static struct tls_context *context_of(struct tls_base *first, struct err *err) {
     if (first == NULL) return NULL;
     struct tls_context *context = calloc(1, sizeof *context);
     if (context == NULL || (context->bytes = tls_bytes_method()) == NULL) {
-        err_set(err, ERR_MEMORY, "memory is out");
+        err_set(err, ERR_MEMORY, "out of memory");
         tls_base_release(first);
         free(context);
         return NULL;

@@ -88,7 +88,7 @@ struct tls_context *tls_context_mutual(const struct tls_certificate *own,
                                        struct err *err) {
     struct tls_mutual *mutual = malloc(sizeof *mutual);
     if (mutual == NULL) {
-        err_set(err, ERR_MEMORY, "memory is out");
+        err_set(err, ERR_MEMORY, "out of memory");
         return NULL;
     }
     *mutual = (struct tls_mutual){.cluster = cluster->own, .tokens = *tokens};

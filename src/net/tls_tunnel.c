@@ -118,7 +118,7 @@ int tls_tunnel_open(struct tls_tunnel **all, struct loop *loop, struct tls_tunne
         return err_system(err, errno, "cannot make a pair of sockets");
     struct tls_tunnel *pipe = calloc(1, sizeof *pipe);
     if (pipe == NULL) {
-        err_set(err, ERR_MEMORY, "memory is out");
+        err_set(err, ERR_MEMORY, "out of memory");
     } else {
         pipe->near.sock = sock_open(loop, pair[1], 0, on_near, pipe, err);
         if (pipe->near.sock != NULL) pipe->far.sock = sock_open(loop, far->fd, 0, on_far, pipe, err);

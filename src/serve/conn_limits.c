@@ -78,7 +78,7 @@ struct conn_limits *conn_limits_open(const struct visitor_limits *limits, struct
     if (visitors)
         visitors->limits = *limits;
     else
-        (void)err_set(err, ERR_MEMORY, "memory is out");
+        (void)err_set(err, ERR_MEMORY, "out of memory");
     return visitors;
 }
 

@@ -40,7 +40,7 @@ static void on_end(void *context) {
 struct workers *workers_open(unsigned count, struct err *err) {
     struct workers *workers = calloc(1, sizeof *workers + count * sizeof *workers->all);
     if (!workers) {
-        (void)err_set(err, ERR_MEMORY, "memory is out");
+        (void)err_set(err, ERR_MEMORY, "out of memory");
         return NULL;
     }
     for (; workers->count < count; workers->count++) {

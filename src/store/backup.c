@@ -39,7 +39,7 @@ static ssize_t read_at(int fd, char *bytes, size_t len, uint64_t at) {
 static int digest_file(int fd, uint64_t size, struct secret_digest *digest, struct err *err) {
     struct secret_key before = {0};
     char *block = malloc(BLOCK);
-    int rc = block ? 0 : err_set(err, ERR_MEMORY, "memory is out");
+    int rc = block ? 0 : err_set(err, ERR_MEMORY, "out of memory");
     *digest = (struct secret_digest){0};
     for (uint64_t at = 0; at < size && rc == 0; at += BLOCK) {
         size_t len = size - at < BLOCK ? (size_t)(size - at) : BLOCK;
@@ -106,7 +106,7 @@ static int add_papers(struct store *image, const char *directory, struct err *er
     for (size_t i = 0; i < STORE_PAPERS && rc == 0; i++) {
         struct buf path = {0}, bytes = {0};
         if (buf_printf(&path, "%s/%s%c", directory, store_papers[i], 0) != 0)
-            rc = err_set(err, ERR_MEMORY, "memory is out");
+            rc = err_set(err, ERR_MEMORY, "out of memory");
         if (rc == 0) rc = atomic_file_read(path.data, i == 0, &bytes, err);
         if (rc != 0 && err && err->code == ERR_ABSENT)
             (void)err_set(err, ERR_ABSENT, "this server has no TLS key of its own making");

@@ -194,7 +194,7 @@ static bool keep(struct cache *cache, const char *fold, const struct account *ac
 struct cache *cache_open(size_t bytes, struct err *err) {
     struct cache *cache = calloc(1, sizeof *cache);
     if (!cache) {
-        (void)err_set(err, ERR_MEMORY, "memory is out");
+        (void)err_set(err, ERR_MEMORY, "out of memory");
         return NULL;
     }
     secret_random(&cache->key, sizeof cache->key);
@@ -206,7 +206,7 @@ struct cache *cache_open(size_t bytes, struct err *err) {
         part->bucket_count = BUCKETS;
         part->counts.bytes = PART_BYTES_MIN;
         if (part->buckets) continue;
-        (void)err_set(err, ERR_MEMORY, "memory is out");
+        (void)err_set(err, ERR_MEMORY, "out of memory");
         cache_close(cache);
         return NULL;
     }

@@ -70,7 +70,7 @@ static int digest_table(const struct digesting *digesting, const char *sql, stru
     while ((more = row_next(&row, err)) == 1) {
         buf_truncate(&bytes, 0);
         for (int i = 0; i < sqlite3_column_count(row.statement) && more == 1; i++)
-            if (append_column(&row, i, &bytes) != 0) more = err_set(err, ERR_MEMORY, "memory is out");
+            if (append_column(&row, i, &bytes) != 0) more = err_set(err, ERR_MEMORY, "out of memory");
         if (more == 1 && is_stopped(digesting)) more = err_set(err, ERR_BUSY, "it was stopped");
         if (more < 0) break;
         chain(digest, buf_str(&bytes));

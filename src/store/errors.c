@@ -23,7 +23,7 @@ static const struct {
     {SQLITE_BUSY, ERR_BUSY, "the database is locked by another program: end that program"},
     {SQLITE_LOCKED, ERR_BUSY, "the database is locked by another program: end that program"},
     {SQLITE_PROTOCOL, ERR_BUSY, "the database stays locked by other programs: end them"},
-    {SQLITE_NOMEM, ERR_MEMORY, "memory is out"},
+    {SQLITE_NOMEM, ERR_MEMORY, "out of memory"},
     {SQLITE_IOERR, ERR_STORAGE, "the disk refused to read or write"},
 };
 

@@ -68,7 +68,7 @@ int store_image_make(const char *directory, const char *path, const atomic_bool 
     }
     close(fd);
     int rc =
-        from ? open_file(from, SQLITE_OPEN_READONLY, &db, err) : err_set(err, ERR_MEMORY, "memory is out");
+        from ? open_file(from, SQLITE_OPEN_READONLY, &db, err) : err_set(err, ERR_MEMORY, "out of memory");
     if (rc == 0) rc = vacuum_into(db, &making, err);
     if (rc != 0) (void)unlink(path);
     (void)sqlite3_close(db);

@@ -149,7 +149,7 @@ static int take_file(const struct restoring *restoring, struct err *err) {
     uint64_t size;
     char *piece = malloc(PIECE);
     int fd = open(restoring->roll, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC | O_NOFOLLOW, 0600);
-    int rc = !piece   ? err_set(err, ERR_MEMORY, "memory is out")
+    int rc = !piece   ? err_set(err, ERR_MEMORY, "out of memory")
              : fd < 0 ? err_system(err, errno, "cannot write %s", restoring->roll)
                       : copy_pieces(restoring, restoring->how->from, fd, piece, err);
     if (rc == 0 && !go_on(restoring, 0, "looking whether it is whole", err)) rc = -1;
@@ -169,7 +169,7 @@ static int check_image(const struct restoring *restoring, struct err *err) {
     if (store_image_check(restoring->roll, &image, &why) == 0) return 0;
     if (why.code == ERR_VERSION)
         return err_set(err, ERR_VERSION, "the backup is of a newer Herald: restore it with that version");
-    if (why.code == ERR_MEMORY) return err_set(err, ERR_MEMORY, "memory is out");
+    if (why.code == ERR_MEMORY) return err_set(err, ERR_MEMORY, "out of memory");
     return err_set(err, ERR_INVALID, "the file is damaged, cut short, or no backup of Herald");
 }
 

@@ -121,7 +121,7 @@ int search_change(struct store *store, const struct account *account, const char
     int rc = 0;
     if (account->created > found_until(store->meta.clock)) return 0;
     if (write_words(str_of(fold), str_of(account->name), &words) != 0) {
-        rc = err_set(err, ERR_MEMORY, "memory is out");
+        rc = err_set(err, ERR_MEMORY, "out of memory");
     } else {
         struct row row = row_begin(store, STATEMENT_SEARCH_CHANGE);
         row_put_natural(&row, account->created);
@@ -144,7 +144,7 @@ static int fill_one(struct row *from, sqlite3_stmt *insert, struct buf *words, s
     struct str fold, name;
     if (!row_str(from, 1, &fold) || !row_str(from, 2, &name)) return row_damaged(from, err);
     buf_truncate(words, 0);
-    if (write_words(fold, name, words) != 0) return err_set(err, ERR_MEMORY, "memory is out");
+    if (write_words(fold, name, words) != 0) return err_set(err, ERR_MEMORY, "out of memory");
     row_put_number(&to, row_number(from, 0));
     row_put_str(&to, buf_str(words));
     return row_run(&to, err);
@@ -294,7 +294,7 @@ static int find(struct store *store, struct question *question, struct str match
     if (store_accounts(store, question->last > until ? question->last : until, UINT32_MAX, give_fitting,
                        question, err) < 0)
         return -1;
-    return question->rc != 0 ? err_set(err, ERR_MEMORY, "memory is out") : old + (int)(left - question->left);
+    return question->rc != 0 ? err_set(err, ERR_MEMORY, "out of memory") : old + (int)(left - question->left);
 }
 
 static int search(struct store *store, struct question *question, struct str begins, bool with_email,
@@ -304,7 +304,7 @@ static int search(struct store *store, struct question *question, struct str beg
     if (!text_is_utf8(begins)) return 0;
     if (question_read(question, begins) != 0 || question_write(question, &match) != 0 ||
         (with_email && question_read_email(question, begins) != 0))
-        count = err_set(err, ERR_MEMORY, "memory is out");
+        count = err_set(err, ERR_MEMORY, "out of memory");
     else if (question->count > 0 && question->left > 0)
         count = find(store, question, buf_str(&match), err);
     buf_free(&question->plain);

@@ -23,7 +23,7 @@ int store_setting(struct store *store, const char *key, struct setting *setting,
     if (found == 1 && (!copy_setting(&row, setting) || (value && !borrow_value(&row, setting))))
         found = row_damaged(&row, err);
     if (found == 1 && value && buf_append_str(value, setting->value) != 0)
-        found = err_set(err, ERR_MEMORY, "memory is out");
+        found = err_set(err, ERR_MEMORY, "out of memory");
     setting->value = (struct str){0};
     row_end(&row);
     return found;

@@ -162,7 +162,7 @@ static struct store *store_new(const char *directory, bool writer, struct err *e
     if (!store || !copy) {
         free(store);
         free(copy);
-        (void)err_set(err, ERR_MEMORY, "memory is out");
+        (void)err_set(err, ERR_MEMORY, "out of memory");
         return NULL;
     }
     memcpy(copy, directory, size);

@@ -29,7 +29,7 @@ static int say_line(struct parser *parser, struct str activity, bool public, str
     if (buf_append_text(line, "{\"command\":\"ACTIVITY_MESSAGE\",\"username\":\"" LOGIN_ANONYMOUS
                               "\",\"activity\":") != 0 ||
         value_write(parser, value, line) != 0 || buf_append_text(line, "}") != 0)
-        return err_set(err, ERR_MEMORY, "memory is out");
+        return err_set(err, ERR_MEMORY, "out of memory");
     return 0;
 }
 

@@ -228,7 +228,7 @@ static int hub_open(struct stream *stream, struct workers *workers, struct err *
     stream->shards = calloc(workers_count(workers), sizeof *stream->shards);
     hub->shards = calloc(workers_count(workers), sizeof(struct hub_shard *));
     if (hub->balance == NULL || stream->shards == NULL || hub->shards == NULL)
-        return err_set(err, ERR_MEMORY, "memory is out");
+        return err_set(err, ERR_MEMORY, "out of memory");
     hub->shard_count = workers_count(workers);
     for (unsigned i = 0; i < hub->shard_count; i++) hub->shards[i] = &stream->shards[i].seen;
     for (; stream->shards_open < hub->shard_count; stream->shards_open++)
@@ -303,7 +303,7 @@ static int stream_start(struct stream *stream, struct workers *workers, struct e
     str_copy(str_of(ident.id), stream->id, sizeof stream->id);
     reel_keep(stream->hub.reel, stream->directory, REEL_FILE, stream->id);
     reel_go_on(stream->hub.reel, ident.first);
-    if (known_open(&stream->hub.known, stream->id) != 0) return err_set(err, ERR_MEMORY, "memory is out");
+    if (known_open(&stream->hub.known, stream->id) != 0) return err_set(err, ERR_MEMORY, "out of memory");
     if (open_rooms(stream, &ident, err) != 0) return -1;
     balance_go_on(stream->hub.balance, ident.first);
     peer_cache_take(stream->directory, proposer_clock(stream->proposer), &stream->hub.acquaint);
@@ -318,7 +318,7 @@ static int stream_start(struct stream *stream, struct workers *workers, struct e
     // Where others may have heard us, they say again what is not here.
     bool alone = !ident.linked && stream->settings.tree.connect_count == 0;
     if (trunk_remember(stream->trunk, alone ? ident.ended : 0) != 0)
-        return err_set(err, ERR_MEMORY, "memory is out");
+        return err_set(err, ERR_MEMORY, "out of memory");
     desk_join(stream->desk,
               &(struct desk_tree){.node = &stream->node, .alone = stream_alone, .context = stream});
     loop_on_turn(stream->loop, stream_turn, stream);
@@ -330,7 +330,7 @@ struct stream *stream_open(const struct serving *on, const struct stream_setting
                            struct err *err) {
     struct stream *stream = calloc(1, sizeof *stream);
     if (stream == NULL) {
-        err_set(err, ERR_MEMORY, "memory is out");
+        err_set(err, ERR_MEMORY, "out of memory");
         return NULL;
     }
     stream->loop = on->loop;

@@ -214,7 +214,7 @@ void node_link_late(struct node *node, struct node_link *link, struct str herald
 void node_linked_out(struct node *node, uint32_t id, const char *address, uint64_t now_ms) {
     struct node_link *link = link_add(node, id, address, true, now_ms);
     if (link == NULL) {
-        node->ops->cut(node->context, id, "memory is out");
+        node->ops->cut(node->context, id, "out of memory");
         tree_failed(&node->tree, now_ms);
         return;
     }
@@ -256,7 +256,7 @@ void node_linked_in(struct node *node, uint32_t id, const char *address, const s
                     uint64_t now_ms) {
     struct node_link *link = link_add(node, id, address, false, now_ms);
     if (link == NULL) {
-        node->ops->cut(node->context, id, "memory is out");
+        node->ops->cut(node->context, id, "out of memory");
         return;
     }
     if (!secret_equal_str(message->secret, str_of(node->settings->secret))) {

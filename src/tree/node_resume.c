@@ -74,7 +74,7 @@ static void list_say(struct node *node, struct node_link *link, uint64_t now_ms)
     do {
         buf_truncate(&node->line, 0);
         if (runs == NULL || message_write_runs(&node->line, true, runs + said, count - said, &taken) != 0) {
-            node_cut(node, link, "memory is out", now_ms);
+            node_cut(node, link, "out of memory", now_ms);
             break;
         }
         node_send(node, link);
@@ -122,7 +122,7 @@ void node_resume_up(struct node *node, struct node_link *link, uint64_t now_ms) 
     if (link->resumes) node->ops->wait(node->context, link->id);
     if (link->resumes &&
         watermarks_copy(node_heard(node, node->ops->number(node->context)), &link->before) != 0)
-        node_cut(node, link, "memory is out", now_ms);
+        node_cut(node, link, "out of memory", now_ms);
     node_lists_turn(node, now_ms);
 }
 

@@ -32,7 +32,7 @@ static int put_message(struct parser *parser, struct str username, struct str se
         if (secret.ptr) json_line_text(&line, "secret", secret);
         if (to) json_line_text(&line, "to", *to);
         status = put_activity(parser, value, &line);
-        if (status) err_set(err, ERR_MEMORY, "memory is out");
+        if (status) err_set(err, ERR_MEMORY, "out of memory");
     }
     parser_forget(parser);
     return status;

@@ -84,7 +84,7 @@ yyjson_val *json_read(struct parser *parser, struct str text, unsigned max_depth
     bool deep = !memory && !few && is_deeper(text, max_depth);
     if (doc && !deep) return yyjson_doc_get_root(doc);
     if (memory)
-        err_set(err, ERR_MEMORY, "memory is out");
+        err_set(err, ERR_MEMORY, "out of memory");
     else if (deep)
         err_set(err, ERR_INVALID, "JSON parse error: nested deeper than %u levels", max_depth);
     else

@@ -349,7 +349,7 @@ static int take_fields(struct parser *parser, yyjson_val *root, struct message *
         }
         struct taking taking = {parser, message, (char *)message + field->at, value};
         enum err_code fault = KINDS[field->kind].take(&taking);
-        if (fault == ERR_MEMORY) return err_set(err, ERR_MEMORY, "memory is out");
+        if (fault == ERR_MEMORY) return err_set(err, ERR_MEMORY, "out of memory");
         if (fault)
             return err_set(err, ERR_INVALID, "the field %s must be %s", field->name,
                            KINDS[field->kind].must_be);
@@ -408,7 +408,7 @@ static int refuse_duplicates(struct parser *parser, yyjson_val *object, struct e
     size_t count = yyjson_obj_size(object), i, most;
     yyjson_val *key, *value;
     if (count > FEW && !(names = arena_alloc(&parser->arena, count * sizeof *names)))
-        return err_set(err, ERR_MEMORY, "memory is out");
+        return err_set(err, ERR_MEMORY, "out of memory");
     yyjson_obj_foreach(object, i, most, key, value) names[i] = json_text(key);
     if (count > FEW) qsort(names, count, sizeof *names, by_text);
     for (i = 1; i < count; i++)

@@ -122,7 +122,7 @@ static void listen_to(struct traveller *one, size_t most) {
     if (one->listen == NULL) return;
     world->servers[one->server]->listeners.now_ms = world->now_ms;
     enum subscriber_result result = subscriber_more(one->listen, &out, most);
-    promise(world, result != SUBSCRIBER_MEMORY, "memory is out");
+    promise(world, result != SUBSCRIBER_MEMORY, "out of memory");
     struct str text = buf_str(&out), line;
     while (text.len > 0 && memchr(text.ptr, '\n', text.len) != NULL && text_line(&text, &line))
         take(one, line);

@@ -130,7 +130,7 @@ enum exits import_run(struct args *args) {
     if (import) import->slots = calloc(WINDOW, sizeof *import->slots);
     if (import) import->handout.fd = -1;
     if (!import || !import->slots) {
-        say("memory is out");
+        say("out of memory");
     } else if (api_open(&import->api, args, &outcome)) {
         outcome = identify(&import->api);
         args->chosen.moves = import->api.is_admin;

@@ -290,7 +290,7 @@ static void read_one(struct import *import) {
     bool makes = import->api.args->passwords && !slot->record.has_password && !slot->record.setting &&
                  !slot->record.disabled;
     if ((makes && handout_make(&import->mark.seed, slot)) || update_note(import, &slot->record)) {
-        work_refuse(import, slot, "memory is out");
+        work_refuse(import, slot, "out of memory");
         return;
     }
     work_begin(import, slot);

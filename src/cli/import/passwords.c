@@ -92,14 +92,14 @@ bool handout_open(struct handout *handout, const char *path, bool goes_on) {
     // The mark tells spreadsheets that it is UTF-8.
     bool headed = buf_append_text(&handout->lines, "\xef\xbb\xbf") == 0 &&
                   add_row(handout, STR("login"), STR("name"), STR("password")) == 0;
-    if (!headed) say("memory is out");
+    if (!headed) say("out of memory");
     return headed && handout_write(handout);
 }
 
 void handout_add(struct handout *handout, const struct slot *slot) {
     if (handout->fd < 0 || !slot->password[0]) return;
     if (add_row(handout, buf_str(&slot->record.login), buf_str(&slot->record.name), str_of(slot->password)))
-        say("memory is out: %.*s has a password that is in no list", (int)slot->record.login.len,
+        say("out of memory: %.*s has a password that is in no list", (int)slot->record.login.len,
             slot->record.login.data);
     handout->count++;
 }

@@ -61,7 +61,7 @@ static enum exits make(struct args *args) {
         secret_wipe(token, sizeof token);
     }
     args->made_secret = !status;
-    if (status) say("cannot make a secret: %s", err.text[0] ? err.text : "memory is out");
+    if (status) say("cannot make a secret: %s", err.text[0] ? err.text : "out of memory");
     return status ? EXIT_REFUSED : EXIT_DONE;
 }
 
@@ -401,6 +401,6 @@ enum exits call_outcome(const struct live_call *call, const struct herald_event 
     case HERALD_UNKNOWN: say("outcome unknown: %s", ended->text); return EXIT_UNKNOWN;
     case HERALD_NO_MEMORY: break;
     }
-    say("memory is out");
+    say("out of memory");
     return EXIT_REFUSED;
 }

@@ -398,7 +398,7 @@ static void take_line(struct chat *chat, struct str line) {
     if (line.len == 0 || line.ptr[0] != '/' || (line.len > 1 && line.ptr[1] == '/')) {
         if (note_is_blank(line)) return;
         if (buf_append_str(&chat->held, line) || buf_append_text(&chat->held, "\n"))
-            print_own(chat, "memory is out");
+            print_own(chat, "out of memory");
         chat->held_count++;
         return;
     }
@@ -505,7 +505,7 @@ static enum exits start(struct args *args, bool registers) {
         chat->colours = display_colours();
         outcome = run(chat, registers);
     } else {
-        say("memory is out");
+        say("out of memory");
     }
     if (!chat) return outcome;
     display_close(chat->display);

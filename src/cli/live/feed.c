@@ -170,7 +170,7 @@ static bool find(struct input_feed *feed) {
             feed->from = number;
             leave_out(feed, number, "it is longer than 4 MiB");
         } else if (mend(feed)) {
-            leave_out(feed, number, "memory is out");
+            leave_out(feed, number, "out of memory");
         } else if (is_whole(feed)) {
             return true;
         }

@@ -162,7 +162,7 @@ static int print_gone(struct follower *follow, const struct herald_event *event)
 static void take_activity(struct follower *follow, const struct herald_event *event) {
     const struct args *args = follow->args;
     if (print_line(follow, event)) {
-        say("memory is out");
+        say("out of memory");
         follow->failed = true;
         call_leave(&follow->call, LEAVE_MS);
         return;
@@ -195,7 +195,7 @@ static void take_event(struct follower *follow, const struct herald_event *event
     switch (event->kind) {
     case HERALD_ACTIVITY: take_activity(follow, event); break;
     case HERALD_GONE:
-        if (print_gone(follow, event)) say("memory is out");
+        if (print_gone(follow, event)) say("out of memory");
         break;
     case HERALD_REGISTERED: take_registered(args); break;
     case HERALD_LOGGED_IN: take_login(follow, event->server); break;
@@ -304,7 +304,7 @@ static enum exits start(struct args *args, bool feeds) {
     if (follow && follow->display)
         outcome = follow_all(follow);
     else
-        say("memory is out");
+        say("out of memory");
     if (!follow) return outcome;
     display_close(follow->display);
     outlet_fini(&follow->outlet);

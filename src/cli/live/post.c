@@ -53,7 +53,7 @@ static enum exits publish_text(struct post *post) {
     if (!status) status = note_write(&post->feed.scratch, words, args->user, clock_wall_ms());
     buf_free(&text);
     if (!status && publish(post, buf_str(&post->feed.scratch)) == 0) return EXIT_DONE;
-    say("%s", status ? "memory is out" : herald_error(post->call.session));
+    say("%s", status ? "out of memory" : herald_error(post->call.session));
     return EXIT_REFUSED;
 }
 
@@ -208,14 +208,14 @@ enum exits post_run(struct args *args) {
     }
     struct post *post = calloc(1, sizeof *post);
     if (!post) {
-        say("memory is out");
+        say("out of memory");
         return EXIT_REFUSED;
     }
     post->args = args;
     post->by_lines = by_lines;
     enum exits outcome = EXIT_REFUSED;
     if (feed_init(&post->feed, !args->raw))
-        say("memory is out");
+        say("out of memory");
     else
         outcome = post_all(post);
     feed_fini(&post->feed);

@@ -82,7 +82,7 @@ struct typing *typing_open(typing_key *key, void *context, struct err *err) {
     bind_keys(typing->edit);
     if (open_history(typing) == 0) return typing;
 memory:
-    err_set(err, ERR_MEMORY, "memory is out");
+    err_set(err, ERR_MEMORY, "out of memory");
     typing_close(typing);
     return NULL;
 }

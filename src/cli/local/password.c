@@ -148,7 +148,7 @@ bool password_settle(struct args_password *password, const char *option, const c
         status = read_line(option, &text);
     else if (!status)
         status = password_ask(option, question, twice, &text);
-    if (!status && (status = args_set_password(password, buf_str(&text)))) say("memory is out");
+    if (!status && (status = args_set_password(password, buf_str(&text)))) say("out of memory");
     buf_wipe(&text);
     return !status;
 }

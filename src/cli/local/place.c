@@ -74,7 +74,7 @@ int place_read(const char *path, size_t most, int secret, struct buf *out, struc
     if (secret && check_mode(fd, path, err)) goto out;
     for (;;) {
         if (buf_reserve(out, 4096)) {
-            err_set(err, ERR_MEMORY, "memory is out");
+            err_set(err, ERR_MEMORY, "out of memory");
             goto out;
         }
         ssize_t got = read(fd, out->data + out->len, out->cap - out->len);
@@ -235,7 +235,7 @@ int place_edit(enum place place, const char *name,
     if (locked < 0) return -1;
     int status = place_load(place, name, &old, err);
     if (status == 0 && edit(context, buf_str(&old), &fresh) != 0)
-        status = err_set(err, ERR_MEMORY, "memory is out");
+        status = err_set(err, ERR_MEMORY, "out of memory");
     if (status == 0 && !str_equal(buf_str(&old), buf_str(&fresh)))
         status = replace(path, buf_str(&fresh), place == PLACE_STATE, err);
     close(locked);

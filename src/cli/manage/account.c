@@ -69,7 +69,7 @@ static enum exits show_done(struct api *api, const struct ask *ask, const char *
 }
 
 static enum exits out_of_memory(void) {
-    say("memory is out");
+    say("out of memory");
     return EXIT_REFUSED;
 }
 

@@ -128,7 +128,7 @@ static enum exits show(const struct action *action, const struct args *args, con
     const struct value *value = parser ? value_read(parser, buf_str(answer), &err) : NULL;
     enum exits outcome = EXIT_REFUSED;
     if (!value) {
-        say("cannot understand the answer: %s", parser ? err.text : "memory is out");
+        say("cannot understand the answer: %s", parser ? err.text : "out of memory");
     } else if (value_kind(value_member(value, "error")) == VALUE_TEXT) {
         struct str why = value_member_text(value, "error");
         say("refused: %.*s", (int)why.len, why.ptr);
@@ -154,7 +154,7 @@ enum exits admin_run(struct args *args) {
                  value_write_text(
                      &line, str_of(is_bare_link(action, args) ? "admin" : args->words[args->word_count - 1]));
     if (status)
-        say("memory is out");
+        say("out of memory");
     else
         outcome = control_ask(args, &line, &answer);
     if (outcome == EXIT_UNKNOWN) control_hint(args, "look at what it did", "admin token list");

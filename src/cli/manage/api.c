@@ -77,11 +77,11 @@ static bool start(struct api *api, struct err *err) {
     const struct servers_options options = {
         .urls = api->urls, .count = args->server_count, .ca = args->ca, .meet = meet};
     api->parser = parser_open(HTTP_BODY_MAX, DEPTH);
-    if (!api->parser) return err_set(err, ERR_MEMORY, "memory is out") == 0;
+    if (!api->parser) return err_set(err, ERR_MEMORY, "out of memory") == 0;
     if (secret_init(err) != 0 || servers_open(&api->servers, &options, err) != 0 || !find_keys(api, err))
         return false;
     struct ranking *ranking = malloc(sizeof *ranking);
-    if (!ranking) return err_set(err, ERR_MEMORY, "memory is out") == 0;
+    if (!ranking) return err_set(err, ERR_MEMORY, "out of memory") == 0;
     if (args->forget) memory_forget(api->urls, args->server_count);
     memory_read(ranking);
     if (!args->named_only) known_nodes_recall(api);
@@ -165,7 +165,7 @@ static bool set_token(struct api *api, struct str token) {
     if (buf_reserve(&api->authorization, token.len + 64) ||
         buf_append_text(&api->authorization, "Authorization: Bearer ") ||
         buf_append_str(&api->authorization, token) || buf_append(&api->authorization, "", 1)) {
-        say("memory is out");
+        say("out of memory");
         return false;
     }
     api->is_token = api->is_admin = true;
@@ -405,7 +405,7 @@ const char *refusal_words(struct parser *parser, const struct ask *ask, struct b
     else
         status = buf_append_str(room, title) || (detail.len > 0 && buf_append_text(room, ": ")) ||
                  buf_append_str(room, detail);
-    if (status || buf_append(room, "", 1)) return "memory is out";
+    if (status || buf_append(room, "", 1)) return "out of memory";
     return room->data;
 }
 

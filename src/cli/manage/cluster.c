@@ -168,7 +168,7 @@ static enum exits ask(const struct args *args, const char *command, struct heard
     heard->parser = parser_open(CONTROL_ANSWER_MOST + 65536, 8);
     heard->value = heard->parser ? value_read(heard->parser, buf_str(&heard->text), &err) : NULL;
     struct str why = value_member_text(heard->value, "error");
-    if (!heard->value) say("cannot understand the answer: %s", heard->parser ? err.text : "memory is out");
+    if (!heard->value) say("cannot understand the answer: %s", heard->parser ? err.text : "out of memory");
     if (why.len > 0) say("refused: %.*s", (int)why.len, why.ptr);
     return heard->value && why.len == 0 ? EXIT_DONE : EXIT_REFUSED;
 }

@@ -88,7 +88,7 @@ static void ask_all(struct hearing *hearing, struct err *err) {
         hearing->here[hearing->ear_count] = address_is_loopback(&places[i]);
         hearing->ears[hearing->ear_count++] = (struct pollfd){.fd = fd, .events = POLLIN};
     }
-    if (beacon_write(&question, &text) != 0) (void)err_set(err, ERR_MEMORY, "memory is out");
+    if (beacon_write(&question, &text) != 0) (void)err_set(err, ERR_MEMORY, "out of memory");
     for (uint64_t ms = 0; ms < CALL_MS && hearing->count == 0 && hearing->ear_count > 0; ms += AGAIN_MS) {
         for (size_t i = 0; i < hearing->ear_count; i++)
             multicast_say(hearing->ears[i].fd, BEACON_PORT, buf_str(&text));
@@ -145,7 +145,7 @@ enum exits discover_servers(struct args *args) {
     if (hearing) hearing->parser = parser_open(MULTICAST_MAX, 4);
     if (!hearing || !hearing->parser) {
         free(hearing);
-        say("memory is out");
+        say("out of memory");
         return EXIT_REFUSED;
     }
     hearing->args = args;

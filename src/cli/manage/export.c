@@ -73,7 +73,7 @@ static enum exits write_all(struct export *export) {
                    export->api.args->with_secrets ? "secrets=true&" : "",
                    export->groups ? "groups=true&" : "");
     if (export->csv && row_heading(&heading, &export->columns)) {
-        say("memory is out");
+        say("out of memory");
     } else {
         struct pages pages = {.api = &export->api,
                               .path = path,
@@ -118,7 +118,7 @@ static enum exits copy_setting(struct export *export, const char *key) {
     else if (!answered || ask.status != 200)
         outcome = refusal_say(&export->api, &ask);
     else if (write_setting(&line, key, buf_str(&ask.answer)))
-        say("memory is out");
+        say("out of memory");
     else if (say_raw(export->out.fd, buf_str(&line)))
         say("cannot write the settings: %s", strerror(errno));
     else

@@ -29,7 +29,7 @@ struct deed {
 };
 
 static enum exits out_of_memory(void) {
-    say("memory is out");
+    say("out of memory");
     return EXIT_REFUSED;
 }
 

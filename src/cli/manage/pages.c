@@ -17,7 +17,7 @@ int pages_add(const struct pages *pages, const struct value *page, struct buf *o
     while (!status && (thing = value_next(&walk))) status = pages->add(pages->context, out, thing);
     buf_truncate(next, 0);
     if (!status) status = buf_append_str(next, following);
-    if (status) say("memory is out");
+    if (status) say("out of memory");
     return status ? -1 : 0;
 }
 
@@ -43,7 +43,7 @@ static enum exits write_page(const struct pages *pages, const struct ask *ask, b
     enum exits outcome = EXIT_REFUSED;
     if (!page) return outcome;
     if (first && buf_append_str(&out, pages->heading))
-        say("memory is out");
+        say("out of memory");
     else if (pages_add(pages, page, &out, next) == 0)
         outcome = EXIT_DONE;
     bool failed = outcome == EXIT_DONE && say_raw(pages->fd, buf_str(&out));

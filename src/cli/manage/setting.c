@@ -90,9 +90,9 @@ static enum exits take_value(const struct args *args, struct buf *value) {
     else if (strcmp(args->words[2], "-") == 0)
         status = read_input(value) ? err_set(&err, ERR_SYSTEM, "cannot read standard input") : 0;
     else
-        status = buf_append_text(value, args->words[2]) ? err_set(&err, ERR_MEMORY, "memory is out") : 0;
+        status = buf_append_text(value, args->words[2]) ? err_set(&err, ERR_MEMORY, "out of memory") : 0;
     if (!status && value->len > SETTING_MOST) status = err_set(&err, ERR_LIMIT, SETTING_TOO_LARGE);
-    if (!status && buf_append(value, "", 1)) status = err_set(&err, ERR_MEMORY, "memory is out");
+    if (!status && buf_append(value, "", 1)) status = err_set(&err, ERR_MEMORY, "out of memory");
     if (!status) {
         value->len--; // there is memory, also of an empty one
         return EXIT_DONE;
@@ -115,7 +115,7 @@ enum exits setting_change(struct api *api, const struct setting_change *change, 
     if (!status) intent_begin(&intent, buf_str(&what));
     buf_free(&what);
     if (status) {
-        say("memory is out");
+        say("out of memory");
         return EXIT_REFUSED;
     }
     api_fill(api, ask, change->method, SETTINGS "/", str_of(change->key));

@@ -125,7 +125,7 @@ static enum exits hand_over(struct transfer *transfer, bool stable) {
     struct str before = buf_str(&transfer->before);
     enum exits outcome = EXIT_REFUSED;
     if (transfer_chain(stable ? (struct str){0} : before, transfer->name, &chain) != 0)
-        say("memory is out");
+        say("out of memory");
     else
         outcome = set(transfer, buf_str(&chain));
     buf_free(&chain);

@@ -132,7 +132,7 @@ static int pair_end(struct pair *pair, struct buf *changed, struct err *err) {
     pair->accounts->count = pair->count;
     if ((lines && buf_append_text(changed, "accounts.jsonl\n")) ||
         (table && buf_append_text(changed, "accounts.csv\n")))
-        return err_set(err, ERR_MEMORY, "memory is out");
+        return err_set(err, ERR_MEMORY, "out of memory");
     return 0;
 }
 

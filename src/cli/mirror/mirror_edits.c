@@ -75,7 +75,7 @@ static enum exits send_value(struct setting_files *settings, struct mirror_setti
     struct intent intent;
     struct ask ask;
     if (begin(settings, setting, sum, &intent, condition) != 0) {
-        say("memory is out");
+        say("out of memory");
         return EXIT_REFUSED;
     }
     api_fill(settings->api, &ask, "PUT", "/v1/settings/", str_of(setting->key));

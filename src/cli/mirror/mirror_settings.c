@@ -148,7 +148,7 @@ static int take_value(struct setting_files *settings, struct mirror_setting *set
                  : value.ptr         ? write_value(settings, name, value, &is_changed, err)
                                      : remove_value(settings, name, &is_changed, err);
     if (status != 0 || !is_changed) return status;
-    return settings_add_changed(changed, name) == 0 ? 0 : err_set(err, ERR_MEMORY, "memory is out");
+    return settings_add_changed(changed, name) == 0 ? 0 : err_set(err, ERR_MEMORY, "out of memory");
 }
 
 // The file becomes what the answer says. False: it was said why not.

@@ -120,7 +120,7 @@ int mirror_state_read(const char *directory, const char *const *urls, size_t cou
         status = take_line(state, (struct str){line.ptr, name}, rest, urls, count);
     }
     buf_free(&text);
-    return status == 0 ? 0 : err_set(err, ERR_MEMORY, "memory is out");
+    return status == 0 ? 0 : err_set(err, ERR_MEMORY, "out of memory");
 }
 
 int mirror_state_write(const char *directory, const char *const *urls, size_t count,
@@ -138,7 +138,7 @@ int mirror_state_write(const char *directory, const char *const *urls, size_t co
         status =
             buf_printf(&text, "setting %" PRIu64 " %s %s\n", setting->version, setting->sum, setting->key);
     }
-    status = status ? err_set(err, ERR_MEMORY, "memory is out")
+    status = status ? err_set(err, ERR_MEMORY, "out of memory")
                     : atomic_file_write(path, 0600, buf_str(&text), err);
     buf_free(&text);
     return status;

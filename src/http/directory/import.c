@@ -205,7 +205,7 @@ static void show(struct import *import) {
         rc |= buf_append_text(out, before) | value_write_text(out, next_text(&groups));
     if ((rc | buf_printf(out, "],\"password\":%s%s}", record->has_password ? "true" : "false",
                          record->disabled ? ",\"disabled\":true" : "")) != 0)
-        err_set(&import->trouble, ERR_MEMORY, "memory is out");
+        err_set(&import->trouble, ERR_MEMORY, "out of memory");
 }
 
 // --- one after the other ------------------------------------------------------------------------------------

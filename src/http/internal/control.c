@@ -188,7 +188,7 @@ static void on_proposed(struct proposal *proposal, void *context) {
 static struct wish *wish_new(struct talk *talk, enum change_kind kind) {
     struct wish *wish = calloc(1, sizeof *wish);
     if (wish == NULL) {
-        refuse(talk, "memory", "memory is out");
+        refuse(talk, "memory", "out of memory");
         return NULL;
     }
     wish->talk = talk;
@@ -551,7 +551,7 @@ struct control *control_open(const struct http_server *server, struct err *err) 
     const char *directory = server->on.directory;
     struct control *control = calloc(1, sizeof *control);
     if (control == NULL) {
-        err_set(err, ERR_MEMORY, "memory is out");
+        err_set(err, ERR_MEMORY, "out of memory");
         return NULL;
     }
     *control = (struct control){
@@ -559,7 +559,7 @@ struct control *control_open(const struct http_server *server, struct err *err) 
     control->parser = parser_open(LINE_MAX_BYTES, 4);
     control->store = store_open_reader(directory, err);
     int fd = control->store != NULL && control->parser != NULL ? listen_at(control, directory, err) : -1;
-    if (control->parser == NULL) err_set(err, ERR_MEMORY, "memory is out");
+    if (control->parser == NULL) err_set(err, ERR_MEMORY, "out of memory");
     if (fd >= 0) control->listening = sock_open(loop, fd, 0, on_ready, control, err);
     if (fd >= 0 && control->listening == NULL) close(fd);
     // A path that is too long costs the control socket, not the server.

@@ -26,7 +26,7 @@ static void path_of(const struct backups *backups, size_t which, char path[PATH_
 int backups_init(struct backups *backups, const char *directory, struct err *err) {
     char path[PATH_MOST];
     *backups = (struct backups){.directory = strdup(directory)};
-    if (!backups->directory) return err_set(err, ERR_MEMORY, "memory is out");
+    if (!backups->directory) return err_set(err, ERR_MEMORY, "out of memory");
     for (size_t i = 0; i < BACKUPS_MOST; i++) {
         backups->each[i].all = backups;
         backups->each[i].file.fd = -1;

@@ -126,7 +126,7 @@ static void on_step(void *context) {
 struct load *load_open(struct http_server *server, struct err *err) {
     struct load *load = calloc(1, sizeof *load);
     if (load == NULL) {
-        err_set(err, ERR_MEMORY, "memory is out");
+        err_set(err, ERR_MEMORY, "out of memory");
         return NULL;
     }
     load->server = server;

@@ -204,7 +204,7 @@ static int digit_of(char c) {
 
 int http_decode(struct str encoded, struct buf *out, struct err *err) {
     buf_truncate(out, 0);
-    if (buf_reserve(out, encoded.len + 1) != 0) return err_set(err, ERR_MEMORY, "memory is out");
+    if (buf_reserve(out, encoded.len + 1) != 0) return err_set(err, ERR_MEMORY, "out of memory");
     for (size_t i = 0; i < encoded.len; i++) {
         unsigned char c = (unsigned char)encoded.ptr[i];
         if (c == '%') {

@@ -12,7 +12,7 @@
     X(SILENT, "no complete message in time")                                                                 \
     X(LINGERED, "it did not close its side in time")                                                         \
     X(LIMIT, "a limit of connections was reached")                                                           \
-    X(MEMORY, "memory is out")                                                                               \
+    X(MEMORY, "out of memory")                                                                               \
     X(ADOPTED, "it is a server's link now")                                                                  \
     X(ENDED, "its account was renamed, disabled, deleted or given a new secret")                             \
     X(STOPPING, "the server is stopping")

@@ -96,7 +96,7 @@ struct door *door_open(struct loop *loop, struct hub *hub, struct shard *shards,
                        const struct stream_settings *settings, struct err *err) {
     struct door *door = calloc(1, sizeof *door);
     if (door == NULL) {
-        err_set(err, ERR_MEMORY, "memory is out");
+        err_set(err, ERR_MEMORY, "out of memory");
         return NULL;
     }
     door->hub = hub;

@@ -18,7 +18,7 @@ void veil_scratch_free(struct veil_scratch *scratch) {
 struct veil *veil_open(struct tls_context *context, struct err *err) {
     struct veil *veil = calloc(1, sizeof *veil);
     if (veil == NULL) {
-        err_set(err, ERR_MEMORY, "memory is out");
+        err_set(err, ERR_MEMORY, "out of memory");
         return NULL;
     }
     veil->tls = tls_accept(context, "herald", err);
@@ -38,7 +38,7 @@ int veil_receive(struct veil *veil, struct veil_scratch *scratch, struct str cip
                  struct str *plain, struct err *err) {
     buf_truncate(&scratch->plain, 0);
     if (buf_reserve(&scratch->plain, most + 2 * (size_t)TLS_RECORD_MAX) != 0)
-        return err_set(err, ERR_MEMORY, "memory is out");
+        return err_set(err, ERR_MEMORY, "out of memory");
     int rc = tls_receive(veil->tls, cipher, &scratch->plain, &veil->held, err);
     *plain = buf_str(&scratch->plain);
     if (rc == 0 && veil->held.len > HELD_MOST)

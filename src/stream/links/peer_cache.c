@@ -24,7 +24,7 @@ void peer_cache_take(const char *directory, uint64_t clock, struct peer_accounts
 void peer_cache_leave(const char *directory, uint64_t clock, const struct peer_accounts *acquaint) {
     char path[PATH_MOST];
     struct buf bytes = {0};
-    struct err err = {.text = "memory is out"};
+    struct err err = {.text = "out of memory"};
     snprintf(path, sizeof path, "%s/" PEER_CACHE_FILE, directory);
     if (peer_accounts_write(acquaint, clock, &bytes) != 0 ||
         atomic_file_write(path, 0600, buf_str(&bytes), &err) != 0)

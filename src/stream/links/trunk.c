@@ -112,7 +112,7 @@ static void on_dialled(void *context, int fd, const struct address *to, const ch
     struct cable *cable = cable_open(trunk, fd, to, trunk->to_member);
     if (cable == NULL) {
         close(fd);
-        node_dial_failed(&stream->node, "memory is out", loop_now(stream->loop));
+        node_dial_failed(&stream->node, "out of memory", loop_now(stream->loop));
         return;
     }
     char address[ADDRESS_TEXT_SIZE];
@@ -238,7 +238,7 @@ bool trunk_publish(void *context, const struct message *message, struct str user
     bool deletes =
         origin != NODE_OURS && message->gone.id.len > 0; // a server that names nothing takes nothing back
     if (activity_encode(trunk->parser, message, user, &trunk->frame) != 0)
-        why = "memory is out";
+        why = "out of memory";
     else if (trunk->frame.len > stream->settings.reel_segment_size) // a peer with a larger max_message
         why = "it is longer than reel_segment_size";
     struct reel_frame frame = {.bytes = buf_str(&trunk->frame),
@@ -251,7 +251,7 @@ bool trunk_publish(void *context, const struct message *message, struct str user
                                .at_ms = message->at_ms != 0 ? message->at_ms : (uint64_t)clock_wall_ms()};
     trunk_name(trunk, origin);
     if (why == NULL && known_publish(&stream->hub.known, stream->hub.reel, &frame, name, &result) != 0)
-        why = "memory is out";
+        why = "out of memory";
     if (why != NULL) {
         log_warn(L_MSG("activity lost"), L_STR("why", why));
         if (origin != NODE_OURS) trunk_lose(context, link, origin, sequence - 1, sequence, false);
@@ -479,7 +479,7 @@ struct trunk *trunk_open(struct stream *stream, struct err *err) {
         if (trunk->input != NULL && trunk->parser != NULL) return trunk;
         trunk_close(trunk);
     }
-    err_set(err, ERR_MEMORY, "memory is out");
+    err_set(err, ERR_MEMORY, "out of memory");
     return NULL;
 }
 

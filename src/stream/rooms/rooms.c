@@ -153,7 +153,7 @@ int rooms_open(struct rooms *rooms, const struct rooms_start *start, const struc
     reel_go_on(rooms->reel, start->first);
     rooms->before = calloc(start->segments, sizeof *rooms->before);
     if (rooms->before == NULL || remember(rooms, start->id) != 0)
-        return err_set(err, ERR_MEMORY, "memory is out");
+        return err_set(err, ERR_MEMORY, "out of memory");
     reel_pos head = reel_head(rooms->reel);
     bool whole = reel_is_whole(rooms->reel) || reel_noted(rooms->reel, NOTE_END) == head;
     bool same = (reel_noted(rooms->reel, NOTE_NAME) & TAG_MASK) == generation->tag;

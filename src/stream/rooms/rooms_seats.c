@@ -145,7 +145,7 @@ static int person_read(struct seats *seats, struct person *person, struct err *e
         DL_APPEND(seat->room->seats, seat);
         if (seat->since < person->since) person->since = seat->since;
     }
-    if (sitting.failed) return err_set(err, ERR_MEMORY, "memory is out");
+    if (sitting.failed) return err_set(err, ERR_MEMORY, "out of memory");
     return found < 0 ? -1 : 0;
 }
 

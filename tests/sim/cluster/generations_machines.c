@@ -453,7 +453,7 @@ void step_machine(struct world *world, struct machine *machine) {
     bool takes = machine->queue && replica_ready(replica);
     if (!takes && machine->again_ms > world->now_ms && !sim_news(&machine->generation->log, machine->index))
         return;
-    if (takes && replica_take(replica, machine->queue, world->now_ms) != 0) wrong(world, "memory is out");
+    if (takes && replica_take(replica, machine->queue, world->now_ms) != 0) wrong(world, "out of memory");
     if (takes) machine->queue = NULL;
     answered(world, machine, replica_step(replica, world->now_ms, &machine->again_ms));
     if (replica->stopped || replica->needs_image || replica->failing)

@@ -238,7 +238,7 @@ void step_member(struct world *world, struct member *member) {
         !replica->needs_image)
         return;
     if (takes) {
-        if (replica_take(replica, member->queue, world->now_ms) != 0) wrong(world, "memory is out");
+        if (replica_take(replica, member->queue, world->now_ms) != 0) wrong(world, "out of memory");
         member->queue = NULL;
     }
     struct proposal *list = replica_step(replica, world->now_ms, &member->again_ms);

@@ -31,7 +31,7 @@ static void end_read(struct world *world, struct member *member, struct ask *ask
 
 // rc: of writing a line.
 static void noted(const struct world *world, int rc) {
-    if (rc != 0) wrong(world, "memory is out");
+    if (rc != 0) wrong(world, "out of memory");
 }
 
 static void see(struct world *world, struct member *member, struct ask *ask) {

@@ -33,7 +33,7 @@ static void opening_is_all_or_nothing(void **state) {
         if (open)
             pair_close(&pair);
         else
-            assert_string_equal(pair.error, "memory is out");
+            assert_string_equal(pair.error, "out of memory");
         assert_int_equal(open, !failed);
         if (!failed) break;
     }

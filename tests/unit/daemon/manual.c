@@ -18,7 +18,7 @@ static const struct {
 // The page up to its first mark's line, what is between made anew, and the rest from the line of the second one.
 static int write_page(const char *path, void (*put)(struct buf *out)) {
     struct buf old = {0}, made = {0};
-    struct err err = {.text = "memory is out"};
+    struct err err = {.text = "out of memory"};
     mode_t mode;
     int rc = file_read(path, 1 << 20, &old, &mode, &err);
     if (rc == 0) rc = buf_append(&old, "", 1);
