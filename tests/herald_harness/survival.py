@@ -19,7 +19,7 @@ class Surviving(Spread):
     def goes_on(self, number, count=1):
         """So often it has, and takes changes."""
         server = self.members[number]
-        server.wait_log(msg="no majority of the members has answered for long: this one goes on by itself", count=count,
+        server.wait_log(msg="no quorum within the survive timeout: this node continues on its own", count=count,
                         seconds=30)
         eventually(lambda: self.is_ready(server), server.log_text, 30)
         return server

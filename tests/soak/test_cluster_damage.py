@@ -64,8 +64,8 @@ class Damaged:
         server.signal(signal.SIGTERM)
         assert server.wait_exit() == 0, server.log_text()[-3000:]
         assert change_bit(self.cluster.options[BAD]["data"] / "state.db", f"{NAMED} {self.people.pop()} ".encode(), self.dice)
-        self.cluster.back(BAD).wait_log(msg="the roll was taken from another member", seconds=60)
-        self.told(rf"^{self.name} .*\n +.*the roll here")
+        self.cluster.back(BAD).wait_log(msg="installed a database snapshot from another node", seconds=60)
+        self.told(rf"^{self.name} .*\n +.*this node's database")
 
     def etcd(self):
         """In a join token that nobody uses: a bit in what is no longer valid, and trimmed one day, would say nothing."""
@@ -75,7 +75,7 @@ class Damaged:
         first = next(member["name"] for member in members if member["state"] != "coordinator" and not self._is_bad(member))
         with Http(self.cluster.members[0]) as http:  # who begins to coordinate compares them soon
             assert http.request("PUT", "/v1/settings/cluster.election", f"chain {first}".encode(), token=self.token).status < 300
-        self.told(rf"etcd of {self.name} differs from the others")
+        self.told(rf"etcd data of {self.name} differs from that of the other voters")
 
     def kills(self):
         """Its etcd, as the kernel does when memory is short."""
@@ -91,7 +91,7 @@ class Damaged:
         shutil.rmtree(data, ignore_errors=True)
         shutil.copytree(self.cluster.options[BAD]["data"], data, ignore=shutil.ignore_patterns("lock", "*.sock"))
         done = run(**Cluster._options(self.cluster) | {"data": data})
-        assert done.returncode == 1 and f"({self.name}) runs at" in done.stderr, done
+        assert done.returncode == 1 and f"({self.name}) is already running at" in done.stderr, done
         self.told(rf"^{self.name} .*\n +.*started at")
 
     def clock(self):

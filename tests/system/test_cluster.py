@@ -130,7 +130,7 @@ def test_without_a_majority_nothing_is_promised_and_nothing_is_lost(cluster, tmp
     key = {"Idempotency-Key": "bob's own key, which is longer than 32 characters"}
     status, answer = ask(left, "POST", "/v1/identities", {"login": "bob"}, key, 20)
     assert status == 503 and answer["code"] in ("outcome_unknown", "storage_unavailable"), answer
-    why = "2 of 3 members that decide do not answer (s2, s3)"
+    why = "2 of 3 voters are unreachable (s2, s3)"
     eventually(lambda: why in cluster.status().get("trouble", ""), lambda: f"it says what is wrong: {cluster.status()}")
     assert [member["state"] != "away" for member in cluster.status()["members"]] == [True, False, False]
     for path, method, body in ("/health/ready", "GET", None), ("/v1/identities", "POST", {"login": "carol"}):

@@ -89,7 +89,7 @@ def test_a_machine_with_an_old_token_and_no_address_joins(start, tmp_path):
         options = cluster.options_at(machines[1])
         del options["cluster"]
         joined = start(**options, data=tmp_path / "joined", join_file=token, discover=True)
-        assert joined.wait_log(msg="the cluster is found").fields["address"] == "10.77.0.21:3782"
+        assert joined.wait_log(msg="discovered the cluster").fields["address"] == "10.77.0.21:3782"
         eventually(lambda: [member["address"] for member in cluster.status()["members"]] ==
                    ["10.77.0.21:3782", f"{machines[1].address}:3782"], "it is a member, at its own address")
 
@@ -106,7 +106,7 @@ def test_members_that_have_lost_each_other_are_found_again(start, tmp_path):
         for number in range(3):
             cluster.back(number)
         for server in cluster.members:
-            server.wait_log(msg="another member is found at an address that was not known", count=2, seconds=30)
+            server.wait_log(msg="learned a new address of another node", count=2, seconds=30)
 
 
 # --- clients ----------------------------------------------------------------------------------------------------

@@ -20,7 +20,7 @@ from herald_harness.places import Tmpfs, WallClock
 pytestmark = needs_etcd
 
 
-GIVEN_UP = "the etcd of this member is given up, and begins anew when most others agree"
+GIVEN_UP = "abandoning this node's etcd data; it will be resynced once the other voters have quorum"
 
 
 class OnDisks(Cluster):
@@ -54,7 +54,8 @@ def test_the_etcd_on_a_slow_disk_leads_no_longer(start, tmp_path):
     with Http(cluster.members[0]) as http:
         assert http.request("PUT", "/v1/settings/cluster.election", b"chain s1", token=admin(cluster.members[0])).status == 201
     cluster.disks[0].delay(0.15)  # with much more it counts as away, and another one leads for that reason
-    cluster.members[0].wait_log(msg="writing takes long here: is this disk slow? Another member's etcd is to lead", seconds=30)
+    cluster.members[0].wait_log(msg="writes are slow on this node, so etcd leadership moves to another node: check this disk",
+                                seconds=30)
     made = itertools.count()
 
     def stays_quick():
@@ -73,7 +74,8 @@ def test_when_all_disks_are_slow_the_leadership_comes_to_rest(start, tmp_path):
     for disk in cluster.disks:
         disk.delay(0.15)
     for server in cluster.members:
-        server.wait_log(msg="writing takes long here: is this disk slow? Another member's etcd is to lead", seconds=60)
+        server.wait_log(msg="writes are slow on this node, so etcd leadership moves to another node: check this disk",
+                        seconds=60)
 
     def rests():
         """For longer than any of the three kept it."""
@@ -90,7 +92,7 @@ def test_a_member_whose_etcd_has_lost_its_folder_begins_anew(start, tmp_path):
         cluster.kill(number)
         harm(cluster.options[number]["data"] / "cluster" / "etcd" / "member")
         create(cluster.living()[0], f"without{number}")
-        cluster.back(number).wait_log(msg="this member decides with others now", seconds=30)
+        cluster.back(number).wait_log(msg="this node is now a voter", seconds=30)
         cluster.await_ready()
         cluster.kill(2)  # those that are left need its vote
         create(cluster.members[number], f"with{number}")
@@ -129,7 +131,7 @@ def test_a_member_whose_etcd_has_lost_the_end_of_its_log_takes_what_it_lacks(sta
         server = cluster.back(number)
         cluster.await_ready()
         if server.count_log(msg=GIVEN_UP):  # as the others remind it of what it has promised
-            server.wait_log(msg="this member decides with others now", seconds=30)
+            server.wait_log(msg="this node is now a voter", seconds=30)
         cluster.kill(1 - number)
         eventually(lambda number=number: ask(cluster.members[number], "POST", "/v1/identities", {"login": f"with{number}"})[0]
                    in (201, 409), cluster.members[number].log_text, 30)  # its vote is needed
@@ -158,10 +160,10 @@ def test_whose_etcd_differs_by_a_bit_begins_anew_and_nobody_else(start, tmp_path
     cluster = Cluster.of_three(start, tmp_path)
     token = admin(cluster.members[0])
     for server in cluster.members[1:]:
-        server.wait_log(msg="this member decides with others now")
+        server.wait_log(msg="this node is now a voter")
     for damaged, first in ((1, 1), (2, 0)):
         logs, coordinator = [server.log_length() for server in cluster.members], cluster.members[first]
-        what = f"the etcd of {cluster.told(damaged)['name']} differs from the others"
+        what = f"the etcd data of {cluster.told(damaged)['name']} differs from that of the other voters"
         change_bit(cluster, damaged)
         if damaged != first:
             cluster.kill(damaged)
@@ -169,9 +171,9 @@ def test_whose_etcd_differs_by_a_bit_begins_anew_and_nobody_else(start, tmp_path
         with Http(cluster.members[0]) as http:
             eventually(lambda http=http, rule=rule: http.request("PUT", "/v1/settings/cluster.election", rule,
                                                                  token=token).status < 300, "the rule is set")
-        coordinator.wait_log(msg="this member coordinates now", after=logs[first], seconds=30)
+        coordinator.wait_log(msg="this node is now the coordinator", after=logs[first], seconds=30)
         if damaged != first:
-            coordinator.wait_log(msg="an etcd is compared later", after=logs[first], seconds=60)
+            coordinator.wait_log(msg="postponed the etcd consistency check of a node", after=logs[first], seconds=60)
             logs[damaged] = 0
             cluster.back(damaged)
         else:
@@ -179,12 +181,12 @@ def test_whose_etcd_differs_by_a_bit_begins_anew_and_nobody_else(start, tmp_path
         coordinator.wait_log(what, after=logs[first], seconds=90)
         # The status has it as long as that one coordinates.
         eventually(lambda first=first, what=what, mark=logs[first]: what in cluster.told(first).get("trouble", "") or
-                   cluster.members[first].count_log(msg="another member coordinates now", after=mark), what, 30)
-        cluster.members[damaged].wait_log(msg="this member decides with others now", after=logs[damaged], seconds=60)
+                   cluster.members[first].count_log(msg="this node is no longer the coordinator", after=mark), what, 30)
+        cluster.members[damaged].wait_log(msg="this node is now a voter", after=logs[damaged], seconds=60)
         cluster.await_ready()
         create(cluster.members[damaged], f"after{damaged}")
         for number, server in enumerate(cluster.members):
-            assert number == damaged or not server.count_log("given up|follows now", after=logs[number])
+            assert number == damaged or not server.count_log("abandoning this node's etcd|now a standby", after=logs[number])
     cluster.await_same()
 
 
@@ -197,7 +199,7 @@ def test_who_decided_alone_and_lost_the_end_of_its_log_is_recovered(start, tmp_p
     # Its database has him, too, a tenth of a second later; without one it is made anew from the log.
     (cluster.options[0]["data"] / "cluster" / "etcd" / "member" / "snap" / "db").unlink()
     server = cluster.back(0)
-    server.wait_log(msg="etcd has lost changes that this server has: herald cluster recover")
+    server.wait_log(msg="etcd has lost changes that this server has applied: run herald cluster recover")
     recover(cluster, 0)
     create(server, "carol")
     assert [ask(server, "GET", f"/v1/identities?login={login}")[0] for login in ("alice", "bob")] == [200, 200]
@@ -267,7 +269,7 @@ def test_a_member_whose_etcd_ends_again_and_again_begins_anew(start, tmp_path):
     create(server, "alice")  # by the others' etcd
     mark = server.log_length()
     ends.unlink()
-    server.wait_log(msg="this member decides with others now", after=mark, seconds=60)
+    server.wait_log(msg="this node is now a voter", after=mark, seconds=60)
     cluster.kill(2)
     eventually(lambda: ask(server, "POST", "/v1/identities", {"login": "bob"})[0] in (201, 409),
                lambda: "its vote counts: " + "\n\n".join(one.log_text()[-6000:] for one in cluster.living()), 30)
@@ -281,7 +283,7 @@ def test_a_member_whose_etcd_never_starts_makes_way(start, tmp_path):
     ends = tmp_path / "etcd1" / "ends"
     ends.touch()
     cluster.join()  # three may decide, and the second is asked first
-    cluster.members[1].wait_log(msg="etcd does not come to run here, so another member is to decide", seconds=30)
+    cluster.members[1].wait_log(msg="etcd fails to start on this node, so another node should become a voter", seconds=30)
     cluster.join(cluster.new_token())
     cluster.await_ready()
     cluster.await_voters(3)
@@ -293,7 +295,7 @@ def test_a_member_whose_etcd_never_starts_makes_way(start, tmp_path):
 
 def test_an_etcd_that_was_given_up_is_tried_again_when_it_is_needed(start, tmp_path):
     cluster = Restless.of_three(start, tmp_path)
-    cluster.members[1].wait_log(msg="this member decides with others now")
+    cluster.members[1].wait_log(msg="this node is now a voter")
     ends = tmp_path / "etcd1" / "ends"
     cluster.kill(1)
     cluster.kill(2)
@@ -392,15 +394,15 @@ def test_a_roll_that_differs_from_that_of_most_is_set_aside_and_mended(start, tm
     change_behind_its_back(cluster, 2, "alice")
     cluster.kill(1)
     cluster.back(1)  # whoever starts is compared with the others soon
-    cluster.members[2].wait_log(msg="the roll was taken from another member", seconds=60)
+    cluster.members[2].wait_log(msg="installed a database snapshot from another node", seconds=60)
     wrong = next(member["name"] for member in cluster.status()["members"]
                  if cluster.options[2]["cluster"] in (member["address"], member["address"].rsplit(":", 1)[0]))
-    eventually(lambda: {name for name, text in troubles(cluster.members[0]).items() if "the roll here" in text} == {wrong},
+    eventually(lambda: {name for name, text in troubles(cluster.members[0]).items() if "this node's database" in text} == {wrong},
                lambda: f"everybody tells which one it was: {troubles(cluster.members[0])}")
     made = writer.stop()
     cluster.await_all_on()
     assert (cluster.options[2]["data"] / "cluster" / "abandoned-1" / "state.db").exists()
-    assert cluster.members[2].count_log("the roll was taken from another member") == 1
+    assert cluster.members[2].count_log("installed a database snapshot from another node") == 1
     cluster.stop()
     rolls = cluster.rolls()
     assert rolls[0] == rolls[1] == rolls[2]
@@ -424,7 +426,7 @@ def test_a_roll_that_cannot_be_read_any_more_is_taken_from_the_others(start, tmp
     with path.open("r+b") as file:
         file.seek((page - 1) * 4096)
         file.write(b"\xff" * 64)  # the header of the page
-    cluster.back(2).wait_log(msg="the roll was taken from another member", seconds=60)
+    cluster.back(2).wait_log(msg="installed a database snapshot from another node", seconds=60)
     cluster.await_ready()
     create(cluster.members[2], "alice")
     cluster.await_same()
@@ -444,7 +446,7 @@ def test_of_two_rolls_that_differ_nobody_takes_the_other(start, tmp_path):
     cluster.kill(1)
     cluster.back(1)
     for server in cluster.members:
-        eventually(lambda server=server: all("no majority has the same" in text for text in troubles(server).values()),
+        eventually(lambda server=server: all("no majority agrees" in text for text in troubles(server).values()),
                    lambda server=server: f"both say so: {troubles(server)}", 60)
         assert cluster.is_ready(server)
     create(cluster.members[1], "bob")

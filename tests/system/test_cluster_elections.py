@@ -177,6 +177,6 @@ def test_a_coordinator_that_dies_is_missed_at_once(cluster):
     others = [server for number, server in enumerate(cluster.members) if number != first]
     eventually(lambda: sum(server.links() for server in cluster.members) == 4, "one tree")
     cluster.kill(first)
-    eventually(lambda: any(server.count_log(msg="who coordinated does not answer any more") for server in others),
+    eventually(lambda: any(server.count_log(msg="the coordinator has stopped responding") for server in others),
                lambda: "one of them looks after it\n" + "\n\n".join(server.log_text()[-2000:] for server in others))
     eventually(lambda: all(coordinator(server) == "s2" for server in others), "another one coordinates")

@@ -93,7 +93,7 @@ def test_a_clone_of_a_member_is_told_that_it_runs_elsewhere(cluster, count):
     twin = clone(cluster, count - 1)
     for _ in range(2):  # it remembers nothing of the first time
         done = run(**twin)
-        assert done.returncode == 1 and f"({name}) runs at {last['cluster']} already" in done.stderr, done
+        assert done.returncode == 1 and f"({name}) is already running at {last['cluster']}," in done.stderr, done
     eventually(lambda: f"started at {twin['cluster']}" in next(member.get("trouble", "") for member in cluster.status()["members"]
                                                                if member["name"] == name), "it says so")
     if count == 3:
@@ -112,7 +112,7 @@ def test_of_a_member_and_its_clone_that_start_at_once_the_member_stays(cluster, 
     second.start()
     cluster.back(2)
     second.join()
-    assert refused[0].returncode == 1 and f"runs at {cluster.options[2]['cluster']} already" in refused[0].stderr, refused
+    assert refused[0].returncode == 1 and f"already running at {cluster.options[2]['cluster']}," in refused[0].stderr, refused
     cluster.await_ready()
     cluster.kill(0)
     create(cluster.members[2], "alice")
@@ -131,14 +131,14 @@ def test_a_clone_takes_the_place_of_a_member_that_is_off_and_then_that_one_is_to
     cluster.kill(2)
     old, cluster.options[2] = cluster.options[2], before
     taken = cluster.back(2)
-    taken.wait_log(msg="what is here is older than what this member had: a copy, or a disk that was set back; it takes the "
-                       "rest from the others")
+    taken.wait_log(msg="this node's data is older than it last reported (a copy, or a disk that was rolled back); catching "
+                       "up from the other nodes")
     cluster.await_ready()
     eventually(lambda: before["cluster"] in addresses(cluster).values(), "the others know where it is")
     cluster.await_voters(3)
     assert has(taken, "alice") and len(addresses(cluster)) == 3
     done = run(**old)
-    assert done.returncode == 1 and f"runs at {before['cluster']} already" in done.stderr, done
+    assert done.returncode == 1 and f"already running at {before['cluster']}," in done.stderr, done
     cluster.kill(0)
     create(taken, "carol")
 
@@ -166,7 +166,7 @@ def test_a_member_stops_when_its_clone_came_while_it_stood_still(cluster):
         for pid in machine:
             os.kill(pid, signal.SIGCONT)
     assert frozen.wait_exit() == 0
-    assert f"runs at {twin['cluster']} already" in frozen.log_text()
+    assert f"already running at {twin['cluster']}," in frozen.log_text()
     cluster.await_ready()
     cluster.await_voters(3)
     cluster.kill(0)
@@ -225,7 +225,7 @@ def test_a_follower_is_told_where_the_one_that_decides_is(cluster):
     cluster.kill(0)
     mark = cluster.members[1].log_length()
     move(cluster, 0)
-    cluster.members[1].wait_log(msg="a majority of the members answers again", after=mark)
+    cluster.members[1].wait_log(msg="the cluster has quorum again", after=mark)
     cluster.await_ready()
     create(cluster.members[1], "alice")
 
@@ -384,7 +384,7 @@ def test_all_members_go_over_to_another_etcd_together(start, tmp_path):
     cluster = Relabelled.of_three(start, tmp_path)
     create(cluster.members[0], "alice")
     first = install(cluster, 0, "3.6.1")  # it goes on by the others', and an etcd of theirs is not mixed with it
-    first.wait_log("this machine has etcd 3.6.1, and the cluster goes on with 3.5", msg="etcd is not started")
+    first.wait_log("this machine has etcd 3.6.1, and the cluster goes on with 3.5", msg="etcd was not started")
     cluster.await_ready()
     create(first, "bob")
     cluster.await_same()
@@ -399,7 +399,7 @@ def test_all_members_go_over_to_another_etcd_together(start, tmp_path):
     cluster.await_same()
     assert all(has(server, login) for server in cluster.members for login in ("alice", "bob", "carol"))
     back = install(cluster, 2, "3.5.16")  # nor the other way round
-    back.wait_log("this machine has etcd 3.5.16, and the cluster goes on with 3.6", msg="etcd is not started")
+    back.wait_log("this machine has etcd 3.5.16, and the cluster goes on with 3.6", msg="etcd was not started")
 
 
 def test_a_standby_with_another_etcd_holds_up_nobody(start, tmp_path):

@@ -36,7 +36,7 @@ def test_only_the_coordinator_dials_out_and_rooms_reach_every_node(start, tmp_pa
             for subscriber in subscribers:
                 subscriber.hears(number, "team")
     # A busy machine can cause another election.
-    assert nodes[1].count_log(f"peer={outside.address}") == 0 or nodes[1].count_log(msg="this member coordinates now")
+    assert nodes[1].count_log(f"peer={outside.address}") == 0 or nodes[1].count_log(msg="this node is now the coordinator")
 
 
 def test_a_missing_link_appears_in_status_and_health(start, tmp_path, home):

@@ -124,7 +124,7 @@ def test_who_was_in_the_cluster_before_does_not_go_on_beside_the_one_that_was_fo
 def test_a_majority_that_goes_on_beside_a_cluster_that_was_founded_anew_says_so(cluster, start):
     founded_anew(cluster, start, "running")
     left = cluster.members[1]
-    eventually(lambda: "another cluster was founded" in str(cluster.status(left)["members"]), "one of them says it", 30)
+    eventually(lambda: "was created from an earlier copy" in str(cluster.status(left)["members"]), "one of them says it", 30)
     cluster.kill(1)
     cluster.back(1)  # most are in this one still
     cluster.members[0] = None
@@ -196,7 +196,7 @@ def test_a_generation_that_cannot_be_noted_is_not_joined_yet(cluster):
     in_the_way.mkdir()
     server = cluster.back(1)
     for count in (1, 2):  # it is what it was, and tries again
-        server.wait_log(msg="the later generation of the cluster is not joined yet", count=count, seconds=40)
+        server.wait_log(msg="cannot join the later generation of the cluster yet", count=count, seconds=40)
         assert has(server, "alice") and not has(server, "bob")
     in_the_way.rmdir()
     eventually(lambda: cluster.is_ready(server), server.log_text, 60)
@@ -227,7 +227,7 @@ def test_of_two_clusters_side_by_side_one_gives_way_when_it_is_stopped(start, tm
         command = [*machines[0].under, str(binary().parent / "herald"), "cluster", "recover", "--yes",
                    "--data", str(cluster.options[0]["data"])]
         eventually(lambda: subprocess.run(command, capture_output=True, check=False).returncode == 0, "it is recovered", 60)
-        cluster.members[0].wait_log("a cluster was founded", count=2, seconds=60)
+        cluster.members[0].wait_log("created a cluster", count=2, seconds=60)
         create(cluster.members[1], "alice")
         machines[0].mend()
         create(cluster.members[0], "bob")
@@ -269,4 +269,4 @@ def test_who_was_taken_out_while_away_learns_of_it(cluster):
     eventually(lambda: len(cluster.status(left)["members"]) == 2, "it is no member any more")
     server = cluster.back(gone)
     assert server.wait_exit() == 0
-    assert "no member of the cluster any more" in server.log_text()
+    assert "was removed from the cluster" in server.log_text()

@@ -69,7 +69,7 @@ def test_who_is_slow_to_go_on_does_so_once(start, tmp_path):
     eventually(lambda: json.loads(state.read_text())["generation"] == 2, server.log_text, 90)
     disk.delay(0)
     create(server, "alice")
-    assert server.count_log("goes on by itself") == 1
+    assert server.count_log("continues on its own") == 1
 
 
 def test_what_both_sides_of_a_cut_accepted_is_merged(start, tmp_path):
@@ -93,7 +93,7 @@ def test_what_both_sides_of_a_cut_accepted_is_merged(start, tmp_path):
         assert ask(alone, "DELETE", f"/v1/identities/{uuid}", headers=token)[0] == 204
         seen = cluster.status(alone)
         cluster.come_together()
-        alone.wait_log("do not fit any more", seconds=30)
+        alone.wait_log("could not be merged", seconds=30)
         cluster.await_same()
         for server in cluster.members:
             assert [name_of(server, login) for login in ("alice", "bob", "carol", "dora", "eve", "frank", "gina")] == \

@@ -14,7 +14,7 @@ from herald_harness.crowd import Bystander, Crowd
 from herald_harness.places import Tmpfs, Volume, WallClock, need_root
 
 YEAR = 365 * 86400
-REFUSES, WORKS = "storage refuses changes", "storage works again"
+REFUSES, WORKS = "cannot write changes to storage", "storage works again"
 
 
 def new_account(server):

@@ -48,9 +48,8 @@ static void what_is_damaged_is_taken_elsewhere_or_told(void **state) {
     assert_int_equal(take(0, "10.0.0.2:3782", &err), 4); // nothing is
     assert_int_equal(take(3, "", &err), 1);              // what came after it is not put into another order
     assert_int_equal(take(3, "10.0.0.2:3782", &err), -1);
-    assert_string_equal(err.text,
-                        "3 batches of changes cannot be read from the log of etcd here any more: recover the "
-                        "cluster at 10.0.0.2:3782, or stop that server");
+    assert_string_equal(err.text, "3 batches of changes are unreadable in this node's etcd log: recover the "
+                                  "cluster at 10.0.0.2:3782, or stop that server");
 }
 
 int main(void) {

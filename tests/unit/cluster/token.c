@@ -120,7 +120,7 @@ static void a_cut_or_mistyped_one_is_named_as_such(void **state) {
         memcpy(word, WORD, len);
         word[len] = '\0';
         assert_int_equal(fault_of(word, &err), ERR_INVALID);
-        assert_non_null(strstr(err.text, "cut or mistyped"));
+        assert_non_null(strstr(err.text, "truncated or mistyped"));
     }
     for (size_t at = strlen("heraldjoin"); at < sizeof WORD - 1; at++) {
         for (const char *other = "aq7018 "; *other != '\0'; other++) {
@@ -128,7 +128,7 @@ static void a_cut_or_mistyped_one_is_named_as_such(void **state) {
             if (word[at] == *other) continue;
             word[at] = *other;
             assert_int_equal(fault_of(word, &err), ERR_INVALID);
-            assert_non_null(strstr(err.text, "cut or mistyped"));
+            assert_non_null(strstr(err.text, "truncated or mistyped"));
         }
     }
     for (size_t at = strlen("heraldjoin"); at + 2 < sizeof WORD; at++) { // two that have changed places
@@ -144,12 +144,12 @@ static void what_is_no_token_is_told_apart(void **state) {
     struct err err;
     for (size_t i = 0; i < sizeof words / sizeof *words; i++) {
         assert_int_equal(fault_of(words[i], &err), ERR_INVALID);
-        assert_non_null(strstr(err.text, "this is no join token"));
+        assert_non_null(strstr(err.text, "this is not a join token"));
     }
     static char much[TOKEN_TEXT_MAX + 2] = "heraldjoin";
     memset(much + 10, 'a', TOKEN_TEXT_MAX + 1 - 10);
     assert_int_equal(fault_of(much, &err), ERR_INVALID);
-    assert_non_null(strstr(err.text, "this is no join token"));
+    assert_non_null(strstr(err.text, "this is not a join token"));
 }
 
 static void one_of_a_newer_herald_says_so(void **state) {
