@@ -193,7 +193,7 @@ static int remove_roll(const char *path, struct err *err) {
 
 static int sync_file(const char *path, struct err *err) {
     int fd = open(path, O_RDONLY | O_CLOEXEC), rc = fd >= 0 ? fsync(fd) : -1;
-    if (rc != 0) (void)err_system(err, errno, "cannot keep the roll as it was in %s", path);
+    if (rc != 0) (void)err_system(err, errno, "cannot save the old database in %s", path);
     if (fd >= 0) close(fd);
     return rc;
 }

@@ -53,7 +53,7 @@ int member_note(struct member *member, struct member_write *made, struct err *er
     pthread_mutex_unlock(&member->mutex);
     if (!full) return 0;
     member_write_free(made);
-    return err_set(err, ERR_BUSY, "too much is under way; ask again");
+    return err_set(err, ERR_BUSY, "too many cluster operations are pending; try again");
 }
 
 struct order *member_order(void *context, struct proposer *proposer, struct err *err) {

@@ -151,7 +151,7 @@ static int add(struct etcd *etcd, const struct roster *roster, const struct rost
     char url[ETCD_URL_MAX + 1];
     uint64_t id = 0;
     if (roster_etcd_url(member, 1, url) != 0)
-        return err_set(err, ERR_INVALID, "member %s has no address", member->name);
+        return err_set(err, ERR_INVALID, "node %s has no valid address", member->name);
     if (known_peer(etcd, url, &id, err) != 0 || (id == 0 && etcd_member_add(etcd, url, &id, err) != 0))
         return -1;
     return change_role(etcd, roster, member, ROSTER_LEARNER, id, err);

@@ -185,7 +185,7 @@ void member_take_heard(struct member *member) {
     take_heard(member, heard);
     for (char *one; (one = strsep(&rest, ",")) != NULL;) {
         if (!learn(member, str_of(one))) continue;
-        log_info(L_MSG("another member is found at an address that was not known"), L_STR("address", one));
+        log_info(L_MSG("learned a new address of another node"), L_STR("address", one));
         news = true;
     }
     if (!news || member->state.votes || member->stands == ETCD_BESIDE) return;
@@ -203,15 +203,14 @@ static void tell_split(struct member *member, const char *address, const struct 
     member->last.split_ms = now_ms;
     if (recovered)
         (void)snprintf(text, sizeof text,
-                       "the cluster was recovered elsewhere (%s) while this part of it goes on: stop all "
-                       "servers of this part, "
-                       "and start them again: they join the other one",
+                       "the cluster was recovered elsewhere (%s) while this part of it "
+                       "kept running: stop all servers of this part, then start them "
+                       "again, and they will join the recovered cluster",
                        address);
     if (other->anew)
         (void)snprintf(text, sizeof text,
-                       "with this roll, as it was once, another cluster was founded (%s), while this one "
-                       "goes on: stop the "
-                       "servers of one of them",
+                       "another cluster (%s) was created from an earlier copy of this database while "
+                       "this cluster is still running: stop the servers of one of the two clusters",
                        address);
     if (member_trouble(member, TROUBLE_ANEW, text) && text[0]) log_error(L_MSG(text));
 }
@@ -269,8 +268,8 @@ static int find_own(struct member *member, struct err *err) {
         return 0;
     }
     return err_set(err, ERR_INVALID,
-                   "this machine no longer has the address %s, where the other members reach it: start with "
-                   "--cluster and its new one",
+                   "this machine no longer has the address %s, which the other nodes use "
+                   "to reach it: start with --cluster and the new address",
                    before);
 }
 
@@ -290,13 +289,13 @@ void member_tell_address(struct member *member, const struct roster_member *own)
     struct err err;
     if (strcmp(own->address, member->state.address) == 0) return;
     if (move_to(member->etcd, own, member->state.address, &err) != 0)
-        log_warn(L_MSG("the cluster could not be told"), L_STR("why", err.text));
+        log_warn(L_MSG("cannot write to the cluster state in etcd"), L_STR("why", err.text));
 }
 
 // --- what a member says of itself --------------------------------------------------------------------------
 
 _Static_assert(BEACON_CLUSTER == TLS_FINGERPRINT_SIZE && BEACON_ADDRESS == ROSTER_ADDRESS,
-               "the same texts fit");
+               "the buffer sizes must match");
 
 bool beacon_tell(const struct member_view *view, const char *cluster, const char *address,
                  enum beacon_word word, struct beacon *beacon) {

@@ -10,7 +10,7 @@ static struct etcd *open_at(struct member *member, const struct roster_member *v
     struct etcd_place place = {
         .authority = member->papers[0], .certificate = member->papers[1], .key = member->papers[2]};
     if (roster_etcd_url(voter, 2, place.urls[0]) == 0) return etcd_open(&place, err);
-    (void)err_set(err, ERR_INVALID, "its address is none of an etcd");
+    (void)err_set(err, ERR_INVALID, "no etcd address can be derived from the node's address");
     return NULL;
 }
 
@@ -40,14 +40,15 @@ static const struct roster_member *next_voter(const struct comparison *compariso
 static void ask(struct member *member, const struct roster_member *voter, uint64_t now_ms) {
     struct comparison *comparison = &member->leads.comparison;
     struct etcd_holding *holding = &comparison->holdings[comparison->count++];
-    struct err err = {.text = "it is away"};
+    struct err err = {.text = "the node is offline"};
     *holding = (struct etcd_holding){.etcd = voter->etcd};
     struct etcd *etcd =
         presence_is_there(&member->presence, voter->id, now_ms) ? open_at(member, voter, &err) : NULL;
     holding->answers = etcd && etcd_hash(etcd, comparison->revision, &holding->hash, &err) == 0;
     etcd_close(etcd);
     if (!holding->answers)
-        log_debug(L_MSG("an etcd is compared later"), L_STR("member", voter->name), L_STR("why", err.text));
+        log_debug(L_MSG("postponed the etcd consistency check of a node"), L_STR("member", voter->name),
+                  L_STR("why", err.text));
 }
 
 // Who has not answered may be the damaged one, so all are asked again soon; less soon each time, for it may be away for long.
@@ -64,20 +65,21 @@ static uint64_t pause_for_silent(const struct comparison *comparison) {
 static const char *name_of(const struct roster *roster, uint64_t etcd) {
     for (size_t i = 0; i < roster->count; i++)
         if (roster->members[i].etcd == etcd) return roster->members[i].name;
-    return "one that was taken out";
+    return "a removed node";
 }
 
 static void tell(struct member *member, uint64_t odd, bool differ) {
     char text[ROSTER_TROUBLE] = "";
     if (odd != 0)
         (void)snprintf(text, sizeof text,
-                       "the etcd of %s differs from the others, and begins anew from them: if that comes "
-                       "again, the disk or the memory of that machine is damaged",
+                       "the etcd data of %s differs from that of the other voters "
+                       "and will be resynced from them: if this happens again, the "
+                       "disk or memory of that machine is faulty",
                        name_of(&member->view.roster, odd));
     else if (differ)
         (void)snprintf(text, sizeof text,
-                       "the etcds of the members that decide differ, and it is not known whose is damaged: "
-                       "start those that are away");
+                       "the voters' etcd data differs, and there is no majority to show "
+                       "which copy is corrupt: start the nodes that are offline");
     if (member_trouble(member, TROUBLE_DIFFERS, text) && text[0]) log_error(L_MSG(text));
 }
 

@@ -66,11 +66,11 @@ void member_call(struct member *member, struct token *token) {
     }
     if (fd >= 0) close(fd);
     if (!answered) {
-        log_warn(L_MSG("nobody on this network answers for the cluster"),
-                 L_STR("why", fd < 0 ? err.text : "its members may have no discover = yes"));
+        log_warn(L_MSG("no node of the cluster answered discovery on this network"),
+                 L_STR("why", fd < 0 ? err.text : "the nodes may not have discover = yes"));
         return;
     }
-    log_info(L_MSG("the cluster is found"), L_STR("address", found.address));
+    log_info(L_MSG("discovered the cluster"), L_STR("address", found.address));
     if (!given) take_own(member, found.address);
     (void)str_copy(str_of(found.address), token->addresses[0], sizeof token->addresses[0]);
     token->count = 1; // it is there now; to ask where nobody is any more takes long

@@ -30,7 +30,8 @@ int election_read(struct str text, struct election *election, struct err *err) {
     }
     if (!right)
         return err_set(err, ERR_INVALID,
-                       "the setting " ELECTION_SETTING " is stable, bully, random, rank, or chain and names");
+                       "the setting " ELECTION_SETTING
+                       " must be stable, bully, random, rank, or chain followed by node names");
     *election = found;
     return 0;
 }

@@ -27,7 +27,7 @@ static int write_piece(int fd, const struct buf *piece, struct err *err) {
     for (size_t at = 0; at < piece->len;) {
         ssize_t put = write(fd, piece->data + at, piece->len - at);
         if (put < 0 && errno == EINTR) continue;
-        if (put < 0) return err_system(err, errno, "cannot write the image of the roll");
+        if (put < 0) return err_system(err, errno, "cannot write the database snapshot");
         at += (size_t)put;
     }
     return 0;
@@ -36,7 +36,7 @@ static int write_piece(int fd, const struct buf *piece, struct err *err) {
 // What comes next is of another image than what is here.
 static int begin_anew(int fd, struct err *err) {
     if (ftruncate(fd, 0) == 0 && lseek(fd, 0, SEEK_SET) == 0) return 0;
-    return err_system(err, errno, "cannot write the image of the roll");
+    return err_system(err, errno, "cannot write the database snapshot");
 }
 
 static int take_pieces(struct member_client *ask, uint64_t clock, int fd, struct err *err) {
@@ -51,8 +51,8 @@ static int take_pieces(struct member_client *ask, uint64_t clock, int fd, struct
         int rc =
             member_client_ask(ask, "GET", path, (struct str){0}, PIECE_MOST, &piece, &status, &whole, err);
         if (rc == 0 && status != 200 && status != 206 && status != 202)
-            rc = err_set(err, ERR_BUSY, "it gives no image: %.*s", (int)(piece.len < 160 ? piece.len : 160),
-                         piece.data);
+            rc = err_set(err, ERR_BUSY, "the other node refused to send a snapshot: %.*s",
+                         (int)(piece.len < 160 ? piece.len : 160), piece.data);
         if (rc == 0 && status == 202) {
             struct timespec pause = {.tv_nsec = 20 * 1000000};
             (void)clock_nanosleep(CLOCK_MONOTONIC, 0, &pause, NULL);
@@ -60,7 +60,7 @@ static int take_pieces(struct member_client *ask, uint64_t clock, int fd, struct
             from = 0;
             whole = (struct member_whole){.size = 1};
             if (rc == 0 && clock_monotonic_ms() > end_ms)
-                rc = err_set(err, ERR_BUSY, "it takes too long to make an image");
+                rc = err_set(err, ERR_BUSY, "timed out waiting for the other node to create a snapshot");
         } else if (rc == 0) {
             rc = write_piece(fd, &piece, err);
             from += piece.len;
@@ -68,7 +68,7 @@ static int take_pieces(struct member_client *ask, uint64_t clock, int fd, struct
         buf_wipe(&piece);
         if (rc != 0) return -1;
     }
-    return fsync(fd) == 0 ? 0 : err_system(err, errno, "cannot write the image of the roll");
+    return fsync(fd) == 0 ? 0 : err_system(err, errno, "cannot write the database snapshot");
 }
 
 static int take_from(struct member *member, const char *address, uint64_t clock, struct err *err) {
@@ -92,20 +92,21 @@ static int check_image(const struct member *member, uint64_t clock, struct err *
     file_of(member, path);
     if (store_image_check(path, &image, err) != 0) return -1;
     if (strcmp(image.journal.identity, member->state.journal) == 0 && image.clock >= clock) return 0;
-    return err_set(err, ERR_BUSY, "what another member gave is older than what is here");
+    return err_set(err, ERR_BUSY,
+                   "the other node's snapshot is older than this database, or from another generation");
 }
 
 // `proposer`: whose clock it must not be behind; NULL: there is none yet.
 static int take_any(struct member *member, struct proposer *proposer, struct err *err) {
     struct err more;
     bool asked = false;
-    (void)err_set(err, ERR_ABSENT, "there is no other member that could give it");
+    (void)err_set(err, ERR_ABSENT, "no other node can provide a database snapshot");
     for (size_t i = 0; i < member->state.count; i++) {
         const char *address = member->state.others[i].address;
         struct err *why = asked ? &more : err; // the first tells: behind it may be some of other generations
         uint64_t clock;
         if (!member_may_take_from(member, proposer, address, &clock)) continue;
-        if (!asked) log_info(L_MSG("this server takes a copy of the roll from another one"));
+        if (!asked) log_info(L_MSG("downloading a database snapshot from another node"));
         asked = true;
         if (take_from(member, address, clock, why) == 0 && check_image(member, clock, why) == 0) return 0;
     }
@@ -125,15 +126,15 @@ static bool tell_conflicts(const struct member *member) {
     uint64_t count;
     int rc = conflicts_note(member->home, member->state.began, path, &count, &err);
     if (rc != 0)
-        log_warn(L_MSG("it is not known which changes are not in the cluster's roll"), L_STR("why", err.text),
-                 L_STR("before", path));
+        log_warn(L_MSG("cannot determine which local changes are missing from the cluster's database"),
+                 L_STR("why", err.text), L_STR("before", path));
     else if (count > 0 && member->merging.wanted)
-        log_info(L_MSG("changes that were accepted here alone are put into the cluster's roll"),
+        log_info(L_MSG("merging changes that only this node accepted into the cluster's database"),
                  L_UINT("changes", count), L_STR("before", path));
     else if (count > 0)
-        log_warn(
-            L_MSG("changes that were accepted here are not in the cluster's roll: herald cluster conflicts"),
-            L_UINT("changes", count), L_STR("before", path));
+        log_warn(L_MSG("changes that this node accepted are missing from the "
+                       "cluster's database: run herald cluster conflicts"),
+                 L_UINT("changes", count), L_STR("before", path));
     return rc == 0 && path[0];
 }
 
@@ -145,9 +146,9 @@ void member_fetch_image(struct member *member, struct proposer *proposer) {
     if (rc != 0 && err.code == ERR_ABSENT) return; // nobody is as far as this one yet
     if (rc == 0) rc = proposer_take_image(proposer, path, &err);
     if (rc == 0)
-        log_info(L_MSG("the roll was taken from another member"));
+        log_info(L_MSG("installed a database snapshot from another node"));
     else
-        log_warn(L_MSG("the roll could not be taken from another member"), L_STR("why", err.text));
+        log_warn(L_MSG("cannot get a database snapshot from another node"), L_STR("why", err.text));
     drop(member);
     while (rc == 0 && tell_conflicts(member)) { // of a roll that was wrong
     }

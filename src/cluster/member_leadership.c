@@ -29,15 +29,16 @@ void member_read_election(struct member *member, struct proposer *proposer) {
     bool right = found == 0 || (found == 1 && election_read(buf_str(&value), &election, &err) == 0);
     buf_free(&value);
     bool said = found == 1 && setting.version == member->election.refused;
-    if (!right && !said) log_warn(L_MSG("the coordinator is elected as before"), L_STR("why", err.text));
+    if (!right && !said)
+        log_warn(L_MSG("cannot read the election setting; keeping the previous rule"),
+                 L_STR("why", err.text));
     if (!right && found == 1) member->election.refused = setting.version;
     if (found < 0) return; // again in the next turn
     member->election.read[0] = epoch;
     member->election.read[1] = clock;
     if (!right || election_same(&election, &member->election.rule)) return;
     member->election.rule = election;
-    log_info(L_MSG("the coordinator is elected by another rule"),
-             L_STR("election", election_name(&election)));
+    log_info(L_MSG("the coordinator election rule has changed"), L_STR("election", election_name(&election)));
 }
 
 // The sync of whoever leads is in every write; that of another one is not, as long as most are quicker. So when writes
@@ -54,7 +55,7 @@ void member_time_write(struct member *member, uint64_t took_ms, uint64_t now_ms)
     if (member->slow.for_ms > SLOW_MOST_MS) member->slow.for_ms = SLOW_MOST_MS;
     member->slow.until_ms = now_ms + member->slow.for_ms;
     member->last.reported_ms = 0; // the next leader is to know it soon, or it gives the leadership back
-    log_warn(L_MSG("writing takes long here: is this disk slow? Another member's etcd is to lead"),
+    log_warn(L_MSG("writes are slow on this node, so etcd leadership moves to another node: check this disk"),
              L_UINT("ms", took_ms));
 }
 
@@ -110,7 +111,7 @@ void member_look_after_coordinator(struct member *member, uint64_t now_ms) {
     if (!misses || !coordinator || strcmp(coordinator->id, member->state.id) == 0 ||
         member_ask_standing(member, coordinator->address, &standing))
         return;
-    log_info(L_MSG("who coordinated does not answer any more"), L_STR("member", coordinator->name));
+    log_info(L_MSG("the coordinator has stopped responding"), L_STR("member", coordinator->name));
     presence_lose(&member->presence, coordinator->id, now_ms);
     (void)etcd_lease_end(member->etcd, roster->coordinator_lease, &err); // another one may have done it
     member->hurries = true;
@@ -140,7 +141,7 @@ static void give_up(struct member *member, uint64_t now_ms) {
     member->able.fails = true;
     member->able.look_ms = now_ms + member->able.pause_ms;
     member->last.reported_ms = 0; // the coordinator waits for it
-    log_warn(L_MSG("etcd does not come to run here, so another member is to decide"),
+    log_warn(L_MSG("etcd fails to start on this node, so another node should become a voter"),
              L_STR("why", member->child ? child_why(member->child) : ""),
              L_UINT("again_s", member->able.pause_ms / 1000));
 }
@@ -149,7 +150,7 @@ static void look_at_program(struct member *member, uint64_t now_ms) {
     struct err err = {0};
     bool fits = member_check_etcd(member, &err) == 0;
     if (!fits && !member->able.fails)
-        log_warn(L_MSG("this member follows, and could not decide with others"), L_STR("why", err.text));
+        log_warn(L_MSG("this node stays a standby and cannot become a voter"), L_STR("why", err.text));
     member->able.fails = !fits;
     member->able.look_ms = fits ? UINT64_MAX : now_ms + LOOK_MS;
 }

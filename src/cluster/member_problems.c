@@ -66,12 +66,11 @@ void member_tell_lost(struct member_view *view) {
     name_silent(view, names, sizeof names);
     if (silent * 2 < voters || silent == 0) // they may be about to agree again
         (void)snprintf(view->trouble, sizeof view->trouble,
-                       "the members do not agree just now, so nothing can be changed; if that lasts, their "
-                       "logs say why");
+                       "the cluster has no quorum at the moment, so writes are "
+                       "refused; if this persists, check the logs of the nodes");
     else
-        (void)snprintf(
-            view->trouble, sizeof view->trouble,
-            "%u of %u members that decide do not answer%s, so nothing can be changed: start %s, or, if "
-            "they are lost for good, run herald cluster recover on this machine",
-            silent, voters, names, silent == 1 ? "it" : "one of them");
+        (void)snprintf(view->trouble, sizeof view->trouble,
+                       "%u of %u voters are unreachable%s, so writes are refused: start %s, or, if they "
+                       "are permanently lost, run herald cluster recover on this machine",
+                       silent, voters, names, silent == 1 ? "it" : "one of them");
 }

@@ -88,7 +88,7 @@ void member_write_noted(struct member *member) {
         bool done = true;
         next = one->next;
         int rc = one->leaves[0] ? take_out(member, one->leaves, &done, &err) : write_one(member, one, &err);
-        if (rc != 0) log_warn(L_MSG("the cluster could not be told"), L_STR("why", err.text));
+        if (rc != 0) log_warn(L_MSG("cannot write to the cluster state in etcd"), L_STR("why", err.text));
         if (one->leaves[0] && (rc != 0 || !done)) {
             (void)member_note(member, one, &err); // for the next turn
             continue;
@@ -151,7 +151,7 @@ void member_tend_tokens(struct member *member, uint64_t now_ms) {
                  left_s = end_ms > now_ms ? (end_ms - now_ms + 999) / 1000 : 0;
         bool told = left_s > 0 && token->left_s > 0 && token->left_s < left_s + TOKEN_TELL_S;
         if (!told && tend_token(member, token, left_s, &err) != 0)
-            log_warn(L_MSG("the cluster could not be told"), L_STR("why", err.text));
+            log_warn(L_MSG("cannot write to the cluster state in etcd"), L_STR("why", err.text));
     }
 }
 
@@ -193,7 +193,7 @@ int member_make_token(struct member *member, struct buf *text, struct err *err) 
     if (!view) return err_set(err, ERR_MEMORY, "out of memory");
     member_look(member, view);
     int rc = view->reached ? member_write_token(member, view, 1, text, err)
-                           : err_set(err, ERR_BUSY, "no majority of the members answers");
+                           : err_set(err, ERR_BUSY, "the cluster has no quorum");
     free(view);
     return rc;
 }
@@ -256,7 +256,7 @@ static int ask_in(struct member *member, const struct member_view *view, const s
         if (strcmp(view->roster.tokens[i].print, join->token) == 0) token = &view->roster.tokens[i];
     if (!token || token->uses == 0)
         return err_set(err, ERR_INVALID,
-                       "the join token has been used; make another one: herald cluster token");
+                       "the join token has been used; create another one with herald cluster token");
     struct roster_token left = *token;
     left.uses--;
     int rc = roster_write_join(join, &value) == 0
@@ -304,7 +304,7 @@ static bool is_as_late(struct member *member, uint64_t epoch, uint64_t clock) {
 
 static int host_join(struct member *member, const struct member_view *view, const struct member_comer *comer,
                      const struct roster_join *join, struct buf *out, struct err *err) {
-    if (!view->reached) return err_set(err, ERR_BUSY, "no majority of the members answers");
+    if (!view->reached) return err_set(err, ERR_BUSY, "the cluster has no quorum");
     for (size_t i = 0; i < view->roster.join_count; i++) {
         const struct roster_join *known = &view->roster.joins[i];
         if (strcmp(known->key, join->key) != 0) continue;
@@ -318,7 +318,7 @@ static int host_join(struct member *member, const struct member_view *view, cons
     // there.
     const struct roster_member *owner =
         join->token[0] ? NULL : roster_at(&view->roster, join->address, view->there);
-    if (owner) return err_set(err, ERR_BUSY, "member %s is still there, at %s", owner->name, join->address);
+    if (owner) return err_set(err, ERR_BUSY, "node %s is still online at %s", owner->name, join->address);
     return ask_in(member, view, join, err);
 }
 
@@ -339,7 +339,7 @@ int member_host_join(struct member *member, const struct member_comer *comer, st
     member_look(member, view);
     int rc = comer->address.len > 0 && str_copy(comer->address, join.address, sizeof join.address)
                  ? host_join(member, view, comer, &join, out, err)
-                 : err_set(err, ERR_INVALID, "the machine does not say where it is reached");
+                 : err_set(err, ERR_INVALID, "the join request has no valid node address");
     free(view);
     return rc;
 }
@@ -366,16 +366,17 @@ static int begin_image(struct member *member, uint64_t clock, uint64_t now_ms, s
     pthread_t thread;
     if (member->image.state == IMAGE_MAKING) return 0;
     member->image.holds = member->proposer ? proposer_revision(member->proposer, NULL) : 0;
-    if (member->image.holds == 0) return err_set(err, ERR_BUSY, "this member has no roll to give yet");
+    if (member->image.holds == 0) return err_set(err, ERR_BUSY, "this node has no database to send yet");
     member->image.clock = proposer_clock(member->proposer);
-    if (member->image.clock < clock) return err_set(err, ERR_BUSY, "this member is not as far as who asks");
+    if (member->image.clock < clock)
+        return err_set(err, ERR_BUSY, "this node is behind the node that requested the snapshot");
     member->image.state = IMAGE_MAKING;
     member->image.id = secret_random_u64() | 1;
     member->image.asked_ms = now_ms;
     int errnum = pthread_create(&thread, NULL, make_image, member);
     if (errnum == 0) (void)pthread_detach(thread);
     if (errnum != 0) member->image.state = IMAGE_NONE;
-    return errnum == 0 ? 0 : err_system(err, errnum, "cannot make an image");
+    return errnum == 0 ? 0 : err_system(err, errnum, "cannot create a database snapshot");
 }
 
 // With the mutex: the next one has the same name.
@@ -383,14 +384,14 @@ static int open_image(const struct member *member, struct err *err) {
     char path[4200];
     (void)snprintf(path, sizeof path, "%s/image", member->home);
     int fd = open(path, O_RDONLY | O_CLOEXEC);
-    return fd >= 0 ? fd : err_system(err, errno, "cannot read the image");
+    return fd >= 0 ? fd : err_system(err, errno, "cannot read the database snapshot");
 }
 
 static int read_piece(int fd, uint64_t from, struct buf *out, uint64_t *size, struct err *err) {
     off_t end = lseek(fd, 0, SEEK_END);
     ssize_t got =
         end >= 0 && buf_reserve(out, PIECE) == 0 ? pread(fd, out->data + out->len, PIECE, (off_t)from) : -1;
-    int rc = got < 0 ? err_system(err, errno, "cannot read the image") : 0;
+    int rc = got < 0 ? err_system(err, errno, "cannot read the database snapshot") : 0;
     close(fd);
     if (rc != 0) return rc;
     out->len += (size_t)got;
@@ -451,10 +452,11 @@ static const struct roster_member *find_leaver(const struct member_view *view, s
 
 static int dismiss(struct member *member, const struct member_view *view, struct str name, struct err *err) {
     const struct roster_member *leaver = find_leaver(view, name);
-    if (!leaver) return err_set(err, ERR_ABSENT, "there is no such member");
+    if (!leaver) return err_set(err, ERR_ABSENT, "there is no such node");
     if (view->roster.count == 1 && name.len > 0)
-        return err_set(err, ERR_INVALID,
-                       "it is the only member: herald cluster leave makes it a server by itself again");
+        return err_set(
+            err, ERR_INVALID,
+            "this is the only node: run herald cluster leave to turn it back into a single server");
     if (view->roster.count == 1) { // then the cluster ends with it
         pthread_mutex_lock(&member->mutex);
         member->asked.ends = true;

@@ -37,7 +37,9 @@
 
 static int port_after(const char *address, unsigned more, char text[ROSTER_ADDRESS], struct err *err) {
     if (roster_etcd_at(address, more, text) == 0) return 0;
-    return err_set(err, ERR_INVALID, "%s is no HOST:PORT that leaves room for two more ports", address);
+    return err_set(err, ERR_INVALID,
+                   "%s must be HOST:PORT with a port of at most 65533, because etcd uses the next two ports",
+                   address);
 }
 
 // --- files ------------------------------------------------------------------------------------------------
@@ -124,7 +126,7 @@ int member_place(struct member *member, struct err *err) {
     // Who has moved answers before the roster says where it is.
     if (count > 0 && count < ETCD_URLS_MAX && roster_etcd_at(member->reach.found, 2, address) == 0)
         (void)snprintf(place->urls[count++], sizeof place->urls[0], "https://%s", address);
-    return count > 0 ? 0 : err_set(err, ERR_ABSENT, "no other member is known");
+    return count > 0 ? 0 : err_set(err, ERR_ABSENT, "no other voter is known");
 }
 
 // NAME=URL of each, the newcomer among them, who has no name there yet.
@@ -201,9 +203,9 @@ static int await_etcd(struct member *member, struct etcd_state *state, struct er
     uint64_t end_ms = clock_monotonic_ms() + FOUND_MS;
     while (etcd_status(member->etcd, state, err) != 0 || state->leader == 0) {
         if (child_step(member->child, clock_monotonic_ms()) != CHILD_RUNS)
-            return err_set(err, ERR_SYSTEM, "etcd does not start: %s", child_why(member->child));
+            return err_set(err, ERR_SYSTEM, "etcd failed to start: %s", child_why(member->child));
         if (clock_monotonic_ms() > end_ms)
-            return err_set(err, ERR_SYSTEM, "etcd does not answer: %s", err->text);
+            return err_set(err, ERR_SYSTEM, "etcd does not respond: %s", err->text);
         pause_ms(20);
     }
     return 0;
@@ -252,9 +254,8 @@ int member_tell_founded(struct member *member, struct err *err) {
     char path[4200];
     int rc = leave_token(member, 2, path, err);
     if (rc == 0)
-        log_info(L_MSG("a cluster was founded; within an hour two machines may join: heraldd --join-file "
-                       "FILE, a copy "
-                       "of this one"),
+        log_info(L_MSG("created a cluster; two machines can join within an hour: copy "
+                       "this file to each and run heraldd --join-file FILE"),
                  L_STR("file", path), L_STR("address", member->state.address));
     return rc;
 }
@@ -325,9 +326,10 @@ static int take_welcome(struct member *member, struct str welcome, struct err *e
         read = take_text(one, "address", state->others[state->count].address, ROSTER_ADDRESS);
         state->others[state->count++].votes = str_equal_text(value_member_text(one, "votes"), "1");
     }
-    int rc = read ? keep_shown(member, object, err)
-                  : err_set(err, ERR_INVALID,
-                            "the other member's answer cannot be understood: is it a newer Herald?");
+    int rc =
+        read ? keep_shown(member, object, err)
+             : err_set(err, ERR_INVALID,
+                       "cannot parse the other node's join response: check whether it runs a newer Herald");
     buf_wipe(&secret);
     parser_forget(member->parser);
     return rc;
@@ -345,10 +347,11 @@ static int ask_one(struct member *member, const char *address, const struct memb
         rc = member_client_ask(ask, "POST", "/cluster/1/join", question, 65536, &answer, &status, NULL, err);
         if (rc == 0 && status == 200) rc = take_welcome(member, buf_str(&answer), err);
         if (rc == 0 && status != 200 && status != 202)
-            rc = err_set(err, status == 503 ? ERR_BUSY : ERR_INVALID, "%s does not let this machine in: %.*s",
-                         address, (int)(answer.len < 160 ? answer.len : 160), answer.data);
+            rc = err_set(err, status == 503 ? ERR_BUSY : ERR_INVALID,
+                         "%s refused to let this machine join: %.*s", address,
+                         (int)(answer.len < 160 ? answer.len : 160), answer.data);
         if (rc == 0 && status == 202 && clock_monotonic_ms() > end_ms)
-            rc = err_set(err, ERR_BUSY, "%s takes too long to let this machine in", address);
+            rc = err_set(err, ERR_BUSY, "%s did not admit this machine in time; try again", address);
         buf_wipe(&answer);
         if (rc == 0 && status == 202) pause_ms(20);
     }
@@ -391,9 +394,8 @@ static int has_accounts(struct member *member, struct err *err) {
     store_close(store);
     if (rc != 0 || accounts == 0) return rc;
     return err_set(err, ERR_EXISTS,
-                   "%s has %" PRIu64
-                   " accounts, which are not those of the cluster: keep them with herald export, and "
-                   "join with an empty --data",
+                   "%s has %" PRIu64 " accounts that do not belong to the cluster: save them with "
+                   "herald export, and join with an empty --data",
                    member->data, accounts);
 }
 
@@ -446,8 +448,8 @@ static int found_again(struct member *member, struct err *err) {
 static int tell_moved(struct member *member, struct err *err) {
     char path[4200];
     if (leave_token(member, 0, path, err) != 0) return -1;
-    log_info(L_MSG("this member is reached at another address now; others that do not find it any more: "
-                   "heraldd --join-file FILE, a copy of this one"),
+    log_info(L_MSG("this node's address has changed; if other nodes cannot find it, "
+                   "copy this file to them and run heraldd --join-file FILE"),
              L_STR("file", path), L_STR("address", member->state.address));
     return 0;
 }
@@ -459,7 +461,8 @@ static int come_back(struct member *member, struct err *err) {
     if (member->state.founding) return found_again(member, err);
     // An etcd that has lost what it promised to the others must not speak for itself again.
     if (member->state.votes && !has_etcd(member) && !member_lose_etcd(member))
-        log_error(L_MSG("this member decided alone, and what its etcd had is gone: herald cluster recover"));
+        log_error(
+            L_MSG("this node was the only voter, and its etcd data is gone: run herald cluster recover"));
     // It may have become a voter in the moment before its end, and the others wait for it.
     if ((has_etcd(member) && member->stands != ETCD_SURPASSED && member->stands != ETCD_OUSTED &&
          member_run_etcd(member, false, err) != 0) ||
@@ -499,7 +502,7 @@ bool member_keep_state(struct member *member) {
     bool news = !knows_same(&now, &member->state);
     if (news) {
         if (state_write(member->home, &now, &err) != 0)
-            log_warn(L_MSG("what is known of the cluster is not kept"), L_STR("why", err.text));
+            log_warn(L_MSG("cannot save the cluster state"), L_STR("why", err.text));
         member->state = now;
     }
     secret_wipe(&now, sizeof now);
@@ -523,14 +526,14 @@ void member_mark_left(struct member *member) {
     (void)snprintf(from, sizeof from, "%s/member.json", member->home);
     (void)snprintf(to, sizeof to, "%s/left.json", member->home);
     if (rename(from, to) != 0)
-        log_warn(L_MSG("it cannot be noted that this server has left"), L_STR("file", to));
+        log_warn(L_MSG("cannot record that this server has left the cluster"), L_STR("file", to));
 }
 
 // What it has grows old from here on, so it serves no more.
 void member_go(struct member *member) {
     if (member->gone) return;
     member->gone = true;
-    log_warn(L_MSG("this server is no member of the cluster any more, and stops"));
+    log_warn(L_MSG("this server was removed from the cluster and is stopping"));
     member_mark_left(member);
     member_drop_etcd(member);
     member_remove_etcd(member);
@@ -543,11 +546,11 @@ int member_check_left(const char *data, struct err *err) {
     char path[4300];
     (void)snprintf(path, sizeof path, "%s/cluster/left.json", data);
     if (access(path, F_OK) != 0) return 0;
-    return err_set(
-        err, ERR_INVALID,
-        "this server has left its cluster, and what it has may be old: join again with an empty --data; or "
-        "remove %s/cluster, and it goes on alone with this copy",
-        data);
+    return err_set(err, ERR_INVALID,
+                   "this server has left its cluster, so its data may be stale: "
+                   "join again with an empty --data, or remove %s/cluster to run "
+                   "it as a single server with this data",
+                   data);
 }
 
 bool member_is_there(const char *data) {
@@ -566,7 +569,8 @@ static int enter(struct member *member, struct err *err) {
     bool fits = whole && str_copy(str_of(whole), member->data, sizeof member->data);
     free(whole);
     if (!fits)
-        return err_system(err, whole ? ENAMETOOLONG : errno, "cannot look at %s", member->settings.data);
+        return err_system(err, whole ? ENAMETOOLONG : errno, "cannot resolve the path %s",
+                          member->settings.data);
     (void)snprintf(member->home, sizeof member->home, "%s/cluster", member->data);
     for (int i = 0; i < 3; i++)
         (void)snprintf(member->papers[i], sizeof member->papers[i], "%s/%s", member->home, files[i]);

@@ -30,8 +30,9 @@ static int out_of_memory(struct err *err) {
 }
 
 static int damaged(const char *home, const char *name, struct err *err) {
-    return err_set(err, ERR_INVALID, "%s/%s is damaged: move %s away, and join again (no account is in it)",
-                   home, name, home);
+    return err_set(err, ERR_INVALID,
+                   "%s/%s is damaged: move %s away and join again (that directory holds no accounts)", home,
+                   name, home);
 }
 
 static int print_of(const uint8_t secret[STATE_SECRET_SIZE], char print[TLS_FINGERPRINT_SIZE],
@@ -156,8 +157,8 @@ static int parse(const char *home, struct parser *parser, struct str text, struc
 static int check_home(const char *home, struct err *err) {
     struct stat status;
     if (stat(home, &status) != 0 || (status.st_mode & 077) == 0) return 0;
-    return err_set(err, ERR_INVALID, "others may enter %s, where the secret of the cluster is: chmod 700 %s",
-                   home, home);
+    return err_set(err, ERR_INVALID,
+                   "other users can access %s, which holds the cluster secret: chmod 700 %s", home, home);
 }
 
 int state_read(const char *home, struct parser *parser, struct state *state, struct err *err) {

@@ -92,9 +92,9 @@ static int look(struct member *member, struct proposer *proposer, uint64_t now_m
         return -1;
     // Who asks the others' etcd may meet the one of a later generation, which has taken its place.
     if (strcmp(roster.journal, member->state.journal) != 0)
-        return err_set(err, ERR_INVALID, "the others are in another generation of the cluster");
+        return err_set(err, ERR_INVALID, "the other nodes are in another generation of the cluster");
     bool lost = proposer && !member->moves && proposer_is_over(proposer); // a disk did not keep its promise
-    const char *why = "etcd has lost changes that this server has: herald cluster recover";
+    const char *why = "etcd has lost changes that this server has applied: run herald cluster recover";
     if (member_trouble(member, TROUBLE_LOST, lost ? why : "") && lost) log_error(L_MSG(why));
     if (lost) return err_set(err, ERR_INVALID, "etcd has lost changes");
     roster_sort(&roster);
@@ -115,7 +115,7 @@ static void move_etcd(struct member *member) {
     etcd_close(member->etcd);
     member->etcd = NULL;
     if (member_place(member, &err) == 0) member->etcd = etcd_open(&member->place, &err);
-    if (!member->etcd) log_error(L_MSG("etcd cannot be asked"), L_STR("why", err.text));
+    if (!member->etcd) log_error(L_MSG("cannot connect to etcd"), L_STR("why", err.text));
     if (journal) etcd_journal_move(journal, &member->place);
 }
 
@@ -130,19 +130,19 @@ static void play_role(struct member *member) {
     bool ousted = member->stands == ETCD_OUSTED, beside = member->stands == ETCD_BESIDE;
     if (ousted && wanted && !another) { // nobody has written that down
         if (stand_by(member->etcd, own, &err) != 0)
-            log_warn(L_MSG("the cluster could not be told"), L_STR("why", err.text));
+            log_warn(L_MSG("cannot write to the cluster state in etcd"), L_STR("why", err.text));
         return;
     }
     if (ousted) member_remove_etcd(member); // most go on without it, and so with all that was in it
     if (ousted) member->stands = ETCD_AS_KNOWN;
     if (wanted && !member->child && member_run_etcd(member, false, &err) != 0)
-        log_error(L_MSG("etcd does not start"), L_STR("why", err.text));
+        log_error(L_MSG("etcd failed to start"), L_STR("why", err.text));
     if (!wanted) member_drop_etcd(member);
     bool news = member_keep_state(member); // who follows asks the others' etcd, wherever that is
     if (decides == decided && !beside && (decides || !news)) return;
     if (beside) member->stands = ETCD_AS_KNOWN;
     if (decides != decided)
-        log_info(L_MSG(decides ? "this member decides with others now" : "this member follows now"));
+        log_info(L_MSG(decides ? "this node is now a voter" : "this node is now a standby"));
     move_etcd(member);
 }
 
@@ -159,7 +159,8 @@ static bool give_up_etcd(struct member *member) {
     const struct roster_member *own = own_of(member);
     if (!member_lose_etcd(member)) return false;
     member->former = own ? own->etcd : 0;
-    log_warn(L_MSG("the etcd of this member is given up, and begins anew when most others agree"));
+    log_warn(
+        L_MSG("abandoning this node's etcd data; it will be resynced once the other voters have quorum"));
     move_etcd(member);
     return true;
 }
@@ -180,7 +181,7 @@ static void tend_child(struct member *member, uint64_t now_ms) {
     }
     if ((state == CHILD_REMOVED || state == CHILD_DAMAGED) && give_up_etcd(member)) return;
     if (now_ms - member->last.told_ms >= 60000 || member->last.told_ms == 0)
-        log_error(L_MSG(waits ? "etcd is not started" : "etcd has ended"),
+        log_error(L_MSG(waits ? "etcd was not started" : "etcd has exited"),
                   L_STR("why", child_why(member->child)));
     member->last.told_ms = now_ms;
     (void)member_trouble(member, TROUBLE_ETCD, child_why(member->child));
@@ -192,9 +193,9 @@ static void tend_child(struct member *member, uint64_t now_ms) {
 static void end_alarms(struct member *member) {
     struct err err;
     if (etcd_end_alarms(member->etcd, &err) == 0)
-        log_warn(L_MSG("an alarm of etcd had stopped every change, and was ended"));
+        log_warn(L_MSG("cleared an etcd alarm that blocked all writes"));
     else
-        log_error(L_MSG("an alarm of etcd stops every change"), L_STR("why", err.text));
+        log_error(L_MSG("an etcd alarm blocks all writes"), L_STR("why", err.text));
 }
 
 // Its alarm lasts until somebody ends it, also when the journal was trimmed long ago.
@@ -203,9 +204,9 @@ static void make_room(struct member *member, uint64_t now_ms) {
     if (member->last.roomed_ms > 0 && now_ms - member->last.roomed_ms < ROOM_MS) return;
     member->last.roomed_ms = now_ms;
     if (etcd_make_room(member->etcd, &err) == 0)
-        log_warn(L_MSG("the database of etcd was full, and room was made in it"));
+        log_warn(L_MSG("the etcd database was full; freed space in it"));
     else
-        log_error(L_MSG("the database of etcd is full"), L_STR("why", err.text));
+        log_error(L_MSG("the etcd database is full"), L_STR("why", err.text));
 }
 
 // What all members know may be proposed.
@@ -215,7 +216,7 @@ static void agree(struct member *member, struct proposer *proposer, uint64_t now
     unsigned level = presence_level(&member->presence, &member->view.roster, now_ms, &oldest);
     if (oldest)
         (void)snprintf(why, sizeof why,
-                       "%s runs %s%s, which does not know this: bring it up to this one's version",
+                       "%s runs %s%s, which does not support this change: upgrade it to this node's version",
                        oldest->name, oldest->version[0] ? "Herald " : "an older Herald", oldest->version);
     proposer_agree(proposer, (uint8_t)level, why);
 }
@@ -293,7 +294,7 @@ static void trim_journal(struct member *member, struct proposer *proposer, uint6
     (void)proposer_revision(proposer, &journal.written);
     uint64_t to = trim_to(&member->leads.trim, &trims, keys, members, roster->count, &journal, now_ms);
     if (to > 0 && etcd_compact(member->etcd, to, &err) != 0)
-        log_warn(L_MSG("the journal cannot be trimmed"), L_STR("why", err.text));
+        log_warn(L_MSG("cannot compact the replicated log"), L_STR("why", err.text));
 }
 
 static int carry_out(struct member *member, const struct decision *decision, uint64_t now_ms,
@@ -304,7 +305,7 @@ static int carry_out(struct member *member, const struct decision *decision, uin
         return change_membership(member->etcd, &member->view.roster, decision, member->state.id,
                                  member->leads.lease, err);
     member->leads.comparison.odd = 0; // the next turn writes down what this one does
-    return give_up_etcd(member) ? 0 : err_set(err, ERR_ABSENT, "no other member that decides is known");
+    return give_up_etcd(member) ? 0 : err_set(err, ERR_ABSENT, "no other voter is known");
 }
 
 static void coordinate(struct member *member, struct proposer *proposer, uint64_t now_ms) {
@@ -314,7 +315,7 @@ static void coordinate(struct member *member, struct proposer *proposer, uint64_
                                       &member->presence, member->state.id, now_ms);
     bool ours = strcmp(roster->coordinator, member->state.id) == 0;
     if (ours != member->leads.now) {
-        log_info(L_MSG(ours ? "this member coordinates now" : "another member coordinates now"));
+        log_info(L_MSG(ours ? "this node is now the coordinator" : "this node is no longer the coordinator"));
         member->leads.trim = (struct trim){0};
         member->leads.comparison = (struct comparison){0};
         (void)member_trouble(member, TROUBLE_DIFFERS, "");
@@ -323,7 +324,7 @@ static void coordinate(struct member *member, struct proposer *proposer, uint64_
     proposer_keep_time(proposer, ours);
     if ((ours || decision.change == MEMBERSHIP_COORDINATE) && !keep_lease(member, &err)) return;
     if (carry_out(member, &decision, now_ms, &err) != 0)
-        log_warn(L_MSG("the cluster is not changed yet"), L_STR("why", err.text));
+        log_warn(L_MSG("a cluster membership change failed and will be retried"), L_STR("why", err.text));
     member->hurries = decision.change != MEMBERSHIP_NONE;
     if (!ours) (void)member_trouble(member, TROUBLE_ANEW, ""); // another one looks after it
     if (!ours || !member->etcd) return;
@@ -337,8 +338,8 @@ static void coordinate(struct member *member, struct proposer *proposer, uint64_
 
 static void note_reach(struct member *member, bool reached, const struct err *err) {
     if (!reached && !member->reach.lost)
-        log_warn(L_MSG("no majority of the members answers"), L_STR("why", err->text));
-    if (reached && member->reach.lost) log_info(L_MSG("a majority of the members answers again"));
+        log_warn(L_MSG("the cluster has no quorum"), L_STR("why", err->text));
+    if (reached && member->reach.lost) log_info(L_MSG("the cluster has quorum again"));
     member->reach.lost = !reached;
 }
 
@@ -476,7 +477,7 @@ struct member *member_open(const struct member_settings *settings, struct err *e
     pthread_condattr_destroy(&monotonic);
     int errnum = start_thread(member);
     if (errnum != 0) {
-        (void)err_system(err, errnum, "cannot start the member's thread");
+        (void)err_system(err, errnum, "cannot start the cluster thread");
         free_member(member);
         return NULL;
     }
@@ -494,7 +495,7 @@ int member_address(const struct member *member, struct address *address, struct 
     char host[ADDRESS_HOST_MAX + 1];
     uint16_t port;
     if (!address_split(str_of(member->state.address), host, &port) || !address_behind(host, port, address))
-        return err_set(err, ERR_INVALID, "%s is no address", member->state.address);
+        return err_set(err, ERR_INVALID, "%s is not a valid address", member->state.address);
     return 0;
 }
 

@@ -98,8 +98,7 @@ static size_t count_addresses(const struct token *token) {
 
 int token_write(const struct token *token, struct buf *text, struct err *err) {
     if (count_addresses(token) == 0)
-        return err_set(err, ERR_INVALID,
-                       "a join token needs an address at which other machines reach a member");
+        return err_set(err, ERR_INVALID, "a join token needs a node address that other machines can reach");
     const uint8_t version = VERSION;
     uint8_t sum[CHECKSUM_SIZE];
     struct buf bytes = {0};
@@ -167,7 +166,7 @@ int token_read(struct str text, struct token *token, struct err *err) {
     *token = (struct token){0};
     if (text.len > TOKEN_TEXT_MAX || !begins(&text))
         return err_set(err, ERR_INVALID,
-                       "this is no join token: one begins with " PREFIX ", and is a single word");
+                       "this is not a join token: a token begins with " PREFIX " and is a single word");
     int rc = -1;
     bool whole = decode(text, bytes, &read.len) && read.len > 1 + CHECKSUM_SIZE;
     if (whole) {
@@ -177,11 +176,11 @@ int token_read(struct str text, struct token *token, struct err *err) {
     }
     if (whole && bytes[0] > VERSION)
         err_set(err, ERR_VERSION,
-                "the join token was made by a newer Herald: install that version here, too");
+                "the join token was created by a newer Herald: install that version here too");
     else if (whole && bytes[0] == VERSION && take_all(read, token))
         rc = 0;
     else
-        err_set(err, ERR_INVALID, "the join token is cut or mistyped: copy all of it again");
+        err_set(err, ERR_INVALID, "the join token is truncated or mistyped: copy all of it again");
     secret_wipe(bytes, sizeof bytes);
     if (rc != 0) secret_wipe(token, sizeof *token);
     return rc;

@@ -30,7 +30,7 @@
 #define PATIENCE_MAX 1000u
 #define HASTY_TRIES  5u
 
-static_assert(JOURNAL_MEMBER_SIZE == STORE_MEMBER_SIZE, "one kind of id");
+static_assert(JOURNAL_MEMBER_SIZE == STORE_MEMBER_SIZE, "node IDs must have the same size");
 
 struct slot_seen { // how far each slot of each member is
     struct {
@@ -149,7 +149,8 @@ static void answered(struct journaled *to, const struct journal_event *event) {
     if (event->kind == JOURNAL_PASSED && event->version > 0 &&
         event->version < version_of(to, event->slot)) { // rule 6
         to->ended = true;
-        (void)snprintf(to->order.why, sizeof to->order.why, "the journal has lost changes of this server");
+        (void)snprintf(to->order.why, sizeof to->order.why,
+                       "the replicated log has lost changes of this server");
         return;
     }
     if (event->kind == JOURNAL_PASSED && !is_ours(slot->batch, event->bytes)) {

@@ -14,8 +14,7 @@
 #include <string.h>
 #include <utlist.h>
 
-#define UNKNOWN_FORM                                                                                         \
-    "the members have ordered what this Herald cannot read: run the same version on all of them"
+#define UNKNOWN_FORM "this Herald cannot read an entry of the replicated log: run one version on all nodes"
 
 // --- copies -----------------------------------------------------------------------------------------------
 
@@ -234,7 +233,7 @@ static int stop(struct replica *replica, const char *why, struct err *err) {
 static void refuse(struct proposal *p) {
     if (!p) return;
     p->answer = (struct answer){.outcome = OUTCOME_FAILED, .kind = p->change.kind};
-    (void)err_set(&p->err, ERR_INVALID, "no server can read this change");
+    (void)err_set(&p->err, ERR_INVALID, "this change is malformed, so no server can apply it");
 }
 
 // As they came through the order; who proposed them here may still wait.
@@ -247,7 +246,7 @@ static int apply_bytes(struct replica *replica, const struct ordered *ordered, s
     struct proposal *p = ordered->own ? ordered->own->first : NULL;
     if (ordered->own) ordered->own->revision = ordered->revision;
     int more = batch_open(ordered->bytes, &header, &rest);
-    if (more > 0) return stop(replica, "another member runs a newer Herald: bring this one up to it", err);
+    if (more > 0) return stop(replica, "another node runs a newer Herald: upgrade this node", err);
     if (more < 0) return stop(replica, UNKNOWN_FORM, err);
     int rc = store_tick(replica->store, header.elapsed_ms, err);
     if (!ordered->ours) copies_hear(&replica->copies, ordered->slot.member, header.durable);
@@ -298,7 +297,7 @@ static void tell_all(struct batch *batch, enum outcome outcome, enum err_code co
 
 static void release_missed(struct replica *replica, struct batch *batch, struct proposal **answered) {
     tell_all(batch, OUTCOME_UNKNOWN, ERR_UNKNOWN,
-             "this server was behind and took a copy of the roll from another one");
+             "this server fell behind and installed a database snapshot from another node");
     if (!batch->told) release(replica, batch, answered);
     if (batch->greets) replica->greeted = false; // once more
     batch_free(batch);
@@ -315,7 +314,7 @@ static void tell_fates(struct replica *replica, uint64_t now_ms, uint64_t *again
             return; // the others are younger
         }
         const char *why = replica_trouble(replica);
-        if (!why[0]) why = "the other servers did not answer in time";
+        if (!why[0]) why = "the other servers did not respond in time";
         bool certain = replica->order->ops->withdraw(replica->order, batch), gone = certain;
         certain &= !store_unsettled(replica->store);
         tell_all(batch, certain ? OUTCOME_FAILED : OUTCOME_UNKNOWN, certain ? ERR_BUSY : ERR_UNKNOWN, why);
@@ -344,7 +343,7 @@ static int apply_all(struct replica *replica, struct step *step, struct proposal
         if (news == ORDER_ENDED) replica->stopped = replica->over = true;
         if (news != ORDER_BATCH) {
             (void)snprintf(replica->why, sizeof replica->why, "%s",
-                           news == ORDER_LOST ? "this server is far behind the others" : order->why);
+                           news == ORDER_LOST ? "this server is too far behind the others" : order->why);
             break;
         }
         if (step->taken == 0 && store_begin(replica->store, err) != 0) return -1;
@@ -550,7 +549,7 @@ int replica_take_image(struct replica *replica, const char *path, struct err *er
     if (store_image_check(path, &image, err) != 0 || store_journal(replica->store, &ours, err) != 0)
         return -1;
     if (strcmp(image.journal.identity, ours.identity) != 0 || image.journal.revision < ours.revision)
-        return err_set(err, ERR_INVALID, "the image is of another cluster, or older than what is here");
+        return err_set(err, ERR_INVALID, "the snapshot is from another cluster, or older than this database");
     if (store_image_take(replica->store, path, err) != 0 || store_meta(replica->store, &meta, err) != 0 ||
         replica->order->ops->resume(replica->order, replica->store, err) != 0)
         return -1;

@@ -122,11 +122,10 @@ static int sift(struct remains *remains, struct remains_seen *seen, uint64_t *lo
 static int tell_lost(const struct remains *remains, uint64_t lost, struct err *err) {
     if (remains->elsewhere[0])
         return err_set(err, ERR_INVALID,
-                       "%" PRIu64
-                       " batches of changes cannot be read from the log of etcd here any more: recover "
-                       "the cluster at %s, or stop that server",
+                       "%" PRIu64 " batches of changes are unreadable in this node's etcd log: "
+                       "recover the cluster at %s, or stop that server",
                        lost, remains->elsewhere);
-    log_error(L_MSG("batches of changes cannot be read from the log of etcd here any more"),
+    log_error(L_MSG("some batches of changes are unreadable in this node's etcd log"),
               L_UINT("batches", lost));
     return 0;
 }

@@ -75,7 +75,7 @@ static void note_health(struct proposer *proposer, const char *trouble) {
     bool failed = trouble[0];
     bool ours = proposer->replica.failing; // of the others the member's thread tells
     if (failed && !proposer->failing && ours)
-        log_error(L_MSG("storage refuses changes"), L_STR("why", trouble));
+        log_error(L_MSG("cannot write changes to storage"), L_STR("why", trouble));
     if (!failed && proposer->refusing) log_info(L_MSG("storage works again"));
     proposer->refusing = failed && (ours || proposer->refusing);
     if (!failed && !proposer->failing) return;
@@ -131,7 +131,8 @@ static void wait_warming(struct proposer *proposer, uint64_t until_us) {
     while (proposer->warming && is_idle(proposer) && now_us() < until_us) {
         pthread_mutex_unlock(&proposer->mutex);
         int more = store_warm(proposer->replica.store, &proposer->warmed, WARM_PAGE, &err);
-        if (more < 0) log_warn(L_MSG("the roll is not read into memory"), L_STR("why", err.text));
+        if (more < 0)
+            log_warn(L_MSG("cannot load the account database into the cache"), L_STR("why", err.text));
         proposer->warming = more > 0;
         pthread_mutex_lock(&proposer->mutex);
     }
@@ -231,7 +232,7 @@ static void tidy(struct proposer *proposer, bool changed) {
     if (changed || proposer->warming) proposer->tidy_us = now_us() + TIDY_AFTER_US;
     if (now_us() < proposer->tidy_us) return;
     int more = store_tidy(proposer->replica.store, &err);
-    if (more < 0) log_warn(L_MSG("the index of names is tidied later"), L_STR("why", err.text));
+    if (more < 0) log_warn(L_MSG("postponed maintenance of the name search index"), L_STR("why", err.text));
     if (more <= 0) proposer->tidy_us = UINT64_MAX;
 }
 
@@ -434,7 +435,7 @@ static bool refuse_later(struct proposer *proposer, struct proposal *proposal) {
     pthread_mutex_unlock(&proposer->mutex);
     proposal->waited_us = 0;
     fail(proposer, proposal, ERR_VERSION,
-         why[0] ? why : "it is not known yet which Herald the other members run");
+         why[0] ? why : "the Herald versions of the other nodes are not known yet; try again");
     return true;
 }
 

@@ -63,8 +63,7 @@ static void return_to_old(struct member *member, struct proposer *proposer) {
         (member->state.votes && member->stands != ETCD_SURPASSED &&
          member_run_etcd(member, false, &err) != 0) ||
         proposer_change_order(proposer, member_order, NULL, member, &err) != 0)
-        log_error(L_MSG("the journal is not followed any more: start this server again"),
-                  L_STR("why", err.text));
+        log_error(L_MSG("replication has stopped: restart this server"), L_STR("why", err.text));
 }
 
 static void forget_role(struct member *member) {
@@ -116,8 +115,8 @@ static int follow(struct member *member, struct proposer *proposer, const char *
         return_to_old(member, proposer);
         return -1;
     }
-    log_info(L_MSG(later ? "the cluster goes on in a later generation, and this member with it"
-                         : "this member returns to the others, from what had gone on without them"),
+    log_info(L_MSG(later ? "this node has joined a later generation of the cluster"
+                         : "this node has left its partition's generation and rejoined the other nodes"),
              L_UINT("generation", member->state.generation));
     member_remove_etcd(member);
     forget_role(member);
@@ -129,7 +128,7 @@ static int follow(struct member *member, struct proposer *proposer, const char *
 static void move(struct member *member, struct proposer *proposer) {
     struct err err;
     if (member_place(member, &err) != 0 || member_take_over(member, proposer, &err) != 0) {
-        log_warn(L_MSG("the roll could not be taken from another member"), L_STR("why", err.text));
+        log_warn(L_MSG("cannot get a database snapshot from another node"), L_STR("why", err.text));
         return;
     }
     member->moves = false;
@@ -168,7 +167,7 @@ static void recover(struct member *member, struct proposer *proposer, bool perso
     char elsewhere[ROSTER_ADDRESS] = "";
     if (person) find_elsewhere(member, elsewhere);
     if (gather_remains(member, proposer, elsewhere, &err) != 0) {
-        log_error(L_MSG("the cluster is not recovered"), L_STR("why", err.text));
+        log_error(L_MSG("cluster recovery failed"), L_STR("why", err.text));
         return_to_old(member, proposer);
         return;
     }
@@ -182,7 +181,7 @@ static void recover(struct member *member, struct proposer *proposer, bool perso
     if (state_write(member->home, &next, &err) == 0) {
         member->state = next;
     } else {
-        log_error(L_MSG("the cluster is not recovered"), L_STR("why", err.text));
+        log_error(L_MSG("cluster recovery failed"), L_STR("why", err.text));
         return_to_old(member, proposer);
     }
     secret_wipe(&next, sizeof next);
@@ -191,14 +190,14 @@ static void recover(struct member *member, struct proposer *proposer, bool perso
 // With the mutex.
 static int may_recover(const struct member_view *view, struct err *err) {
     if (view->reached)
-        return err_set(err, ERR_INVALID, "a majority of the members answers: there is nothing to recover");
+        return err_set(err, ERR_INVALID, "the cluster has quorum: there is nothing to recover");
     if (view->better[0])
         return err_set(err, ERR_INVALID, "%s %s", view->better,
                        view->better_reached
-                           ? "has a majority: this server is cut off from the others"
+                           ? "has quorum: this server is partitioned from the other nodes"
                            : "has more changes: recover the cluster there, or stop that server");
     if (view->looked) return 0;
-    return err_set(err, ERR_BUSY, "the other members are being looked for; ask again in some seconds");
+    return err_set(err, ERR_BUSY, "still looking for the other nodes; try again in a few seconds");
 }
 
 int member_may_recover(struct member *member, struct err *err) {
@@ -278,10 +277,10 @@ static void look_around(struct member *member, struct proposer *proposer, uint64
     char address[ROSTER_ADDRESS] = ""; // that one lies in what changes now
     if (outlook.other) (void)str_copy(str_of(outlook.other->address), address, sizeof address);
     if (outlook.move == MOVE_JOIN && follow(member, proposer, address, &err) != 0)
-        log_warn(L_MSG("the later generation of the cluster is not joined yet"), L_STR("why", err.text));
+        log_warn(L_MSG("cannot join the later generation of the cluster yet"), L_STR("why", err.text));
     if (outlook.move == MOVE_STAY) note_better(member, outlook.better);
     if (outlook.move != MOVE_FOUND) return;
-    log_warn(L_MSG("no majority of the members has answered for long: this one goes on by itself"),
+    log_warn(L_MSG("no quorum within the survive timeout: this node continues on its own"),
              L_UINT("generation", member->state.generation + 1));
     recover(member, proposer, false);
 }
@@ -298,7 +297,8 @@ bool member_give_way(struct member *member, struct proposer *proposer, uint64_t 
     memcpy(address, state->lost[member->reach.turn++ % state->lost_count], sizeof address);
     if (!member_ask_standing(member, address, &other) || !standing_yields(&own, &other)) return false;
     if (follow(member, proposer, address, &err) == 0) return true;
-    log_warn(L_MSG("the others are there again, and are not joined yet"), L_STR("why", err.text));
+    log_warn(L_MSG("the other nodes are reachable again, but this node cannot rejoin them yet"),
+             L_STR("why", err.text));
     return true;
 }
 
@@ -314,13 +314,12 @@ bool member_end(struct member *member, struct proposer *proposer) {
     struct err err;
     if (!take_request(member, &member->asked.ends) || member->view.roster.count > 1) return false;
     if (gather_remains(member, proposer, "", &err) != 0 || member_forget(member, &err) != 0) {
-        log_error(L_MSG("the last member does not leave its cluster"), L_STR("why", err.text));
+        log_error(L_MSG("the last node failed to leave its cluster"), L_STR("why", err.text));
         return_to_old(member, proposer);
         return false;
     }
-    log_info(
-        L_MSG("the last member has left, and this server stops; started again, it goes on by itself with the "
-              "whole roll"));
+    log_info(L_MSG("the last node has left the cluster and is stopping; after a restart "
+                   "it runs as a single server with the whole database"));
     member->gone = true;
     (void)kill(getpid(), SIGTERM);
     return true;
@@ -332,7 +331,8 @@ void member_renew(struct member *member, struct proposer *proposer, uint64_t now
     if (take_request(member, &member->asked.recovers)) recover(member, proposer, true);
     if (member->state.founding) {
         if (found_next(member, proposer, &err) != 0)
-            log_error(L_MSG("the next generation of the cluster is not founded yet"), L_STR("why", err.text));
+            log_error(L_MSG("cannot bootstrap the next generation of the cluster yet"),
+                      L_STR("why", err.text));
         member->reach.last_ms = clock_monotonic_ms(); // this one has not been without a majority yet
         return;
     }

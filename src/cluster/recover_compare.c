@@ -74,9 +74,9 @@ bool rolls_due(const struct roster *roster, const bool *there, uint64_t since_ms
 #define AGAIN_MS 10000u
 #define SPLIT_MS 10000u // until it is said that nobody can tell: who has just started may yet
 
-static const char mended[] =
-    "the roll here was another one than that of most members, and theirs takes its "
-    "place; if that happens again, look after the disk and the memory of this machine";
+static const char mended[] = "this node's database diverged from the majority and is replaced with the "
+                             "majority's copy; if this happens again, check the disk and memory of this "
+                             "machine";
 
 struct comparer {
     pthread_t thread;
@@ -105,7 +105,7 @@ static void *digest_moment(void *context) {
     if (rc == 0) hex_write(digest.bytes, ROLLS_DIGEST_BYTES, found->digest);
     if (rc != 0 && err.code == ERR_STORAGE)
         (void)snprintf(found->digest, sizeof found->digest, ROLLS_UNREADABLE);
-    if (rc != 0) log_warn(L_MSG("the roll is not compared with the others'"), L_STR("why", err.text));
+    if (rc != 0) log_warn(L_MSG("cannot compare the database with the other nodes"), L_STR("why", err.text));
     store_close(comparer->moment);
     atomic_store(&comparer->done, true);
     return NULL;
@@ -170,7 +170,7 @@ static void set_aside(struct member *member, struct proposer *proposer, uint64_t
     comparer->again_ms = now_ms + AGAIN_MS;
     int rc = conflicts_keep(member->home, member->data, member->state.generation, proposer_clock(proposer),
                             false, &err);
-    if (rc != 0) log_warn(L_MSG("the roll cannot be kept as it was"), L_STR("why", err.text));
+    if (rc != 0) log_warn(L_MSG("cannot save a copy of the diverged database"), L_STR("why", err.text));
     if (rc != 0 && !unreadable) return;
     comparer->roll = (struct roster_roll){.schema = comparer->roll.schema};
     comparer->apart = true;
@@ -183,16 +183,14 @@ static void tell_split(struct member *member, size_t own) {
     char text[ROSTER_TROUBLE];
     size_t other = rolls_other(roster, own);
     if (other < roster->count)
-        (void)snprintf(
-            text, sizeof text,
-            "the rolls of %s and %s differ, and no majority has the same: take the one that is wrong "
-            "out of the cluster (herald cluster remove), and let it join anew",
-            roster->members[own].name, roster->members[other].name);
+        (void)snprintf(text, sizeof text,
+                       "the databases of %s and %s differ, and no majority agrees on one: remove the "
+                       "node with the wrong data (herald cluster remove), then join it again",
+                       roster->members[own].name, roster->members[other].name);
     else
-        (void)snprintf(
-            text, sizeof text,
-            "the roll here cannot be read, and no majority has the same one: look after the disk of "
-            "this machine, and restore a backup");
+        (void)snprintf(text, sizeof text,
+                       "this node's database is unreadable, and no majority agrees on a "
+                       "replacement: check the disk of this machine and restore a backup");
     if (member_trouble(member, TROUBLE_ROLL, text)) log_error(L_MSG(text));
 }
 
@@ -215,7 +213,7 @@ static void judge(struct member *member, struct proposer *proposer, uint64_t now
     // Who looks after the cluster shall see that it was wrong.
     bool lately = comparer->mended_ms > 0 && now_ms - comparer->mended_ms < COMPARE_MS;
     if (member_trouble(member, TROUBLE_ROLL, lately ? mended : "") && !lately)
-        log_info(L_MSG("the roll here is that of the others again"));
+        log_info(L_MSG("this node's database matches the other nodes again"));
 }
 
 // --- for the rest of the member -------------------------------------------------------------------------------

@@ -48,9 +48,11 @@ static int begin(struct member *member, struct err *err) {
 
 static void tell(const struct merger *merger) {
     struct merger_sum sum = merger_sum(merger);
-    log_info(L_MSG("what was accepted here alone is in the cluster's roll"), L_UINT("changes", sum.done));
+    log_info(L_MSG("merged the changes that only this node accepted into the cluster's database"),
+             L_UINT("changes", sum.done));
     if (sum.left > 0)
-        log_warn(L_MSG("changes that were accepted here alone do not fit any more: herald cluster conflicts"),
+        log_warn(L_MSG("some changes that only this node accepted could not "
+                       "be merged: run herald cluster conflicts"),
                  L_UINT("changes", sum.left), L_STR("before", sum.before));
 }
 
@@ -89,5 +91,5 @@ void member_merge(struct member *member, struct proposer *proposer) {
     }
     if (more >= 0) return;
     member->merging.again_ms = now_ms + AGAIN_MS;
-    log_warn(L_MSG("what was accepted here alone is not in the cluster's roll yet"), L_STR("why", err.text));
+    log_warn(L_MSG("cannot merge the changes that only this node accepted yet"), L_STR("why", err.text));
 }

@@ -73,11 +73,11 @@ static void look(struct member *member, const char *before, struct elsewhere *se
 }
 
 static int say(const char *name, const char *place, struct err *err) {
-    return err_set(
-        err, ERR_EXISTS,
-        "this member%s%s%s runs at %s already, and here is a copy of its data: to let another member in, "
-        "give it an empty --data and a new join token; to move this one, stop it there first",
-        name[0] ? " (" : "", name, name[0] ? ")" : "", place);
+    return err_set(err, ERR_EXISTS,
+                   "this node%s%s%s is already running at %s, and this is a copy of "
+                   "its data: to add a node, use an empty --data and a new join "
+                   "token; to move the node, stop it there first",
+                   name[0] ? " (" : "", name, name[0] ? ")" : "", place);
 }
 
 // What it had promised in etcd after that copy was made is not in the copy's etcd.
@@ -88,9 +88,8 @@ static int compare(struct member *member, const struct standing *place, struct e
     store_close(store);
     if (rc != 0 || strcmp(journal.identity, member->state.journal) != 0 || journal.revision >= place->synced)
         return rc;
-    log_warn(L_MSG("what is here is older than what this member had: a copy, or a disk that was set back; it "
-                   "takes the rest "
-                   "from the others"));
+    log_warn(L_MSG("this node's data is older than it last reported (a copy, or a disk "
+                   "that was rolled back); catching up from the other nodes"));
     if (member->state.votes) (void)member_lose_etcd(member);
     return 0;
 }
@@ -116,7 +115,7 @@ int member_may_return(struct member *member, const char *before, struct err *err
 }
 
 void member_stop(struct member *member, const struct err *err) {
-    log_error(L_MSG("this server stops"), L_STR("why", err->text));
+    log_error(L_MSG("this server is stopping"), L_STR("why", err->text));
     member->gone = true;
     child_close(member->child, 0);
     member->child = NULL;
@@ -128,9 +127,8 @@ static void tell_twin(struct member *member, uint64_t now_ms) {
     pthread_mutex_lock(&member->mutex);
     if (member->asked.twin_ms > 0 && now_ms - member->asked.twin_ms < TELL_MS)
         (void)snprintf(text, sizeof text,
-                       "a copy of this member's data was started at %s, and refused: to be another member, "
-                       "it needs an empty "
-                       "--data and a join token",
+                       "a copy of this node's data was started at %s and was refused: a "
+                       "new node needs an empty --data and a join token",
                        member->asked.twin);
     pthread_mutex_unlock(&member->mutex);
     if (member_trouble(member, TROUBLE_TWIN, text) && text[0]) log_warn(L_MSG(text));
@@ -166,14 +164,14 @@ int member_refuse_old(const struct member *member, const char *address, struct e
     char line[4 * sizeof member->data + 64];
     (void)snprintf(line, sizeof line, "mkdir %s/before && mv %s/state.db* %s/cluster %s/before", member->data,
                    member->data, member->data, member->data);
-    log_error(L_MSG("to join the other cluster, move away what is here, and start this server with "
-                    "--join-file and a token "
-                    "from there: a copy of its cluster.token, or what herald cluster token makes"),
+    log_error(L_MSG("to join the other cluster, move this server's data away, then start "
+                    "it with --join-file and a token from that cluster: a copy of its "
+                    "cluster.token, or the output of herald cluster token"),
               L_STR("type", line));
-    return err_set(
-        err, ERR_INVALID,
-        "%s is in another cluster, and what is here is of the one before: it is not mixed with that",
-        address);
+    return err_set(err, ERR_INVALID,
+                   "%s is in another cluster, and this server's data belongs to "
+                   "the previous cluster: the two cannot be mixed",
+                   address);
 }
 
 int member_check_cluster(const struct member *member, const struct token *token, struct err *err) {
