@@ -54,9 +54,15 @@ subdir('src/client')
 subdir('src/ask')
 subdir('src/cli')
 
-# Here and not in their folders, so that they are build/heraldd and build/herald.
-executable('heraldd', 'src/daemon/main.c', dependencies: daemon, install: true)
-executable('herald', 'src/cli/main.c', dependencies: cli, install: true)
+# Programs that are built in a Debian 13 root use copies of its loader and libraries, so they also run outside it.
+# DT_RPATH is required because DT_RUNPATH does not apply to the libraries that other libraries need.
+runtime = get_option('runtime_dir')
+runtime_args = runtime == '' ? [] : [
+  '-Wl,--dynamic-linker=' + runtime / 'ld.so', '-Wl,--disable-new-dtags', '-Wl,-rpath,' + runtime]
+
+# The programs are defined here, so that their paths are build/heraldd and build/herald.
+executable('heraldd', 'src/daemon/main.c', dependencies: daemon, link_args: runtime_args, install: true)
+executable('herald', 'src/cli/main.c', dependencies: cli, link_args: runtime_args, install: true)
 install_man('docs/man/herald.1', 'docs/man/herald.3', 'docs/man/herald.conf.5', 'docs/man/heraldd.8')
 
 if not sanitized

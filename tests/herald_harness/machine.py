@@ -15,8 +15,7 @@ import pytest
 
 from .clock import Deadline, eventually
 
-PLACE = Path("/var/tmp/herald-debian-13")  # kept from run to run
-PACKAGES = "systemd,systemd-sysv,dbus,ca-certificates,debconf"
+RELEASES = {12: ["bookworm"], 13: ["--include=systemd,systemd-sysv,dbus,ca-certificates,debconf", "trixie"]}
 
 BOOT = r"""
 root=$1 base=$2 cgroup=$3
@@ -59,17 +58,18 @@ def _mirror():
     return next(line.split()[2] for line in lines if line.startswith("Debian ") and "-" not in line.split()[1])
 
 
-def debian():
-    """The folder of a small Debian 13, which nobody changes. The first call makes it."""
+def debian(release=13):
+    """Returns the directory of a minimal Debian, which must not be changed. It is created once and kept between runs."""
     need_root()
-    PLACE.parent.mkdir(exist_ok=True)
-    with open(f"{PLACE}.lock", "w", encoding="utf-8") as lock:
+    place = Path(f"/var/tmp/herald-debian-{release}")
+    place.parent.mkdir(exist_ok=True)
+    with open(f"{place}.lock", "w", encoding="utf-8") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)
-        if PLACE.exists():
-            return PLACE
-        half = Path(f"{PLACE}.half")
+        if place.exists():
+            return place
+        half = Path(f"{place}.half")
         shutil.rmtree(half, ignore_errors=True)
-        made = subprocess.run(["debootstrap", "--variant=minbase", f"--include={PACKAGES}", "trixie", half, _mirror()],
+        made = subprocess.run(["debootstrap", "--variant=minbase", *RELEASES[release], half, _mirror()],
                               capture_output=True, text=True, check=False)
         assert made.returncode == 0, made.stdout[-3000:] + made.stderr[-3000:]
         for path in Path("/etc/apt/apt.conf.d").glob("*mmdebstrap"):  # how this machine reaches its mirror
@@ -77,8 +77,8 @@ def debian():
         (half / "etc/dpkg/dpkg.cfg.d/quick").write_text("force-unsafe-io\n")
         (half / "etc/machine-id").write_text("uninitialized\n")
         subprocess.run(["chroot", half, "apt-get", "-qq", "update"], check=True, capture_output=True)
-        half.rename(PLACE)
-    return PLACE
+        half.rename(place)
+    return place
 
 
 class Machine:

@@ -1,6 +1,5 @@
 """README.md, and what ./scripts/run prints: the first that a user reads, held against the program."""
 
-import os
 import re
 import shutil
 import subprocess
@@ -20,7 +19,7 @@ def test_its_commands_are_those_of_scripts():
     blocks = re.findall(r"(?ms)^```sh\n(.*?)^```$", README)
     assert len(blocks) == 3
     commands = [line.split("#")[0].split() for line in "".join(blocks).splitlines() if line]
-    assert [words for words in commands if not words[0].startswith("./scripts/")] == [["sudo", "meson", "install", "-C", "build"]]
+    assert all(words[0].startswith("./scripts/") or words[0] == "build/herald" for words in commands)
     assert all((ROOT / words[0]).exists() for words in commands if words[0].startswith("./"))
 
 
@@ -77,6 +76,7 @@ def test_its_figures_are_those_that_were_measured(row):
 def project(tmp_path):
     """One that scripts/build builds in a moment."""
     shutil.copytree(ROOT / "scripts", tmp_path / "scripts")
+    shutil.copy(ROOT / "meson_options.txt", tmp_path)
     (tmp_path / "meson.build").write_text("project('small', 'c')\n")
     return tmp_path
 
@@ -90,14 +90,6 @@ def test_a_build_that_was_cut_off_is_begun_anew(project):
     assert (project / "build" / "meson-private" / "build.dat").exists()
 
 
-@pytest.mark.skipif(os.geteuid() != 0, reason="only root can be elsewhere")
-def test_it_is_built_where_there_is_no_debian(project):
-    elsewhere = 'mount --bind /dev/null /etc/debian_version; exec "$0"'
-    done = subprocess.run(["unshare", "--mount", "sh", "-ec", elsewhere, project / "scripts" / "build"], capture_output=True,
-                          text=True, check=False)
-    assert done.returncode == 0 and (project / "build" / "build.ninja").exists(), done.stderr
-
-
 @pytest.mark.skipif(not shutil.which("curl"), reason="curl is not installed")
 def test_what_run_prints_can_be_typed(start, tmp_path):
     """Its tour of the roll, in its order; what goes on until it is ended is left out."""
@@ -109,8 +101,8 @@ def test_what_run_prints_can_be_typed(start, tmp_path):
     commands = [line.strip() for line in said.splitlines() if line.startswith("    ")]
     assert len(commands) >= 10
     typed = [command for command in commands if not re.search(r"settings watch|curl.* -N", command)]
-    text = "\n".join(typed).replace("./scripts/env curl", "curl").replace("curl ", "curl -fsS ")
-    text = text.replace("./scripts/env build/herald", str(herald())).replace("build/run-data", str(server.directory))
+    text = "\n".join(typed).replace("curl ", "curl -fsS ")
+    text = text.replace("build/herald", str(herald())).replace("build/run-data", str(server.directory))
     env = command_environment(tmp_path)
     done = subprocess.run(["bash", "-euc", text], capture_output=True, text=True, env=env, check=False)
     assert done.returncode == 0, done.stdout + done.stderr

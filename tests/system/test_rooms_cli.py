@@ -84,7 +84,7 @@ def test_a_room_is_heard_by_who_follows_it_and_by_nobody_else(school, tmp_path):
 
 def test_a_class_talks_by_itself_as_the_readme_has_it(school):
     block = next(block for block in (ROOT / "README.md").read_text().split("```") if "group add" in block)
-    add, follow, post = (line.split("#")[0].split()[2:] for line in block.splitlines()[1:])
+    add, follow, post = (line.split("#")[0].split()[1:] for line in block.splitlines()[1:])
     assert (add[0], follow[:2], post[:2]) == ("group", ["follow", "-u"], ["post", "-u"])
     assert all(school.server.registers(name, school.secret) for name in add[3:])
     school.group(*add[1:])

@@ -6,7 +6,7 @@
     <!-- seen in: NAME, ... -->```text   rows of these chats, or the next lines of the follower; times are any
     <!-- not run: why -->```sh       a block that is not for here
 
-`./scripts/run` and `./scripts/env build/heraldd` stand for the server under test, `./scripts/env build/herald` for the
+`./scripts/run` and `build/heraldd` stand for the server under test, `build/herald` for the
 herald beside it. A chat runs in tmux."""
 
 import re
@@ -21,7 +21,7 @@ from herald_harness.pages import ROOT, Terminal, blocks_of
 from herald_harness.window import Window
 
 TOUR = ROOT / "docs" / "tour.md"
-RUN, HERALDD, HERALD = "./scripts/run", "./scripts/env build/heraldd", "./scripts/env build/herald "
+RUN, HERALDD, HERALD = "./scripts/run", "build/heraldd", "build/herald "
 TIME = re.compile(r"^\d\d:\d\d:\d\d ")
 
 pytestmark = pytest.mark.skipif(not (shutil.which("nc") and shutil.which("tmux")), reason="nc or tmux is not installed")

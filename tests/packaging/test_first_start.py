@@ -1,0 +1,191 @@
+"""The first start on minimal systems: ./scripts/run in a fresh clone, and the self-contained tarball.
+
+Each test gets a throwaway copy of a Debian root that shares this machine's network. The first test compiles Herald, and
+the later tests start with a copy of its build directory."""
+
+import contextlib
+import email.utils
+import hashlib
+import shutil
+import subprocess
+import urllib.request
+from pathlib import Path
+
+import pytest
+from herald_harness import eventually, reserve_port
+from herald_harness.machine import debian
+from herald_harness.server import ROOT, reserve_ports
+
+ROOT_USER, ORDINARY_USER = 0, 4711
+PATIENCE = 1200  # The limit in seconds for downloading and compiling on a busy machine.
+
+BOOT = r"""
+mount -t tmpfs tmpfs "$1"
+cd "$1"
+mkdir upper work root
+mount -t overlay -o "lowerdir=$2,upperdir=upper,workdir=work" overlay root
+cd root
+mount -t proc proc proc
+mount --rbind /dev dev
+cp --remove-destination /etc/resolv.conf /etc/hosts etc
+pivot_root . mnt
+umount -l /mnt
+echo $$
+exec cat
+"""
+
+
+def shell(script, *arguments, cwd=None):
+    done = subprocess.run(["bash", "-euo", "pipefail", "-c", script, "bash", *arguments], cwd=cwd, capture_output=True, text=True,
+                          check=False)
+    assert done.returncode == 0, done.stderr
+
+
+class System:
+    """A Debian root with its own processes. Closing it ends the processes and discards all changes."""
+
+    def __init__(self, release, folder):
+        self.folder = folder
+        (folder / "system").mkdir()
+        self.holder = subprocess.Popen(["unshare", "--mount", "--pid", "--fork", "--kill-child", "sh", "-ec", BOOT, "sh",
+                                        folder / "system", debian(release)], stdin=subprocess.PIPE, stdout=subprocess.PIPE)
+        assert self.holder.stdout.readline() == b"1\n"
+        self.pid = Path(f"/proc/{self.holder.pid}/task/{self.holder.pid}/children").read_text().strip()
+        self.root = Path(f"/proc/{self.pid}/root")
+        self.home = self.root / "home/user"
+        self.home.mkdir()
+        self.servers = []
+
+    def command(self, user, script):
+        return ["nsenter", f"--target={self.pid}", "--mount", "--pid", f"--setuid={user}", f"--setgid={user}",
+                "env", "-i", "HOME=/home/user", "PATH=/usr/bin" + (":/usr/sbin" if user == ROOT_USER else ""),
+                "sh", "-ec", f"cd; {script}"]
+
+    def run(self, user, script):
+        done = subprocess.run(self.command(user, script), stdin=subprocess.DEVNULL, capture_output=True, text=True, check=False,
+                              timeout=PATIENCE)
+        assert done.returncode == 0, f"{script}\n{done.stdout}{done.stderr}"
+        return done.stdout
+
+    def serve(self, user, script, ready):
+        """Starts a server and waits until its output contains `ready`. Returns the options that point a client at it."""
+        port, http_port, log = reserve_port(), reserve_port(), self.folder / f"server-{len(self.servers)}.log"
+        with log.open("w") as output:
+            server = subprocess.Popen(self.command(user, f"{script} --listen 127.0.0.1:{port} --http 127.0.0.1:{http_port}"),
+                                      stdin=subprocess.DEVNULL, stdout=output, stderr=output)
+        self.servers.append(server)
+        eventually(lambda: ready in log.read_text() or server.poll() is not None, log.read_text, seconds=PATIENCE)
+        assert server.poll() is None, log.read_text()
+        return f"127.0.0.1:{port}", f"http://127.0.0.1:{http_port}"
+
+    def close(self):
+        self.holder.communicate()
+        for server in self.servers:
+            server.wait()
+
+
+def assert_a_user_can_chat(system, user, herald, address, url):
+    with urllib.request.urlopen(url, timeout=60) as response:
+        assert "<title>Herald" in response.read().decode()
+    system.run(user, f"{herald} register erin --save --server {address}")
+    system.run(user, f"{herald} post -u erin --server {address} The north gate opens at six.")
+    assert "erin: The north gate opens at six." in system.run(user, f"{herald} follow --since 1h -n 1 --server {address}")
+
+
+def assert_a_legacy_encoding_can_be_imported(system, user, herald, url, data):
+    """glibc loads its character set converters at run time, so ldd does not show that they are needed."""
+    (system.home / "users.csv").write_bytes("login,name\nzoe,Zoë Š\n".encode("windows-1252"))
+    system.run(user, f"HERALD_TOKEN=$({herald} admin token add test --data {data}) "
+                     f"{herald} import users.csv --encoding windows-1252 --server {url}")
+    assert "Zoë Š" in system.run(user, f"{herald} lookup zoe --server {url}")
+
+
+def identify_as_ubuntu(system):
+    (system.root / "etc/debian_version").write_text("bookworm/sid\n")
+    (system.root / "usr/lib/os-release").write_text('NAME="Ubuntu"\nID=ubuntu\nID_LIKE=debian\nVERSION_ID="22.04"\n')
+
+
+def replace_apt_sources(system):
+    """Leaves apt with one signed source that is not Debian's. Its Debian keyring is too old to verify Debian 13."""
+    identify_as_ubuntu(system)
+    archive = system.root / "srv/archive"
+    system.run(ROOT_USER, """
+        mkdir -p /srv/archive /srv/keyring/DEBIAN /srv/keyring/usr/share/keyrings
+        cat /usr/share/keyrings/debian-archive-bullseye-*.gpg >/srv/keyring/usr/share/keyrings/debian-archive-keyring.gpg
+        printf 'Package: debian-archive-keyring\\nVersion: 2021.1\\nArchitecture: all\\n' >/srv/keyring/DEBIAN/control
+        cd /srv/archive
+        dpkg-deb --build ../keyring keyring.deb
+        apt-get -qq update
+        apt-get -qq download debootstrap
+        for deb in *.deb; do
+            dpkg-deb --field $deb Package Version Architecture
+            printf 'Filename: %s\\nSize: %s\\nSHA256: %s\\n\\n' $deb $(stat -c %s $deb) $(sha256sum $deb | cut -c1-64)
+        done >Packages
+        dpkg --purge --force-depends debian-archive-keyring
+        rm -rf /var/lib/apt/lists/* /etc/apt/trusted.gpg.d/*
+        echo 'deb [signed-by=/srv/archive/key.gpg] file:/srv/archive ./' >/etc/apt/sources.list""")
+    index = (archive / "Packages").read_bytes()
+    (archive / "Release").write_text(f"Origin: Ubuntu\nSuite: jammy\nDate: {email.utils.formatdate(usegmt=True)}\n"
+                                     f"SHA256:\n {hashlib.sha256(index).hexdigest()} {len(index)} Packages\n")
+    shell("""export GNUPGHOME=$(mktemp -d)
+        trap 'gpgconf --kill gpg-agent; rm -r "$GNUPGHOME"' EXIT
+        gpg --batch --passphrase '' --quick-generate-key archive@example.org ed25519
+        gpg --export >"$1/key.gpg"
+        gpg --clearsign <"$1/Release" >"$1/InRelease\"""", archive)
+
+
+@pytest.fixture(scope="module")
+def clone(tmp_path_factory):
+    """The source files without any build results."""
+    path = tmp_path_factory.mktemp("clone") / "herald"
+    shutil.copytree(ROOT, path, ignore=lambda folder, names: [
+        name for name in names if Path(folder) == ROOT and name.startswith(("build", ".git"))])
+    return path
+
+
+@pytest.mark.parametrize("release, change, user", [
+    pytest.param(12, None, ORDINARY_USER, id="debian-12-user"),
+    pytest.param(12, None, ROOT_USER, id="debian-12-root"),
+    pytest.param(12, identify_as_ubuntu, ROOT_USER, id="ubuntu-root"),
+    pytest.param(12, replace_apt_sources, ORDINARY_USER, id="ubuntu-without-debian-sources-user"),
+    pytest.param(13, None, ORDINARY_USER, id="debian-13-user"),
+    pytest.param(13, None, ROOT_USER, id="debian-13-root"),
+])
+def test_scripts_run_serves_from_a_fresh_clone(clone, tmp_path, release, change, user):
+    with contextlib.closing(System(release, tmp_path)) as system:
+        if change:
+            change(system)
+        shell('cp -a "$1" "$2"', clone, system.home)
+        system.run(ROOT_USER, f"chown -R {user}:{user} .")
+        packages_before = system.run(user, "dpkg-query --show")
+
+        address, url = system.serve(user, "cd herald; ./scripts/run", ready="Press Ctrl-C")
+        if not (clone / "build").exists():
+            shell('tar -c -C "$1" --format=posix --exclude=run-data --exclude=build/lib build | tar -x -C "$2"',
+                  system.home / "herald", clone)
+
+        assert_a_user_can_chat(system, user, "herald/build/herald", address, url)
+        assert_a_legacy_encoding_can_be_imported(system, user, "herald/build/herald", url, "herald/build/run-data")
+        installs_packages = (release, user) == (13, ROOT_USER)
+        assert (system.run(user, "dpkg-query --show") != packages_before) == installs_packages
+        assert (system.home / "herald/build/lib").exists() != installs_packages
+        script = "echo $$; exec herald/scripts/env sh -c 'echo $$ $(id -u) $PWD'"
+        outer_pid, *inside = system.run(user, script).split()
+        assert inside == [outer_pid, str(user), "/home/user"]
+
+
+def test_the_tarball_runs_on_a_bare_debian_12(packages, tmp_path):
+    (tarball,) = packages.glob("herald-*-linux-*.tar.gz")
+    with contextlib.closing(System(12, tmp_path)) as system:
+        shutil.copy(tarball, system.home)
+        system.run(ROOT_USER, f"chown {ORDINARY_USER} .; rm -r /usr/lib/*/gconv")
+        system.run(ORDINARY_USER, "mkdir 'any folder'; tar -xzf *.tar.gz -C any*; ln -s any*/*/bin/herald any*/*/bin/heraldd .")
+
+        address, url = system.serve(ORDINARY_USER, "./heraldd --data data", ready="msg=listening")
+        assert_a_user_can_chat(system, ORDINARY_USER, "./herald", address, url)
+        assert_a_legacy_encoding_can_be_imported(system, ORDINARY_USER, "./herald", url, "data")
+
+        node = f"./heraldd --data node --cluster 127.0.0.1:{reserve_ports(3)}"
+        _, url = system.serve(ORDINARY_USER, node, ready="msg=listening")
+        system.run(ORDINARY_USER, f"./herald create carol --server {url}")
+        assert {"heraldd", "etcd"} <= set(system.run(ROOT_USER, "cat /proc/[0-9]*/comm").split())
