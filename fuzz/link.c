@@ -483,7 +483,7 @@ static void go_down(struct world *world, struct end *end) {
     if (end->id == 0) return;
     uint32_t id = end->id;
     end->known = false;
-    node_link_down(&world->node, id, "the other side closed", world->now);
+    node_link_down(&world->node, id, "the peer closed the connection", world->now);
     settle_call(world);
 }
 

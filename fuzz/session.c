@@ -307,7 +307,7 @@ static void answer_login(struct world *world, bool refuse) {
         set(&world->secret, buf_str(&world->asked_secret));
     }
     session_login_done(&world->session, ok, ok ? account->login.name : "",
-                       ok ? "" : "unknown user or wrong secret");
+                       ok ? "" : "unknown user or wrong password");
     check(world->replies == 1 && world->said == (ok ? COMMAND_LOGIN_SUCCESS : COMMAND_LOGIN_FAILED));
     check(world->over == (!ok || away) && (ok ? world->in != away : world->over));
 }

@@ -16,12 +16,12 @@
     X(login_failed, "login failed")                                                                          \
     X(token_refused, "admin token refused")                                                                  \
     X(token_used, "admin token used")                                                                        \
-    X(token_made, "admin token made")                                                                        \
+    X(token_made, "admin token created")                                                                     \
     X(token_revoked, "admin token revoked")                                                                  \
-    X(account_made, "account made")                                                                          \
+    X(account_made, "account created")                                                                       \
     X(account_changed, "account changed")                                                                    \
     X(account_deleted, "account deleted")                                                                    \
-    X(link_made, "link made, by which a password can be set")                                                \
+    X(link_made, "password reset link created")                                                              \
     X(sessions_ended, "sessions ended")                                                                      \
     X(group_made, "group created")                                                                           \
     X(group_changed, "group changed")                                                                        \
@@ -31,7 +31,7 @@
     X(setting_changed, "setting changed")                                                                    \
     X(setting_deleted, "setting deleted")                                                                    \
     X(message_deleted, "message deleted by an admin")                                                        \
-    X(backup_made, "backup made")                                                                            \
+    X(backup_made, "backup created")                                                                         \
     X(hashes_exported, "password hashes exported")                                                           \
     X(join_token_made, "join token created")                                                                 \
     X(node_removed, "removal of a node requested")                                                           \

@@ -12,7 +12,7 @@
 #include <string.h>
 #include <utlist.h>
 
-#define WRONG "unknown user or wrong secret" // one sentence for both
+#define WRONG "unknown user or wrong password" // one sentence for both
 
 static void on_answer(struct mail *mail, void *context);
 static void desk_go_on(struct desk *desk, const struct address *from);
@@ -36,7 +36,7 @@ static void on_answer(struct mail *mail, void *context) {
 }
 
 static void desk_busy(struct request *request) {
-    desk_answer(request, VERDICT_BUSY, "", "the server has too much to do just now; try again in a moment");
+    desk_answer(request, VERDICT_BUSY, "", "the server is overloaded; try again in a moment");
 }
 
 // 1 found, 0 not there, -1 the database failed.
@@ -196,7 +196,7 @@ static void desk_login_account(struct desk *desk, struct request *request) {
     int found = desk_look_up(desk, request);
     if (found < 0) {
         desk_answer(request, VERDICT_BUSY, "",
-                    "the server cannot read its accounts just now; try again later");
+                    "the server cannot read its account database; try again later");
         return;
     }
     if (found == 0 || request->account.disabled || request->credential.hash[0] == '\0') {
@@ -293,7 +293,7 @@ static void desk_register_taken(struct request *request) {
 
 static void desk_register_pending(struct request *request) {
     char info[sizeof request->info];
-    snprintf(info, sizeof info, "%.100s is being registered just now", request->login.name);
+    snprintf(info, sizeof info, "another registration of %.100s is in progress", request->login.name);
     desk_answer(request, VERDICT_TAKEN, "", info);
 }
 
@@ -313,11 +313,11 @@ static void desk_register(struct desk *desk, struct request *request) {
         return;
     }
     if (login_deceives(&request->login)) {
-        desk_answer(request, VERDICT_TAKEN, "", "a user name must not have letters of several scripts");
+        desk_answer(request, VERDICT_TAKEN, "", "a username must not mix letters of different scripts");
         return;
     }
     if (request->secret.len == 0) {
-        desk_answer(request, VERDICT_TAKEN, "", "the secret is empty; choose one");
+        desk_answer(request, VERDICT_TAKEN, "", "the password is empty; choose a password");
         return;
     }
     if (policy_check_password(buf_str(&request->secret), desk->settings.password_min, &err) != 0) {
@@ -347,11 +347,11 @@ static void desk_register_done(struct desk *desk, struct request *request, enum 
         break;
     case OUTCOME_UNKNOWN:
         desk_answer(request, VERDICT_BUSY, "",
-                    "it is not known whether the account was stored; log in with it, or register it again");
+                    "the account may or may not have been stored; log in to check, or register it again");
         break;
     default:
         trouble = store_trouble(desk->store);
-        snprintf(info, sizeof info, "the server cannot store the account just now%s%s; try again later",
+        snprintf(info, sizeof info, "the server cannot store the account%s%s; try again later",
                  trouble != NULL ? ": " : "", trouble != NULL ? trouble : "");
         desk_answer(request, VERDICT_BUSY, "", info);
         break;
@@ -394,8 +394,8 @@ void desk_decided(struct desk *desk, struct lock *lock, enum lock_outcome outcom
             desk_busy(request);
         else
             desk_answer(request, VERDICT_BUSY, "",
-                        "not every server answered in time (register_timeout); the name was not registered, "
-                        "try again");
+                        "a federated server did not respond within register_timeout; the username was not "
+                        "registered, try again");
         break;
     }
     desk->registering--;

@@ -23,7 +23,7 @@ struct settle {
 static void settle_end(struct settle *settle, enum outcome result) {
     struct desk *desk = settle->desk;
     if (result == OUTCOME_FAILED || result == OUTCOME_UNKNOWN)
-        log_error(L_MSG(result == OUTCOME_FAILED ? "account not stored" : "account stored or not"),
+        log_error(L_MSG(result == OUTCOME_FAILED ? "account not stored" : "account may not have been stored"),
                   L_STR("why", settle->proposal.err.text));
     const struct change *change = &settle->proposal.change;
     if (result == OUTCOME_DONE)
@@ -78,7 +78,7 @@ static void settle_hashed(struct mail *mail, void *context) {
         return;
     }
     err_set(&settle->proposal.err, ERR_BUSY,
-            settle->hashed ? "the server is stopping" : "out of memory for hashing");
+            settle->hashed ? "the server is stopping" : "out of memory while hashing the password");
     settle_end(settle, OUTCOME_FAILED);
 }
 
@@ -106,7 +106,7 @@ void settle_start(struct desk *desk, struct lock *lock, const struct address *fr
     bool submitted =
         background ? pool_submit_background(desk->pool, &settle->job) : pool_submit(desk->pool, &settle->job);
     if (submitted) return;
-    err_set(&settle->proposal.err, ERR_BUSY, "too many secrets wait to be hashed (hash_queue)");
+    err_set(&settle->proposal.err, ERR_BUSY, "too many passwords are waiting to be hashed (hash_queue)");
     settle_end(settle, OUTCOME_FAILED);
 }
 

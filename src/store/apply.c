@@ -91,7 +91,8 @@ enum outcome store_apply(struct store *store, const struct change *change, struc
     memset(answer, 0, sizeof *answer);
 
     if (!change_kind_name(change->kind)) {
-        (void)err_set(err, ERR_VERSION, "the change is of kind %d, which this Herald does not know",
+        (void)err_set(err, ERR_VERSION,
+                      "the change has type %d, which this version of Herald does not support",
                       (int)change->kind);
         return answer->outcome = OUTCOME_FAILED;
     }

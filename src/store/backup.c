@@ -15,7 +15,7 @@
 #define MARK       "herald backup 1\n"
 #define MARK_SIZE  (sizeof MARK - 1)
 #define SEAL_SIZE  (MARK_SIZE + SECRET_DIGEST_SIZE)
-#define NO_BACKUP  "the file is damaged, cut short, or no backup of Herald"
+#define NO_BACKUP  "the file is damaged, truncated, or not a Herald backup"
 #define PAGE_LEAST 512u   // of SQLite; a database is made of pages
 #define BLOCK      65536u // each is digested under the digest of those before it
 
@@ -109,7 +109,7 @@ static int add_papers(struct store *image, const char *directory, struct err *er
             rc = err_set(err, ERR_MEMORY, "out of memory");
         if (rc == 0) rc = atomic_file_read(path.data, i == 0, &bytes, err);
         if (rc != 0 && err && err->code == ERR_ABSENT)
-            (void)err_set(err, ERR_ABSENT, "this server has no TLS key of its own making");
+            (void)err_set(err, ERR_ABSENT, "this server has no self-generated TLS key");
         if (rc == 0) rc = add_paper(image, store_papers[i], buf_str(&bytes), err);
         buf_free(&path);
         buf_wipe(&bytes);

@@ -49,7 +49,8 @@ static int append_column(struct row *row, int column, struct buf *bytes) {
 
 static void chain(struct secret_digest *digest, struct str bytes) {
     struct secret_key before;
-    static_assert(sizeof before.bytes == sizeof digest->bytes, "a digest keys the next one");
+    static_assert(sizeof before.bytes == sizeof digest->bytes,
+                  "a digest must be usable as the key of the next digest");
     memcpy(before.bytes, digest->bytes, sizeof before.bytes);
     secret_digest(&before, bytes, digest);
 }
@@ -71,7 +72,8 @@ static int digest_table(const struct digesting *digesting, const char *sql, stru
         buf_truncate(&bytes, 0);
         for (int i = 0; i < sqlite3_column_count(row.statement) && more == 1; i++)
             if (append_column(&row, i, &bytes) != 0) more = err_set(err, ERR_MEMORY, "out of memory");
-        if (more == 1 && is_stopped(digesting)) more = err_set(err, ERR_BUSY, "it was stopped");
+        if (more == 1 && is_stopped(digesting))
+            more = err_set(err, ERR_BUSY, "the database check was stopped");
         if (more < 0) break;
         chain(digest, buf_str(&bytes));
     }

@@ -29,7 +29,7 @@ static int bring_home(struct store *store, struct err *err) {
     int frames, home;
     int rc = sqlite3_wal_checkpoint_v2(store->db, NULL, SQLITE_CHECKPOINT_PASSIVE, &frames, &home);
     if (rc != SQLITE_OK) return store_refused(store, rc, err);
-    if (home < frames) return err_set(err, ERR_BUSY, "the disk is behind while the roll is being read");
+    if (home < frames) return err_set(err, ERR_BUSY, "cannot checkpoint the database while it is being read");
     store->doubted = false;
     return 0;
 }

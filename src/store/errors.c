@@ -11,7 +11,7 @@ static const struct {
 } causes[] = {
     {SQLITE_FULL, ERR_STORAGE, "the disk is full: free some space"},
     {SQLITE_NOTADB, ERR_STORAGE,
-     "this is not a database of Herald: restore it from a backup, or move it away to start with an empty "
+     "the file is not a Herald database: restore it from a backup, or move it away to start with an empty "
      "one"},
     {SQLITE_CORRUPT, ERR_STORAGE, "the database is damaged: stop heraldd and restore it from a backup"},
     {SQLITE_READONLY, ERR_STORAGE,
@@ -20,11 +20,11 @@ static const struct {
      "the database cannot be opened: check the owner and mode of the file and its directory"},
     {SQLITE_PERM, ERR_STORAGE, "access to the database was denied: check its owner and mode"},
     {SQLITE_AUTH, ERR_STORAGE, "access to the database was denied: check its owner and mode"},
-    {SQLITE_BUSY, ERR_BUSY, "the database is locked by another program: end that program"},
-    {SQLITE_LOCKED, ERR_BUSY, "the database is locked by another program: end that program"},
-    {SQLITE_PROTOCOL, ERR_BUSY, "the database stays locked by other programs: end them"},
+    {SQLITE_BUSY, ERR_BUSY, "the database is locked by another program: stop that program"},
+    {SQLITE_LOCKED, ERR_BUSY, "the database is locked by another program: stop that program"},
+    {SQLITE_PROTOCOL, ERR_BUSY, "the database stays locked by other programs: stop them"},
     {SQLITE_NOMEM, ERR_MEMORY, "out of memory"},
-    {SQLITE_IOERR, ERR_STORAGE, "the disk refused to read or write"},
+    {SQLITE_IOERR, ERR_STORAGE, "the disk reported an I/O error"},
 };
 
 int store_refused(const struct store *store, int rc, struct err *err) {

@@ -50,9 +50,10 @@ static int vacuum_into(sqlite3 *db, struct making *making, struct err *err) {
     if (rc == SQLITE_OK) rc = sqlite3_step(statement);
     (void)sqlite3_finalize(statement);
     if (making->crowds)
-        return err_set(err, ERR_STORAGE, "the disk is full: there is no room for a copy of the roll (%s)",
+        return err_set(err, ERR_STORAGE, "the disk is full: free some space for a copy of the database (%s)",
                        making->path);
-    if (rc == SQLITE_INTERRUPT) return err_set(err, ERR_BUSY, "it was stopped (%s)", making->path);
+    if (rc == SQLITE_INTERRUPT)
+        return err_set(err, ERR_BUSY, "the database copy was cancelled (%s)", making->path);
     return rc == SQLITE_DONE ? 0 : refused(db, making->path, rc, err);
 }
 
@@ -64,7 +65,7 @@ int store_image_make(const char *directory, const char *path, const atomic_bool 
     int fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC | O_NOFOLLOW, 0600);
     if (fd < 0) {
         sqlite3_free(from);
-        return err_system(err, errno, "cannot make %s", path);
+        return err_system(err, errno, "cannot create %s", path);
     }
     close(fd);
     int rc =

@@ -31,7 +31,7 @@ struct restoring {
 static bool go_on(const struct restoring *restoring, uint64_t copied, const char *doing, struct err *err) {
     const struct store_restore *how = restoring->how;
     if (!how->on || how->on(how->context, copied, doing)) return true;
-    (void)err_set(err, ERR_BUSY, "it was stopped");
+    (void)err_set(err, ERR_BUSY, "the restore was cancelled");
     return false;
 }
 
@@ -46,7 +46,7 @@ static int check_empty(const struct restoring *restoring, struct err *err) {
         if (fstatat(restoring->directory, files[i], &stat, AT_SYMLINK_NOFOLLOW) != 0 && errno == ENOENT)
             continue;
         return err_set(err, ERR_EXISTS,
-                       "%s has a roll already (%s): choose another directory, or move %s there away",
+                       "%s already contains a database (%s): choose another directory, or move %s out of it",
                        directory, files[i], i < 3 ? STORE_FILE "*" : files[i]);
     }
     return 0;
@@ -95,12 +95,14 @@ static int find_log(struct restoring *restoring, struct err *err) {
         return 0;
     }
     restoring->log = open(beside, O_RDONLY | O_CLOEXEC);
-    int rc = restoring->log >= 0 ? 0 : err_system(err, errno, "cannot read %s, which belongs to it", beside);
+    int rc = restoring->log >= 0 ? 0 : err_system(err, errno, "cannot read the write-ahead log %s", beside);
     (void)snprintf(beside, sizeof beside, "%.*s/lock", (int)(name - path), path);
     restoring->quiet = open(beside, O_RDONLY | O_CLOEXEC);
     if (rc == 0 && restoring->quiet >= 0 && flock(restoring->quiet, LOCK_SH | LOCK_NB) != 0)
-        rc = err_set(err, ERR_BUSY,
-                     "a server is writing %s: let it make a backup (herald backup FILE), or stop it", path);
+        rc = err_set(
+            err, ERR_BUSY,
+            "a running server is writing to %s: back it up with herald backup FILE, or stop the server",
+            path);
     free(path);
     return rc;
 }
@@ -152,7 +154,7 @@ static int take_file(const struct restoring *restoring, struct err *err) {
     int rc = !piece   ? err_set(err, ERR_MEMORY, "out of memory")
              : fd < 0 ? err_system(err, errno, "cannot write %s", restoring->roll)
                       : copy_pieces(restoring, restoring->how->from, fd, piece, err);
-    if (rc == 0 && !go_on(restoring, 0, "looking whether it is whole", err)) rc = -1;
+    if (rc == 0 && !go_on(restoring, 0, "checking the database's integrity", err)) rc = -1;
     int sealed = rc == 0 ? store_backup_check(fd, &size, err) : -1;
     if (sealed < 0) rc = -1;
     if (rc == 0 && ftruncate(fd, (off_t)size) != 0)
@@ -168,9 +170,10 @@ static int check_image(const struct restoring *restoring, struct err *err) {
     struct err why = {0};
     if (store_image_check(restoring->roll, &image, &why) == 0) return 0;
     if (why.code == ERR_VERSION)
-        return err_set(err, ERR_VERSION, "the backup is of a newer Herald: restore it with that version");
+        return err_set(err, ERR_VERSION,
+                       "the backup was created by a newer Herald: restore it with that version");
     if (why.code == ERR_MEMORY) return err_set(err, ERR_MEMORY, "out of memory");
-    return err_set(err, ERR_INVALID, "the file is damaged, cut short, or no backup of Herald");
+    return err_set(err, ERR_INVALID, "the file is damaged, truncated, or not a Herald backup");
 }
 
 // --- papers -----------------------------------------------------------------------------------------------
@@ -244,7 +247,7 @@ static int make_roll(const struct restoring *restoring, struct err *err) {
     (void)snprintf(path, sizeof path, "%s-wal", restoring->roll);
     if (rc == 0 &&
         stat(path, &log) == 0) // nobody else looks at it, so it is empty and gone, or the disk failed
-        rc = err_set(err, ERR_STORAGE, "the disk refused to write (%s)", path);
+        rc = err_set(err, ERR_STORAGE, "cannot write to the disk (%s)", path);
     return rc;
 }
 
@@ -257,8 +260,8 @@ static int give(const struct restoring *restoring, const char *name, struct err 
     if (fstat(restoring->directory, &stat) == 0 &&
         fchownat(restoring->directory, name, stat.st_uid, stat.st_gid, AT_SYMLINK_NOFOLLOW) == 0)
         return 0;
-    return err_system(err, errno, "cannot give %s/%s to the directory's owner", restoring->how->directory,
-                      name);
+    return err_system(err, errno, "cannot change the owner of %s/%s to the directory's owner",
+                      restoring->how->directory, name);
 }
 
 static int move(const struct restoring *restoring, const char *name, struct err *err) {
@@ -291,7 +294,7 @@ int store_restore(const struct store_restore *how, struct store_restored *restor
     if (rc == 0) rc = find_log(&restoring, err);
     if (rc == 0) rc = take_file(&restoring, err);
     if (rc == 0) rc = check_image(&restoring, err);
-    if (rc == 0 && !go_on(&restoring, 0, "beginning a new epoch", err)) rc = -1;
+    if (rc == 0 && !go_on(&restoring, 0, "starting a new epoch", err)) rc = -1;
     if (rc == 0) rc = make_roll(&restoring, err);
     if (rc == 0) rc = settle(&restoring, err);
     if (entered) clear(&restoring);

@@ -220,7 +220,7 @@ int schema_check(struct store *store, int64_t *version, struct err *err) {
     if (*version > STORE_SCHEMA_VERSION)
         return err_set(err, ERR_VERSION,
                        "the database was written by a newer Herald (schema %" PRId64
-                       ", this one knows %d): run that version (%s/%s)",
+                       ", this version supports %d): run the newer version (%s/%s)",
                        *version, STORE_SCHEMA_VERSION, store->directory, STORE_FILE);
     if (*version < STORE_SCHEMA_VERSION && !store->writer)
         return err_set(err, ERR_VERSION,

@@ -54,17 +54,19 @@ static int prepare_all(struct store *store, struct err *err) {
 static int lock_directory(const char *directory, int fd, int *lock, struct err *err) {
     struct stat stat;
     if (fstat(fd, &stat) != 0)
-        return err_system(err, errno, "cannot look at the data directory %s", directory);
+        return err_system(err, errno, "cannot access the data directory %s", directory);
     if ((stat.st_mode & 022) != 0) // who may only enter finds nothing that he can read: each file is 0600
-        return err_set(err, ERR_INVALID,
-                       "the data directory holds password hashes and others may write in it: chmod 700 %s",
-                       directory);
+        return err_set(
+            err, ERR_INVALID,
+            "the data directory holds password hashes and is writable by other users: chmod 700 %s",
+            directory);
     *lock = openat(fd, LOCK_FILE, O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
     if (*lock < 0) return err_system(err, errno, "cannot open %s/%s", directory, LOCK_FILE);
     if (flock(*lock, LOCK_EX | LOCK_NB) == 0) return 0;
     if (errno == EWOULDBLOCK)
         return err_set(err, ERR_BUSY,
-                       "another heraldd uses the data directory %s: stop it, or choose another", directory);
+                       "another heraldd is using the data directory %s: stop it, or choose another directory",
+                       directory);
     return err_system(err, errno, "cannot lock %s/%s", directory, LOCK_FILE);
 }
 
@@ -101,7 +103,7 @@ static int enter_directory(struct store *store, struct err *err) {
     // A copy has the modes of who copied it; there may be no log.
     if (((stat.st_mode & 077) != 0 && fchmod(file, 0600) != 0) ||
         (fchmodat(fd, STORE_FILE "-wal", 0600, 0) != 0 && errno != ENOENT)) {
-        (void)err_system(err, errno, "others may read the password hashes: chmod 600 %s/%s", directory,
+        (void)err_system(err, errno, "other users can read the password hashes: chmod 600 %s/%s", directory,
                          STORE_FILE);
         goto out;
     }
@@ -335,7 +337,7 @@ bool store_room(const char *path, struct store_room *room) {
 const char *store_trouble(const struct store *store) {
     struct store_room room;
     if (!store_room(store->directory, &room)) return NULL;
-    if (room.read_only) return "the disk can only be read";
+    if (room.read_only) return "the disk is read-only";
     return room.free < ROOM_LEAST ? "the disk is full" : NULL;
 }
 

@@ -21,11 +21,12 @@ static int say_line(struct parser *parser, struct str activity, bool public, str
                     struct err *err) {
     const struct value *value = value_read(parser, activity, err);
     if (value == NULL) return -1;
-    if (value_kind(value) != VALUE_OBJECT) return err_set(err, ERR_INVALID, "an activity is a JSON object");
+    if (value_kind(value) != VALUE_OBJECT)
+        return err_set(err, ERR_INVALID, "a message (activity) must be a JSON object");
     if (public && is_room_envelope(value))
-        return err_set(
-            err, ERR_INVALID,
-            "this message for a room would be public; post only its activity, with ?to=ROOM in the URL");
+        return err_set(err, ERR_INVALID,
+                       "this room message would be published publicly; post only its activity, with ?to=ROOM "
+                       "in the URL");
     if (buf_append_text(line, "{\"command\":\"ACTIVITY_MESSAGE\",\"username\":\"" LOGIN_ANONYMOUS
                               "\",\"activity\":") != 0 ||
         value_write(parser, value, line) != 0 || buf_append_text(line, "}") != 0)
@@ -103,9 +104,9 @@ enum said stream_say_line(struct stream *stream, unsigned index, const struct sp
         said = err->code == ERR_MEMORY ? SAID_MEMORY : SAID_INVALID;
     else if (message.command != COMMAND_ACTIVITY_MESSAGE &&
              (message.command != COMMAND_ROOM_MESSAGE || room_listener_of(speaker->listen) == NULL))
-        err_set(err, ERR_INVALID, "only ACTIVITY_MESSAGE is taken here, and ROOM_MESSAGE with rooms=true");
+        err_set(err, ERR_INVALID, "only ACTIVITY_MESSAGE is accepted here, or ROOM_MESSAGE with rooms=true");
     else if (!speaks_as(shard, message.username, &who))
-        err_set(err, ERR_INVALID, "the username is not that of the logged in user");
+        err_set(err, ERR_INVALID, "the username does not match the logged in user");
     else
         said = say_message(shard, &who, &message, wait_ms);
     parser_forget(shard->parser);

@@ -242,7 +242,8 @@ static int hub_open(struct stream *stream, struct workers *workers, struct err *
 static void stream_hostname(const struct stream *stream, char hostname[ADDRESS_TEXT_SIZE]) {
     if (address_is_wildcard(&stream->settings.listen)) {
         str_copy(STR("127.0.0.1"), hostname, ADDRESS_TEXT_SIZE);
-        log_warn(L_MSG("announcing 127.0.0.1"), L_STR("why", "listen is a wildcard and advertise is not set"),
+        log_warn(L_MSG("advertising 127.0.0.1 as this server's address"),
+                 L_STR("why", "listen is a wildcard and advertise is not set"),
                  L_STR("cure", "set advertise to this machine's name or address"));
         return;
     }

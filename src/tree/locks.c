@@ -371,7 +371,8 @@ void locks_message(struct locks *locks, uint32_t link, const struct message *mes
     if (login_parse(message->username, &login, NULL) != 0) return;
     struct lock *lock = lock_find(locks, login.fold);
     if (lock == NULL && denied && locks->ops->is_account(locks->context, login.fold))
-        log_info(L_MSG("denial ignored"), L_STR("login", login.name), L_STR("why", "it is an account here"));
+        log_info(L_MSG("lock denial ignored"), L_STR("login", login.name),
+                 L_STR("why", "the account already exists on this server"));
     if (lock == NULL || !lock_matches(locks, lock, message->secret)) return;
     if (denied)
         locks_denied(locks, lock);

@@ -40,7 +40,7 @@ static struct node_link *link_to_parent(const struct node *node) {
 static void circle_cut(struct node *node, struct node_link *parent, uint64_t now_ms) {
     node->circle.cut_ms = 0;
     node->circle.rest_ms = now_ms + PEERS_FORGET_INTERVALS * node->settings->announce_interval_ms;
-    node_cut(node, parent, "the servers form a circle", now_ms);
+    node_cut(node, parent, "the links between the servers form a cycle", now_ms);
     tree_rest(&node->tree, node->circle.rest_ms); // rule 5
 }
 

@@ -60,11 +60,11 @@ static const char *wrong_parent(const struct node *node, const struct cluster_pe
     if (!link->dialled) return NULL;
     if (node->dialled_member)
         return !cluster->follows && node->settings->connect_count > 0
-                   ? "this node is the coordinator now, and dials the servers of connect"
+                   ? "this node is now the coordinator, and links to the servers in the connect option"
                    : NULL;
-    if (cluster->follows) return "only the coordinator dials the servers of connect";
+    if (cluster->follows) return "only the coordinator links to the servers in the connect option";
     return cluster_peer_find(cluster, str_of(link->herald_id)) != NULL
-               ? "connect names a node of this cluster; nodes link at their cluster ports"
+               ? "the connect option names a node of this cluster; nodes link through their cluster ports"
                : NULL;
 }
 
@@ -130,9 +130,9 @@ static bool target_refused(void *context, const struct settings_target *target) 
     const char *why = NULL;
     if (target->member) return is_linked_member(node, target);
     if (is_us(node, target))
-        why = "it is this server itself";
+        why = "the address is this server's own";
     else if (peers_at(&node->peers, node_target_host(target), target->port) != NULL)
-        why = "it is linked to us already; another link would close a circle";
+        why = "that server is already linked to this one; a second link would form a cycle";
     if (why == NULL) return false;
     // It may stay so for good: said the first times only.
     enum log_level level = node->tree.backoff_ms < node->tree.most_ms ? LOG_WARN : LOG_DEBUG;
@@ -154,7 +154,8 @@ void node_dial_failed(struct node *node, const char *why, uint64_t now_ms) {
 
 static void peer_forgotten(void *context, const struct peer *peer) {
     struct node *node = context;
-    log_info(L_MSG("server forgotten"), L_STR("id", peer->id), L_STR("why", "unheard for three intervals"));
+    log_info(L_MSG("server removed from the tree"), L_STR("id", peer->id),
+             L_STR("why", "no announcement for three intervals"));
     node_must_speak(node, peer);
     node_forget(node, peer);
 }

@@ -69,7 +69,7 @@ void node_must_speak(struct node *node, const struct peer *peer) {
 
 static void peer_unreachable(void *context, const struct peer *peer) {
     struct node *node = context;
-    log_info(L_MSG("server forgotten"), L_STR("id", peer->id), L_STR("why", "its link is down"));
+    log_info(L_MSG("server removed from the tree"), L_STR("id", peer->id), L_STR("why", "its link is down"));
     node_forget(node, peer);
     // Those behind the other links learn it now, and not only when it has been unheard for three intervals.
     buf_truncate(&node->line, 0);
@@ -206,7 +206,7 @@ void node_link_late(struct node *node, struct node_link *link, struct str herald
     if (!node_link_unique(node, link, herald_id, now_ms)) return;
     link->herald = true;
     node->ops->up(node->context, link->id, true);
-    log_info(L_MSG("link is herald"), L_STR("peer", link->address));
+    log_info(L_MSG("peer is a Herald server"), L_STR("peer", link->address));
     link_tell_peers(node, link, now_ms);
     node_resume_up(node, link, now_ms);
 }
@@ -243,10 +243,10 @@ bool node_link_unique(struct node *node, struct node_link *link, struct str hera
         bool they_are_lower = strcmp(other->herald_id, node->id) < 0;
         bool keep_other = other->dialled != link->dialled && other->dialled != they_are_lower;
         if (keep_other) {
-            node_refuse(node, link, COMMAND_INVALID_MESSAGE, "the two servers are linked already", now_ms);
+            node_refuse(node, link, COMMAND_INVALID_MESSAGE, "the two servers are already linked", now_ms);
             return false;
         }
-        node_cut(node, other, "replaced by another link of the same two servers", now_ms);
+        node_cut(node, other, "replaced by another link between the same two servers", now_ms);
         return true;
     }
     return true;
@@ -282,12 +282,14 @@ void node_links_tick(struct node *node, uint64_t now_ms) {
     HASH_ITER(hh, node->links, link, next) {
         if (link_deadline(node, link) > now_ms) continue;
         if (link->state == NODE_LINK_GREETING && tree_must_speak(&node->tree)) {
-            node_cut(node, link, "it does not answer", now_ms);
+            node_cut(node, link, "the peer did not answer the handshake", now_ms);
         } else if (link->state == NODE_LINK_GREETING) {
             link->mute = true;
             node_link_up(node, link, false, now_ms);
         } else {
-            node_cut(node, link, link->mute ? "it has never said a word" : "silent for three intervals",
+            node_cut(node, link,
+                     link->mute ? "the peer never sent a message"
+                                : "no message for three announcement intervals",
                      now_ms);
         }
     }

@@ -126,7 +126,7 @@ enum node_result node_lock_heard(struct node *node, struct node_link *link, cons
 
 static void now_answers(unsigned *unanswered, const char *id) {
     if (*unanswered >= NODE_UNANSWERED)
-        log_info(L_MSG("registrations wait for a server again"), L_STR("id", id));
+        log_info(L_MSG("registrations wait for this peer again"), L_STR("id", id));
     *unanswered = 0;
 }
 
@@ -162,8 +162,8 @@ static void node_unanswered(void *context, const struct lock_expected *server) {
     struct peer *peer = peers_find(&node->peers, str_of(server->id));
     if (link == NULL || (peer == NULL && server->id[0] != '\0')) return; // it has gone meanwhile
     if (++*(peer != NULL ? &peer->unanswered : &link->unanswered) != NODE_UNANSWERED) return;
-    log_warn(L_MSG("registrations do not wait for a server any more"), L_STR("id", server->id),
-             L_STR("peer", link->address), L_STR("why", "it has left two without an answer"));
+    log_warn(L_MSG("registrations no longer wait for this peer"), L_STR("id", server->id),
+             L_STR("peer", link->address), L_STR("why", "it did not answer two lock requests"));
 }
 
 // --- what the locks ask ------------------------------------------------------------------------------------

@@ -69,13 +69,13 @@ static enum node_result on_announce(struct node *node, struct node_link *link, c
     enum peers_heard heard = peers_hear(&node->peers, link->id, message->id, message->load, message->hostname,
                                         message->port, now_ms, &peer);
     if (heard == PEERS_ELSEWHERE || heard == PEERS_FULL) {
-        log_debug(
-            L_MSG("announce ignored"), L_STRN("id", message->id), L_STR("peer", link->address),
-            L_STR("why", heard == PEERS_FULL ? "too many servers" : "the server is heard by another link"));
+        log_debug(L_MSG("announcement ignored"), L_STRN("id", message->id), L_STR("peer", link->address),
+                  L_STR("why", heard == PEERS_FULL ? "too many servers"
+                                                   : "the server is already known through another link"));
         return NODE_TAKEN;
     }
     if (heard == PEERS_NEW)
-        log_info(L_MSG("server heard"), L_STR("id", peer->id), L_STR("hostname", peer->hostname),
+        log_info(L_MSG("server discovered"), L_STR("id", peer->id), L_STR("hostname", peer->hostname),
                  L_UINT("port", peer->port), L_UINT("load", peer->load));
     if (heard == PEERS_NEW && link->herald) node_must_speak(node, peer);
     if (heard == PEERS_NEW) node_is_back(node, peer);
@@ -120,7 +120,8 @@ static void on_goodbye(struct node *node, struct node_link *link, struct str id)
     if (str_equal_text(id, link->herald_id)) link->leaving = true;
     struct peer *peer = peers_find(&node->peers, id);
     if (peer == NULL || peer->link != link->id) return;
-    log_info(L_MSG("server forgotten"), L_STR("id", peer->id), L_STR("why", "it said goodbye"));
+    log_info(L_MSG("server removed from the tree"), L_STR("id", peer->id),
+             L_STR("why", "it announced that it is leaving"));
     node_forget(node, peer);
     buf_truncate(&node->line, 0);
     if (message_write_goodbye(&node->line, id) == 0) node_send_others(node, link->id, true);
@@ -138,7 +139,7 @@ static enum node_result on_herald(struct node *node, struct node_link *link, con
     }
     if (!link->herald) {
         node_refuse(node, link, COMMAND_INVALID_MESSAGE,
-                    "HERALD is for servers that declared themselves Herald", now_ms);
+                    "HERALD is accepted only from servers that identified themselves as Herald", now_ms);
         return NODE_TAKEN;
     }
     if (message->heard.of != NULL)
@@ -166,7 +167,7 @@ static enum node_result on_refusal(struct node *node, struct node_link *link, co
     bool tells =
         message->info.len > 0 && memmem(message->info.ptr, message->info.len, secret.ptr, secret.len) != NULL;
     if (!tells) str_copy(message->info, why, sizeof why);
-    log_warn(L_MSG("the other server refused"), L_STR("peer", link->address),
+    log_warn(L_MSG("the peer sent an error"), L_STR("peer", link->address),
              L_STR("command", command_name(message->command)), L_STR("info", why));
     if (message->command == COMMAND_INVALID_MESSAGE) node_greeting_refused(node, link, true, now_ms);
     node_cut(node, link, command_name(message->command), now_ms);
@@ -176,7 +177,7 @@ static enum node_result on_refusal(struct node *node, struct node_link *link, co
 static enum node_result on_authenticate(struct node *node, struct node_link *link,
                                         const struct message *message, uint64_t now_ms) {
     (void)message;
-    node_refuse(node, link, COMMAND_INVALID_MESSAGE, "this link is authenticated already", now_ms);
+    node_refuse(node, link, COMMAND_INVALID_MESSAGE, "this link is already authenticated", now_ms);
     return NODE_TAKEN;
 }
 
@@ -208,18 +209,19 @@ static bool greeting_message(struct node *node, struct node_link *link, const st
         }
         return false;
     case COMMAND_AUTHENTICATION_FAIL:
-        log_write(node_away(node, LOG_ERROR, "secret", link->address, now_ms),
-                  (const struct log_field[]){
-                      L_MSG("the server secret is wrong"),
-                      L_STR("peer", link->address),
-                      L_STR("cure", "give this server the secret of the one it connects to: --secret or "
-                                    "--secret-file"),
-                      {0}});
+        log_write(
+            node_away(node, LOG_ERROR, "secret", link->address, now_ms),
+            (const struct log_field[]){
+                L_MSG("the server secret is wrong"),
+                L_STR("peer", link->address),
+                L_STR("cure",
+                      "set --secret or --secret-file to the secret of the server that this one connects to"),
+                {0}});
         node_cut(node, link, "wrong server secret", now_ms);
         return false;
     case COMMAND_INVALID_MESSAGE:
         node_greeting_refused(node, link, true, now_ms);
-        node_cut(node, link, "the greeting was refused", now_ms);
+        node_cut(node, link, "the handshake was refused", now_ms);
         return false;
     default: node_link_up(node, link, false, now_ms); return true;
     }
@@ -236,7 +238,7 @@ enum node_result node_message(struct node *node, uint32_t id, const struct messa
         return NODE_TAKEN;
     link_handler handler = handlers[message->command];
     if (handler == NULL) {
-        node_refuse(node, link, COMMAND_INVALID_MESSAGE, "not a command between servers", now_ms);
+        node_refuse(node, link, COMMAND_INVALID_MESSAGE, "this command is not valid between servers", now_ms);
         return NODE_TAKEN;
     }
     return handler(node, link, message, now_ms);

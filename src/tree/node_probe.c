@@ -108,7 +108,7 @@ static void probe_send(struct node *node, struct node_link *link) {
     snprintf(seed, sizeof seed, "%u %u", link->id, probe->sent);
     node_made_secret(node, str_of(seed), made);
     snprintf(probe->name, sizeof probe->name, "%s%s", prefix, made);
-    log_debug(L_MSG("asking a server for a name, to see how it answers"), L_STR("peer", link->address),
+    log_debug(L_MSG("sending a test lock request to see how a server answers"), L_STR("peer", link->address),
               L_STR("login", probe->name));
     node_made_secret(node, str_of(probe->name), made);
     buf_truncate(&node->line, 0);

@@ -40,7 +40,7 @@ static void node_lose(struct node *node, const struct node_link *link, uint32_t 
     watermarks_raise(heard, until);
     node->ops->lose(node->context, link->id, origin, after, until, quietly);
     if (!quietly && node->open) // before that nobody is here who could miss them
-        log_warn(L_MSG("activities lost"), L_STRN("server", node_origin(node, origin)),
+        log_warn(L_MSG("messages lost"), L_STRN("server", node_origin(node, origin)),
                  L_UINT("count", until - after), L_STR("peer", link->address));
 }
 

@@ -53,7 +53,7 @@ def test_a_wrong_secret_is_refused(shared, change):
 
 
 def test_unknown_user_and_wrong_secret_get_the_same_words(shared):
-    """client-protocol.md, Clients: LOGIN unknown user or wrong secret: same words for both."""
+    """client-protocol.md, Clients: LOGIN unknown user or wrong password: same words for both."""
     name, secret = shared.register()
     infos = []
     for user in (name, new_name()):
@@ -64,7 +64,7 @@ def test_unknown_user_and_wrong_secret_get_the_same_words(shared):
 
 
 def test_unknown_user_and_wrong_secret_cost_the_same_work(start):
-    """client-protocol.md, Clients: LOGIN unknown user or wrong secret: same work for both. Measured in CPU time."""
+    """client-protocol.md, Clients: LOGIN unknown user or wrong password: same work for both. Measured in CPU time."""
     server = start(shards=1, hash_threads=1)
     name, _ = server.register()
 

@@ -209,7 +209,7 @@ def test_who_waits_for_a_server_that_has_gone_for_good_is_answered_for_it(tree, 
     gone = dial(server, announce=1000)
     eventually(lambda: gone.id in west.known and gone.id in east.known, "it is known")
     gone.close()
-    server.wait_log(msg="server forgotten")
+    server.wait_log(msg="server removed from the tree")
     assert west.registers(new_name(), new_secret())
     assert east.registers(new_name(), new_secret())
 
@@ -287,7 +287,7 @@ def test_one_answer_for_a_subtree_completes_the_first_registration(start, dial, 
         link.keep_announcing(load=1000, port="4001")
         threading.Thread(target=answer_for_subtree, args=(link, other), daemon=True).start()
     for server in (top, bottom):
-        server.wait_log(msg="server heard", count=2)
+        server.wait_log(msg="server discovered", count=2)
     for server, other in ((top, bottom), (bottom, top)):
         name, secret = new_name(), new_secret()
         assert server.registers(name, secret)

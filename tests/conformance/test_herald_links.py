@@ -297,7 +297,7 @@ def test_a_late_greeting_makes_the_link_a_herald_link(start, parent):
     server.wait_log("kind=plain", msg="link up")
     link.herald = True
     link.send({"command": "HERALD", "version": 1, "id": "late"})
-    server.wait_log(msg="link is herald")
+    server.wait_log(msg="peer is a Herald server")
     server.anonymous().publish({"n": 1})
     assert link.expect("ACTIVITY_BROADCAST")["sequence"] >= 1
 

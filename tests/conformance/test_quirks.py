@@ -228,10 +228,10 @@ def test_who_answers_no_registration_is_not_waited_for_after_two(start, dial):
 
     register("REGISTER_FAILED")
     register("REGISTER_FAILED")
-    server.wait_log(f"do not wait for a server any more.*{peer.id}")
+    server.wait_log(f"no longer wait for this peer.*{peer.id}")
     register("REGISTER_SUCCESS")
     peer.allow(*register("REGISTER_SUCCESS"))
-    server.wait_log(f"wait for a server again.*{peer.id}")
+    server.wait_log(f"wait for this peer again.*{peer.id}")
     register("REGISTER_FAILED")
 
 

@@ -112,7 +112,7 @@ def test_what_has_left_the_reel_is_told_first_and_a_loss_at_its_place(start, dia
     assert other.expect("ACTIVITY_BROADCAST")["sequence"] == 1
     assert other.expect("HERALD")["lost"] == [["far", 3]]
     assert other.expect("ACTIVITY_BROADCAST")["sequence"] == 4
-    server.wait_log(msg="activities lost")
+    server.wait_log(msg="messages lost")
 
 
 def test_a_list_is_refused_where_none_is_expected(start, dial, dial_resuming):

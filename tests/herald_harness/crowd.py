@@ -11,7 +11,7 @@ from .clock import patience
 from .swarm import Swarm, SwarmClient
 
 ANONYMOUS = b'{"command":"LOGIN","username":"anonymous"}\n'
-BUSY = b"too much to do"
+BUSY = b"server is overloaded"
 
 
 def login_line(user, secret):

@@ -45,9 +45,9 @@ def believed(server):
     """The ids of the servers that it knows, by its log, and its own."""
     found = {identity(server)}
     for line in list(server.log):
-        if line.msg == "server heard":
+        if line.msg == "server discovered":
             found.add(line.fields["id"])
-        elif line.msg == "server forgotten":
+        elif line.msg == "server removed from the tree":
             found.discard(line.fields["id"])
     return found
 

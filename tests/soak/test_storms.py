@@ -166,7 +166,7 @@ def test_a_storm_of_redirects_ends(start, row, crowd, dial):
     server = start(**WIDE)
     beside, speaker = Beside(server), server.anonymous()
     dial(server).keep_announcing(load=0, port=reserve_port())
-    server.wait_log(msg="server heard")
+    server.wait_log(msg="server discovered")
     began = time.monotonic()
     for _ in range(2000):
         crowd.invite(server.port)
@@ -323,7 +323,7 @@ def test_mute_from_the_start(start, row):
         client.expect_refusal("REGISTER_FAILED", 30)
     took = time.monotonic() - began
     assert took < 10
-    server.wait_log("never said a word", msg="link down", seconds=20)
+    server.wait_log("never sent a message", msg="link down", seconds=20)
     other.wait_log(msg="link up")
     assert time.monotonic() - began < 20
     server.register()
@@ -340,7 +340,7 @@ class Guesser(Stranger):
 
     def on_close(self):
         super().on_close()
-        self.crowd.wrong += b"wrong secret" in self.told
+        self.crowd.wrong += b"wrong password" in self.told
         if self.crowd.guessing:
             self.crowd.go_later(self, 0.02)
 

@@ -129,7 +129,7 @@ def test_a_storm_of_redirects_ends(start, crowd, dial):
     is on the way there any more, is not sent there at all."""
     server = start(**QUIET)
     dial(server, announce=None).keep_announcing(load=0, port=reserve_port())
-    server.wait_log(msg="server heard")
+    server.wait_log(msg="server discovered")
     speaker = server.client().login()
     for _ in range(150):
         crowd.invite(server.port)
@@ -382,7 +382,7 @@ def test_nobody_can_announce_as_someone_else(start, dial):
     another address and no load, draws no clients, and the one it plays is not lost."""
     server = start(**QUIET, announce_interval="20s")
     child = start(**QUIET, announce_interval="20s", parent=server)
-    server.wait_log(msg="server heard")
+    server.wait_log(msg="server discovered")
     liar = dial(server)
     Reading(liar)
     inside = [server.client().login()]

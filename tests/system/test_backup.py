@@ -453,11 +453,11 @@ def test_a_roll_that_is_there_is_never_touched(server, backup, home, tmp_path):
     file = tmp_path / "roll"
     file.write_bytes(backup)
     done = herald_run(home, "restore", file, "--data", server.directory)
-    assert done.returncode == 1 and "another heraldd uses the data directory" in done.stderr
+    assert done.returncode == 1 and "another heraldd is using the data directory" in done.stderr
     server.stop()
     before = (server.directory / "state.db").read_bytes()
     done = herald_run(home, "restore", file, "--data", server.directory)
-    assert done.returncode == 1 and "has a roll already (state.db): choose another directory, or move" in done.stderr
+    assert done.returncode == 1 and "already contains a database (state.db): choose another directory, or move" in done.stderr
     assert (server.directory / "state.db").read_bytes() == before
 
 

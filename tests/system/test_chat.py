@@ -416,7 +416,7 @@ def test_a_refusal_is_told_without_a_window(shell, shared):
     name, _ = shared.register()
     shell.line(f"$HERALD chat -u {name} -s wrong; echo status $?")
     shell.wait("^status 1$")
-    assert shell.seen("wrong secret") and shell.seen("an account is made") and not shell.seen(STATUS)
+    assert shell.seen("wrong password") and shell.seen("an account is made") and not shell.seen(STATUS)
 
 
 def test_no_server_is_told_without_a_window(shell):

@@ -49,7 +49,7 @@ def test_a_name_that_is_being_registered_at_one_member_is_given_by_no_other(two,
     assert create(second, "bystander") == (201, None)
     other = second.client()
     other.send_register(name, new_secret())
-    assert "being registered" in other.expect("REGISTER_FAILED")["info"]
+    assert "is in progress" in other.expect("REGISTER_FAILED")["info"]
     peer.deny(name, secret)
     client.expect("REGISTER_FAILED")
     eventually(lambda: create(second, name) == (201, None), "a refused name is free everywhere")

@@ -127,7 +127,7 @@ def test_a_parent_that_hangs_is_left_for_the_next(start):
     peer.send({"command": "HERALD", "version": 1, "id": peer.id})
     child.wait_log(msg="link up")
     peer.announce(port=hung.port)  # once; then it hangs, and the backlog takes whoever dials
-    child.wait_log("silent for three intervals", msg="link down")
+    child.wait_log("no message for three announcement intervals", msg="link down")
     other.wait_log(msg="link up")
     assert not hung.is_dialled(), "the one that hangs was dialled again before the other"
     eventually(lambda: identity(other) in census(child), "the other is the parent")

@@ -190,7 +190,7 @@ def test_what_cannot_be_taken_back_is_told_with_its_cause_and_the_session_goes_o
     for name in (names(theirs), f"{theirs['origin']}/99", "elsewhere/1"):
         one.tell(f"take-back {name}")
         kept = one.expect("KEPT")
-        assert names(kept) == name and "you have not said it here" in kept["text"]
+        assert names(kept) == name and "the message is not yours" in kept["text"]
     one.tell("take-back /1")
     assert "name an activity" in one.expect("NOT_TAKEN")["text"]
     one.publish({"n": 2})

@@ -119,7 +119,7 @@ def test_nothing_is_lost_over_links_that_break_with_things_on_their_way(start):
     said = {str(voice.number): voice.said for voice in voices if voice.said}
     swarm.serve(lambda: all(voice.heard == said for voice in voices), patience() * 2)
     assert [voice.heard for voice in voices] == [said] * len(voices)
-    assert not [line for server in servers for line in server.log if line.msg == "activities lost"]
+    assert not [line for server in servers for line in server.log if line.msg == "messages lost"]
 
 
 def said_again(dial, server):
@@ -185,4 +185,4 @@ def test_activities_go_on_while_the_disk_is_full(start, tmp_path):
     for n in range(100):
         client.publish({"n": n, "t": "x" * 100000})
         client.hear(n=n)
-    server.wait_log(msg="activities are not kept for the next start")
+    server.wait_log(msg="message history will not survive a restart")

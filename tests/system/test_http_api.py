@@ -297,7 +297,7 @@ def test_a_stranger_cannot_tell_which_accounts_exist_by_trying_to_change_them(ht
         there = http.request("DELETE", path(identity), user=user)
         absent = http.request("DELETE", f"/v1/identities/{uuid.uuid4()}", user=user)
         assert (there.status, there.json) == (absent.status, absent.json) == (401, there.json)
-        assert there.json["detail"] == "unknown user or wrong secret"
+        assert there.json["detail"] == "unknown user or wrong password"
     _, user = create(http, new_secret())
     there = http.request("DELETE", path(identity), user=user)
     absent = http.request("DELETE", f"/v1/identities/{uuid.uuid4()}", user=user)

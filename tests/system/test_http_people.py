@@ -97,7 +97,7 @@ def test_a_login_that_looks_like_another_is_given_by_admins_alone(http, roll, lo
     assert (refused.status, refused.json["field"]) == (422, "login")
     client = roll.client()
     client.send_register(login, "wonder")
-    assert client.expect("REGISTER_FAILED")["info"] == "a user name must not have letters of several scripts"
+    assert client.expect("REGISTER_FAILED")["info"] == "a username must not mix letters of different scripts"
     made = http.post("/v1/identities", {"login": login, "password": "wonder"}, token=http.token)
     assert made.status == 201
     assert http.get(f"/v1/identities/{made.json['uuid']}", user=(login, "wonder")).status == 200
@@ -138,7 +138,7 @@ def test_who_is_disabled_while_listening_is_out(http, roll):
     client.expect_close()
     again = roll.client()
     again.send_login(*login)
-    assert "wrong secret" in again.expect("LOGIN_FAILED")["info"]
+    assert "wrong password" in again.expect("LOGIN_FAILED")["info"]
 
 
 # --- admins are people --------------------------------------------------------------------------------------------

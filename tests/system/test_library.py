@@ -113,7 +113,7 @@ def test_the_example_is_short_and_does_what_it_says(shared):
     done = shell(echo, f"localhost:{shared.port}", name, secret, env=environment())
     assert done.returncode == 0 and f"as {name}" in done.stdout and done.stderr == ""
     done = shell(echo, shared.address, name, new_secret(), env=environment())
-    assert (done.returncode, done.stderr) == (1, "unknown user or wrong secret\n")
+    assert (done.returncode, done.stderr) == (1, "unknown user or wrong password\n")
     assert shell(echo, "a b", env=environment()).returncode == 2
 
 
@@ -147,7 +147,7 @@ def test_it_registers_logs_in_publishes_hears_itself_and_logs_out(shared, sessio
 
 def test_refusals_are_told_in_the_servers_words(shared, session):
     name, secret = shared.register()
-    assert session(shared, user=name, secret="wrong").ends(REFUSED)["text"] == "unknown user or wrong secret"
+    assert session(shared, user=name, secret="wrong").ends(REFUSED)["text"] == "unknown user or wrong password"
     taken = session(shared, user=name.upper(), secret=secret, register=1).ends(REFUSED)
     assert "already registered" in taken["text"]
     one = session(shared)

@@ -189,7 +189,7 @@ def test_a_right_password_is_not_called_wrong_when_memory_is_short(start):
         for _ in range(3):
             answer = http.request("PATCH", f"/v1/identities/{identity['uuid']}", {"name": "x"}, user=(name, secret))
             assert (answer.status, answer.code) == (503, "busy"), answer
-            assert "too much to do" in server.answer_to("LOGIN", name, secret)["info"]
+            assert "server is overloaded" in server.answer_to("LOGIN", name, secret)["info"]
         resource.prlimit(server.process.pid, resource.RLIMIT_AS, (resource.RLIM_INFINITY, resource.RLIM_INFINITY))
         assert http.request("PATCH", f"/v1/identities/{identity['uuid']}", {"name": "x"}, user=(name, secret)).status == 200
         assert server.lets_in(name, secret)
@@ -267,7 +267,7 @@ def test_a_clock_that_jumps_changes_nothing(start, dial, tmp_path, ahead):
                "first_message_timeout": "60s", "register_timeout": "60s", "verified_ttl": "60s"}
     parent = start(**options)
     child = start(parent=parent, **options)
-    parent.wait_log(msg="server heard")
+    parent.wait_log(msg="server discovered")
     peer = dial(parent, announce=0)
     account = register_beside(parent, peer)
     stays, newcomer, waiting = child.anonymous(), child.client(), parent.client()
@@ -288,7 +288,7 @@ def test_a_clock_that_jumps_changes_nothing(start, dial, tmp_path, ahead):
     speaker.publish({"n": 1})
     stays.hear(n=1)
     for server, mark in zip((parent, child), marks):
-        for what in ("link down", "server forgotten"):
+        for what in ("link down", "server removed from the tree"):
             assert server.count_log(msg=what, after=mark) == 0
     clock.jump(0)
     stays.proves_to_stay()

@@ -362,7 +362,7 @@ def test_an_option_says_who_speaks_to_everybody(start):
 def test_who_has_not_asked_for_rooms_says_nothing_there(school):
     x = Pupil(school.server, school["x"], tabs=CURSORS)
     x.says(1, "7b")
-    assert "asks for rooms" in x.expect_refusal("INVALID_MESSAGE")["info"]
+    assert "subscribes to rooms" in x.expect_refusal("INVALID_MESSAGE")["info"]
     client = school.server.client()
     client.send(x.line(2, "7b"))
     client.expect_refusal("AUTHENTICATION_FAIL")
@@ -492,7 +492,7 @@ def test_other_servers_hear_nothing_and_say_nothing_in_rooms(start, dial, herald
 def test_who_has_asked_for_rooms_is_sent_to_no_server_that_has_other_ones(start):
     first = start(announce_interval="5s")
     second = start(parent=first, announce_interval="5s")
-    first.wait_log(msg="server heard")
+    first.wait_log(msg="server discovered")
     name, secret = first.register()
     account = Person(name, secret, "")
     pupils = [Pupil(first, account) for _ in range(5)]

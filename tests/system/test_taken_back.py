@@ -55,7 +55,7 @@ def hears_that_it_is_gone(listener, name):
 
 def is_kept(author, name):
     """The question comes back; who asked stays."""
-    assert "it is too long ago" in author.expect("ACTIVITY_DELETE", name=name)["info"]
+    assert "or is too old" in author.expect("ACTIVITY_DELETE", name=name)["info"]
 
 
 def test_who_heard_it_is_told_and_who_comes_later_is_spared_it(start):

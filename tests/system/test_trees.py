@@ -139,7 +139,7 @@ def test_a_name_that_http_gave_away_meanwhile_is_another_s(start):
     for _ in range(2):
         client = second.client()
         client.send_login(name, secret)
-        client.expect_refusal("LOGIN_FAILED", info="unknown user or wrong secret")
+        client.expect_refusal("LOGIN_FAILED", info="unknown user or wrong password")
     second.client().login(name, heir)
     first.client().login(name, secret)
 

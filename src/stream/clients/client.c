@@ -194,9 +194,9 @@ static bool client_is_near(const struct client *client) {
 // TLS where the passwords of strangers travel; servers find each other without it.
 static const char *client_fault(const struct client *client, const struct message *message) {
     bool link = message->command == COMMAND_AUTHENTICATE;
-    if (client->veil != NULL) return link ? "servers connect to each other without TLS" : NULL;
+    if (client->veil != NULL) return link ? "server links do not support TLS; connect without TLS" : NULL;
     if (link || client->shard->settings.plaintext || client_is_near(client)) return NULL;
-    return "this server expects TLS of other machines: connect again with it";
+    return "this server requires TLS for remote clients; reconnect with TLS";
 }
 
 // To JSON white space means nothing: so Herald's own clients tell, by a tab at the end of LOGIN, that they know heartbeats,
@@ -217,7 +217,7 @@ static enum session_result client_message(struct client *client, const struct me
         if (client->since == NULL) shard_doom(client->shard, client, CLOSE_MEMORY);
     }
     if (message->command == COMMAND_ROOM_MESSAGE && client->session.entered && !client->in_rooms) {
-        client_invalid(client, "ROOM_MESSAGE needs a LOGIN that asks for rooms");
+        client_invalid(client, "ROOM_MESSAGE requires a LOGIN that subscribes to rooms");
         return SESSION_TAKEN;
     }
     enum session_result result = session_message(&client->session, message);
@@ -407,7 +407,7 @@ static void on_finish(void *context) {
         client_finish(client, client->ended ? CLOSE_ENDED : client->refused ? CLOSE_REFUSED : CLOSE_LOGOUT);
 }
 
-#define ENDED "your account was renamed, disabled, deleted or given a new secret; log in again"
+#define ENDED "your account was renamed, disabled or deleted, or its password changed; log in again"
 
 void client_ended(struct client *client) {
     if (client->phase != CLIENT_OPEN || client->doomed) return;

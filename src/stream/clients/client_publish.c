@@ -1,7 +1,7 @@
 // What a client says, and takes back: to its shard, and the answer to the client. See client.h.
 #include "stream/clients/client.h"
 
-#define KEPT    "you have not said it here, or it was taken back, or it is too long ago"
+#define KEPT    "the message is not yours, was not published here, is already deleted, or is too old"
 #define KEPT_MS 20 // it was sought in the whole reel: others come first
 
 static struct speaker speaker_of(struct client *client, struct str user) {

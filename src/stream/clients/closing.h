@@ -3,18 +3,18 @@
 
 // name, words for the log
 #define CLOSE_REASONS(X)                                                                                     \
-    X(GONE, "the other side closed")                                                                         \
-    X(LOGOUT, "ended in good order")                                                                         \
+    X(GONE, "the peer closed the connection")                                                                \
+    X(LOGOUT, "closed normally")                                                                             \
     X(REFUSED, "a message was refused")                                                                      \
     X(REDIRECTED, "redirected to another server")                                                            \
-    X(LAPPED, "lapped: it read too slowly for the reel")                                                     \
-    X(TLS, "what it sent was not proper TLS")                                                                \
-    X(SILENT, "no complete message in time")                                                                 \
-    X(LINGERED, "it did not close its side in time")                                                         \
-    X(LIMIT, "a limit of connections was reached")                                                           \
+    X(LAPPED, "slow consumer (lapped): it fell behind the ring buffer")                                      \
+    X(TLS, "TLS protocol error")                                                                             \
+    X(SILENT, "timed out waiting for a complete message")                                                    \
+    X(LINGERED, "timed out waiting for the peer to close")                                                   \
+    X(LIMIT, "a connection limit was reached")                                                               \
     X(MEMORY, "out of memory")                                                                               \
-    X(ADOPTED, "it is a server's link now")                                                                  \
-    X(ENDED, "its account was renamed, disabled, deleted or given a new secret")                             \
+    X(ADOPTED, "the connection became a server link")                                                        \
+    X(ENDED, "its account was renamed, disabled or deleted, or its password changed")                        \
     X(STOPPING, "the server is stopping")
 
 enum close_reason {

@@ -18,7 +18,7 @@
 
 #define INFO_SIZE     (LOGIN_MAX_BYTES + 64)
 #define MEMORY_IS_OUT "the server is out of memory; try again later"
-#define NOBODY        "this server serves nobody without an account"
+#define NOBODY        "anonymous access is disabled on this server; log in with an account"
 
 // --- states ---------------------------------------------------------------------------------------------
 
@@ -173,7 +173,7 @@ static enum session_result take_register(struct session *session, const struct m
         refuse(session, COMMAND_REGISTER_FAILED, "anonymous is reserved");
     } else if (session->settings->registration == STREAM_REGISTRATION_CLOSED) {
         refuse(session, COMMAND_REGISTER_FAILED,
-               "accounts are not made here; ask who runs this server for one");
+               "registration is disabled on this server; ask an admin for an account");
     } else if (message->secret.ptr == NULL) {
         refuse(session, COMMAND_INVALID_MESSAGE, "REGISTER needs a secret");
     } else {
@@ -200,7 +200,7 @@ static enum session_result take_activity(struct session *session, const struct m
 static enum session_result take_delete(struct session *session, const struct message *message) {
     if (session->anonymous) {
         refuse(session, COMMAND_AUTHENTICATION_FAIL,
-               "an activity is taken back by the account that has said it, and anonymous is none");
+               "anonymous cannot delete messages; log in as the message's sender");
         return SESSION_TAKEN;
     }
     struct str user = str_of(session_user(session));

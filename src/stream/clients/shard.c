@@ -328,7 +328,7 @@ static int shard_fill(struct shard *shard, struct err *err) {
     shard->parser = parser_open(settings->max_message, settings->max_depth);
     shard->input = malloc(SHARD_INPUT);
     if (shard->parser == NULL || shard->input == NULL)
-        return err_set(err, ERR_MEMORY, "out of memory while starting a shard");
+        return err_set(err, ERR_MEMORY, "out of memory while starting a worker");
     shard->flushed = shard->tail = reel_head(shard->hub->reel);
     shard->listeners = (struct listeners){.reel = shard->hub->reel,
                                           .known = &shard->hub->known,
@@ -340,7 +340,7 @@ static int shard_fill(struct shard *shard, struct err *err) {
                                           .lapped = &shard->hub->counters.closed[CLOSE_LAPPED],
                                           .now_ms = loop_now(shard->loop)};
     shard->watch = proposer_watch(shard->hub->proposer, shard->mailbox, on_told, shard);
-    if (shard->watch == NULL) return err_set(err, ERR_MEMORY, "out of memory while starting a shard");
+    if (shard->watch == NULL) return err_set(err, ERR_MEMORY, "out of memory while starting a worker");
     shard->told = proposer_clock(shard->hub->proposer);
     shard->rooms = (struct room_listeners){.listeners = &shard->listeners,
                                            .rooms = &shard->hub->rooms,
@@ -390,7 +390,7 @@ static void on_reload(struct mail *mail, void *context) {
 void shard_reload(struct shard *shard, const struct stream_settings *settings) {
     struct shard_reload *reload = calloc(1, sizeof *reload);
     if (reload == NULL) {
-        log_error(L_MSG("out of memory: a shard keeps its old settings"));
+        log_error(L_MSG("out of memory: a worker keeps its old settings"));
         return;
     }
     reload->settings = *settings;

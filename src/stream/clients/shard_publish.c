@@ -17,12 +17,12 @@ static const struct {
     const char *code, *why;
 } REFUSALS[] = {
     [SAID_NO_ROOM] = {"group_absent",
-                      "you are in no group of that name; look at the spelling, or ask an admin"},
+                      "you are not a member of a group with that name; check the spelling, or ask an admin"},
     [SAID_NO_SPEAKER] = {"not_a_speaker",
-                         "you may not speak there: you are muted, or only others do; ask an admin"},
+                         "you may not speak there: you are muted, or it is read-only for you; ask an admin"},
     [SAID_BEHIND] =
         {"clock_not_reached",
-         "this server does not know yet what you have seen elsewhere; try again, or at another one"},
+         "this node has not yet replicated changes that you have seen; try again, or use another node"},
     [SAID_MISADDRESSED] =
         {"field_invalid",
          "ACTIVITY_MESSAGE is public and has no `to` field; send ROOM_MESSAGE to publish to a room"},

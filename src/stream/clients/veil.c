@@ -42,7 +42,8 @@ int veil_receive(struct veil *veil, struct veil_scratch *scratch, struct str cip
     int rc = tls_receive(veil->tls, cipher, &scratch->plain, &veil->held, err);
     *plain = buf_str(&scratch->plain);
     if (rc == 0 && veil->held.len > HELD_MOST)
-        return err_set(err, ERR_LIMIT, "TLS: it asks for more answers than it reads");
+        return err_set(err, ERR_LIMIT,
+                       "TLS: the client keeps sending requests without reading the responses");
     return rc;
 }
 

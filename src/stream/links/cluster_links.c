@@ -45,7 +45,7 @@ bool stream_take_member(struct stream *stream, unsigned index, struct tls_tunnel
     if (adoption == NULL) return false;
     adoption->fd = tls_tunnel_open(&shard->pipes, shard->loop, far, &err);
     if (adoption->fd < 0) {
-        log_warn(L_MSG("a member is not let into the stream"), L_STR("why", err.text));
+        log_warn(L_MSG("cannot accept a stream link from a cluster node"), L_STR("why", err.text));
         handoff_free(adoption);
         return false;
     }

@@ -28,6 +28,6 @@ void peer_cache_leave(const char *directory, uint64_t clock, const struct peer_a
     snprintf(path, sizeof path, "%s/" PEER_CACHE_FILE, directory);
     if (peer_accounts_write(acquaint, clock, &bytes) != 0 ||
         atomic_file_write(path, 0600, buf_str(&bytes), &err) != 0)
-        log_warn(L_MSG("it is not kept which accounts other servers know"), L_STR("why", err.text));
+        log_warn(L_MSG("cannot save the list of accounts that other servers know"), L_STR("why", err.text));
     buf_free(&bytes);
 }

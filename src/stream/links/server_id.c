@@ -63,8 +63,8 @@ void server_id_take(const char *directory, int64_t wall_ms, struct server_id *id
     struct err err = {0};
     ident_new(ident);
     if (!place_of(directory, place)) {
-        log_info(L_MSG("this server has a new id at each start"),
-                 L_STR("why", "its file system does not tell when a file was made"));
+        log_info(L_MSG("this server gets a new id at each start"),
+                 L_STR("why", "the file system does not report file creation times"));
         return;
     }
     snprintf(path, sizeof path, "%s/" SERVER_ID_FILE, directory);
@@ -88,7 +88,8 @@ static void ident_add(const char *directory, struct str line) {
     snprintf(path, sizeof path, "%s/" SERVER_ID_FILE, directory);
     int fd = open(path, O_WRONLY | O_APPEND | O_CLOEXEC);
     if (fd < 0) return; // it has a new id at each start
-    if (write(fd, line.ptr, line.len) < 0) log_debug(L_MSG("not kept"), L_STR("path", path));
+    if (write(fd, line.ptr, line.len) < 0)
+        log_debug(L_MSG("cannot update the server id file"), L_STR("path", path));
     close(fd);
 }
 

@@ -21,7 +21,8 @@
 
 #define DIAL_TIMEOUT_MS 5000u
 #define TRUNK_INPUT     (256 * 1024)
-static_assert(NODE_OURS == REEL_LOCAL, "what the node publishes as ours is the reel's to number");
+static_assert(NODE_OURS == REEL_LOCAL,
+              "the ring buffer must number the messages that the node publishes as its own");
 
 static void cable_ready(void *context, unsigned events);
 
@@ -240,7 +241,7 @@ bool trunk_publish(void *context, const struct message *message, struct str user
     if (activity_encode(trunk->parser, message, user, &trunk->frame) != 0)
         why = "out of memory";
     else if (trunk->frame.len > stream->settings.reel_segment_size) // a peer with a larger max_message
-        why = "it is longer than reel_segment_size";
+        why = "the message is longer than reel_segment_size";
     struct reel_frame frame = {.bytes = buf_str(&trunk->frame),
                                .source = link,
                                .origin = origin,
@@ -253,7 +254,7 @@ bool trunk_publish(void *context, const struct message *message, struct str user
     if (why == NULL && known_publish(&stream->hub.known, stream->hub.reel, &frame, name, &result) != 0)
         why = "out of memory";
     if (why != NULL) {
-        log_warn(L_MSG("activity lost"), L_STR("why", why));
+        log_warn(L_MSG("message dropped"), L_STR("why", why));
         if (origin != NODE_OURS) trunk_lose(context, link, origin, sequence - 1, sequence, false);
         return true;
     }
@@ -274,8 +275,10 @@ static bool cable_rooms(struct cable *cable, const struct message *message, uint
                           : rooms_link_message(&cable->rooms, &stream->hub.rooms, trunk->parser, message,
                                                &trunk->frame, stream->settings.reel_segment_size);
     if (taken == ROOMS_WRONG)
-        node_invalid(&stream->node, cable->id, "rooms are for members of one cluster, after their lists",
-                     now_ms);
+        node_invalid(
+            &stream->node, cable->id,
+            "room messages are accepted only from nodes of the same cluster, after the resume handshake",
+            now_ms);
     cable->choked |= taken == ROOMS_MEMORY;
     trunk->appended |= taken == ROOMS_TAKEN;
     return taken != ROOMS_AGAIN;
@@ -344,7 +347,7 @@ static void cable_ready(void *context, unsigned events) {
     ssize_t got = recv(sock_fd(cable->sock), trunk->input, TRUNK_INPUT, MSG_DONTWAIT);
     if (got < 0 && (errno == EAGAIN || errno == EINTR)) return;
     if (got <= 0) {
-        cable_lost(cable, got == 0 ? "the other side closed" : strerror(errno));
+        cable_lost(cable, got == 0 ? "the peer closed the connection" : strerror(errno));
         return;
     }
     cable_take(cable, (struct str){.ptr = trunk->input, .len = (size_t)got});
@@ -437,7 +440,7 @@ static uint64_t cable_settle(struct cable *cable, uint64_t now_ms) {
         hub_count_closed(&cable->trunk->stream->hub, CLOSE_LAPPED);
         cable_lost(cable, close_words(CLOSE_LAPPED));
         return UINT64_MAX;
-    case READER_GONE: cable_lost(cable, "the other side closed"); return UINT64_MAX;
+    case READER_GONE: cable_lost(cable, "the peer closed the connection"); return UINT64_MAX;
     }
     if (!cable->finishing) return cable->stalled.len > 0 ? now_ms + 1 : UINT64_MAX;
     if (cable->deadline_ms > now_ms) return cable->deadline_ms;

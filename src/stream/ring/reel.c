@@ -43,12 +43,13 @@ static void *lines(size_t size) {
 struct reel *reel_open(unsigned segments, size_t segment_size, unsigned participants, struct err *err) {
     size_t index_size = segment_size / REEL_MIN_FRAME + 1;
     if (segments < REEL_MIN_SEGMENTS || segments > UINT32_MAX / 2) {
-        err_set(err, ERR_INVALID, "a reel needs at least %d segments", REEL_MIN_SEGMENTS);
+        err_set(err, ERR_INVALID, "a ring buffer needs at least %d segments", REEL_MIN_SEGMENTS);
         return NULL;
     }
     if (segment_size < REEL_MIN_FRAME || segment_size >= UINT32_MAX ||
         segment_size > SIZE_MAX / sizeof(struct entry) / segments) {
-        err_set(err, ERR_INVALID, "a segment of the reel must hold from %d bytes to 4 GiB", REEL_MIN_FRAME);
+        err_set(err, ERR_INVALID, "a ring buffer segment must hold between %d bytes and 4 GiB",
+                REEL_MIN_FRAME);
         return NULL;
     }
     struct reel *reel = lines(sizeof *reel);
@@ -74,7 +75,8 @@ struct reel *reel_open(unsigned segments, size_t segment_size, unsigned particip
     return reel;
 
 out_of_memory:
-    err_set(err, ERR_MEMORY, "no memory for a reel of %u segments of %zu bytes", segments, segment_size);
+    err_set(err, ERR_MEMORY, "out of memory for a ring buffer of %u segments of %zu bytes", segments,
+            segment_size);
     reel_close(reel);
     return NULL;
 }

@@ -31,10 +31,10 @@
 #define MAGIC     "herald reel 4\n"
 #define STEP      ((size_t)64 * 1024) // of room that is taken on the disk
 #define PATH_MOST 4096
-#define NOT_KEPT  "activities are not kept for the next start"
+#define NOT_KEPT  "message history will not survive a restart"
 #define BOOT_SIZE 40
 #define ID_SIZE   72
-static_assert(ID_SIZE > PEER_ID_MAX, "a name has room");
+static_assert(ID_SIZE > PEER_ID_MAX, "a server id must fit");
 
 enum part { HEAD, NAMES, INDEX, BYTES, PARTS };
 
@@ -117,7 +117,7 @@ static struct name *name_at(const struct keep *keep, uint32_t origin) {
 // Memory stands in for all that has no place on the disk yet. No reader has ever been there.
 static void keep_end(struct keep *keep, int why) {
     log_warn(L_MSG(NOT_KEPT), L_STR("path", keep->path), L_STR("why", strerror(why)),
-             L_STR("cure", "make room on the disk, and restart"));
+             L_STR("cure", "free some disk space and restart the server"));
     if (keep->parts[HEAD].ready > 0) head_of(keep)->magic[0] = '\0';
     for (int i = 0; i < PARTS; i++) {
         size_t ready = keep->parts[i].ready, size = keep->parts[i].size - ready;

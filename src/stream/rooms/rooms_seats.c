@@ -198,7 +198,8 @@ int seats_look(struct seats *seats) {
     }
     if (rc == 0) seats->failing = false;
     if (rc == 0) return 0;
-    if (!seats->failing) log_error(L_MSG("rooms are silent"), L_STR("why", err.text));
+    if (!seats->failing)
+        log_error(L_MSG("room delivery is paused: cannot read group memberships"), L_STR("why", err.text));
     seats->generation = 0;
     seats->failing = true;
     for (; seats->stale != NULL; seats->stale = seats->stale->stale_next) seats->stale->stale = false;

@@ -212,7 +212,7 @@ static void or_it_was_not_and_is_asked_for_again(void **state) {
     accepts(&w, "b");
     pass(&w, 15000); // silence is a loss as well
     noted(&w);
-    says(&w, "b", COMMAND_LOGIN_FAILED, "unknown user or wrong secret");
+    says(&w, "b", COMMAND_LOGIN_FAILED, "unknown user or wrong password");
     assert_string_equal(noted(&w), "hang up b; dial b"); // it closes after a refusal
     accepts(&w, "b");
     assert_string_equal(noted(&w), "connected b 0; say REGISTER to b");
@@ -245,9 +245,9 @@ static void a_wrong_secret_ends_the_session_and_asks_nobody_else(void **state) {
         accepts(&w, "b");
         noted(&w);
         says(&w, "a", other ? COMMAND_AUTHENTICATION_FAIL : COMMAND_LOGIN_FAILED,
-             "unknown user or wrong secret");
+             "unknown user or wrong password");
         assert_string_equal(noted(&w), "hang up a; hang up b; " ENDED_REFUSED);
-        assert_string_equal(w.text, "unknown user or wrong secret");
+        assert_string_equal(w.text, "unknown user or wrong password");
         world_end(&w);
     }
 }

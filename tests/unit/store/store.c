@@ -239,7 +239,7 @@ static void a_newer_schema_is_refused(void **state) {
     struct scratch *scratch = *state;
     store_close(open_writer(scratch));
     sql(scratch, "PRAGMA user_version = 99");
-    assert_refused(scratch, ERR_VERSION, "newer Herald (schema 99, this one knows 5)");
+    assert_refused(scratch, ERR_VERSION, "newer Herald (schema 99, this version supports 5)");
     sql(scratch, "PRAGMA user_version = 5");
     store_close(open_writer(scratch));
 }
@@ -248,9 +248,9 @@ static void another_programs_database_is_refused_and_left_alone(void **state) {
     struct scratch *scratch = *state;
     assert_int_equal(mkdir(scratch->directory, 0700), 0);
     sql(scratch, "CREATE TABLE theirs (x); INSERT INTO theirs VALUES (1)");
-    assert_refused(scratch, ERR_STORAGE, "not a database of Herald");
+    assert_refused(scratch, ERR_STORAGE, "not a Herald database");
     sql(scratch, "PRAGMA application_id = 77; PRAGMA user_version = 1");
-    assert_refused(scratch, ERR_STORAGE, "not a database of Herald");
+    assert_refused(scratch, ERR_STORAGE, "not a Herald database");
     sqlite3 *db;
     sqlite3_stmt *mode;
     char path[128];
@@ -276,7 +276,7 @@ static void a_file_that_is_no_database_is_refused_and_left_alone(void **state) {
     struct stat stat_of;
     assert_int_equal(mkdir(scratch->directory, 0700), 0);
     overwrite(scratch, 0, 8192);
-    assert_refused(scratch, ERR_STORAGE, "not a database of Herald");
+    assert_refused(scratch, ERR_STORAGE, "not a Herald database");
     assert_int_equal(stat(scratch_file(scratch, STORE_FILE, path), &stat_of), 0);
     assert_int_equal(stat_of.st_size, 8192);
 }

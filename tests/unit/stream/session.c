@@ -50,8 +50,8 @@ static void a_refused_login_is_told_and_closed(void **state) {
     WORLD(world);
     say(&world, COMMAND_LOGIN, "alice", "wrong");
     noted(&world);
-    session_login_done(&world.session, false, NULL, "unknown user or wrong secret");
-    assert_string_equal(noted(&world), "reply LOGIN_FAILED 'unknown user or wrong secret'; finish");
+    session_login_done(&world.session, false, NULL, "unknown user or wrong password");
+    assert_string_equal(noted(&world), "reply LOGIN_FAILED 'unknown user or wrong password'; finish");
     assert_int_equal(world.session.state, SESSION_CLOSED);
     assert_false(world.session.entered);
 }

@@ -1,7 +1,7 @@
 // A server that is shut to strangers: anonymous = refuse, stream_registration = closed.
 #include "session_world.h"
 
-#define NEEDS_ACCOUNT "'this server serves nobody without an account'"
+#define NEEDS_ACCOUNT "'anonymous access is disabled on this server; log in with an account'"
 
 static void anonymous_can_be_refused(void **state) {
     (void)state;
@@ -49,8 +49,9 @@ static void registration_can_be_closed(void **state) {
     WORLD(world);
     world.settings.registration = STREAM_REGISTRATION_CLOSED;
     say(&world, COMMAND_REGISTER, "alice", "rabbit");
-    assert_string_equal(noted(&world), "reply REGISTER_FAILED 'accounts are not made here; ask who runs this "
-                                       "server for one'; finish");
+    assert_string_equal(noted(&world),
+                        "reply REGISTER_FAILED 'registration is disabled on this server; ask an admin "
+                        "for an account'; finish");
 }
 
 int main(void) {

@@ -304,7 +304,8 @@ static void answers_that_are_not_read_end_it(void **state) {
         rc = tell(&ear, NULL);
     }
     assert_int_equal(rc, -1);
-    assert_string_equal(ear.client.err.text, "TLS: it asks for more answers than it reads");
+    assert_string_equal(ear.client.err.text,
+                        "TLS: the client keeps sending requests without reading the responses");
     assert_in_range(rounds, 1000, 10000);
     ear_close(&ear);
     reel_close(reel);

@@ -65,8 +65,8 @@ static void a_second_AUTHENTICATE_is_refused(void **state) {
     say(stage, 1, HELLO);
     assert_acts(stage,
                 "release 1\nsend 1 " INVALID(
-                    "this link is authenticated already") "\n"
-                                                          "cut 1 this link is authenticated already\n");
+                    "this link is already authenticated") "\n"
+                                                          "cut 1 this link is already authenticated\n");
     say(stage, 1, ANNOUNCE("a")); // what is still on its way
     node_link_down(&stage->node, 1, "closed", stage->now);
     node_invalid(&stage->node, 1, "nonsense", stage->now);
@@ -92,7 +92,8 @@ static void commands_of_clients_are_refused(void **state) {
         herald_child(stage, 1, "a");
         say(stage, 1, lines[i]);
         assert_acts(stage, "send 1 " INVALID(
-                               "not a command between servers") "\ncut 1 not a command between servers\n");
+                               "this command is not valid between servers") "\ncut 1 this command is not "
+                                                                            "valid between servers\n");
         end(stage);
     }
 }
@@ -125,7 +126,8 @@ static void HERALD_is_not_for_plain_links(void **state) {
     struct stage *stage = begin();
     plain_child(stage, 1);
     say(stage, 1, HERALD("a"));
-    assert_int_equal(acts_with(stage, "HERALD is for servers that declared themselves Herald"), 2);
+    assert_int_equal(
+        acts_with(stage, "HERALD is accepted only from servers that identified themselves as Herald"), 2);
     assert_int_equal(node_links(&stage->node), 0);
     end(stage);
 }
@@ -186,7 +188,7 @@ static void who_refuses_the_greeting_is_dialled_plainly_at_once(void **state) {
     (void)state;
     struct stage *stage = greet();
     say(stage, 1, INVALID("unknown field herald"));
-    assert_acts(stage, "cut 1 the greeting was refused\n");
+    assert_acts(stage, "cut 1 the handshake was refused\n");
     pass(stage, 0);
     assert_acts(stage, "dial p\n");
     node_linked_out(&stage->node, 2, "192.0.2.2:3780", stage->now);
@@ -245,7 +247,7 @@ static void who_refuses_the_plain_greeting_too_is_left_for_the_next(void **state
     node_linked_out(&stage->node, 2, "192.0.2.2:3780", stage->now);
     forget_acts(stage);
     say(stage, 2, INVALID("no"));
-    assert_acts(stage, "cut 2 the greeting was refused\n");
+    assert_acts(stage, "cut 2 the handshake was refused\n");
     pass(stage, 100);
     assert_acts(stage, "dial q\n");
     node_dial_failed(&stage->node, "connection refused", stage->now);
@@ -389,10 +391,10 @@ static void both_dialled(const char *other, bool theirs_first, const char *expec
 
 static void of_two_the_link_stays_that_the_lower_id_dialled(void **state) {
     (void)state;
-    both_dialled("z", false, "cut 2 the two servers are linked already");
-    both_dialled("z", true, "cut 2 replaced by another link of the same two servers");
-    both_dialled("a", false, "cut 1 replaced by another link of the same two servers");
-    both_dialled("a", true, "cut 1 the two servers are linked already");
+    both_dialled("z", false, "cut 2 the two servers are already linked");
+    both_dialled("z", true, "cut 2 replaced by another link between the same two servers");
+    both_dialled("a", false, "cut 1 replaced by another link between the same two servers");
+    both_dialled("a", true, "cut 1 the two servers are already linked");
 }
 
 static void a_second_link_from_the_same_side_replaces_the_first(void **state) {
@@ -402,7 +404,7 @@ static void a_second_link_from_the_same_side_replaces_the_first(void **state) {
     say(stage, 1, ANNOUNCE("a"));
     forget_acts(stage);
     arrive(stage, 2, HELLO_AS("a"));
-    assert_int_equal(acts_with(stage, "cut 1 replaced by another link of the same two servers"), 1);
+    assert_int_equal(acts_with(stage, "cut 1 replaced by another link between the same two servers"), 1);
     assert_int_equal(acts_with(stage, "gone a"), 1);
     assert_int_equal(acts_with(stage, "up 2 herald"), 1);
     assert_int_equal(node_links(&stage->node), 1);
@@ -429,7 +431,7 @@ static void a_link_that_falls_silent_is_cut(void **state) {
     pass(stage, 3 * INTERVAL - 1);
     assert_int_equal(acts_with(stage, "cut"), 0);
     pass(stage, 1);
-    assert_int_equal(acts_with(stage, "cut 1 silent for three intervals"), 1);
+    assert_int_equal(acts_with(stage, "cut 1 no message for three announcement intervals"), 1);
     assert_int_equal(acts_with(stage, "gone a"), 1);
     end(stage);
 }
@@ -453,7 +455,7 @@ static void a_parent_that_never_says_a_word_is_left_for_another(void **state) {
         pass(stage, most - 1);
         assert_int_equal(acts_with(stage, "cut"), 0);
         pass(stage, 1);
-        assert_int_equal(acts_with(stage, "cut 1 it has never said a word"), speaks ? 0 : 1);
+        assert_int_equal(acts_with(stage, "cut 1 the peer never sent a message"), speaks ? 0 : 1);
         pass(stage, TREE_BACKOFF_LEAST_MS);
         assert_int_equal(acts_with(stage, "dial q"), speaks ? 0 : 1);
         end(stage);
@@ -465,7 +467,7 @@ static void a_herald_that_never_announced_is_cut(void **state) {
     struct stage *stage = begin();
     herald_child(stage, 1, "a");
     pass(stage, 3 * INTERVAL);
-    assert_int_equal(acts_with(stage, "cut 1 silent for three intervals"), 1);
+    assert_int_equal(acts_with(stage, "cut 1 no message for three announcement intervals"), 1);
     end(stage);
 }
 

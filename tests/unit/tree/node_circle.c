@@ -86,7 +86,7 @@ static void circle_rule_2_who_has_its_token_back_cuts_the_link_it_dialled(void *
     say(stage, 2, OURS);
     strcpy(ours, token(stage));
     climb(stage, 2, ours);
-    assert_int_equal(acts_with(stage, "cut 1 the servers form a circle"), 1);
+    assert_int_equal(acts_with(stage, "cut 1 the links between the servers form a cycle"), 1);
     assert_int_equal(node_links(&stage->node), 1);
     end(stage);
 }
@@ -125,7 +125,7 @@ static void circle_rule_4_with_a_plain_server_it_is_cut_in_time(void **state) {
         say(stage, 2, OURS);
         pass(stage, INTERVAL);
     }
-    assert_int_equal(acts_with(stage, "cut 1 the servers form a circle"), 1);
+    assert_int_equal(acts_with(stage, "cut 1 the links between the servers form a cycle"), 1);
     end(stage);
 }
 
@@ -153,7 +153,7 @@ static void circle_rule_4_who_cries_circle_is_not_believed_again(void **state) {
     for (int i = 0; i < 400; i++) {
         say(stage, 2, OURS);
         pass(stage, INTERVAL / 4);
-        cuts += acts_with(stage, "the servers form a circle");
+        cuts += acts_with(stage, "the links between the servers form a cycle");
         if (acts_with(stage, "dial p") > 0) {
             node_linked_out(&stage->node, ++parent, "192.0.2.2:3780", stage->now);
             say(stage, parent, HERALD("p"));

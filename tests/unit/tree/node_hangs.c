@@ -51,7 +51,7 @@ static void a_parent_that_fell_silent_is_none_before_it_speaks(void **state) {
         struct stage *stage = begin_with("pq");
         herald_parent(stage, 1, "p");
         pass(stage, 3 * INTERVAL);
-        assert_int_equal(acts_with(stage, "cut 1 silent for three intervals"), 1);
+        assert_int_equal(acts_with(stage, "cut 1 no message for three announcement intervals"), 1);
         connect_to(stage, "p", 2);
         assert_no_parent(stage);
         say(stage, 2, herald ? HERALD("p") : ANNOUNCE("p"));
@@ -104,7 +104,7 @@ static void it_is_left_after_three_intervals_for_another(void **state) {
         pass(stage, 3 * INTERVAL - 1);
         assert_int_equal(acts_with(stage, "cut"), 0);
         pass(stage, alone ? 100 * INTERVAL : 1); // where there is no other it may as well be waited for
-        assert_int_equal(acts_with(stage, "cut 2 it does not answer"), alone ? 0 : 1);
+        assert_int_equal(acts_with(stage, "cut 2 the peer did not answer the handshake"), alone ? 0 : 1);
         pass(stage, TREE_BACKOFF_LEAST_MS);
         assert_int_equal(acts_with(stage, "dial q"), alone ? 0 : 1);
         end(stage);
@@ -117,7 +117,7 @@ static void one_that_never_said_a_word_is_not_believed_twice(void **state) {
     connect_to(stage, "p", 1);
     assert_parent(stage);
     pass(stage, NODE_MUTE_MS > 3 * INTERVAL ? NODE_MUTE_MS : 3 * INTERVAL);
-    assert_int_equal(acts_with(stage, "cut 1 it has never said a word"), 1);
+    assert_int_equal(acts_with(stage, "cut 1 the peer never sent a message"), 1);
     connect_to(stage, "p", 2);
     pass(stage, NODE_GREETING_MS + 1);
     assert_int_equal(acts_with(stage, "up"), 0);
