@@ -1,4 +1,4 @@
-// Changes on an abandoned side. See conflicts.h.
+// Saves abandoned databases and lists their conflicts. See conflicts.h.
 #include "cluster/conflicts.h"
 
 #include "base/atomic_file.h"
@@ -16,21 +16,22 @@
 #include <unistd.h>
 
 #define LISTED    10000u
-#define LOOKED    100000u // changes that are compared
+#define LOOKED    100000u // maximum number of changes to compare
 #define PATH_MOST (CONFLICTS_PATH + 32)
 
-// --- how far both are the same ------------------------------------------------------------------------------
+// --- finding the last shared revision ----------------------------------------------------------------------
 
 struct look {
     struct store *before, *now;
-    uint64_t ended;         // the clock of the one before
-    struct merge_ends ends; // in the roll of now
+    uint64_t ended;         // last revision of the abandoned database
+    struct merge_ends ends; // deletions in the current database
     uint64_t shared;
     int rc;
     struct err *err;
 };
 
-// Of a thing's changes the last one tells. 1: the roll of now has it, or something later in its place; 0; -1.
+// Checks whether the current database has a change; only an object's last change counts. Returns 1 if it has
+// the change or a later one that replaces it, 0 if not, and -1 on error.
 static int is_there(struct look *look, const struct logged *logged, int had, int has,
                     const uint64_t versions[2], const int64_t times[2]) {
     if (had < 0 || has < 0) return -1;
@@ -66,7 +67,8 @@ static int group_is_there(struct look *look, const struct logged *logged) {
                     (int64_t[]){before.modified_ms, now.modified_ms});
 }
 
-// Who was put out is out; who came in is in, or was put out later.
+// A removal from a group is present if the user is not a member. An addition is present if the user is a
+// member or was removed later.
 static int member_is_there(struct look *look, const struct logged *logged) {
     struct membership before = {0}, now = {0};
     int had = store_membership(look->before, &logged->group, &logged->member, &before, look->err);
@@ -103,7 +105,7 @@ static bool compare(const struct logged *logged, void *context) {
     return look->rc == 1;
 }
 
-// Lowers look->shared to before the first change that the roll of now has not.
+// Lowers look->shared to the revision before the first change that the current database lacks.
 static int find_shared(struct look *look, const struct store_meta *before, struct err *err) {
     uint64_t from;
     look->ended = before->clock;
@@ -151,7 +153,7 @@ static int is_abandoned(const struct dirent *entry) {
     return strncmp(entry->d_name, "abandoned-", 10) == 0;
 }
 
-// Their directories, oldest first, until `each` returns false.
+// Calls `each` for the directory of every abandoned database, oldest first, until it returns false.
 static void for_each(const char *home, bool (*each)(const char *path, void *context), void *context) {
     struct dirent **list = NULL;
     int count = scandir(home, &list, is_abandoned, versionsort);
@@ -171,15 +173,15 @@ static void remove_all(const char *directory) {
     int count = scandir(directory, &list, NULL, NULL);
     for (int i = 0; i < count; i++) {
         (void)snprintf(path, sizeof path, "%s/%s", directory, list[i]->d_name);
-        (void)unlink(path); // not "." and ".."
+        (void)unlink(path); // fails harmlessly for "." and ".."
         free(list[i]);
     }
     free((void *)list);
     (void)rmdir(directory);
 }
 
-// The cluster's roll has all of it, and a network that is cut again and again must not fill the disk. It goes at once, under
-// another name; what is left of that is removed the next time.
+// Deletes a saved database, so that repeated partitions do not fill the disk. The directory is renamed first,
+// which removes it atomically; the next call cleans up anything left under the new name.
 static int remove_roll(const char *path, struct err *err) {
     char gone[PATH_MOST];
     (void)snprintf(gone, sizeof gone, "%.*s/merged", (int)(strrchr(path, '/') - path), path);
@@ -189,7 +191,7 @@ static int remove_roll(const char *path, struct err *err) {
     return 0;
 }
 
-// --- keeping a roll -----------------------------------------------------------------------------------------
+// --- saving a database -------------------------------------------------------------------------------------
 
 static int sync_file(const char *path, struct err *err) {
     int fd = open(path, O_RDONLY | O_CLOEXEC), rc = fd >= 0 ? fsync(fd) : -1;
@@ -198,7 +200,7 @@ static int sync_file(const char *path, struct err *err) {
     return rc;
 }
 
-// Which history that roll is of.
+// Reads the ID of the replicated log that the database in `data` follows.
 static int read_journal(const char *data, char identity[STORE_JOURNAL_ID_SIZE], struct err *err) {
     struct store_journal journal = {0};
     struct store *store = store_open_reader(data, err);
@@ -208,7 +210,8 @@ static int read_journal(const char *data, char identity[STORE_JOURNAL_ID_SIZE], 
     return rc;
 }
 
-// 1: of that history; 0: of another one; -1: it is not known.
+// Returns 1 if the saved database followed log `identity`, 0 if it followed another, and -1 if that is
+// unknown.
 static int is_of(const char *directory, const char *identity) {
     char path[PATH_MOST];
     struct buf text = {0};
@@ -220,7 +223,7 @@ static int is_of(const char *directory, const char *identity) {
     return same;
 }
 
-// It has another roll, or that of another time.
+// Returns true if the directory holds a completed save, or a database that followed another log.
 static bool is_taken(const char *directory, const char *identity) {
     return has_file(directory, "shared") || is_of(directory, identity) == 0;
 }
@@ -228,7 +231,7 @@ static bool is_taken(const char *directory, const char *identity) {
 struct wrong {
     const char *identity;
     unsigned count;
-    uint64_t last; // number
+    uint64_t last; // directory number of the newest one
     char oldest[CONFLICTS_PATH];
 };
 
@@ -247,8 +250,8 @@ int conflicts_keep(const char *home, const char *data, uint64_t number, uint64_t
     struct wrong wrong = {.identity = identity};
     for_each(home, find_wrong, &wrong);
     if (wrong.count >= CONFLICTS_WRONG && remove_roll(wrong.oldest, err) != 0) return -1;
-    if (wrong.last >= number) number = wrong.last + 1; // the oldest is the first
-    do                                                 // the same once more, when something was in the way
+    if (wrong.last >= number) number = wrong.last + 1; // numbers must increase with time
+    do                                                 // reuses the directory of an interrupted save
         (void)snprintf(directory, sizeof directory, "%s/abandoned-%" PRIu64, home, number++);
     while (is_taken(directory, identity));
     (void)snprintf(path, sizeof path, "%s/journal", directory);
@@ -295,7 +298,8 @@ int conflicts_note(const char *home, uint64_t since, char path[CONFLICTS_PATH], 
 
 // --- merging ------------------------------------------------------------------------------------------------
 
-// Clocks, a line each. -1: it cannot be read, or `each` says so.
+// Calls `each` for every revision in the file `left`, which has one per line. Returns -1 if the file cannot
+// be read or `each` fails.
 static int read_left(const char *path, int (*each)(uint64_t clock, void *context), void *context,
                      struct err *err) {
     char file[PATH_MOST];
@@ -363,7 +367,7 @@ void merging_free(struct merging *merging) {
     *merging = (struct merging){0};
 }
 
-// --- the list -----------------------------------------------------------------------------------------------
+// --- listing conflicts -------------------------------------------------------------------------------------
 
 struct listing {
     bool (*each)(const struct conflict *conflict, void *context);
@@ -416,7 +420,7 @@ static int list_left(uint64_t clock, void *context) {
     return listing->rc;
 }
 
-// Those that were left by a merge, so far, or all.
+// Lists the changes that a merge has left over so far, or all unshared changes if there was no merge.
 static int list_side(struct listing *listing, const char *path, uint64_t shared) {
     if (has_file(path, "merging") && !has_file(path, "left")) return 0;
     if (has_file(path, "left")) return read_left(path, list_left, listing, listing->err);

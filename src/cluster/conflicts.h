@@ -1,15 +1,17 @@
-// What a member had accepted while another generation of the cluster went on without it. Its roll of then is kept:
+// Conflicts: changes that this node accepted while another generation of the cluster continued without it.
+// When the node rejoins, it saves its old ("abandoned") account database:
 //
-//   DATA/cluster/abandoned-NUMBER/state.db     the whole of it
-//                                /journal      of that history
-//                                /since        the last clock up to which both sides may have the same changes
-//                                /shared       that up to which they have: found when the cluster's roll is here
-//                                /merging      what is missing is put into that roll again (merge.h); so far it has come
-//                                /left         clocks of the changes that did not fit; without it: all after `shared`
+//   DATA/cluster/abandoned-NUMBER/state.db     the whole abandoned database
+//                                /journal      ID of the replicated log that the database followed
+//                                /since        last revision up to which both sides may have the same changes
+//                                /shared       revision up to which they do; found once the cluster's database is here
+//                                /merging      progress of the merge into the cluster's database (merge.h)
+//                                /left         revisions of unmerged changes; if absent, all after `shared`
 //
-// NUMBER is that of the generation which was left, or the next one that is free. It goes when all of it was merged; else nobody
-// removes it but people. The same becomes of a roll that was another one than most members had (recover_compare.h), but for its
-// history, which goes on: of these the last CONFLICTS_WRONG are kept, or a bad disk would fill up.
+// NUMBER is the generation that the node left, or the next free number. The directory is deleted when all its
+// changes have been merged; otherwise only an operator deletes it. A database that diverged from the majority
+// within the same replicated log (recover_compare.h) is saved in the same way. Only the last CONFLICTS_WRONG
+// of those are kept, because a faulty disk would otherwise fill up.
 #pragma once
 
 #include "store/store.h"
@@ -17,39 +19,44 @@
 #define CONFLICTS_PATH  4300
 #define CONFLICTS_WRONG 3
 
-// Keeps the roll in `data` before another one takes its place. `merges`: what the other one lacks shall come into it.
+// Saves the database in `data` before it is replaced. If `merges` is set, changes that the replacement lacks
+// will be merged into the replacement.
 int conflicts_keep(const char *home, const char *data, uint64_t number, uint64_t since, bool merges,
                    struct err *err);
-// The cluster's roll is in its place now: finds how far both are the same. `since`: of one that was kept before that was
-// written down. `path`: where it is; empty: none was kept. *count: changes after that clock.
+// Call this after the cluster's database has been installed. Finds and records the last revision that it
+// shares with a saved database. `since` is the default for a saved database without a `since` file. Sets
+// `path` to the saved database (empty if there is none) and *count to the number of changes after the shared
+// revision.
 int conflicts_note(const char *home, uint64_t since, char path[CONFLICTS_PATH], uint64_t *count,
                    struct err *err);
 
-// One that is being merged.
+// Progress of merging an abandoned database.
 struct merging {
     char path[CONFLICTS_PATH];
-    uint64_t shared, at; // done up to this clock, but for
-    uint64_t *left;      // the changes at these
+    uint64_t shared, at; // all changes up to revision `at` are merged, except those in `left`
+    uint64_t *left;      // revisions of the changes that could not be merged
     size_t left_count;
 };
-// 1; 0: there is none; -1: memory is out.
+// Loads an unfinished merge. Returns 1 if there is one, 0 if not, and -1 if out of memory.
 int merging_find(const char *home, struct merging *merging);
-int merging_leave(struct merging *merging, uint64_t clock); // -1: memory is out
-// So far it has come. `over`: it is done.
+int merging_leave(struct merging *merging, uint64_t clock); // returns -1 if out of memory
+// Saves the progress. `over` means that the merge is finished.
 int merging_keep(const struct merging *merging, bool over, struct err *err);
 void merging_free(struct merging *merging);
 
 struct conflict_side {
     bool there;
-    struct account account; // of a change of one
-    struct setting setting; // the same, with its value
+    struct account account; // set if the change concerns an account
+    struct setting setting; // set, with its value, if the change concerns a setting
 };
 struct conflict {
     const struct logged *logged;
-    struct conflict_side had,
-        has; // as it was here at last, and as it is in the cluster's roll; nothing of tokens; of
-             // groups and members whether they are there
+    struct conflict_side had, has;
+    // `had` is the object's last state on this node, and `has` is its state in the cluster's
+    // database. Both are empty for tokens. For groups and group memberships only `there` (whether it
+    // exists) is set.
 };
-// All of them, oldest first, until `each` returns false. `home`: DATA/cluster. *epoch: of the clock that is told.
+// Calls `each` for every conflict, oldest first, until it returns false. `home` is DATA/cluster. Sets *epoch
+// to the epoch of the reported revisions.
 int conflicts_read(const char *home, bool (*each)(const struct conflict *conflict, void *context),
                    void *context, uint64_t *epoch, struct err *err);

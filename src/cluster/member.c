@@ -1,4 +1,4 @@
-// What the parts of a member share. See member_private.h.
+// Helpers shared by the parts of a cluster node. See member_private.h.
 #include "cluster/member_private.h"
 
 #include "cluster/member_requests.h"
@@ -69,7 +69,7 @@ struct order *member_order(void *context, struct proposer *proposer, struct err 
     return order;
 }
 
-// --- the order in which members look for a parent ----------------------------------------------------------
+// --- the order in which nodes choose a parent to link to ---------------------------------------------------
 
 static bool is_before(const struct roster *roster, const struct roster_member *one,
                       const struct roster_member *other) {
@@ -78,7 +78,7 @@ static bool is_before(const struct roster *roster, const struct roster_member *o
     return leads || (!follows && one->rank < other->rank);
 }
 
-// By rank; the one that coordinates is put before the others.
+// Appends a peer. Peers are in rank order, except that the coordinator comes first.
 static void add(struct cluster_peers *cluster, const struct roster_member *member, bool first) {
     struct cluster_peer one = {.target.member = true};
     if (!str_copy(str_of(member->server), one.id, sizeof one.id) ||

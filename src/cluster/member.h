@@ -1,9 +1,10 @@
-// This server as a member of a cluster. One thread speaks with etcd about everything but the journal: it runs the
-// machine's own etcd, reads the roster, reports, and does what is decided (member_coordinator.h).
+// This server as a node of a cluster; the code calls a node a "member". One thread handles all etcd traffic
+// except the replicated log. It runs the local etcd, reads the roster (the cluster state, member_roster.h),
+// reports this node's status and carries out membership decisions (member_coordinator.h).
 //
-//   member_open ──► founds, joins, or comes back: the roll is here afterwards
-//   proposer_open_ordered(.., member_order, member) ──► changes go through the journal
-//   member_serve ──► tells the others where clients reach it
+//   member_open ──► bootstraps, joins or rejoins a cluster; the account database is present afterwards
+//   proposer_open_ordered(.., member_order, member) ──► changes go through the replicated log
+//   member_serve ──► publishes the addresses at which clients reach this node
 #pragma once
 
 #include "base/address.h"
@@ -13,122 +14,134 @@
 #include "wire/beacon.h"
 
 struct member_settings {
-    const char *data;    // directory of the roll; the member's own files are in cluster/ there
-    const char *address; // HOST[:PORT] of the members' port; empty: as it was, or 127.0.0.1
-    const char *token;   // a join token; NULL: none
-    const char *etcd;    // the program; NULL: the one in the path
-    const char *version; // of this Herald
-    bool discovers;      // it looks for the others on this network, too (beacon.h)
-    uint64_t survive_ms; // without a majority for so long it goes on by itself; 0: when a person says so
+    const char *data;    // data directory; the node's own files are in its cluster/ subdirectory
+    const char *address; // HOST[:PORT] of the cluster port; empty for the saved address, or 127.0.0.1
+    const char *token;   // join token, or NULL
+    const char *etcd;    // the etcd executable; NULL to search PATH
+    const char *version; // version of this Herald
+    bool discovers;      // also look for other nodes by multicast discovery (beacon.h)
+    uint64_t survive_ms; // continue alone after this long without quorum; 0 leaves that to an operator
     struct policy policy;
 };
 #define MEMBER_PORT 3782
 
 struct member;
-// Is there a member in this data directory? Then it comes back without being told how.
+// Returns true if this data directory belongs to a node. Such a node rejoins without any cluster options.
 bool member_is_there(const char *data);
-int member_check_left(const char *data, struct err *err); // -1: it was one, and has left
-// Waits until the roll is here, which takes as long as a copy of it does. NULL: `err` says why.
+int member_check_left(const char *data, struct err *err); // returns -1 if the node has left its cluster
+// Starts the node and blocks until the account database is present, which may include downloading a snapshot.
+// Returns NULL and sets `err` on failure.
 struct member *member_open(const struct member_settings *settings, struct err *err);
-order_opener member_order; // its context is the member
-// From now on it is `proposer` that follows, and clients are served at these addresses.
+order_opener member_order; // opens the replicated log; its context is the struct member
+// Arguments of member_serve, which attaches the proposer that follows the log and publishes these addresses.
 struct member_served {
-    char http[ROSTER_ADDRESS], stream[ROSTER_ADDRESS]; // HOST:PORT; empty: nowhere
-    char server[SECRET_TOKEN_SIZE];                    // its id among the stream's servers
+    char http[ROSTER_ADDRESS], stream[ROSTER_ADDRESS]; // HOST:PORT; empty if not served
+    // This server's ID among the servers that relay messages.
+    char server[SECRET_TOKEN_SIZE];
 };
 void member_serve(struct member *member, struct proposer *proposer, const struct member_served *served);
-// What its port shows and asks for, and where that is. The context is the caller's. NULL: `err`.
+// Returns the mutual TLS context of the cluster port and fills in its address. The caller owns the context.
+// Returns NULL and sets `err` on failure.
 struct tls_context *member_context(struct member *member, struct address *address, struct err *err);
 int member_address(const struct member *member, struct address *address, struct err *err);
-const char *member_cluster(const struct member *member); // fingerprint of the cluster's authority
-// Another one may be reached there, HOST:PORT: it is asked when no majority is reached. Any thread.
+const char *member_cluster(const struct member *member); // fingerprint of the cluster's CA
+// Notes that another node may be at `address` (HOST:PORT), to be tried while there is no quorum. Any thread.
 void member_hear_of(struct member *member, struct str address);
-// For connections to the ports of others. The context is the caller's. NULL: `err`.
+// Returns a TLS context for connections to other nodes' cluster ports. The caller owns it. Returns NULL and
+// sets `err` on failure.
 struct tls_context *member_visitor(const struct member *member, struct err *err);
-// The server of who coordinates is not linked with ours. If it does not answer either, another one takes its place at
-// once, and not only when its lease has ended. Any thread.
+// Reports that this server has no link to the coordinator. If the coordinator does not answer a probe either,
+// it is replaced at once instead of when its lease expires. Any thread.
 void member_miss_coordinator(struct member *member);
-// Reports the nodes whose messages do not reach this one, for example "s2, s3". An empty text means none. Any thread.
+// Reports the nodes whose messages do not reach this one, for example "s2, s3". An empty text means none. Any
+// thread.
 #define MEMBER_UNLINKED_SIZE 200
 void member_note_unlinked(struct member *member, const char *names);
-// Before the proposer is closed: nothing is changed any more. Then, after it: the end of etcd, too.
+// Shut down in this order: member_leave_off stops all cluster changes, then close the proposer, then
+// member_close also stops etcd.
 void member_leave_off(struct member *member);
-void member_close(struct member *member); // NULL is fine
+void member_close(struct member *member); // accepts NULL
 
-// --- for the members' port and the API; any thread --------------------------------------------------------
-// The roster as it was read last, and who of it is there.
+// --- cluster status, for the cluster port and the API; any thread ------------------------------------------
+// The roster as it was last read, and which of its nodes are online.
 struct member_view {
     struct roster roster;
-    bool there[ROSTER_MEMBERS]; // as roster.members
+    bool there[ROSTER_MEMBERS]; // whether each node is online, indexed like roster.members
     uint64_t lag_ms[ROSTER_MEMBERS];
     char self[STORE_MEMBER_SIZE];
-    bool reached; // etcd answers, so there is a majority
-    bool answers
-        [ROSTER_MEMBERS]; // while there is none: who answers at its port all the same, this one included
-    char
-        trouble[ROSTER_TROUBLE]; // of the cluster as a whole; empty: none. Each member's own is in the roster
+    bool reached; // etcd responds, so there is quorum
+    // Without quorum: the nodes that still answer on their cluster port, including this one.
+    bool answers[ROSTER_MEMBERS];
+    // A problem of the whole cluster, or empty; each node's own problems are in the roster.
+    char trouble[ROSTER_TROUBLE];
     char journal[STORE_JOURNAL_ID_SIZE];
-    uint64_t generation, root, began; // as of struct state
-    char etcd[STATE_ETCD_SIZE];       // the same
-    const char *election;             // its rule (member_election.h)
-    // When it does not:
-    bool looked;                 // the others were asked how they stand
-    char better[ROSTER_ADDRESS]; // one that has a majority, or else more changes; empty: none
+    uint64_t generation, root, began; // see struct state
+    char etcd[STATE_ETCD_SIZE];       // see struct state
+    const char *election;             // name of the election rule (member_election.h)
+    // Valid only without quorum:
+    bool looked;                 // the other nodes have been asked for their status
+    char better[ROSTER_ADDRESS]; // a node that has quorum, or else more changes; empty if none
     bool better_reached;
 };
 void member_look(struct member *member, struct member_view *view);
-// Who of the others lives, for the tree that their servers form (tree/cluster_peers.h). False: nobody knows just now, for no
-// majority answers, or this one has not said yet where it is.
+// Lists the other online nodes, which link into a tree to relay messages (tree/cluster_peers.h). Returns
+// false if the list is unknown, because there is no quorum or this node has not published its server ID yet.
 struct cluster_peers;
 bool cluster_peers_of(const struct member_view *view, struct cluster_peers *cluster);
-// What the member at `address` says of itself to all on its network. False: nothing, by rule 2 of wire/beacon.h.
+// Fills in the discovery beacon of the node at `address`. Returns false if the node must stay silent, because
+// only the coordinator sends this kind of beacon (rule 2 of wire/beacon.h).
 bool beacon_tell(const struct member_view *view, const char *cluster, const char *address,
                  enum beacon_word word, struct beacon *beacon);
-// What is wrong with the cluster, or else with this member: a sentence with its cure; empty: nothing. True: nothing can be
-// changed for it. NULL, a server by itself, is fine.
+// Writes the cluster's problem, or else this node's, as a sentence with its remedy; the text is empty if all
+// is well. Returns true if the problem prevents writes. Accepts NULL, which means a single server.
 bool member_say_trouble(struct member *member, char text[ROSTER_TROUBLE]);
 
-// Returns true from the start of the process until this node has caught up with the cluster or has found that there is no
-// quorum. Until then its account database may still accept credentials that were revoked while it was down. NULL, a single
-// server, gives false.
+// Returns true from the start of the process until this node has caught up with the cluster or has found that
+// there is no quorum. Until then its account database may still accept credentials that were revoked while it
+// was down. Returns false for NULL, which means a single server.
 bool member_is_starting(struct member *member);
 
-// --- the members' port: what others ask of this one; any thread, nothing waits ------------------------------
-// A machine that asks to be let in. It has shown a join token (empty: it is a member of another generation) and the key
-// `key`, and is reached at `address`; its roll is at that clock. 1: it is a member, and `out` has all that it must know,
-// secrets among them (wipe); 0: not yet, it asks again; -1: `err`.
+// --- requests from other nodes on the cluster port; any thread, non-blocking -------------------------------
+// A machine that asks to join. It has presented a join token (empty for a node of another generation) and the
+// key `key`. It is reachable at `address`, and its database is at `epoch` and `clock`. member_host_join
+// returns 1 once it is admitted, with the response in `out`, which contains secrets and must be wiped. It
+// returns 0 if the machine must ask again, and -1 with `err` set on failure.
 struct member_comer {
     const char *token, *key;
-    struct str address, journal; // the latter: of the generation that it comes from
-    struct str name;             // and what it was called there, with its rank
+    struct str address, journal; // `journal` is the log ID of the generation that it comes from
+    struct str name;             // its name in that generation; `rank` likewise
     uint64_t rank, epoch, clock;
 };
 int member_host_join(struct member *member, const struct member_comer *comer, struct buf *out,
                      struct err *err);
-// A part of an image of the roll, from byte `from` on; one that is begun is no older than `clock`. *of: the image that what
-// is before it was taken from, or 0 when that is not known. 1: `out` has it, *size is the whole, and *of that image; 0: it is
-// being made, or that one is no more: to be begun from 0; -1: `err`.
+// Serves part of a database snapshot ("image"), starting at byte `from`. A new download gets a snapshot of at
+// least revision `clock`. On entry *of is the ID of the snapshot that the earlier parts came from, or 0 if
+// unknown. Returns 1 with the part in `out`, the total size in *size and the snapshot ID in *of. Returns 0 if
+// the snapshot is being created or has been replaced; the client must then restart at byte 0. Returns -1 and
+// sets `err` on failure.
 int member_host_image(struct member *member, uint64_t from, uint64_t clock, uint64_t *of, struct buf *out,
                       uint64_t *size, struct err *err);
-bool member_token_is_open(void *member, const char *print); // struct tls_tokens
-// Who was a member of an earlier generation, or of one that went on beside this one, is let in without a token.
+bool member_token_is_open(void *member, const char *print); // callback for struct tls_tokens
+// Returns true if a node may join without a token, because it belongs to an earlier or a parallel generation.
 bool member_may_come(struct member *member, uint64_t generation, struct str journal);
-// How this one stands, for member `who`, which says which of its processes it is (`run`; 0: it does not), and where it is
-// and whom it has found: `at`, HOST:PORT,... -1: memory is out.
+// Writes this node's status for the node `who`. `run` identifies the requesting process (0 if not given).
+// `at` lists the requester's address and those it has recently learned, as HOST:PORT,... Returns -1 if out of
+// memory.
 int member_host_standing(struct member *member, const char *who, uint64_t run, struct str at,
                          struct buf *out);
 
-// --- what is asked for by people; any thread, done soon after -------------------------------------------------
-// A join token for one machine and one hour. -1: `err`.
+// --- operator requests; any thread, carried out asynchronously ---------------------------------------------
+// Creates a join token that admits one machine within an hour. Returns -1 and sets `err` on failure.
 int member_make_token(struct member *member, struct buf *text, struct err *err);
-// Member `name` (empty: this one) leaves. With the last one the cluster ends, when it says so itself.
-// ERR_ABSENT: there is none; ERR_INVALID: it is the last one.
+// Removes the node `name`, or this node if `name` is empty. The cluster ends when the last node removes
+// itself. Fails with ERR_ABSENT if there is no such node, and with ERR_INVALID if `name` names the last node.
 int member_dismiss(struct member *member, struct str name, struct err *err);
-// The majority is lost for good: the cluster goes on from here, as its next generation. ERR_INVALID: there is one, or
-// another member has more changes; ERR_BUSY: that is not known yet.
+// Recovers from a permanent loss of quorum by bootstrapping the next generation of the cluster on this node.
+// Fails with ERR_INVALID if quorum exists or another node has more changes, and with ERR_BUSY if that is not
+// known yet.
 int member_recover(struct member *member, struct err *err);
-int member_may_recover(struct member *member, struct err *err); // the same, and nothing is begun
-// What was accepted here, and is not in the cluster's roll (conflicts.h).
+int member_may_recover(struct member *member, struct err *err); // runs only the checks of member_recover
+// Lists the changes that this node accepted and that are missing from the cluster's database (conflicts.h).
 struct conflict;
 int member_conflicts(struct member *member, bool (*each)(const struct conflict *conflict, void *context),
                      void *context, uint64_t *epoch, struct err *err);

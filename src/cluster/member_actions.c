@@ -1,4 +1,4 @@
-// Changes of the membership. See member_actions.h.
+// Membership changes. See member_actions.h.
 #include "cluster/member_actions.h"
 
 #include "base/secret.h"
@@ -10,7 +10,7 @@
 
 #define WRITES_AT_ONCE 12
 
-// Writes of one transaction, with their texts.
+// The writes of one transaction, with storage for their keys and values.
 struct writing {
     struct etcd_write writes[WRITES_AT_ONCE];
     char keys[WRITES_AT_ONCE][96];
@@ -30,7 +30,7 @@ static void put_slots(struct writing *writing, const char *member, bool deletes)
     for (unsigned slot = 0; slot < JOURNAL_SLOTS; slot++) {
         char name[JOURNAL_MEMBER_SIZE + 8];
         (void)snprintf(name, sizeof name, "%s/%u", member, slot);
-        (void)put(writing, "log/", name); // version 1 is empty, so that a removal may delete it
+        (void)put(writing, "log/", name); // version 1 is empty, so a removal may delete it
         writing->writes[writing->count - 1].deletes = deletes;
     }
 }
@@ -48,7 +48,7 @@ static int commit(struct etcd *etcd, struct writing *writing, const struct etcd_
                  ? etcd_commit(etcd, guards, count, writing->writes, writing->count, &done, err)
                  : err_set(err, ERR_MEMORY, "out of memory");
     for (size_t i = 0; i < writing->count; i++) buf_free(&writing->values[i]);
-    return rc; // not done: somebody else was quicker, and the next look shows it
+    return rc; // a failed guard means that another node was faster; the next roster read shows that
 }
 
 static void put_record(struct writing *writing, const struct roster_member *member) {
@@ -58,14 +58,14 @@ static void put_record(struct writing *writing, const struct roster_member *memb
 int found_journal(struct etcd *etcd, const char *identity, const struct roster_member *self,
                   struct err *err) {
     struct writing writing = {0};
-    struct etcd_guard guard = {.key = "herald/id"}; // there is none
+    struct etcd_guard guard = {.key = "herald/id"}; // the key must not exist
     writing.status |= buf_append_text(put(&writing, "herald/", "id"), identity);
     put_record(&writing, self);
     put_slots(&writing, self->id, false);
     return commit(etcd, &writing, &guard, 1, err);
 }
 
-// --- one each ---------------------------------------------------------------------------------------------
+// --- one function for each kind of change ------------------------------------------------------------------
 
 #define GUARD_OURS {"coordinator", roster->coordinator_since}
 
@@ -73,14 +73,14 @@ static void make_id(char id[STORE_MEMBER_SIZE]) {
     (void)snprintf(id, STORE_MEMBER_SIZE, "%016" PRIx64, secret_random_u64());
 }
 
-// What stands there of a member that goes.
+// Deletes all keys of a node that is removed.
 static void drop_member(struct writing *writing, const char *id) {
     drop(writing, "member/", id);
     drop(writing, "at/", id);
     put_slots(writing, id, true);
 }
 
-// In the generation that it comes from it had this name and rank, which nobody has here.
+// Returns true if the name and rank that the node had in its previous generation are both free.
 static bool keeps_name(const struct roster *roster, const struct roster_join *join) {
     bool keeps = join->name[0] && join->rank > 0;
     for (size_t i = 0; i < roster->count; i++)
@@ -94,7 +94,8 @@ static int admit(struct etcd *etcd, const struct roster *roster, const struct ro
     struct roster_join join = *asked;
     struct roster_member member = {.rank = roster_free_rank(roster)};
     char key[ROSTER_PRINT + 8];
-    // Who returns from another generation was this one. It is away, or it would not be let in.
+    // A node that returns from another generation replaces the record at its address. That record's node is
+    // offline, or the join request would have been refused.
     const struct roster_member *before = join.token[0] ? NULL : roster_at(roster, join.address, NULL);
     bool keeps = !before && keeps_name(roster, &join);
     if (before || keeps) member.rank = before ? before->rank : join.rank;
@@ -135,7 +136,8 @@ static int dismiss(struct etcd *etcd, const struct roster *roster, const struct 
     return commit(etcd, &writing, &guard, 1, err);
 }
 
-// Whoever coordinated before may have come this far. *id: 0 when the others do not know it.
+// Looks up an etcd peer, which a previous coordinator may already have added. Leaves *id at 0 if it is
+// unknown.
 static int known_peer(struct etcd *etcd, const char *url, uint64_t *id, struct err *err) {
     struct etcd_member members[ROSTER_MEMBERS];
     size_t count;
@@ -145,7 +147,7 @@ static int known_peer(struct etcd *etcd, const char *url, uint64_t *id, struct e
     return 0;
 }
 
-// Its etcd is known to the others first: then it may start.
+// Makes a standby a learner. Its etcd must be registered with the other etcd members before it may start.
 static int add(struct etcd *etcd, const struct roster *roster, const struct roster_member *member,
                struct err *err) {
     char url[ETCD_URL_MAX + 1];
@@ -159,7 +161,8 @@ static int add(struct etcd *etcd, const struct roster *roster, const struct rost
 
 static int promote(struct etcd *etcd, const struct roster *roster, const struct roster_member *member,
                    struct err *err) {
-    if (etcd_member_promote(etcd, member->etcd, err) != 0) return err->code == ERR_BUSY ? 0 : -1; // not yet
+    // ERR_BUSY means that the learner has not caught up yet.
+    if (etcd_member_promote(etcd, member->etcd, err) != 0) return err->code == ERR_BUSY ? 0 : -1;
     return change_role(etcd, roster, member, ROSTER_VOTER, member->etcd, err);
 }
 
@@ -169,7 +172,7 @@ static int demote(struct etcd *etcd, const struct roster *roster, const struct r
     return change_role(etcd, roster, member, ROSTER_STANDBY, 0, err);
 }
 
-// By itself, so nobody needs to coordinate.
+// Updates this node's own record, which needs no coordinator.
 static int change_own(struct etcd *etcd, const struct roster_member *self,
                       const struct roster_member *changed, struct err *err) {
     struct writing writing = {0};

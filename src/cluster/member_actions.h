@@ -1,16 +1,18 @@
-// Doing what was decided (member_coordinator.h): writes to etcd, each of which holds only while we coordinate.
+// Carries out membership decisions (member_coordinator.h) as etcd transactions. The coordinator's
+// transactions succeed only while this node still holds the coordinator key.
 #pragma once
 
 #include "cluster/member_coordinator.h"
 
-// 0: done, or overtaken: look again. -1: `err`.
+// Returns 0 if the change was made or another node got there first; read the roster again in either case.
+// Returns -1 and sets `err` on failure.
 int change_membership(struct etcd *etcd, const struct roster *roster, const struct decision *decision,
                       const char *self, int64_t lease, struct err *err);
 
-// What a founder writes before there is anybody: the journal's identity, itself, its slots.
+// Writes the initial keys of a new cluster: the log ID, this node's record and its log slots.
 int found_journal(struct etcd *etcd, const char *identity, const struct roster_member *self, struct err *err);
 
-// Said by a member whose etcd was taken out, or has lost its folder: it follows from now on.
+// Demotes this node to standby. A node calls it when its etcd was removed or has lost its data directory.
 int stand_by(struct etcd *etcd, const struct roster_member *self, struct err *err);
-// Said by a member that others reach at another address now: its etcd, and its record.
+// Updates this node's address in etcd's member list and in its roster record.
 int move_to(struct etcd *etcd, const struct roster_member *self, const char *address, struct err *err);

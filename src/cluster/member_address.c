@@ -1,10 +1,11 @@
-// Where this member is reached, and where it finds the others, when addresses have changed.
+// Handles address changes, both of this node and of the others.
 //
-//   changed here       it says so in its record, once a majority answers (member_actions.h: move_to)
-//   changed elsewhere  the record says it; who has missed that, and reaches nobody, is told: whoever asks a member how it
-//                      stands says where it is itself, and the coordinator asks those that are away
+//   this node moved     It updates its record once there is quorum (move_to in member_actions.h).
+//   another node moved  The roster has the new address. A node that missed it and reaches nobody learns it from
+//                       status requests: each carries the sender's address, and the coordinator probes offline nodes.
 //
-// When all have changed at once, one is told to them by a join token: of a member's, only the addresses in it count.
+// If all addresses change at once, the operator passes one node's new address to the others in a join token.
+// A server that is already a node uses only the addresses in the token.
 #include "cluster/member_private.h"
 
 #include "base/clock.h"
@@ -24,11 +25,11 @@
 #include <unistd.h>
 
 #define ASK_MS     500u
-#define GREET_MS   5000u // between two that are away
+#define GREET_MS   5000u // between probes of offline nodes
 #define TELLS_MOST 6u
-#define SPLIT_MS   60000u // until it is told again
+#define SPLIT_MS   60000u // how long a split-cluster warning stays before it is checked again
 
-// --- how another one stands ---------------------------------------------------------------------------------
+// --- status requests between nodes -------------------------------------------------------------------------
 
 static bool read_standing(struct member *member, const char *address, struct str text,
                           struct standing *standing) {
@@ -42,7 +43,7 @@ static bool read_standing(struct member *member, const char *address, struct str
                 text_parse_u64(value_member_text(object, "generation"), &standing->generation) &&
                 text_parse_u64(value_member_text(object, "clock"), &standing->clock);
     if (!text_parse_u64(value_member_text(object, "root"), &standing->root))
-        standing->root = standing->generation; // it is older than that
+        standing->root = standing->generation; // older nodes do not send `root`
     standing->survives = str_equal_text(value_member_text(object, "survives"), "1");
     standing->there = str_equal_text(value_member_text(object, "there"), "1");
     standing->twin = str_equal_text(value_member_text(object, "twin"), "1");
@@ -53,7 +54,8 @@ static bool read_standing(struct member *member, const char *address, struct str
     return read;
 }
 
-// Who asks says which process it is, where, and whom it has found lately.
+// Builds a status request, which carries this process's ID, its address and the addresses it learned
+// recently.
 static int write_path(const struct member *member, struct buf *path) {
     const struct state *state = &member->state;
     size_t first = state->count - (member->reach.learned < TELLS_MOST ? member->reach.learned : TELLS_MOST);
@@ -62,7 +64,7 @@ static int write_path(const struct member *member, struct buf *path) {
     return rc | buf_append(path, "", 1);
 }
 
-// `host` (may be NULL): of this machine, as the other one reaches it.
+// If `host` is not NULL, it receives this machine's local address on the connection.
 static bool ask_standing(struct member *member, const char *address, struct standing *standing,
                          char host[64]) {
     struct member_papers papers = member_papers(member);
@@ -89,7 +91,7 @@ bool member_ask_standing(struct member *member, const char *address, struct stan
     return ask_standing(member, address, standing, NULL);
 }
 
-// With the mutex. The next turn looks at them.
+// Queues addresses for the next iteration of the cluster thread. The caller holds the mutex.
 static void hear(struct member *member, struct str at) {
     size_t len = strlen(member->asked.heard);
     if (at.len == 0 || at.len + len + 2 > sizeof member->asked.heard ||
@@ -109,7 +111,7 @@ static bool is_twin(const struct member *member, const char *who, uint64_t run) 
     return run != 0 && run != member->number && strcmp(who, member->view.self) == 0;
 }
 
-// What is known here of who asks.
+// Writes what this node knows about the requesting node.
 static int write_known(const struct member *member, const char *who, uint64_t run, struct buf *out) {
     const struct member_view *view = &member->view;
     const struct roster_member *known = roster_find(&view->roster, who);
@@ -146,9 +148,10 @@ int member_host_standing(struct member *member, const char *who, uint64_t run, s
     return rc;
 }
 
-// --- where the others are -----------------------------------------------------------------------------------
+// --- addresses of the other nodes --------------------------------------------------------------------------
 
-// False: it was known. Whether it votes is found out by asking.
+// Adds an address as a presumed voter, until a request shows otherwise. Returns false if it is known or
+// invalid.
 static bool learn(struct member *member, struct str text) {
     struct state *state = &member->state;
     char host[ADDRESS_HOST_MAX + 1], address[STATE_ADDRESS_SIZE];
@@ -189,11 +192,12 @@ void member_take_heard(struct member *member) {
         news = true;
     }
     if (!news || member->state.votes || member->stands == ETCD_BESIDE) return;
-    etcd_close(member->etcd); // the next turn asks there, too
+    etcd_close(member->etcd); // the next iteration reconnects, trying the new addresses too
     member->etcd = NULL;
 }
 
-// Neither side leaves by itself: only a person knows which one is right, and most likely it is the later one.
+// Warns that the cluster is split. Neither side leaves automatically, because only an operator knows which
+// side is right. It is most likely the newer one.
 static void tell_split(struct member *member, const char *address, const struct standing *other,
                        uint64_t now_ms) {
     char text[ROSTER_TROUBLE] = "";
@@ -228,7 +232,7 @@ void member_greet(struct member *member, uint64_t now_ms) {
         tell_split(member, one->address, &standing, now_ms);
         return;
     }
-    (void)member_trouble(member, TROUBLE_ANEW, ""); // nobody is away
+    (void)member_trouble(member, TROUBLE_ANEW, ""); // no node is offline
 }
 
 static int learn_from_token(struct member *member, struct err *err) {
@@ -241,9 +245,9 @@ static int learn_from_token(struct member *member, struct err *err) {
     return rc;
 }
 
-// --- where this one is --------------------------------------------------------------------------------------
+// --- this node's address -----------------------------------------------------------------------------------
 
-// False as well: that cannot be found out.
+// Returns true if this machine no longer has the address, and false if it does or that cannot be determined.
 static bool is_gone(const char *text) {
     struct address address;
     char host[ADDRESS_HOST_MAX + 1];
@@ -255,7 +259,7 @@ static bool is_gone(const char *text) {
     return gone;
 }
 
-// The address from which others are reached, with the port that it had.
+// Finds this node's new address: the local address from which it reaches another node, with the old port.
 static int find_own(struct member *member, struct err *err) {
     const char *before = member->state.address;
     struct standing standing;
@@ -292,7 +296,7 @@ void member_tell_address(struct member *member, const struct roster_member *own)
         log_warn(L_MSG("cannot write to the cluster state in etcd"), L_STR("why", err.text));
 }
 
-// --- what a member says of itself --------------------------------------------------------------------------
+// --- discovery beacons -------------------------------------------------------------------------------------
 
 _Static_assert(BEACON_CLUSTER == TLS_FINGERPRINT_SIZE && BEACON_ADDRESS == ROSTER_ADDRESS,
                "the buffer sizes must match");

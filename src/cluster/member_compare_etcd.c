@@ -1,10 +1,10 @@
-// Comparing the etcds. See member_compare_etcd.h.
+// Consistency check of the voters' etcd data. See member_compare_etcd.h.
 #include "cluster/member_private.h"
 
 #include <stdio.h>
 
-#define COMPARE_MS 600000u // between two comparisons
-#define AGAIN_MS   60000u  // the same, while they differ
+#define COMPARE_MS 600000u // interval between checks
+#define AGAIN_MS   60000u  // interval while the data differs
 
 static struct etcd *open_at(struct member *member, const struct roster_member *voter, struct err *err) {
     struct etcd_place place = {
@@ -14,7 +14,7 @@ static struct etcd *open_at(struct member *member, const struct roster_member *v
     return NULL;
 }
 
-// --- who is asked -----------------------------------------------------------------------------------------
+// --- querying the voters -----------------------------------------------------------------------------------
 
 static size_t count_voters(const struct roster *roster) {
     size_t count = 0;
@@ -28,7 +28,7 @@ static bool is_asked(const struct comparison *comparison, const struct roster_me
     return false;
 }
 
-// NULL: all were.
+// Returns the next voter to query, or NULL if all have been queried.
 static const struct roster_member *next_voter(const struct comparison *comparison,
                                               const struct roster *roster) {
     for (size_t i = 0; i < roster->count && comparison->count < ROSTER_MEMBERS; i++)
@@ -51,8 +51,8 @@ static void ask(struct member *member, const struct roster_member *voter, uint64
                   L_STR("why", err.text));
 }
 
-// Who has not answered may be the damaged one, so all are asked again soon; less soon each time, for it may be away for long.
-// 0: all have answered.
+// Returns the delay before the next check if a voter did not respond, or 0 if all did. The silent voter may
+// be the corrupt one, so the retry is soon. It backs off, because the voter may stay offline for a long time.
 static uint64_t pause_for_silent(const struct comparison *comparison) {
     uint64_t pause_ms = comparison->pause_ms ? 2 * comparison->pause_ms : COORDINATOR_SETTLE_MS;
     for (size_t i = 0; i < comparison->count; i++)
@@ -60,7 +60,7 @@ static uint64_t pause_for_silent(const struct comparison *comparison) {
     return 0;
 }
 
-// --- what it says -----------------------------------------------------------------------------------------
+// --- evaluating the hashes ---------------------------------------------------------------------------------
 
 static const char *name_of(const struct roster *roster, uint64_t etcd) {
     for (size_t i = 0; i < roster->count; i++)
@@ -89,7 +89,7 @@ void member_compare(struct member *member, uint64_t now_ms) {
     bool differ;
     if (comparison->next_ms == 0) comparison->next_ms = now_ms + COORDINATOR_SETTLE_MS;
     if (now_ms < comparison->next_ms) return;
-    if (count_voters(roster) < 2) { // nothing is to be held back for this
+    if (count_voters(roster) < 2) { // nothing to compare, so do not delay compaction
         *comparison = (struct comparison){.next_ms = now_ms + COMPARE_MS};
         return;
     }
@@ -101,7 +101,7 @@ void member_compare(struct member *member, uint64_t now_ms) {
         return;
     }
     uint64_t odd = odd_one(comparison->holdings, comparison->count, &differ);
-    bool sure = odd == comparison->suspect; // nobody gives up anything for one answer
+    bool sure = odd == comparison->suspect; // never discard data on a single result
     uint64_t pause_ms = pause_for_silent(comparison), wait_ms = odd != 0 || differ ? AGAIN_MS : COMPARE_MS;
     if (pause_ms != 0 && pause_ms < wait_ms) wait_ms = pause_ms;
     *comparison = (struct comparison){.suspect = odd, .odd = sure ? odd : 0, .pause_ms = pause_ms};
@@ -109,7 +109,7 @@ void member_compare(struct member *member, uint64_t now_ms) {
     if (sure) tell(member, odd, differ);
 }
 
-// --- before one ends --------------------------------------------------------------------------------------
+// --- before a voter is demoted -----------------------------------------------------------------------------
 
 void member_unseat(struct member *member, const struct roster_member *leader, uint64_t now_ms) {
     const struct roster *roster = &member->view.roster;
@@ -126,6 +126,6 @@ void member_unseat(struct member *member, const struct roster_member *leader, ui
                             ? open_at(member, leader, &err)
                             : NULL;
     if (etcd && etcd_status(etcd, &state, &err) == 0 && state.leader == leader->etcd)
-        (void)etcd_lead(etcd, next->etcd, &err); // or they elect one when it has ended
+        (void)etcd_lead(etcd, next->etcd, &err); // on failure, etcd elects a leader later
     etcd_close(etcd);
 }

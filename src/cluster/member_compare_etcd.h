@@ -1,22 +1,23 @@
-// Whether the etcds of those that decide hold the same (member_coordinator.h, rule 8). One answers in each turn, for it reads
-// its whole database for that; nothing is forgotten meanwhile, or what they have could not be compared.
+// Checks that the voters' etcd instances hold the same data (member_coordinator.h, rule 8). Only one instance
+// is queried per iteration, because it must read its whole database. The log is not compacted meanwhile,
+// since that would make the hashes incomparable.
 //
-//   a revision ──► each of them at its port ──► odd_one ──► the same one twice ──► the roster says so ──► decide
+//   pick a revision ──► hash from each voter ──► odd_one ──► same result twice ──► mark it in the roster ──► decide
 #pragma once
 
 #include "cluster/member_coordinator.h"
 
 struct member;
 
-struct comparison {    // zero-initialised; each time that one begins to coordinate
-    uint64_t next_ms;  // when it begins; 0: that is not settled
-    uint64_t pause_ms; // since the last one, in which somebody has not answered; 0: all have
-    uint64_t revision; // that is asked about; 0: it has not begun
+struct comparison {    // zero-initialised whenever this node becomes the coordinator
+    uint64_t next_ms;  // start time of the next check; 0 if not scheduled yet
+    uint64_t pause_ms; // retry delay after a check with a missing response; 0 if all responded
+    uint64_t revision; // revision being compared; 0 if no check is running
     struct etcd_holding holdings[ROSTER_MEMBERS];
     size_t count;
-    uint64_t suspect, odd; // etcds: what the last comparison said; what two in a row did
+    uint64_t suspect, odd; // etcd IDs: the outlier of the last check, and of two checks in a row
 };
 
-void member_compare(struct member *member, uint64_t now_ms); // the coordinator's
-// `voter` is about to lose its etcd: when that leads, another one is to, first.
+void member_compare(struct member *member, uint64_t now_ms); // coordinator only
+// Call this before `voter` is demoted. If its etcd is the leader, leadership is transferred to another voter.
 void member_unseat(struct member *member, const struct roster_member *voter, uint64_t now_ms);

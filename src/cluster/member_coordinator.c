@@ -1,11 +1,12 @@
-// Deciding. See member_coordinator.h, whose rules have the same numbers.
+// Membership decisions. Rule numbers refer to member_coordinator.h.
 #include "cluster/member_coordinator.h"
 
 #include <string.h>
 
 // --- comparing --------------------------------------------------------------------------------------------
 
-// What was forgotten by one and not yet by the other differs, and is no damage.
+// Hashes are comparable only at the same revision and compaction point; otherwise a difference is not
+// corruption.
 static bool can_compare(const struct etcd_holding *one, const struct etcd_holding *other) {
     return one->answers && other->answers && one->hash.revision == other->hash.revision &&
            one->hash.compacted == other->hash.compacted;
@@ -40,7 +41,7 @@ static bool decides(const struct roster_member *member) {
     return member->role == ROSTER_VOTER || member->role == ROSTER_LEARNER;
 }
 
-// Rule 1.
+// Rule 1: take or release the coordinator key, so that the elected node holds it.
 static struct decision lead(const struct election *election, const struct roster *roster,
                             const struct presence *presence, const char *self, uint64_t now_ms) {
     const struct roster_member *own = roster_find(roster, self);
@@ -54,12 +55,12 @@ static struct decision lead(const struct election *election, const struct roster
     return of(settled ? MEMBERSHIP_HAND_OVER : MEMBERSHIP_NONE, first);
 }
 
-// Who votes, and who could.
+// A summary of the current voters and the candidates.
 struct staff {
     const struct roster_member *learner, *next, *last,
-        *lost; // lost: the voter that was away for the longest time
+        *lost; // lost: the voter that has been offline longest
     const struct roster_member *odd;
-    size_t voters, there, staying; // there: without the odd one
+    size_t voters, there, staying; // there: online voters, excluding `odd`
     uint64_t lost_ms;
 };
 
@@ -70,7 +71,7 @@ static struct staff count_staff(const struct roster *roster, const struct presen
         const struct roster_member *member = &roster->members[i];
         uint64_t away_ms = presence_away_ms(presence, member->id, now_ms);
         if (member->role == ROSTER_LEARNER) staff.learner = member;
-        // What it has said in its role before does not count here: of a voter it may only mean that its disk is slow.
+        // Ignore an `unfit` report from the node's previous role: from a voter it may only mean a slow disk.
         bool unable = member->unfit && member->report > member->record;
         if (member->role == ROSTER_VOTER || (member->role != ROSTER_LEAVING && !unable)) staff.staying++;
         if (member->role == ROSTER_STANDBY && away_ms == 0 && member->ready && !member->unfit && !staff.next)
@@ -87,7 +88,7 @@ static struct staff count_staff(const struct roster *roster, const struct presen
     return staff;
 }
 
-// Rules 5 to 8.
+// Rules 5 to 8: adjust the number of voters, and replace unfit, offline or diverged ones.
 static struct decision choose_voters(const struct policy *policy, const struct roster *roster,
                                      const struct presence *presence, const char *self, uint64_t now_ms) {
     struct staff staff = count_staff(roster, presence, self, now_ms);
@@ -95,9 +96,9 @@ static struct decision choose_voters(const struct policy *policy, const struct r
         bool runs = presence_is_there(presence, staff.learner->id, now_ms) && !staff.learner->unfit;
         return of(runs ? MEMBERSHIP_PROMOTE : MEMBERSHIP_DEMOTE, staff.learner);
     }
-    bool enough = staff.there > (staff.voters - 1) / 2; // without one of them
+    bool enough = staff.there > (staff.voters - 1) / 2; // a majority remains after one demotion
     if (staff.odd && enough)
-        return of(MEMBERSHIP_DEMOTE, staff.odd); // rule 8, before another one is taken back
+        return of(MEMBERSHIP_DEMOTE, staff.odd); // rule 8: demote a diverged voter before any other
     size_t wanted = staff.staying >= policy->voters ? policy->voters : staff.staying >= 3 ? 3 : 1;
     if (staff.voters < wanted && staff.next) return of(MEMBERSHIP_ADD, staff.next);
     if (staff.voters > wanted && staff.last) return of(MEMBERSHIP_DEMOTE, staff.last);
@@ -111,11 +112,11 @@ struct decision decide(const struct policy *policy, const struct election *elect
                        uint64_t now_ms) {
     struct decision decision = lead(election, roster, presence, self, now_ms);
     if (decision.change != MEMBERSHIP_NONE || strcmp(roster->coordinator, self) != 0)
-        return decision;                            // rule 2
-    for (size_t i = 0; i < roster->join_count; i++) // rule 3
+        return decision;                            // rule 2: only the coordinator continues
+    for (size_t i = 0; i < roster->join_count; i++) // rule 3: admit waiting machines
         if (!roster->joins[i].member[0] && roster->count < ROSTER_MEMBERS)
             return (struct decision){.change = MEMBERSHIP_ADMIT, .join = &roster->joins[i]};
-    for (size_t i = 0; i < roster->count; i++) // rule 4
+    for (size_t i = 0; i < roster->count; i++) // rule 4: remove leaving nodes
         if (roster->members[i].role == ROSTER_LEAVING) return of(MEMBERSHIP_DISMISS, &roster->members[i]);
     return choose_voters(policy, roster, presence, self, now_ms);
 }

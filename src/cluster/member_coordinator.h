@@ -1,35 +1,37 @@
-// What the members of a cluster do next, decided by what stands in etcd (member_roster.h) and by nothing else: a pure core.
-// Everybody asks it several times a second, does the one thing that it says, and looks again; so a change that was cut
-// off is taken up by whoever coordinates then.
+// Decides the next membership change from the roster in etcd (member_roster.h) alone, without any I/O. Every
+// node calls `decide` several times a second, performs the one action that it returns and reads the roster
+// again. An interrupted change is therefore completed by whichever node is the coordinator next.
 //
 // Rules:
-//  1. Who is elected coordinates (member_election.h). Nobody does: it takes the key. Another one does: that one gives the key
-//     back, once the elected one has been there for `settle`.
-//  2. Only who holds the key does what follows, and each write compares the key's revision, so that of two that
-//     believe it only one is obeyed.
-//  3. Who asks to be let in becomes a member: a standby, with the lowest rank that is free. Who returns from another
-//     generation has its name and rank again.
-//  4. A member that is to leave goes.
-//  5. As many decide (voters) as the policy wants, when there are so many members; of fewer three, or one: of two voters
-//     each could stop both. A voter that is missing is made of the standby with the lowest rank that is there; one too many
-//     is taken back, the one with the highest.
-//  6. One change of voters at a time: a learner is promoted, or taken back, before another one begins. Whose etcd does not
-//     run (`unfit`) is taken back, passed over, and not counted in rule 5, until it says that it could.
-//  7. A voter that was away for `replace_after` is taken back when a standby can take its place, and the voters that are
-//     there are a majority without it, too.
-//  8. The etcds of voters are compared now and then. One that differs from more than half of them, which hold the same, is
-//     taken back, also that of the coordinator, when the others that are there are a majority without it: it begins anew from
-//     them. Where no such half agrees, nobody gives up anything.
+//  1. The elected node (member_election.h) is the coordinator. If no node holds the coordinator key, the
+//     elected node takes it. Any other holder releases it once the elected node has been online for
+//     COORDINATOR_SETTLE_MS.
+//  2. Only the key's holder applies the following rules. Each write is guarded by the key's revision, so if
+//     two nodes believe that they are the coordinator, only one succeeds.
+//  3. A machine that asks to join becomes a standby with the lowest free rank. A node that returns from
+//     another generation gets its name and rank back.
+//  4. A node that is marked as leaving is removed.
+//  5. The cluster has as many voters as the policy asks for, if it has enough nodes. Otherwise it has three
+//     or one, because with two voters either failure would stop both. To add a voter, the online standby with
+//     the lowest rank is promoted. To drop one, the voter with the highest rank is demoted.
+//  6. Voters change one at a time: a learner is promoted or demoted before the next change starts. A node
+//     whose etcd does not run (`unfit`) is demoted, skipped and not counted in rule 5 until it reports
+//     otherwise.
+//  7. A voter that has been offline for `replace_after` is demoted if a standby can replace it and the online
+//     voters are a majority without it.
+//  8. The voters' etcd data is compared periodically. If more than half of the voters agree and one differs,
+//     that voter is demoted and resyncs from the others, even if it is the coordinator. This requires the
+//     other online voters to be a majority without it. If no majority agrees, no node discards any data.
 #pragma once
 
 #include "cluster/member_election.h"
 
 enum membership_change {
     MEMBERSHIP_NONE,
-    MEMBERSHIP_COORDINATE, // take the key
-    MEMBERSHIP_HAND_OVER,  // give it back
-    MEMBERSHIP_ADMIT,      // `join` becomes a member
-    MEMBERSHIP_DISMISS,    // `member` is taken out
+    MEMBERSHIP_COORDINATE, // take the coordinator key
+    MEMBERSHIP_HAND_OVER,  // release the coordinator key
+    MEMBERSHIP_ADMIT,      // `join` becomes a node
+    MEMBERSHIP_DISMISS,    // `member` is removed
     MEMBERSHIP_ADD,        // `member`, a standby, becomes a learner
     MEMBERSHIP_PROMOTE,    // `member`, a learner, becomes a voter
     MEMBERSHIP_DEMOTE,     // `member`, a voter or a learner, becomes a standby
@@ -37,18 +39,19 @@ enum membership_change {
 
 #define COORDINATOR_SETTLE_MS 5000u
 
-// What the etcd of a voter holds.
+// The hash of one voter's etcd data.
 struct etcd_holding {
     uint64_t etcd;
-    bool answers; // `hash` is filled
+    bool answers; // the voter responded, so `hash` is valid
     struct etcd_hash hash;
 };
-// The one that rule 8 names, among those of all voters; 0: none. *differ: there are two that do not hold the same.
+// Returns the etcd ID of the voter that differs from an agreeing majority (rule 8), or 0 if there is none.
+// Sets *differ if any two voters differ.
 uint64_t odd_one(const struct etcd_holding *holdings, size_t count, bool *differ);
 
-struct policy {                // the coordinator's own
+struct policy {                // only the coordinator's policy takes effect
     unsigned voters;           // 1, 3 or 5
-    uint64_t replace_after_ms; // 0: nobody is replaced
+    uint64_t replace_after_ms; // 0 disables replacement of offline voters
 };
 
 struct decision {

@@ -1,4 +1,4 @@
-// Joining without an address: whoever has a join token asks all on its network where the cluster is (beacon.h).
+// Discovery: a machine that has a join token finds the cluster by multicast on its network (beacon.h).
 #include "cluster/member_private.h"
 
 #include "base/clock.h"
@@ -11,8 +11,8 @@
 #include <string.h>
 #include <unistd.h>
 
-#define CALL_MS  2000u // for an answer
-#define AGAIN_MS 250u  // a datagram may be lost
+#define CALL_MS  2000u // total time to wait for a response
+#define AGAIN_MS 250u  // resend interval, since a datagram may be lost
 
 static void ask(int fd, const char *cluster, bool master) {
     struct beacon question = {.word = master ? BEACON_GETMASTER : BEACON_GETRANK};
@@ -22,7 +22,7 @@ static void ask(int fd, const char *cluster, bool master) {
     buf_free(&text);
 }
 
-// False: none came within that time.
+// Waits for a beacon of the cluster. Returns false if none arrives within `ms`.
 static bool await(struct member *member, int fd, const char *cluster, uint64_t ms, struct beacon *found) {
     uint64_t end_ms = clock_monotonic_ms() + ms;
     char text[MULTICAST_MAX];
@@ -38,7 +38,7 @@ static bool await(struct member *member, int fd, const char *cluster, uint64_t m
     return false;
 }
 
-// Where others reach this machine, when nobody has said: the address from which it reaches them.
+// Sets this node's address, if none was configured, to the local address from which it reaches `other`.
 static void take_own(struct member *member, const char *other) {
     struct address to, from;
     char host[ADDRESS_HOST_MAX + 1], text[ADDRESS_TEXT_SIZE];
@@ -61,7 +61,7 @@ void member_call(struct member *member, struct token *token) {
         (void)address_parse("0.0.0.0", 0, &at);
     int fd = multicast_open(&at, BEACON_PORT, &err);
     for (uint64_t ms = 0; fd >= 0 && ms < CALL_MS && !answered; ms += AGAIN_MS) {
-        ask(fd, token->authority, ms < CALL_MS / 2); // without a coordinator, anybody will do
+        ask(fd, token->authority, ms < CALL_MS / 2); // ask for the coordinator first, then for any node
         answered = await(member, fd, token->authority, AGAIN_MS, &found);
     }
     if (fd >= 0) close(fd);
@@ -73,5 +73,5 @@ void member_call(struct member *member, struct token *token) {
     log_info(L_MSG("discovered the cluster"), L_STR("address", found.address));
     if (!given) take_own(member, found.address);
     (void)str_copy(str_of(found.address), token->addresses[0], sizeof token->addresses[0]);
-    token->count = 1; // it is there now; to ask where nobody is any more takes long
+    token->count = 1; // use only the discovered address, since stale addresses take long to time out
 }

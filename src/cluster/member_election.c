@@ -1,4 +1,4 @@
-// Elections. See member_election.h, whose rules have the same numbers.
+// Coordinator election. Rule numbers refer to member_election.h.
 #include "cluster/member_election.h"
 
 #include <string.h>
@@ -45,16 +45,16 @@ const char *election_name(const struct election *election) {
     return names[election->kind];
 }
 
-// --- who it is --------------------------------------------------------------------------------------------
+// --- choosing the winner -----------------------------------------------------------------------------------
 
-// Rule 1.
+// Rule 1: a candidate is online, has caught up and is not leaving.
 static bool is_candidate(const struct roster_member *member, const struct presence *presence,
                          const char *self, uint64_t now_ms) {
     return member->ready && member->role != ROSTER_LEAVING &&
            (strcmp(member->id, self) == 0 || presence_is_there(presence, member->id, now_ms));
 }
 
-// The highest place wins; of equal ones the one with the lowest rank.
+// Returns a node's score. The highest score wins, and the lowest rank breaks ties.
 static uint64_t place_of(const struct election *election, const struct roster *roster,
                          const struct roster_member *member) {
     size_t at = 0;
@@ -75,7 +75,7 @@ const struct roster_member *election_first(const struct election *election, cons
                                            uint64_t now_ms) {
     const struct roster_member *first = NULL;
     uint64_t highest = 0;
-    for (size_t i = 0; i < roster->count; i++) { // by rank
+    for (size_t i = 0; i < roster->count; i++) { // in rank order
         const struct roster_member *member = &roster->members[i];
         uint64_t place = place_of(election, roster, member);
         if (!is_candidate(member, presence, self, now_ms) || (first && place <= highest)) continue;

@@ -1,15 +1,16 @@
-// Who coordinates. The setting `cluster.election` of the roll says by which rule; every member applies it to what it sees,
-// and the key in etcd, which only one can hold, has the last word (member_coordinator.h).
+// Elects the coordinator. The setting `cluster.election` selects the rule, and every node applies it to its
+// own view. The coordinator key in etcd, which only one node can hold, is authoritative
+// (member_coordinator.h).
 //
 // Rules:
-//  1. A candidate is there, has caught up, and stays in the cluster.
-//  2. stable: whoever coordinates goes on; when it is gone, the candidate with the lowest rank.
-//  3. bully: the one with the highest rank.
-//  4. random: the one with the highest number. Each draws its own when it starts.
-//  5. rank: the one with the lowest rank.
-//  6. chain NAME...: the first one that the chain names; of those that it does not name, the one with the lowest rank.
-//  7. Who is placed better than the one that coordinates takes over when it has been there for `settle`, and it has caught
-//     up before: what was acknowledged meanwhile is in its roll.
+//  1. A candidate is online, has caught up and is not leaving the cluster.
+//  2. stable: the coordinator keeps its role; when it is gone, the candidate with the lowest rank wins.
+//  3. bully: the candidate with the highest rank wins.
+//  4. random: the candidate with the highest number wins. Each node draws a random number when it starts.
+//  5. rank: the candidate with the lowest rank wins.
+//  6. chain NAME...: the first candidate in the list wins. Unlisted candidates follow, lowest rank first.
+//  7. A better candidate takes over from the coordinator once it has been online for COORDINATOR_SETTLE_MS.
+//     It has caught up by then, so its database has every change that was acknowledged in its absence.
 #pragma once
 
 #include "cluster/member_presence.h"
@@ -19,18 +20,20 @@
 
 enum election_kind { ELECTION_STABLE, ELECTION_BULLY, ELECTION_RANDOM, ELECTION_RANK, ELECTION_CHAIN };
 
-struct election { // zero-initialised: stable
+struct election { // zero-initialised, it is the rule `stable`
     enum election_kind kind;
     char chain[ROSTER_MEMBERS][ROSTER_NAME];
     size_t count;
 };
 
-// The value of the setting. -1: it is none of these, `election` is as it was, and `err` says what there is.
+// Parses the setting's value. If it is invalid, returns -1, leaves `election` unchanged and lists the valid
+// values in `err`.
 int election_read(struct str text, struct election *election, struct err *err);
 bool election_same(const struct election *one, const struct election *other);
-const char *election_name(const struct election *election); // its first word
+const char *election_name(const struct election *election); // the first word of the setting
 
-// Who is to coordinate, as `self` sees it. NULL: there is no candidate.
+// Returns the node that should be the coordinator in the view of node `self`, or NULL if there is no
+// candidate.
 const struct roster_member *election_first(const struct election *election, const struct roster *roster,
                                            const struct presence *presence, const char *self,
                                            uint64_t now_ms);

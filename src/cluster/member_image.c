@@ -1,5 +1,6 @@
-// Taking the roll from another member, a piece at a time: at the start when there is none here, and later when this
-// server has fallen so far behind that what it lacks is not kept any more.
+// Downloads a database snapshot ("image") from another node in pieces. This happens at startup if there is no
+// database, and later if this node has fallen so far behind that the log entries it needs have been
+// compacted.
 #include "cluster/member_private.h"
 
 #include "base/clock.h"
@@ -17,7 +18,7 @@
 #include <unistd.h>
 
 #define PIECE_MOST (2u << 20)
-#define MAKING_MS  120000u // for the other one to make it
+#define MAKING_MS  120000u // time allowed for the other node to create the snapshot
 
 static void file_of(const struct member *member, char path[4200]) {
     (void)snprintf(path, 4200, "%s/image.taken", member->home);
@@ -33,7 +34,7 @@ static int write_piece(int fd, const struct buf *piece, struct err *err) {
     return 0;
 }
 
-// What comes next is of another image than what is here.
+// Discards the partial download, because the next piece belongs to a different snapshot.
 static int begin_anew(int fd, struct err *err) {
     if (ftruncate(fd, 0) == 0 && lseek(fd, 0, SEEK_SET) == 0) return 0;
     return err_system(err, errno, "cannot write the database snapshot");
@@ -84,8 +85,8 @@ static int take_from(struct member *member, const char *address, uint64_t clock,
     return rc;
 }
 
-// Whose server is newer already may give what this one cannot read; whoever lags behind, or has gone elsewhere, what is of
-// no use here.
+// Validates a downloaded snapshot. A newer node may send one that this version cannot read, and a node that
+// lags or has moved to another generation may send a useless one.
 static int check_image(const struct member *member, uint64_t clock, struct err *err) {
     struct store_image image;
     char path[4200];
@@ -96,14 +97,16 @@ static int check_image(const struct member *member, uint64_t clock, struct err *
                    "the other node's snapshot is older than this database, or from another generation");
 }
 
-// `proposer`: whose clock it must not be behind; NULL: there is none yet.
+// Tries each other node in turn. The snapshot must not be older than the revision of `proposer`, which is
+// NULL during startup.
 static int take_any(struct member *member, struct proposer *proposer, struct err *err) {
     struct err more;
     bool asked = false;
     (void)err_set(err, ERR_ABSENT, "no other node can provide a database snapshot");
     for (size_t i = 0; i < member->state.count; i++) {
         const char *address = member->state.others[i].address;
-        struct err *why = asked ? &more : err; // the first tells: behind it may be some of other generations
+        // Keep the first error: later nodes may be of other generations.
+        struct err *why = asked ? &more : err;
         uint64_t clock;
         if (!member_may_take_from(member, proposer, address, &clock)) continue;
         if (!asked) log_info(L_MSG("downloading a database snapshot from another node"));
@@ -119,7 +122,7 @@ static void drop(const struct member *member) {
     (void)unlink(path);
 }
 
-// True: there may be another one.
+// Logs the conflicts of one saved database. Returns true if there may be another saved database.
 static bool tell_conflicts(const struct member *member) {
     char path[CONFLICTS_PATH];
     struct err err;
@@ -143,14 +146,14 @@ void member_fetch_image(struct member *member, struct proposer *proposer) {
     char path[4200];
     file_of(member, path);
     int rc = take_any(member, proposer, &err);
-    if (rc != 0 && err.code == ERR_ABSENT) return; // nobody is as far as this one yet
+    if (rc != 0 && err.code == ERR_ABSENT) return; // no node has caught up with this one yet
     if (rc == 0) rc = proposer_take_image(proposer, path, &err);
     if (rc == 0)
         log_info(L_MSG("installed a database snapshot from another node"));
     else
         log_warn(L_MSG("cannot get a database snapshot from another node"), L_STR("why", err.text));
     drop(member);
-    while (rc == 0 && tell_conflicts(member)) { // of a roll that was wrong
+    while (rc == 0 && tell_conflicts(member)) { // conflicts of a diverged database
     }
 }
 

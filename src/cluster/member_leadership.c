@@ -1,19 +1,20 @@
-// Who is to decide. By which rule members elect (member_election.h), and what goes with being elected: etcd's leadership, so
-// that what the coordinator writes travels least. And whether an etcd would run on this machine at all.
+// Coordinator election (member_election.h) and etcd leadership. The coordinator's etcd should be the leader,
+// so that the coordinator's writes need the fewest hops. This file also checks whether etcd can run on this
+// machine.
 #include "base/log.h"
 #include "cluster/member_private.h"
 #include "cluster/recover_decide.h"
 
 #include <string.h>
 
-#define SLOW_MS       100u // a write takes so long,
-#define SLOW_TIMES    3u   // so many times in a row
+#define SLOW_MS       100u // a disk is slow if a write takes this long
+#define SLOW_TIMES    3u   // this many times in a row
 #define SLOW_LEAST_MS 60000u
 #define SLOW_MOST_MS  3600000u
 
-// --- who coordinates, and whose etcd leads ------------------------------------------------------------------
+// --- the coordinator and the etcd leader -------------------------------------------------------------------
 
-// The setting, when the roll has changed. One that cannot be read leaves the rule as it is.
+// Reloads the election setting if the database has changed. An unreadable setting leaves the rule unchanged.
 void member_read_election(struct member *member, struct proposer *proposer) {
     struct setting setting;
     struct election election = {0};
@@ -33,7 +34,7 @@ void member_read_election(struct member *member, struct proposer *proposer) {
         log_warn(L_MSG("cannot read the election setting; keeping the previous rule"),
                  L_STR("why", err.text));
     if (!right && found == 1) member->election.refused = setting.version;
-    if (found < 0) return; // again in the next turn
+    if (found < 0) return; // retry in the next iteration
     member->election.read[0] = epoch;
     member->election.read[1] = clock;
     if (!right || election_same(&election, &member->election.rule)) return;
@@ -41,8 +42,9 @@ void member_read_election(struct member *member, struct proposer *proposer) {
     log_info(L_MSG("the coordinator election rule has changed"), L_STR("election", election_name(&election)));
 }
 
-// The sync of whoever leads is in every write; that of another one is not, as long as most are quicker. So when writes
-// stay slow and our own etcd leads, its disk counts as slow for a while, and each time for longer.
+// Detects a slow local disk. Every write waits for the etcd leader's fsync, but not for a slow follower's
+// while a majority is faster. So if writes stay slow while the local etcd leads, the disk counts as slow for
+// a period that doubles each time.
 void member_time_write(struct member *member, uint64_t took_ms, uint64_t now_ms) {
     struct etcd_state state;
     struct err err;
@@ -54,19 +56,20 @@ void member_time_write(struct member *member, uint64_t took_ms, uint64_t now_ms)
     member->slow.for_ms = member->slow.for_ms == 0 ? SLOW_LEAST_MS : 2 * member->slow.for_ms;
     if (member->slow.for_ms > SLOW_MOST_MS) member->slow.for_ms = SLOW_MOST_MS;
     member->slow.until_ms = now_ms + member->slow.for_ms;
-    member->last.reported_ms = 0; // the next leader is to know it soon, or it gives the leadership back
+    member->last.reported_ms = 0; // report at once, or the next leader hands the leadership back
     log_warn(L_MSG("writes are slow on this node, so etcd leadership moves to another node: check this disk"),
              L_UINT("ms", took_ms));
 }
 
-// Of our own disk we know more than our last report says.
+// For this node, use the current disk state instead of the last report.
 static bool can_lead(const struct member *member, const struct roster_member *one, uint64_t now_ms) {
     if (!one || one->role != ROSTER_VOTER || !one->ready) return false;
     if (strcmp(one->id, member->state.id) == 0) return now_ms >= member->slow.until_ms;
     return !one->unfit && presence_is_there(&member->presence, one->id, now_ms);
 }
 
-// Whose etcd is to lead: the coordinator's. When that one cannot, whichever does, and can. NULL: nobody can.
+// Returns the node whose etcd should lead: the coordinator if it can, otherwise this node, otherwise any node
+// that can. Returns NULL if none can.
 static const struct roster_member *find_leader(const struct member *member, uint64_t now_ms) {
     const struct roster *roster = &member->view.roster;
     const struct roster_member *coordinator = roster_find(roster, roster->coordinator);
@@ -88,7 +91,7 @@ void member_lead_along(struct member *member, uint64_t now_ms) {
     if (!leader || strcmp(leader->id, member->state.id) == 0) return;
     member->election.led_ms = now_ms;
     if (etcd_status(member->etcd, &state, &err) == 0 && state.leader != 0 && state.leader == state.member)
-        (void)etcd_lead(member->etcd, leader->etcd, &err); // if it does not work out, it is tried again
+        (void)etcd_lead(member->etcd, leader->etcd, &err); // retried later if it fails
 }
 
 void member_miss_coordinator(struct member *member) {
@@ -98,7 +101,8 @@ void member_miss_coordinator(struct member *member) {
     pthread_mutex_unlock(&member->mutex);
 }
 
-// To be wrong does no harm: what a coordinator writes is compared with its key, and it gets the role back.
+// Revokes the lease of a coordinator that does not respond. A false alarm is harmless: the coordinator's
+// writes are guarded by its key, and it gets the role back.
 void member_look_after_coordinator(struct member *member, uint64_t now_ms) {
     const struct roster *roster = &member->view.roster;
     const struct roster_member *coordinator = roster_find(roster, roster->coordinator);
@@ -113,21 +117,21 @@ void member_look_after_coordinator(struct member *member, uint64_t now_ms) {
         return;
     log_info(L_MSG("the coordinator has stopped responding"), L_STR("member", coordinator->name));
     presence_lose(&member->presence, coordinator->id, now_ms);
-    (void)etcd_lease_end(member->etcd, roster->coordinator_lease, &err); // another one may have done it
+    (void)etcd_lease_end(member->etcd, roster->coordinator_lease, &err); // another node may have done this
     member->hurries = true;
 }
 
-// --- whether this one could decide ---------------------------------------------------------------------------
+// --- whether this node can become a voter ------------------------------------------------------------------
 //
-// Who has no etcd that does cannot decide with others, and says so in its report:
-// then the coordinator passes it over, and does not wait for it (member_coordinator.h).
+// A node without a working etcd cannot vote, and reports itself as unfit. The coordinator then skips it
+// instead of waiting for it (member_coordinator.h).
 //
-//   standby ── the program is missing, or of another series ──► unable, until the right one is there
-//   learner ── its etcd does not come to run ──► unable for a while, each time for longer
+//   standby ── etcd is missing or of another release series ──► unfit until the right one is installed
+//   learner ── its etcd fails to start ──► unfit for a period that doubles each time
 
-#define STUMBLE_MS 15000u // for what a learner's etcd misses: a port, room on the disk
-#define LOOK_MS    60000u // until the program is looked at again
-#define LEAST_MS   10000u // until it is tried again
+#define STUMBLE_MS 15000u // time for a learner's etcd to get a missing port or disk space
+#define LOOK_MS    60000u // interval between checks of the etcd executable
+#define LEAST_MS   10000u // initial delay before another attempt
 #define MOST_MS    3600000u
 
 static bool fails(const struct member *member, uint64_t now_ms) {
@@ -140,7 +144,7 @@ static void give_up(struct member *member, uint64_t now_ms) {
     if (member->able.pause_ms > MOST_MS) member->able.pause_ms = MOST_MS;
     member->able.fails = true;
     member->able.look_ms = now_ms + member->able.pause_ms;
-    member->last.reported_ms = 0; // the coordinator waits for it
+    member->last.reported_ms = 0; // report at once: the coordinator is waiting
     log_warn(L_MSG("etcd fails to start on this node, so another node should become a voter"),
              L_STR("why", member->child ? child_why(member->child) : ""),
              L_UINT("again_s", member->able.pause_ms / 1000));

@@ -1,4 +1,4 @@
-// What is wrong in a cluster. See member_problems.h.
+// Problem reports. See member_problems.h.
 #include "cluster/member_private.h"
 
 #include <stdio.h>
@@ -41,7 +41,7 @@ void member_check_links(struct member *member) {
         log_warn(L_MSG("links to other nodes are missing"), L_STR("why", text));
 }
 
-// Of those that decide and do not answer: " (s2, s3)"; empty when there is no room for all.
+// Lists the unreachable voters, such as " (s2, s3)". The text is empty if they do not all fit.
 static void name_silent(const struct member_view *view, char *text, size_t size) {
     size_t len = 0;
     for (size_t i = 0; i < view->roster.count && len < size; i++) {
@@ -64,7 +64,7 @@ void member_tell_lost(struct member_view *view) {
         silent += votes && !view->answers[i];
     }
     name_silent(view, names, sizeof names);
-    if (silent * 2 < voters || silent == 0) // they may be about to agree again
+    if (silent * 2 < voters || silent == 0) // enough voters answer, so quorum may return soon
         (void)snprintf(view->trouble, sizeof view->trouble,
                        "the cluster has no quorum at the moment, so writes are "
                        "refused; if this persists, check the logs of the nodes");

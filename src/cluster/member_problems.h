@@ -1,6 +1,7 @@
-// What is wrong in a cluster, each time in one sentence with its cure. All members tell the same: each reports its own
-// troubles (member_roster.h), and who reaches no majority says what that means. People read it in `herald cluster status`,
-// programs in `GET /v1/cluster`, /health/ready and the metrics; the log has it from whoever finds it.
+// Problem reports ("troubles"), each one sentence with its remedy. All nodes show the same reports, because
+// each publishes its own in the roster (member_roster.h). A node without quorum reports that instead. The
+// reports appear in `herald cluster status`, `GET /v1/cluster`, /health/ready and the metrics. The node that
+// detects a problem also logs it.
 #pragma once
 
 #include <stdbool.h>
@@ -8,25 +9,26 @@
 struct member;
 struct member_view;
 
-// With one member, what weighs most first.
+// Problems of one node, most serious first.
 enum member_trouble {
-    TROUBLE_LOST,    // etcd does not know changes that are in the roll
-    TROUBLE_ETCD,    // its own does not run
-    TROUBLE_DIFFERS, // the etcds of those that decide: told by the coordinator
-    TROUBLE_ROLL,    // it is another one than the others'
-    TROUBLE_TWIN,    // a copy of its data is started elsewhere
-    TROUBLE_ANEW,    // the cluster goes on elsewhere, too: told by the coordinator
-    TROUBLE_LINKS,   // it has no link for messages to some of the nodes that are online
+    TROUBLE_LOST,    // etcd has lost changes that are in the account database
+    TROUBLE_ETCD,    // the local etcd is not running
+    TROUBLE_DIFFERS, // the voters' etcd data differs; reported by the coordinator
+    TROUBLE_ROLL,    // the account database differs from that of the other nodes
+    TROUBLE_TWIN,    // a copy of this node's data was started elsewhere
+    TROUBLE_ANEW,    // the cluster also continues elsewhere; reported by the coordinator
+    TROUBLE_LINKS,   // this node has no link for messages to some of the nodes that are online
     TROUBLE_COUNT
 };
 
-// This is wrong with this member, or (empty) no longer. True: that is new, and may be logged. The member's thread.
+// Sets a problem of this node, or clears it if `text` is empty. Returns true if the text changed, so that the
+// caller can log it. Call it on the cluster thread.
 bool member_trouble(struct member *member, enum member_trouble which, const char *text);
-void member_own_trouble(const struct member *member,
-                        char text[]); // all that is, of ROSTER_TROUBLE bytes; empty: nothing
+// Joins all problems into `text`, which has ROSTER_TROUBLE bytes; empty if there are none.
+void member_own_trouble(const struct member *member, char text[]);
 
-// Updates TROUBLE_LINKS from the latest member_note_unlinked. Call it on the member's thread.
+// Updates TROUBLE_LINKS from the latest member_note_unlinked. Call it on the cluster thread.
 void member_check_links(struct member *member);
 
-// Fills view->trouble: there is no majority, and these answer.
+// Fills view->trouble with a description of the lost quorum, based on view->answers.
 void member_tell_lost(struct member_view *view);

@@ -1,5 +1,5 @@
-// What a member does for others: lets machines in, gives its roll away, and takes what people ask for. Called by loops,
-// so nothing here waits: what has to be written to etcd is noted for the member's thread.
+// Serves requests from other nodes and from operators: joins, snapshots, tokens and removals. Event loops
+// call these functions, so they never block. Writes to etcd are queued for the cluster thread.
 #include "cluster/member_private.h"
 
 #include "base/atomic_file.h"
@@ -19,12 +19,12 @@
 #include <unistd.h>
 
 #define TOKEN_S       3600u
-#define TOKEN_TELL_S  60u  // it is written anew how long it still holds
-#define JOIN_LEASE_S  3600 // so long a lost answer can be repeated
+#define TOKEN_TELL_S  60u  // interval for rewriting a token's remaining lifetime
+#define JOIN_LEASE_S  3600 // how long a lost join response can be requested again
 #define PIECE         (1u << 20)
-#define IMAGE_IDLE_MS 60000u // without a word from who takes it
-#define IMAGE_GOOD_MS 60000u // so long after it was made others take it, too
-#define RAISE_MS      2000u  // until it is asked for again
+#define IMAGE_IDLE_MS 60000u // a snapshot is deleted after this long without a request
+#define IMAGE_GOOD_MS 60000u // a snapshot is reused for new downloads up to this age
+#define RAISE_MS      2000u  // minimum interval between proposals to raise the revision
 
 // --- writes -----------------------------------------------------------------------------------------------
 
@@ -50,7 +50,7 @@ static struct member_write *take_writes(struct member *member) {
     return writes;
 }
 
-// *done: its record has not changed since the last look, or there is none any more.
+// Marks a node as leaving. Sets *done unless its record has changed since the last roster read.
 static int take_out(struct member *member, const char *id, bool *done, struct err *err) {
     const struct roster_member *found = roster_find(&member->view.roster, id);
     struct buf value = {0};
@@ -69,7 +69,7 @@ static int take_out(struct member *member, const char *id, bool *done, struct er
 }
 
 static int write_one(struct member *member, const struct member_write *one, struct err *err) {
-    bool done; // if not: another machine was quicker, and asks again
+    bool done; // false if another machine was faster; the requester then asks again
     struct etcd_guard guard = {.key = one->key, .modified = one->modified};
     struct etcd_write write = {.key = one->key, .value = buf_str(&one->value)};
     if (one->lease_s > 0 && etcd_lease(member->etcd, one->lease_s, &write.lease, err) != 0) return -1;
@@ -90,7 +90,7 @@ void member_write_noted(struct member *member) {
         int rc = one->leaves[0] ? take_out(member, one->leaves, &done, &err) : write_one(member, one, &err);
         if (rc != 0) log_warn(L_MSG("cannot write to the cluster state in etcd"), L_STR("why", err.text));
         if (one->leaves[0] && (rc != 0 || !done)) {
-            (void)member_note(member, one, &err); // for the next turn
+            (void)member_note(member, one, &err); // retry in the next iteration
             continue;
         }
         member_write_free(one);
@@ -109,7 +109,8 @@ bool member_token_is_open(void *context, const char *print) {
     return open;
 }
 
-// An earlier end that is known stays: who has written that off a use may be of a Herald that does not say how long it holds.
+// Updates the token expiry times. A known earlier expiry is kept, because an older Herald that records a use
+// of a token drops its remaining lifetime.
 void member_time_tokens(struct member *member, const struct roster *roster, uint64_t now_ms) {
     struct token_times before = member->tokens, *times = &member->tokens;
     times->count = 0;
@@ -130,7 +131,7 @@ static int tend_token(struct member *member, const struct roster_token *token, u
     struct roster_token now = *token;
     struct buf value = {0};
     char key[ROSTER_PRINT + 8];
-    bool done; // if not: a machine was let in
+    bool done; // false if a machine has used the token meanwhile
     (void)snprintf(key, sizeof key, "token/%s", token->print);
     now.left_s = (unsigned)left_s;
     int rc = roster_write_token(&now, &value) == 0 ? 0 : err_set(err, ERR_MEMORY, "out of memory");
@@ -155,7 +156,7 @@ void member_tend_tokens(struct member *member, uint64_t now_ms) {
     }
 }
 
-// Where to ask with it: here first.
+// Fills in the addresses that a joining machine should try, starting with this node's.
 static void fill_addresses(struct token *token, const struct member_view *view, const char *own) {
     (void)str_copy(str_of(own), token->addresses[token->count++], sizeof token->addresses[0]);
     for (size_t i = 0; i < view->roster.count && token->count < TOKEN_ADDRESSES; i++)
@@ -206,7 +207,7 @@ static int write_place(const struct roster_member *member, bool first, struct bu
            buf_printf(out, ",\"votes\":%d}", member->role == ROSTER_VOTER);
 }
 
-// What clients are shown, when this server has made it: a founder without TLS has none.
+// Adds the self-signed TLS key and certificate that clients see. A cluster bootstrapped without TLS has none.
 static int write_shown(const struct member *member, struct buf *out) {
     char path[4200];
     struct buf text = {0};
@@ -222,7 +223,8 @@ static int write_shown(const struct member *member, struct buf *out) {
     return rc;
 }
 
-// All that makes a machine a member. Whoever has the secret is trusted with everything.
+// Writes the join response, with everything that a new node needs. It includes the cluster secret, which
+// grants full trust.
 static int write_welcome(const struct member *member, const struct member_view *view, const char *id,
                          struct buf *out) {
     struct str secret = {(const char *)member->state.secret, sizeof member->state.secret};
@@ -240,12 +242,13 @@ static int write_welcome(const struct member *member, const struct member_view *
     return rc | buf_append_text(out, "]") | write_shown(member, out) | buf_append_text(out, "}");
 }
 
-// The use of the token is written off with the asking, which later asks of the same machine find.
+// Queues a join request and consumes one use of the token. Retries by the same machine find the stored
+// request.
 static int ask_in(struct member *member, const struct member_view *view, const struct roster_join *join,
                   struct err *err) {
     const struct roster_token *token = NULL;
     struct buf value = {0};
-    if (join->token[0] == '\0') { // a member of another generation needs none
+    if (join->token[0] == '\0') { // a node of another generation needs no token
         int rc = roster_write_join(join, &value) == 0
                      ? note_write(member, "join/", join->key, &value, JOIN_LEASE_S, 0, err)
                      : err_set(err, ERR_MEMORY, "out of memory");
@@ -282,7 +285,8 @@ bool member_may_come(struct member *member, uint64_t generation, struct str jour
     return may;
 }
 
-// No clock may go back in a process, so who comes from a later one comes when ours is behind it. False: not yet.
+// A process's revision must never decrease, so a node with a higher revision can join only after the
+// cluster's revision has been raised to match. Proposes that, and returns false until it has happened.
 static bool is_as_late(struct member *member, uint64_t epoch, uint64_t clock) {
     struct proposal *raise = NULL;
     uint64_t now_ms = clock_monotonic_ms();
@@ -314,8 +318,8 @@ static int host_join(struct member *member, const struct member_view *view, cons
                    : err_set(err, ERR_MEMORY, "out of memory");
     }
     if (!is_as_late(member, comer->epoch, comer->clock)) return 0;
-    // Who returns from another generation takes the place that it had (member_coordinator.h), when it is seen that nobody is
-    // there.
+    // A node that returns from another generation takes over its old record (member_coordinator.h), but only
+    // if no node is online at that address.
     const struct roster_member *owner =
         join->token[0] ? NULL : roster_at(&view->roster, join->address, view->there);
     if (owner) return err_set(err, ERR_BUSY, "node %s is still online at %s", owner->name, join->address);
@@ -328,7 +332,7 @@ int member_host_join(struct member *member, const struct member_comer *comer, st
     struct roster_join join = {0};
     (void)str_copy(str_of(comer->token), join.token, sizeof join.token);
     if (str_copy(comer->name, join.name, sizeof join.name)) join.rank = (unsigned)comer->rank;
-    // Its key may have been let in by a token before: it is another member now.
+    // The same key may have joined with a token before, so use a distinct join key for each generation.
     if (comer->token[0] == '\0' && comer->journal.len > 0)
         (void)snprintf(join.key, sizeof join.key, "%.*s:%.20s",
                        (int)(comer->journal.len < 16 ? comer->journal.len : 16), comer->journal.ptr,
@@ -344,7 +348,7 @@ int member_host_join(struct member *member, const struct member_comer *comer, st
     return rc;
 }
 
-// --- images -----------------------------------------------------------------------------------------------
+// --- snapshots ---------------------------------------------------------------------------------------------
 
 static void *make_image(void *context) {
     struct member *member = context;
@@ -361,7 +365,8 @@ static void *make_image(void *context) {
     return NULL;
 }
 
-// With the mutex. What comes after it is held back from now on; the others learn that with the next report.
+// Starts creating a snapshot. Later log entries are kept from now on, which the other nodes learn from the
+// next report. The caller holds the mutex.
 static int begin_image(struct member *member, uint64_t clock, uint64_t now_ms, struct err *err) {
     pthread_t thread;
     if (member->image.state == IMAGE_MAKING) return 0;
@@ -379,7 +384,7 @@ static int begin_image(struct member *member, uint64_t clock, uint64_t now_ms, s
     return errnum == 0 ? 0 : err_system(err, errnum, "cannot create a database snapshot");
 }
 
-// With the mutex: the next one has the same name.
+// The caller holds the mutex, because the next snapshot reuses the file name.
 static int open_image(const struct member *member, struct err *err) {
     char path[4200];
     (void)snprintf(path, sizeof path, "%s/image", member->home);
@@ -410,7 +415,7 @@ int member_host_image(struct member *member, uint64_t from, uint64_t clock, uint
         member->image.state = IMAGE_NONE;
         rc = -1;
     } else if (member->image.state == IMAGE_MADE && other) {
-        member->image.asked_ms = now_ms; // it is taken from its beginning next
+        member->image.asked_ms = now_ms; // the client will restart at byte 0
     } else if (member->image.state == IMAGE_MADE &&
                (from > 0 ||
                 (late && (!member->image.begun || now_ms < member->image.made_ms + IMAGE_GOOD_MS)))) {
@@ -430,7 +435,7 @@ int member_host_image(struct member *member, uint64_t from, uint64_t clock, uint
 uint64_t member_holds(struct member *member, uint64_t now_ms) {
     char path[4200];
     pthread_mutex_lock(&member->mutex);
-    // Who takes it may have asked since `now_ms`.
+    // asked_ms can be later than `now_ms`, so do not subtract them.
     bool over = member->image.state == IMAGE_MADE && now_ms > member->image.asked_ms + IMAGE_IDLE_MS;
     if (over) member->image.state = IMAGE_NONE;
     uint64_t holds = member->image.state == IMAGE_NONE ? 0 : member->image.holds;
@@ -442,7 +447,7 @@ uint64_t member_holds(struct member *member, uint64_t now_ms) {
 
 // --- leaving ----------------------------------------------------------------------------------------------
 
-// NULL: there is none of that name.
+// Returns the node called `name` (this node if `name` is empty), or NULL if there is none.
 static const struct roster_member *find_leaver(const struct member_view *view, struct str name) {
     if (name.len == 0) return roster_find(&view->roster, view->self);
     for (size_t i = 0; i < view->roster.count; i++)
@@ -457,7 +462,7 @@ static int dismiss(struct member *member, const struct member_view *view, struct
         return err_set(
             err, ERR_INVALID,
             "this is the only node: run herald cluster leave to turn it back into a single server");
-    if (view->roster.count == 1) { // then the cluster ends with it
+    if (view->roster.count == 1) { // the cluster ends with its last node
         pthread_mutex_lock(&member->mutex);
         member->asked.ends = true;
         pthread_cond_broadcast(&member->changed);

@@ -1,4 +1,4 @@
-// What a member does for others: its thread's part of it (member_requests.c). Loops call what stands in member.h.
+// The cluster thread's part of serving requests (member_requests.c). Event loops use member.h instead.
 #pragma once
 
 #include "base/buf.h"
@@ -9,19 +9,20 @@ struct member_view;
 struct member_write;
 
 void member_write_free(struct member_write *one);
-void member_write_noted(struct member *member);                // to etcd
-uint64_t member_holds(struct member *member, uint64_t now_ms); // for an image; 0: nothing
+void member_write_noted(struct member *member);                // sends the queued writes to etcd
+uint64_t member_holds(struct member *member, uint64_t now_ms); // log revision held for a snapshot, or 0
 
 // --- join tokens --------------------------------------------------------------------------------------------
 int member_write_token(struct member *member, const struct member_view *view, unsigned uses, struct buf *text,
                        struct err *err);
-// When they end, by our own clock: etcd grants a lease anew whenever it has another leader.
+// Token expiry times by the local clock. Leases are not enough, because etcd renews them on every leader
+// change.
 struct token_times {
     struct {
         char print[ROSTER_PRINT];
         uint64_t end_ms;
-    } tokens[ROSTER_TOKENS]; // as roster.tokens
+    } tokens[ROSTER_TOKENS]; // indexed like roster.tokens
     size_t count;
 };
 void member_time_tokens(struct member *member, const struct roster *roster, uint64_t now_ms);
-void member_tend_tokens(struct member *member, uint64_t now_ms); // the coordinator's: those that are over go
+void member_tend_tokens(struct member *member, uint64_t now_ms); // coordinator only: deletes expired tokens

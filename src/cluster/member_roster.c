@@ -1,4 +1,4 @@
-// The cluster at one moment. See member_roster.h.
+// Parses and serializes the roster. See member_roster.h.
 #include "cluster/member_roster.h"
 
 #include "base/address.h"
@@ -119,7 +119,7 @@ static bool add_report(struct roster *roster, struct str id, const struct value 
 }
 
 static bool add_join(struct roster *roster, struct str key, const struct value *value, uint64_t revision) {
-    if (roster->join_count == ROSTER_JOINS) return true; // the others have their turn later
+    if (roster->join_count == ROSTER_JOINS) return true; // further join requests are handled later
     struct roster_join *join = &roster->joins[roster->join_count];
     *join = (struct roster_join){.revision = revision, .rank = (unsigned)read_number(value, "rank")};
     if (!str_copy(key, join->key, sizeof join->key) ||

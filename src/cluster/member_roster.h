@@ -1,12 +1,13 @@
-// The cluster as it stands in etcd at one moment: its members, what they report, who coordinates, who wants to be let
-// in. Read whole, several times a second; whoever decides, decides by this alone (member_coordinator.h).
+// The roster: the cluster state in etcd at one revision. It holds the nodes, their reports, the coordinator
+// and pending joins. Each node reads all of it several times a second, and membership decisions depend on
+// nothing else (member_coordinator.h). The keys are:
 //
-//   member/ID      a record: written by the coordinator
-//   at/ID          a report: written by the member, each second
-//   coordinator    the member that coordinates, on its lease
-//   join/KEY       who asks to be let in, and what has become of it; on a lease
-//   token/PRINT    an open join token: how many machines it still lets in, and for how long
-//   herald/id      which journal this is
+//   member/ID      a node's record, written by the coordinator
+//   at/ID          a node's report, written by the node every second
+//   coordinator    the coordinator's ID, attached to its lease
+//   join/KEY       a join request and its result, attached to a lease
+//   token/PRINT    a valid join token, by fingerprint: its remaining uses and lifetime
+//   herald/id      the ID of the replicated log
 #pragma once
 
 #include "base/secret.h"
@@ -21,103 +22,100 @@
 #define ROSTER_MEMBERS  32
 #define ROSTER_JOINS    8
 #define ROSTER_TOKENS   64
-#define ROSTER_NAME     64  // bytes of a member's name, with the terminator
-#define ROSTER_ADDRESS  112 // HOST:PORT, the same
-#define ROSTER_PRINT    52  // a fingerprint, the same
-#define ROSTER_TROUBLE  640 // some sentences, the same
-#define ROSTER_DIGEST   33  // of a roll, hex, the same
+#define ROSTER_NAME     64  // bytes of a node name; all these sizes include the terminator
+#define ROSTER_ADDRESS  112 // HOST:PORT
+#define ROSTER_PRINT    52  // a fingerprint
+#define ROSTER_TROUBLE  640 // a node's problem reports
+#define ROSTER_DIGEST   33  // a database digest in hex
 #define ROSTER_PREFIXES {"at/", "coordinator", "herald/", "join/", "member/", "token/"}
 
 enum roster_role {
-    ROSTER_STANDBY, // has the roll, and follows another member's etcd
-    ROSTER_LEARNER, // starts an etcd of its own
-    ROSTER_VOTER,   // has one that decides
-    ROSTER_LEAVING, // is being taken out
+    ROSTER_STANDBY, // has the account database, and follows another node's etcd
+    ROSTER_LEARNER, // is starting its own etcd
+    ROSTER_VOTER,   // runs a voting etcd member
+    ROSTER_LEAVING, // is being removed
 };
 const char *roster_role_name(enum roster_role role);
 
-struct roster_roll {            // how it was found at a moment of the journal (recover_compare.h)
-    uint64_t moment;            // revision; 0: none since its start
-    unsigned schema;            // 0: this member is older, and is not compared
-    char digest[ROSTER_DIGEST]; // empty: not to be had this time
+struct roster_roll {            // a node's database digest at one log revision (recover_compare.h)
+    uint64_t moment;            // the log revision; 0 if there was none since the node started
+    unsigned schema;            // 0 for an older node, which is not compared
+    char digest[ROSTER_DIGEST]; // empty if it could not be computed this time
 };
 
 struct roster_member {
     char id[STORE_MEMBER_SIZE];
-    // Its record.
+    // The node's record.
     char name[ROSTER_NAME];
-    unsigned rank; // the lowest that was free when it was admitted, from 1
+    unsigned rank; // the lowest rank that was free at admission, starting at 1
     enum roster_role role;
-    char
-        address[ROSTER_ADDRESS]; // the members' port; etcd's is the next one, that for standbys the one after
-    uint64_t etcd;               // of its etcd; 0: it has none
-    uint64_t record;             // revision; 0: there is no record
-    // Its last report.
-    uint64_t report; // revision; 0: there is none
+    char address[ROSTER_ADDRESS]; // cluster port; etcd uses port + 1 for peers, port + 2 for standbys
+    uint64_t etcd;                // its etcd member ID, or 0
+    uint64_t record;              // revision of the record, or 0 if there is none
+    // The node's last report.
+    uint64_t report; // revision of the report, or 0 if there is none
     uint64_t applied, synced, holds, clock, epoch;
-    char http[ROSTER_ADDRESS], stream[ROSTER_ADDRESS]; // where clients reach it; empty: nowhere
-    char server[SECRET_TOKEN_SIZE]; // what it is called by other servers (stream/links/server_id.h)
+    char http[ROSTER_ADDRESS], stream[ROSTER_ADDRESS]; // client addresses; empty if not served
+    char server[SECRET_TOKEN_SIZE];                    // its ID on server links (stream/links/server_id.h)
     char version[16];
-    unsigned level;  // of the batches that it can apply (order_batch.h)
-    uint64_t number; // drawn when it started (member_election.h)
+    unsigned level;  // highest batch level that it can apply (order_batch.h)
+    uint64_t number; // random number drawn at startup (member_election.h)
     struct roster_roll roll;
     bool ready;
-    bool unfit; // its etcd should not lead: its disk is slow, or it does not run
-    bool
-        odd; // its etcd differs from the others: found by the coordinator, and not written (member_coordinator.h)
-    char trouble[ROSTER_TROUBLE]; // what is wrong with it, and the cure; empty: nothing
+    bool unfit; // its etcd should not lead, because its disk is slow or etcd is not running
+    bool odd;   // its etcd data has diverged; set locally by the coordinator (member_coordinator.h)
+    char trouble[ROSTER_TROUBLE]; // its problems and their remedies; empty if none
 };
 
 struct roster_join {
-    char key[ROSTER_PRINT];       // fingerprint of the key that the machine has shown
-    char address[ROSTER_ADDRESS]; // where others reach it
+    char key[ROSTER_PRINT];       // fingerprint of the key that the machine presented
+    char address[ROSTER_ADDRESS]; // where other nodes reach it
     char token[ROSTER_PRINT];
-    char name[ROSTER_NAME];         // in the generation that it comes from; empty: it does not say
-    unsigned rank;                  // the same; 0
-    char member[STORE_MEMBER_SIZE]; // it is this one now; empty: it waits
+    char name[ROSTER_NAME];         // its name in its previous generation; empty if not given
+    unsigned rank;                  // its rank there; 0 if not given
+    char member[STORE_MEMBER_SIZE]; // its node ID once admitted; empty while it waits
     uint64_t revision;
 };
 
 struct roster_token {
     char print[ROSTER_PRINT];
-    unsigned uses;   // left
-    unsigned left_s; // of its hour, when that was written; 0: it does not say
+    unsigned uses;   // remaining uses
+    unsigned left_s; // remaining lifetime when the key was written; 0 if not recorded
     uint64_t revision;
     int64_t lease;
 };
 
 struct roster {
-    uint64_t revision; // of the moment
+    uint64_t revision; // etcd revision at which the roster was read
     char journal[STORE_JOURNAL_ID_SIZE];
-    char coordinator[STORE_MEMBER_SIZE]; // empty: nobody
-    uint64_t coordinator_since;          // revision of that key
+    char coordinator[STORE_MEMBER_SIZE]; // empty if there is none
+    uint64_t coordinator_since;          // revision of the coordinator key
     int64_t coordinator_lease;
-    struct roster_member members[ROSTER_MEMBERS]; // by rank
+    struct roster_member members[ROSTER_MEMBERS]; // sorted by rank
     size_t count;
     struct roster_join joins[ROSTER_JOINS];
     size_t join_count;
     struct roster_token tokens[ROSTER_TOKENS];
     size_t token_count;
-    bool damaged; // something could not be read, and was passed over
+    bool damaged; // a key could not be read and was skipped
 };
 
-// Adds what one key says; what does not fit or cannot be read sets `damaged`.
+// Adds one etcd key to the roster. Sets `damaged` if the key does not fit or cannot be parsed.
 void roster_add(struct roster *roster, struct parser *parser, const struct etcd_pair *pair);
-void roster_sort(struct roster *roster); // after the last key: by rank; reports without a record go
+void roster_sort(struct roster *roster); // call after the last key: sorts, and drops reports without a record
 
-unsigned
-roster_free_rank(const struct roster *roster); // the lowest that nobody has, also one that was removed
-const struct roster_member *roster_find(const struct roster *roster, const char *id); // NULL: it is none
-// The first that is reached there; `there`: of these only (NULL: of all).
+unsigned roster_free_rank(const struct roster *roster); // the lowest unused rank; ranks are reused
+const struct roster_member *roster_find(const struct roster *roster, const char *id); // NULL if not found
+// Returns the first node at `address`. If `there` is not NULL, only the nodes flagged in it are considered.
 const struct roster_member *roster_at(const struct roster *roster, const char *address, const bool *there);
 
-// HOST:PORT of a member's etcd, by that of its members' port: 1 for other etcds, 2 for standbys. -1: that is no address, or
-// there is no room behind it.
+// Derives the HOST:PORT of a node's etcd from its cluster address. `which` is 1 for the peer port and 2 for
+// the port that standbys use. Returns -1 if the address is invalid or the port would exceed 65535.
 int roster_etcd_at(const char *address, unsigned which, char at[ROSTER_ADDRESS]);
-// The same as https://HOST:PORT.
+// Like roster_etcd_at, but writes https://HOST:PORT.
 int roster_etcd_url(const struct roster_member *member, unsigned which, char url[ETCD_URL_MAX + 1]);
 
-// The values of keys, appended. -1: memory is out.
+// Each function appends the JSON value of one kind of key, and returns -1 if out of memory.
 int roster_write_record(const struct roster_member *member, struct buf *out);
 int roster_write_report(const struct roster_member *member, struct buf *out);
 int roster_write_join(const struct roster_join *join, struct buf *out);

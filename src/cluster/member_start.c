@@ -1,11 +1,10 @@
-// How a member begins: it founds a cluster, is let into one, or comes back. On the member's thread, before there is a
-// proposer.
+// Node startup: bootstrap, join or restart. It runs on the cluster thread, before the proposer exists.
 //
-//   found:  secret, papers ──► an etcd of its own ──► the journal's keys ──► the roll stands at its beginning ──► state
-//   join:   token ──► a member lets us in ──► secret, papers, state ──► an image of the roll
-//   back:   state ──► papers ──► its etcd, if it decides
+//   found:      cluster secret, certificates ──► local etcd ──► log keys ──► attach the database ──► save state
+//   join:       token ──► admission ──► cluster secret, certificates, state ──► database snapshot
+//   come_back:  saved state ──► certificates ──► local etcd, if this node is a voter
 //
-// The state is written last: whatever was cut off before is begun anew.
+// The state is saved last, so a bootstrap or join that is interrupted earlier starts again from scratch.
 #include "cluster/member_private.h"
 
 #include "base/atomic_file.h"
@@ -32,8 +31,8 @@
 #include <time.h>
 #include <unistd.h>
 
-#define FOUND_MS 20000u // for a new etcd to answer
-#define JOIN_MS  20000u // for a member to let us in
+#define FOUND_MS 20000u // time allowed for a new etcd to respond
+#define JOIN_MS  20000u // time allowed for admission
 
 static int port_after(const char *address, unsigned more, char text[ROSTER_ADDRESS], struct err *err) {
     if (roster_etcd_at(address, more, text) == 0) return 0;
@@ -93,7 +92,7 @@ int member_make_papers(struct member *member, struct err *err) {
     names[0] = str_of(host);
     size_t count = member_names_before(member, before);
     for (size_t i = 0; i < count; i++) names[3 + i] = str_of(before[i]);
-    tls_certificate_close(member->own); // of another id
+    tls_certificate_close(member->own); // it was issued for another node ID
     member->own = NULL;
     if (!member->authority) member->authority = tls_authority_of_cluster(secret, err); // loops read it
     if (member->authority)
@@ -123,13 +122,13 @@ int member_place(struct member *member, struct err *err) {
         if (port_after(member->state.others[i].address, 2, address, err) != 0) return -1;
         (void)snprintf(place->urls[count++], sizeof place->urls[0], "https://%s", address);
     }
-    // Who has moved answers before the roster says where it is.
+    // Also try the last learned address, because the roster may not show a moved node's address yet.
     if (count > 0 && count < ETCD_URLS_MAX && roster_etcd_at(member->reach.found, 2, address) == 0)
         (void)snprintf(place->urls[count++], sizeof place->urls[0], "https://%s", address);
     return count > 0 ? 0 : err_set(err, ERR_ABSENT, "no other voter is known");
 }
 
-// NAME=URL of each, the newcomer among them, who has no name there yet.
+// Builds etcd's NAME=URL list of members, including this node, which has no name in etcd yet.
 static int list_cluster(struct member *member, const char *peer, struct buf *list, struct err *err) {
     struct etcd_member others[ETCD_MEMBERS_MAX];
     size_t count = 0;
@@ -192,7 +191,7 @@ bool member_try_etcd(struct member *member) {
     return true;
 }
 
-// --- founding ---------------------------------------------------------------------------------------------
+// --- bootstrapping -----------------------------------------------------------------------------------------
 
 static void pause_ms(unsigned ms) {
     struct timespec pause = {.tv_nsec = (long)ms * 1000000};
@@ -216,7 +215,7 @@ int member_begin_journal(void *context, struct store *store, struct err *err) {
     return order_begin(store, member->state.journal, member->state.founding, err);
 }
 
-// Everything in the roll by now was before the journal's first batch.
+// Marks the current contents of the database as preceding the log's first batch.
 static int stand_at_beginning(struct member *member, struct err *err) {
     struct store *store = store_open_writer(member->data, err);
     int rc = store ? member_begin_journal(member, store, err) : -1;
@@ -249,7 +248,7 @@ static int leave_token(struct member *member, unsigned uses, char path[4200], st
     return rc;
 }
 
-// The first token lets two machines in: with them the loss of one is survived.
+// The first token admits two machines, because three nodes survive the loss of one.
 int member_tell_founded(struct member *member, struct err *err) {
     char path[4200];
     int rc = leave_token(member, 2, path, err);
@@ -260,7 +259,7 @@ int member_tell_founded(struct member *member, struct err *err) {
     return rc;
 }
 
-// What may have been begun before is not begun again.
+// Skips the steps that an earlier attempt has completed.
 int member_found_etcd(struct member *member, struct err *err) {
     struct roster_member self = {.rank = member->state.rank ? (unsigned)member->state.rank : 1,
                                  .role = ROSTER_VOTER};
@@ -335,7 +334,7 @@ static int take_welcome(struct member *member, struct str welcome, struct err *e
     return rc;
 }
 
-// One member, until it lets us in or refuses. ERR_BUSY: another one may.
+// Polls one node until it admits or refuses this machine. After ERR_BUSY, another node is worth trying.
 static int ask_one(struct member *member, const char *address, const struct member_papers *papers,
                    struct str question, struct err *err) {
     struct member_client *ask = member_client_open(address, papers, err);
@@ -362,11 +361,11 @@ static int ask_one(struct member *member, const char *address, const struct memb
 static int ask_all(struct member *member, const struct token *token, struct err *err) {
     struct member_papers papers = member_papers(member);
     char question[ROSTER_ADDRESS + 16];
-    papers.authority = NULL; // it is not known yet
+    papers.authority = NULL; // the CA certificate is not known yet
     papers.print = token->authority;
     (void)snprintf(question, sizeof question, "{\"address\":\"%s\"}", member->address);
     uint64_t end_ms = clock_monotonic_ms() + JOIN_MS;
-    for (size_t i = 0;; i = (i + 1) % token->count) { // a token that was just made is not known everywhere
+    for (size_t i = 0;; i = (i + 1) % token->count) { // a new token may not be on every node
         if (ask_one(member, token->addresses[i], &papers, str_of(question), err) == 0) return 0;
         if (err->code != ERR_BUSY || clock_monotonic_ms() > end_ms) return -1;
         pause_ms(100);
@@ -405,10 +404,10 @@ int member_check_etcd(const struct member *member, struct err *err) {
                                                                 : -1;
 }
 
-// Here, for the same command lets it in when the right one is installed. Without one it follows.
+// Refuses an incompatible etcd early, so the join can be retried. A node without etcd stays a standby.
 static int check_etcd(struct member *member, struct err *err) {
     if (member_check_etcd(member, err) != 0) return err->code == ERR_VERSION ? -1 : 0;
-    member->able.look_ms = UINT64_MAX; // member_leadership.c need not look again
+    member->able.look_ms = UINT64_MAX; // member_leadership.c need not check again
     return 0;
 }
 
@@ -435,16 +434,16 @@ static int join(struct member *member, struct err *err) {
     return member->etcd ? member_first_image(member, err) : -1;
 }
 
-// --- coming back ------------------------------------------------------------------------------------------
+// --- restarting --------------------------------------------------------------------------------------------
 
-// It ended while it founded the next generation.
+// Completes a bootstrap of the next generation that was interrupted.
 static int found_again(struct member *member, struct err *err) {
     if (member_found_etcd(member, err) != 0 || stand_at_beginning(member, err) != 0) return -1;
     member->state.founding = false;
     return state_write(member->home, &member->state, err) == 0 ? member_tell_founded(member, err) : -1;
 }
 
-// Members that have moved, too, find it by that file, which lets nobody in.
+// Writes a token that admits no machine, but gives this node's address to other nodes that moved.
 static int tell_moved(struct member *member, struct err *err) {
     char path[4200];
     if (leave_token(member, 0, path, err) != 0) return -1;
@@ -459,11 +458,11 @@ static int come_back(struct member *member, struct err *err) {
     if (moved < 0 || member_make_papers(member, err) != 0 || (moved && tell_moved(member, err) != 0))
         return -1;
     if (member->state.founding) return found_again(member, err);
-    // An etcd that has lost what it promised to the others must not speak for itself again.
+    // An etcd that has lost data which it acknowledged must not vote again under the same identity.
     if (member->state.votes && !has_etcd(member) && !member_lose_etcd(member))
         log_error(
             L_MSG("this node was the only voter, and its etcd data is gone: run herald cluster recover"));
-    // It may have become a voter in the moment before its end, and the others wait for it.
+    // Start etcd whenever it has data: the node may have become a voter just before it stopped.
     if ((has_etcd(member) && member->stands != ETCD_SURPASSED && member->stands != ETCD_OUSTED &&
          member_run_etcd(member, false, err) != 0) ||
         member_place(member, err) != 0)
@@ -529,7 +528,7 @@ void member_mark_left(struct member *member) {
         log_warn(L_MSG("cannot record that this server has left the cluster"), L_STR("file", to));
 }
 
-// What it has grows old from here on, so it serves no more.
+// A removed node stops serving, because its data becomes stale from now on.
 void member_go(struct member *member) {
     if (member->gone) return;
     member->gone = true;
@@ -540,7 +539,7 @@ void member_go(struct member *member) {
     (void)kill(getpid(), SIGTERM);
 }
 
-// --- any of them ------------------------------------------------------------------------------------------
+// --- common to all kinds of startup ------------------------------------------------------------------------
 
 int member_check_left(const char *data, struct err *err) {
     char path[4300];
@@ -559,7 +558,7 @@ bool member_is_there(const char *data) {
     return access(path, F_OK) == 0;
 }
 
-// The store makes its directory, and looks who may enter. etcd wants a whole path.
+// Opening the store creates the data directory and checks its permissions. etcd needs an absolute path.
 static int enter(struct member *member, struct err *err) {
     static const char *const files[] = {TLS_AUTHORITY_FILE, TLS_NODE_FILE, TLS_NODE_KEY_FILE};
     struct store *store = store_open_writer(member->settings.data, err);
@@ -592,7 +591,7 @@ int member_start(struct member *member, struct err *err) {
     const struct member_settings *settings = &member->settings;
     bool founds = !member_is_there(settings->data) && !(settings->token && settings->token[0]);
     choose_address(member);
-    if (founds && member_check_etcd(member, err) != 0) return -1; // and nothing is left behind
+    if (founds && member_check_etcd(member, err) != 0) return -1; // fail before creating any files
     if (enter(member, err) != 0 || state_read(member->home, member->parser, &member->state, err) != 0)
         return -1;
     if (member->state.id[0]) return come_back(member, err);

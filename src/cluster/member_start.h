@@ -1,4 +1,4 @@
-// How a member begins, comes back, and ends, with its own etcd. The member's thread. See member_private.h.
+// Starting, restarting and removing a node and its local etcd. Cluster thread only. See member_private.h.
 #pragma once
 
 #include "base/err.h"
@@ -12,42 +12,47 @@ struct store;
 
 int member_start(struct member *member, struct err *err);
 int member_run_etcd(struct member *member, bool founding, struct err *err);
-int member_place(struct member *member, struct err *err); // where etcd is, by what the state says
-void member_drop_etcd(struct member *member);             // its own, with what it has; none is fine
-// What its own etcd had is lost, or of no use: it ends, and others take it out. False: no others decide.
+int member_place(struct member *member, struct err *err); // sets the etcd endpoints from the saved state
+void member_drop_etcd(struct member *member);             // stops and deletes the local etcd, if any
+// Stops the local etcd because its data is lost or unusable; it is then removed from the etcd cluster.
+// Returns false, and does nothing, if there is no other voter.
 bool member_lose_etcd(struct member *member);
-int member_check_etcd(const struct member *member, struct err *err); // is there one that fits the others'?
-bool member_try_etcd(struct member *member);   // with what it had after all. False: it does not start
-bool member_keep_state(struct member *member); // as the roster has it; true: that is new
-// It is none any more, and keeps nothing of that but rolls that were abandoned. -1: it is one still.
+// Checks for a compatible etcd executable.
+int member_check_etcd(const struct member *member, struct err *err);
+bool member_try_etcd(struct member *member);   // restarts etcd with its old data; false on failure
+bool member_keep_state(struct member *member); // saves the state from the roster; true if it changed
+// Deletes all cluster files except abandoned databases. Returns -1 if the server is still a node.
 int member_forget(struct member *member, struct err *err);
-void member_mark_left(struct member *member);         // it does not come back by itself
-void member_go(struct member *member);                // it was taken out: it stops, and does not come back
-void member_remove_etcd(const struct member *member); // what it has on the disk; it does not run
+void member_mark_left(struct member *member);         // prevents an automatic rejoin
+void member_go(struct member *member);                // stops a removed node permanently
+void member_remove_etcd(const struct member *member); // deletes etcd's data; it must be stopped
 int member_make_papers(struct member *member, struct err *err);
-void member_name_journal(struct state *state); // with a name that no other one has
-// An etcd that knows no other one, with the beginning of the journal that `state` names.
+void member_name_journal(struct state *state); // assigns a new random log ID
+// Bootstraps a single-member etcd that holds the start of the log named in `state`.
 int member_found_etcd(struct member *member, struct err *err);
-// Replica_prepare: the roll as it is stands before the first batch of that journal, in an epoch of its own.
+// A replica_prepare callback. Places the current database before the first batch of the new log, in a new
+// epoch if order_begin requires one.
 int member_begin_journal(void *context, struct store *store, struct err *err);
-int member_tell_founded(struct member *member, struct err *err); // a token for the next ones
-// The member at `address` lets this one in, which was of another generation, and came to that clock there: then `state` is
-// the new one, not written.
+int member_tell_founded(struct member *member, struct err *err); // writes and logs a join token
+// Asks the node at `address` to admit this node, which reached `epoch` and `clock` in another generation. On
+// success member->state holds the new state, which is not saved yet.
 int member_ask_in_again(struct member *member, const char *address, uint64_t epoch, uint64_t clock,
                         struct err *err);
 
-// What the server shows to its clients when it makes that itself: all members show the same, or whoever knows one by its
-// key would not know the next. Members of the welcome, and files in the data directory.
+// The self-signed TLS key and certificate that clients see. All nodes use the same pair, so that a client
+// that has pinned one node's key accepts the others. `name` is a field of the join response, and `file` is a
+// file in the data directory.
 #define MEMBER_SHOWN_COUNT 2
 extern const struct member_shown {
     const char *name, *file;
     unsigned mode;
 } member_shown[MEMBER_SHOWN_COUNT];
 
-// --- taking the roll from another one (member_image.c) ---------------------------------------------------------
+// --- downloading a database snapshot (member_image.c) ------------------------------------------------------
 struct proposer;
 void member_fetch_image(struct member *member, struct proposer *proposer);
-int member_first_image(struct member *member, struct err *err); // if needed, before there is a proposer
-// The roll of another journal takes the place of ours, and the proposer follows that one.
+int member_first_image(struct member *member, struct err *err); // at startup, if a snapshot is needed
+// Replaces the database with a snapshot from another generation, and switches the proposer to that
+// generation's log.
 int member_take_over(struct member *member, struct proposer *proposer, struct err *err);
-void member_tell_conflicts(struct member *member); // what was accepted here alone
+void member_tell_conflicts(struct member *member); // logs changes that only this node accepted

@@ -1,7 +1,7 @@
-// A member's own files. See member_state.h.
+// A node's state files. See member_state.h.
 //
-// member.json names the authority that follows from the secret, so that it is known which secret belongs to it. To
-// change both, the new secret is put beside the old one first:
+// member.json records the fingerprint of the CA that is derived from the secret, which identifies the
+// matching secret. To change both files atomically, the new secret is first written next to the old one:
 //
 //   secret: old        secret: new, old       secret: new, old      secret: new
 //   member.json: old   member.json: old   ►   member.json: new      member.json: new
@@ -45,7 +45,7 @@ static int print_of(const uint8_t secret[STATE_SECRET_SIZE], char print[TLS_FING
     return 0;
 }
 
-// --- the secret: lines of base 64 -------------------------------------------------------------------------
+// --- the secret file: one base64 secret per line -----------------------------------------------------------
 
 static bool take_line(struct str *text, uint8_t secret[STATE_SECRET_SIZE]) {
     struct buf bytes = {0};
@@ -57,7 +57,7 @@ static bool take_line(struct str *text, uint8_t secret[STATE_SECRET_SIZE]) {
     return fits;
 }
 
-// The one whose authority has this fingerprint.
+// Reads the secret whose CA has the fingerprint `print`.
 static int read_secret(const char *home, const char *print, uint8_t secret[STATE_SECRET_SIZE],
                        struct err *err) {
     struct buf bytes = {0};
@@ -122,7 +122,7 @@ static bool take_lost(const struct value *list, struct state *state) {
 
 static bool take_member(const struct value *object, struct state *state, char print[TLS_FINGERPRINT_SIZE]) {
     state->founding = str_equal_text(value_member_text(object, "founding"), "1");
-    (void)take_number(object, "began", &state->began); // there is none of the first
+    (void)take_number(object, "began", &state->began); // absent in the first generation
     (void)take_text(object, "name", state->name, sizeof state->name);
     (void)take_number(object, "rank", &state->rank);
     return take_text(object, "etcd", state->etcd, sizeof state->etcd) &&
@@ -153,7 +153,7 @@ static int parse(const char *home, struct parser *parser, struct str text, struc
     return rc;
 }
 
-// etcd's socket is in there, and whoever reaches it can write.
+// The directory must be private, because it contains etcd's socket, which gives write access to the cluster.
 static int check_home(const char *home, struct err *err) {
     struct stat status;
     if (stat(home, &status) != 0 || (status.st_mode & 077) == 0) return 0;
@@ -179,7 +179,8 @@ int state_read(const char *home, struct parser *parser, struct state *state, str
 
 // --- writing ----------------------------------------------------------------------------------------------
 
-// Only of a generation that a member has founded by itself.
+// Writes `root` and `lost`, which exist only in a generation that a node bootstrapped automatically
+// (--survive).
 static int write_survived(struct buf *text, const struct state *state) {
     if (state->root == state->generation) return 0;
     int rc = buf_printf(text, ",\"root\":%" PRIu64 ",\"lost\":[", state->root);
@@ -216,7 +217,7 @@ static int write_secret(const char *home, const struct buf *line, const struct b
     struct buf text = {0};
     char path[PATH_MOST];
     path_of(home, "secret", path);
-    int rc = buf_reserve(&text, line->len + before->len); // at once, so that no part of it is left behind
+    int rc = buf_reserve(&text, line->len + before->len); // one allocation leaves no copy of the secret
     if (rc == 0) rc = buf_append_str(&text, buf_str(line)) | buf_append_str(&text, buf_str(before));
     rc = rc == 0 ? atomic_file_write(path, 0600, buf_str(&text), err) : out_of_memory(err);
     buf_wipe(&text);
@@ -239,7 +240,7 @@ int state_write(const char *home, const struct state *state, struct err *err) {
     if (rc == 0 && !same) rc = write_secret(home, &line, &before, err);
     if (rc == 0) rc = write_member(home, state, err);
     if (rc == 0 && !same && before.len > 0)
-        (void)write_secret(home, &line, &none, NULL); // else the next time
+        (void)write_secret(home, &line, &none, NULL); // on failure, the next write retries
     buf_wipe(&line);
     buf_wipe(&before);
     return rc;

@@ -1,8 +1,8 @@
-// A member's thread. See member.h.
+// The cluster thread. See member.h. Each iteration (`turn`) does the following:
 //
-//   every turn:  the child ──► the roster, whole ──► presence ──► our own role ──► report ──► one change ──► trim
+//   supervise etcd ──► read the roster ──► update presence ──► adopt our role ──► report ──► one change ──► compact
 //
-// Nothing is remembered of what was begun: whatever a turn leaves undone, the next look at the roster shows.
+// The thread keeps no record of unfinished work, because the next roster read shows what remains to be done.
 #include "cluster/member_private.h"
 
 #include "base/clock.h"
@@ -20,8 +20,8 @@
 #include <time.h>
 #include <unistd.h>
 
-#define ROOM_MS 10000u // until room is made again
-#define TRY_MS  10000u // without a majority, until an etcd that was given up is tried again
+#define ROOM_MS 10000u // minimum interval between attempts to free space in etcd
+#define TRY_MS  10000u // time without quorum before an abandoned etcd is restarted
 
 static const struct trim_settings trims = {
     .away_ms = 60000, .keep_ms = 600000, .keep_bytes = 64u << 20, .most_bytes = 512u << 20};
@@ -30,7 +30,7 @@ static const struct roster_member *own_of(const struct member *member) {
     return roster_find(&member->view.roster, member->state.id);
 }
 
-// --- looking ----------------------------------------------------------------------------------------------
+// --- reading the roster ------------------------------------------------------------------------------------
 
 struct roster_reading {
     struct roster *roster;
@@ -42,7 +42,7 @@ static void read_pair(void *context, const struct etcd_pair *pair) {
     roster_add(reading->roster, reading->parser, pair);
 }
 
-// How long ago this server was as far as that revision.
+// Returns the lag of a node at log revision `applied`: how long ago this node passed that revision.
 static uint64_t lag_of(const struct member *member, uint64_t applied, uint64_t now_ms) {
     uint64_t lag_ms = 0;
     for (size_t i = 0; i < member->lag.count; i++)
@@ -90,10 +90,10 @@ static int look(struct member *member, struct proposer *proposer, uint64_t now_m
     if (etcd_read(member->etcd, prefixes, sizeof prefixes / sizeof *prefixes, read_pair, &reading,
                   &roster.revision, err) != 0)
         return -1;
-    // Who asks the others' etcd may meet the one of a later generation, which has taken its place.
+    // A node that uses another node's etcd may reach the etcd of a later generation at the same address.
     if (strcmp(roster.journal, member->state.journal) != 0)
         return err_set(err, ERR_INVALID, "the other nodes are in another generation of the cluster");
-    bool lost = proposer && !member->moves && proposer_is_over(proposer); // a disk did not keep its promise
+    bool lost = proposer && !member->moves && proposer_is_over(proposer); // a disk lost synced data
     const char *why = "etcd has lost changes that this server has applied: run herald cluster recover";
     if (member_trouble(member, TROUBLE_LOST, lost ? why : "") && lost) log_error(L_MSG(why));
     if (lost) return err_set(err, ERR_INVALID, "etcd has lost changes");
@@ -107,7 +107,7 @@ static int look(struct member *member, struct proposer *proposer, uint64_t now_m
     return 0;
 }
 
-// --- our own role -----------------------------------------------------------------------------------------
+// --- this node's role --------------------------------------------------------------------------------------
 
 static void move_etcd(struct member *member) {
     struct err err;
@@ -119,26 +119,27 @@ static void move_etcd(struct member *member) {
     if (journal) etcd_journal_move(journal, &member->place);
 }
 
-// Runs an etcd when the others count on it, and none when they do not; and remembers where the others are.
+// Starts or stops the local etcd to match this node's role in the roster, and saves the other nodes'
+// addresses.
 static void play_role(struct member *member) {
     const struct roster_member *own = own_of(member);
     struct err err;
     if (!own) return;
     bool wanted = own->role == ROSTER_VOTER || own->role == ROSTER_LEARNER;
     bool decides = own->role == ROSTER_VOTER, decided = member->state.votes;
-    bool another = member->former != 0 && own->etcd != member->former; // there is a new place for one already
+    bool another = member->former != 0 && own->etcd != member->former; // already re-added with a new ID
     bool ousted = member->stands == ETCD_OUSTED, beside = member->stands == ETCD_BESIDE;
-    if (ousted && wanted && !another) { // nobody has written that down
+    if (ousted && wanted && !another) { // the roster does not show the demotion yet
         if (stand_by(member->etcd, own, &err) != 0)
             log_warn(L_MSG("cannot write to the cluster state in etcd"), L_STR("why", err.text));
         return;
     }
-    if (ousted) member_remove_etcd(member); // most go on without it, and so with all that was in it
+    if (ousted) member_remove_etcd(member); // the quorum has everything that it held
     if (ousted) member->stands = ETCD_AS_KNOWN;
     if (wanted && !member->child && member_run_etcd(member, false, &err) != 0)
         log_error(L_MSG("etcd failed to start"), L_STR("why", err.text));
     if (!wanted) member_drop_etcd(member);
-    bool news = member_keep_state(member); // who follows asks the others' etcd, wherever that is
+    bool news = member_keep_state(member); // a standby must track the voters' addresses
     if (decides == decided && !beside && (decides || !news)) return;
     if (beside) member->stands = ETCD_AS_KNOWN;
     if (decides != decided)
@@ -146,7 +147,7 @@ static void play_role(struct member *member) {
     move_etcd(member);
 }
 
-// It was taken out.
+// Stops this node, and returns true, if it has been removed from the roster.
 static bool has_left(struct member *member) {
     const struct roster *roster = &member->view.roster;
     if (own_of(member) || roster->count == 0) return false;
@@ -154,7 +155,8 @@ static bool has_left(struct member *member) {
     return true;
 }
 
-// Another member's etcd tells what we are now: a follower, or none of them. False: there is no other one.
+// Abandons the local etcd and switches to another voter's, which shows whether this node is now a standby or
+// has been removed. Returns false if there is no other voter.
 static bool give_up_etcd(struct member *member) {
     const struct roster_member *own = own_of(member);
     if (!member_lose_etcd(member)) return false;
@@ -176,7 +178,7 @@ static void tend_child(struct member *member, uint64_t now_ms) {
     }
     if (state == CHILD_WAITS && member->able.stumbled_ms == 0) member->able.stumbled_ms = now_ms;
     if (state == CHILD_RUNS || state == CHILD_WAITS) {
-        (void)member_trouble(member, TROUBLE_ETCD, child_why(member->child)); // empty while it runs
+        (void)member_trouble(member, TROUBLE_ETCD, child_why(member->child)); // empty while etcd runs
         return;
     }
     if ((state == CHILD_REMOVED || state == CHILD_DAMAGED) && give_up_etcd(member)) return;
@@ -189,7 +191,8 @@ static void tend_child(struct member *member, uint64_t now_ms) {
 
 // --- reporting --------------------------------------------------------------------------------------------
 
-// The etcd of a member of before compares itself with the others, and an alarm stops all of them when one differs.
+// Clears etcd's corruption alarm. The etcd of an older Herald compares itself with the others, and raises an
+// alarm that stops all of them if one differs.
 static void end_alarms(struct member *member) {
     struct err err;
     if (etcd_end_alarms(member->etcd, &err) == 0)
@@ -198,7 +201,7 @@ static void end_alarms(struct member *member) {
         log_error(L_MSG("an etcd alarm blocks all writes"), L_STR("why", err.text));
 }
 
-// Its alarm lasts until somebody ends it, also when the journal was trimmed long ago.
+// Frees space in etcd and clears its quota alarm, which would otherwise persist even after compaction.
 static void make_room(struct member *member, uint64_t now_ms) {
     struct err err;
     if (member->last.roomed_ms > 0 && now_ms - member->last.roomed_ms < ROOM_MS) return;
@@ -209,7 +212,7 @@ static void make_room(struct member *member, uint64_t now_ms) {
         log_error(L_MSG("the etcd database is full"), L_STR("why", err.text));
 }
 
-// What all members know may be proposed.
+// Limits proposals to the batch level that all nodes support.
 static void agree(struct member *member, struct proposer *proposer, uint64_t now_ms) {
     const struct roster_member *oldest;
     char why[PROPOSER_WHY] = "";
@@ -232,7 +235,7 @@ static void report(struct member *member, struct proposer *proposer, uint64_t no
     now.level = BATCH_LEVEL;
     now.roll = member_roll(member);
     now.number = member->number;
-    bool slow = member->state.votes && now_ms < member->slow.until_ms; // or it could not come to decide again
+    bool slow = member->state.votes && now_ms < member->slow.until_ms; // a slow standby must stay eligible
     now.unfit = slow || member->stands == ETCD_WAITS || member->able.fails;
     if (proposer) {
         now.applied = proposer_revision(proposer, NULL);
@@ -253,7 +256,7 @@ static void report(struct member *member, struct proposer *proposer, uint64_t no
     (void)snprintf(key, sizeof key, "at/%s", now.id);
     (void)snprintf(record, sizeof record, "member/%s", now.id);
     if (roster_write_report(&now, &value) == 0) {
-        struct etcd_guard guard = {record, own->record}; // nothing is left behind of who was taken out
+        struct etcd_guard guard = {record, own->record}; // a removed node must leave no report behind
         struct etcd_write write = {.key = key, .value = buf_str(&value)};
         uint64_t began_ms = clock_monotonic_ms();
         int rc = etcd_commit(member->etcd, &guard, 1, &write, 1, &done, &err);
@@ -267,7 +270,7 @@ static void report(struct member *member, struct proposer *proposer, uint64_t no
 
 // --- coordinating -----------------------------------------------------------------------------------------
 
-// The lease lives as long as we ask for it; a lost one is made anew.
+// Renews this node's lease, or creates a new one if it has expired.
 static bool keep_lease(struct member *member, struct err *err) {
     bool lost = member->leads.lease == 0;
     if (!lost && etcd_lease_keep(member->etcd, member->leads.lease, &lost, err) != 0) return false;
@@ -304,7 +307,7 @@ static int carry_out(struct member *member, const struct decision *decision, uin
     if (decision->change != MEMBERSHIP_DEMOTE || whose != own_of(member))
         return change_membership(member->etcd, &member->view.roster, decision, member->state.id,
                                  member->leads.lease, err);
-    member->leads.comparison.odd = 0; // the next turn writes down what this one does
+    member->leads.comparison.odd = 0; // the next iteration records this node's demotion
     return give_up_etcd(member) ? 0 : err_set(err, ERR_ABSENT, "no other voter is known");
 }
 
@@ -326,7 +329,7 @@ static void coordinate(struct member *member, struct proposer *proposer, uint64_
     if (carry_out(member, &decision, now_ms, &err) != 0)
         log_warn(L_MSG("a cluster membership change failed and will be retried"), L_STR("why", err.text));
     member->hurries = decision.change != MEMBERSHIP_NONE;
-    if (!ours) (void)member_trouble(member, TROUBLE_ANEW, ""); // another one looks after it
+    if (!ours) (void)member_trouble(member, TROUBLE_ANEW, ""); // the coordinator reports this
     if (!ours || !member->etcd) return;
     member_greet(member, now_ms);
     member_tend_tokens(member, now_ms);
@@ -354,15 +357,15 @@ static void turn(struct member *member, struct proposer *proposer) {
     bool reached = member->etcd && look(member, proposer, now_ms, &err) == 0;
     if (!reached) publish(member, NULL, now_ms);
     if (!reached && member->child && !member->state.votes) {
-        // Whom we ask is gone, perhaps just after our own etcd was made one that decides: one of the two will answer.
+        // The remote etcd is unreachable, perhaps just after the local one became a voter. Alternate between
+        // the two.
         if (member->stands != ETCD_WAITS)
             member->stands = member->stands == ETCD_BESIDE ? ETCD_AS_KNOWN : ETCD_BESIDE;
         move_etcd(member);
     }
     if (!reached && member->stands == ETCD_OUSTED && now_ms - member->reach.last_ms >= TRY_MS &&
         now_ms - member->last.tried_ms >= TRY_MS) {
-        member->last.tried_ms =
-            now_ms; // without it there may be no majority, and perhaps it was only killed too often
+        member->last.tried_ms = now_ms; // quorum may need it, and it may only have been killed repeatedly
         if (member_try_etcd(member)) move_etcd(member);
     }
     if (proposer) note_reach(member, reached, &err);
@@ -387,7 +390,7 @@ static void turn(struct member *member, struct proposer *proposer) {
     if (proposer && proposer_needs_image(proposer)) member_fetch_image(member, proposer);
 }
 
-// With the mutex.
+// Sleeps until the next iteration. The caller holds the mutex.
 static void rest(struct member *member) {
     struct timespec until;
     uint64_t ms = member->hurries ? MEMBER_HURRY_MS : MEMBER_TURN_MS;
@@ -415,7 +418,7 @@ static void *member_thread(void *context) {
         if (rc == 0 && !left) turn(member, proposer);
         if (rc == 0 && left) tend_child(member, clock_monotonic_ms());
         pthread_mutex_lock(&member->mutex);
-        if (left) member->proposer = NULL; // nobody looks at it any more
+        if (left) member->proposer = NULL; // this thread no longer uses it
         pthread_cond_broadcast(&member->changed);
         if (!member->stopping) rest(member);
     }
@@ -424,7 +427,7 @@ static void *member_thread(void *context) {
         (void)etcd_lease_end(member->etcd, member->leads.lease, &err);
     etcd_close(member->etcd);
     store_close(member->election.reader);
-    child_close(member->child, 0); // SIGKILL loses nothing, and a leader that ends slowly holds up the others
+    child_close(member->child, 0); // SIGKILL loses nothing, and a slowly exiting leader stalls the others
     return NULL;
 }
 
@@ -443,7 +446,7 @@ static int start_thread(struct member *member) {
 static void free_member(struct member *member) {
     member_end_roll(member);
     member_merge_end(member);
-    // What no majority has taken.
+    // Free the queued writes that never reached a quorum.
     for (struct member_write *next, *one = member->asked.writes; one; one = next) {
         next = one->next;
         member_write_free(one);
@@ -466,9 +469,9 @@ struct member *member_open(const struct member_settings *settings, struct err *e
         (void)err_set(err, ERR_MEMORY, "out of memory");
         return NULL;
     }
-    member->settings = *settings; // its texts outlive the start
+    member->settings = *settings; // its strings outlive startup
     member->number = secret_random_u64();
-    member->merging.wanted = settings->survive_ms > 0; // it may have ended in the middle of that
+    member->merging.wanted = settings->survive_ms > 0; // a merge may have been interrupted
     member->view.election = election_name(&member->election.rule);
     pthread_mutex_init(&member->mutex, NULL);
     pthread_condattr_init(&monotonic);

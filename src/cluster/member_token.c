@@ -2,8 +2,8 @@
 //
 //   version │ authority, 32 bytes │ secret │ addresses: a length, HOST:PORT │ checksum, 4 bytes
 //
-// The first byte and the last four have their meaning in every version, so that a token of a newer Herald is told from
-// one that is mistyped.
+// The first byte and the last four mean the same in every version, so that a token from a newer Herald can be
+// distinguished from a mistyped one.
 #include "cluster/member_token.h"
 
 #include "base/address.h"
@@ -45,7 +45,7 @@ static bool is_space(char c) {
     return c == ' ' || c == '\t' || c == '\r' || c == '\n';
 }
 
-// Into `bytes`, which has room for all that `text` may hold. False: another character, or bits are left over.
+// Decodes into `bytes`, which must be large enough. Returns false on an invalid character or leftover bits.
 static bool decode(struct str text, uint8_t *bytes, size_t *len) {
     unsigned held = 0, bits = 0;
     *len = 0;
@@ -69,7 +69,7 @@ static void checksum(struct str bytes, uint8_t sum[CHECKSUM_SIZE]) {
     memcpy(sum, digest.bytes, CHECKSUM_SIZE);
 }
 
-// That of a server which others reach.
+// Returns true if `text` is an address that other machines can connect to.
 static bool is_address(struct str text) {
     char host[ADDRESS_HOST_MAX + 1];
     struct address address;
@@ -103,7 +103,7 @@ int token_write(const struct token *token, struct buf *text, struct err *err) {
     uint8_t sum[CHECKSUM_SIZE];
     struct buf bytes = {0};
     size_t before = text->len;
-    int rc = buf_reserve(&bytes, BYTES_MAX); // at once, so that no part of the secret is left behind
+    int rc = buf_reserve(&bytes, BYTES_MAX); // one allocation leaves no copy of the secret
     if (rc == 0)
         rc = buf_append(&bytes, &version, 1) |
              base64_decode(str_of(token->authority + strlen(PRINT_PREFIX)), &bytes) |
@@ -120,7 +120,7 @@ int token_write(const struct token *token, struct buf *text, struct err *err) {
 
 // --- reading ----------------------------------------------------------------------------------------------
 
-// The next `len` bytes; empty: there are not so many.
+// Consumes the next `len` bytes. Returns an empty string if fewer remain.
 static struct str take(struct str *bytes, size_t len) {
     if (bytes->len < len) return (struct str){0};
     struct str taken = {bytes->ptr, len};
@@ -152,7 +152,7 @@ static bool take_all(struct str bytes, struct token *token) {
     return bytes.len == 0 && token->count > 0;
 }
 
-// Without white space around it and the prefix.
+// Skips leading whitespace and the prefix. Returns false if the prefix is missing.
 static bool begins(struct str *text) {
     while (text->len > 0 && is_space(*text->ptr)) text->ptr++, text->len--;
     if (text->len < strlen(PREFIX) || strncasecmp(text->ptr, PREFIX, strlen(PREFIX)) != 0) return false;

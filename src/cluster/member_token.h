@@ -1,10 +1,11 @@
-// A join token: what a machine needs to be let into a cluster, as one word that a person copies.
+// A join token holds what a machine needs to join a cluster, as a single word that an operator copies.
 //
-//   heraldjoin ‖ base 32 of: version, the authority's fingerprint, the secret, addresses, checksum
+//   "heraldjoin" followed by the base32 of: version, CA fingerprint, secret, addresses, checksum
 //
-// Letters and digits alone, in either case: a shell, a mail program or a chat would break, fold or drop others; white
-// space in between is passed over. The secret is the token's own, not the cluster's: a machine shows that it has it
-// (net/tls_authority.h), and is told the rest. So whoever keeps a list of tokens keeps fingerprints.
+// A token has only letters and digits and is case-insensitive, because shells, mail and chat programs mangle
+// other characters. Whitespace inside it is ignored. The secret belongs to the token and is not the cluster
+// secret. A machine proves that it has the token's secret (net/tls_authority.h) and then receives everything
+// else, so the cluster stores only fingerprints of tokens.
 #pragma once
 
 #include "base/buf.h"
@@ -14,20 +15,21 @@
 #include <stdint.h>
 
 #define TOKEN_ADDRESSES    8
-#define TOKEN_ADDRESS_SIZE 128 // with the terminator
+#define TOKEN_ADDRESS_SIZE 128 // including the terminator
 #define TOKEN_SECRET_SIZE  16
 #define TOKEN_TEXT_MAX     4096
 
 struct token {
     char addresses[TOKEN_ADDRESSES]
-                  [TOKEN_ADDRESS_SIZE]; // HOST:PORT of members' ports, to be tried in this order
+                  [TOKEN_ADDRESS_SIZE]; // HOST:PORT of cluster ports, to be tried in this order
     size_t count;
-    char authority[TLS_FINGERPRINT_SIZE]; // of the cluster
+    char authority[TLS_FINGERPRINT_SIZE]; // fingerprint of the cluster's CA
     uint8_t secret[TOKEN_SECRET_SIZE];    // random
 };
 
-// Appends the word. An address that others cannot use is left out: 0.0.0.0, or port 0. -1: ERR_INVALID: there is no other
-// one; ERR_MEMORY.
+// Appends the encoded token, omitting addresses that other machines cannot use (0.0.0.0, or port 0). Returns
+// -1 with ERR_INVALID if no usable address remains, or with ERR_MEMORY.
 int token_write(const struct token *token, struct buf *text, struct err *err);
-// -1: ERR_INVALID: it is cut or mistyped; ERR_VERSION: a newer Herald made it. `err` never repeats what was read.
+// Parses a token. Returns -1 with ERR_INVALID if it is truncated or mistyped, or with ERR_VERSION if a newer
+// Herald created it. `err` never quotes the input.
 int token_read(struct str text, struct token *token, struct err *err);

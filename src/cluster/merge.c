@@ -1,4 +1,4 @@
-// Putting changes into another history. See merge.h, whose rules have the same numbers.
+// Merges an abandoned database into the cluster's. Rule numbers refer to merge.h.
 #include "cluster/merge.h"
 
 #include "cluster/conflicts.h"
@@ -8,7 +8,7 @@
 #include <string.h>
 #include <utlist.h>
 
-// --- what has ended -------------------------------------------------------------------------------------------
+// --- deleted objects ---------------------------------------------------------------------------------------
 
 static struct uuid name_thing(const struct logged *logged) {
     struct uuid thing = change_is_of_group(logged->kind) ? logged->group : logged->uuid;
@@ -17,7 +17,7 @@ static struct uuid name_thing(const struct logged *logged) {
     struct secret_digest digest;
     if (uuid_is_nil(&thing))
         secret_digest(&nobody, logged->name, &digest);
-    else // who is in that group
+    else // a group membership
         secret_digest2(&nobody, (struct str){(const char *)thing.bytes, sizeof thing.bytes},
                        (struct str){(const char *)logged->member.bytes, sizeof thing.bytes}, &digest);
     memcpy(thing.bytes, digest.bytes, sizeof thing.bytes);
@@ -33,7 +33,7 @@ static bool note_end(const struct logged *logged, void *context) {
     struct ends_reading *reading = context;
     struct merge_ends *ends = reading->ends;
     if (!change_deletes(logged->kind) && logged->kind != CHANGE_MEMBER_REMOVE) return true;
-    if ((ends->count & (ends->count - 1)) == 0) { // a power of two, or none: it is full
+    if ((ends->count & (ends->count - 1)) == 0) { // the array is full at 0 and at each power of two
         struct uuid *more = realloc(ends->things, (ends->count ? 2 * ends->count : 1) * sizeof *more);
         reading->whole = more != NULL;
         if (!more) return false;
@@ -72,26 +72,28 @@ void merge_ends_free(struct merge_ends *ends) {
 
 // --- advice ---------------------------------------------------------------------------------------------------
 
-// How a thing stands in both rolls.
+// The state of one object in the abandoned database (`had`) and in the cluster's (`has`).
 struct stand {
     bool had, has;
-    uint64_t made;    // there since, on the abandoned side
-    uint64_t changed; // there: last
-    uint64_t version; // in the cluster's roll
+    uint64_t made;    // revision of its creation on the abandoned side
+    uint64_t changed; // revision of its last change on the abandoned side
+    uint64_t version; // its version in the cluster's database
     bool same;
 };
 
-// Nothing that is proposed overwrites what was done meanwhile: it names the version that it is to replace.
+// Applies rules 1 to 3. A proposal names the version that it replaces, so it cannot overwrite a concurrent
+// change.
 static int judge(const struct merge *merge, const struct logged *logged, const struct stand *stand,
                  struct change *change) {
     bool deletes = change_deletes(logged->kind);
     if (deletes == stand->had || (stand->had && stand->changed != logged->clock))
-        return MERGE_NOTHING; // another change of it came later
-    if (deletes ? !stand->has : stand->has && stand->same) return MERGE_NOTHING; // rule 1
-    if (stand->has && stand->version > merge->shared) return MERGE_CONFLICT;     // rule 3
+        return MERGE_NOTHING; // a later change supersedes this one
+    if (deletes ? !stand->has : stand->has && stand->same) return MERGE_NOTHING; // rule 1: already identical
+    // Rule 3: the cluster has changed the object since the split.
+    if (stand->has && stand->version > merge->shared) return MERGE_CONFLICT;
     if (!stand->has && !deletes && stand->made <= merge->shared)
-        return MERGE_CONFLICT;     // the same: deleted there
-    change->at_ms = logged->at_ms; // rule 2
+        return MERGE_CONFLICT;     // rule 3: deleted in the cluster
+    change->at_ms = logged->at_ms; // rule 2: take the abandoned side's state
     change->expects = stand->has;
     change->expected = stand->version;
     return MERGE_PROPOSE;
@@ -104,7 +106,8 @@ struct person {
     struct credential credential;
 };
 
-// A hash that others had made may have been replaced by one of ours, of the same secret.
+// Returns true if the password is the same. An imported hash may have been replaced by Herald's own hash of
+// it.
 static bool same_secret(const struct merge *merge, const struct person *had, const struct person *has) {
     return strcmp(had->credential.hash, has->credential.hash) == 0 ||
            (had->account.credential_version == has->account.credential_version &&
@@ -115,7 +118,8 @@ static bool same_email(const struct account *had, const struct account *has) {
     return strcmp(had->email, has->email) == 0 && had->verified == has->verified;
 }
 
-// All but rule 5; false: something is left by it.
+// Fills in the change without lifting any restriction (rule 5). Returns false if that rule left something
+// out.
 static bool fill_account(const struct merge *merge, const struct person *had, const struct person *has,
                          bool there, struct change *change) {
     const struct account *account = &had->account;
@@ -146,7 +150,7 @@ static bool fill_account(const struct merge *merge, const struct person *had, co
     return !account->admin;
 }
 
-// Rule 4, where rule 3 leaves the account as it is.
+// Rule 4: returns the restrictions to apply to an account that the cluster has also changed.
 static unsigned takes(const struct logged *logged, const struct account *had, const struct account *has) {
     if (logged->kind != CHANGE_MODIFY) return 0;
     return (logged->sets & CHANGE_SETS_DISABLED && had->disabled && !has->disabled ? CHANGE_SETS_DISABLED
@@ -154,7 +158,7 @@ static unsigned takes(const struct logged *logged, const struct account *had, co
            (logged->sets & CHANGE_SETS_ADMIN && !had->admin && has->admin ? CHANGE_SETS_ADMIN : 0u);
 }
 
-// It was allowed on the abandoned side.
+// Gives the change the authority that it needs, since it was already authorized on the abandoned side.
 static void allow(struct change *change, bool of_admin) {
     change->machine = of_admin || change_is_later(change);
 }
@@ -230,7 +234,7 @@ static int advise_group(const struct merge *merge, const struct logged *logged, 
     return advice;
 }
 
-// Each change tells of one person, whatever came later.
+// Each membership change concerns one user, and is judged regardless of later changes to the group.
 static int advise_member(const struct merge *merge, const struct logged *logged, struct change *change,
                          struct err *err) {
     struct membership had = {0}, has = {0};
@@ -240,7 +244,8 @@ static int advise_member(const struct merge *merge, const struct logged *logged,
     bool adds = logged->kind == CHANGE_MEMBER_ADD;
     if (adds != before || (!before && !now) || (before && now && had.muted == has.muted))
         return MERGE_NOTHING;
-    if (before && (now ? has.muted : merge_has_ended(&merge->ends, logged))) return MERGE_CONFLICT; // rule 5
+    // Rule 5: a merge never unmutes a user or re-adds a removed group member.
+    if (before && (now ? has.muted : merge_has_ended(&merge->ends, logged))) return MERGE_CONFLICT;
     change->kind = logged->kind;
     change->at_ms = logged->at_ms;
     change->uuid = logged->group;
@@ -258,7 +263,7 @@ static int advise_setting(const struct merge *merge, const struct logged *logged
     if (!str_copy(logged->name, change->setting, sizeof change->setting)) return MERGE_NOTHING;
     int before = store_setting(merge->had, change->setting, &had, value, err);
     int now = store_setting(merge->has, change->setting, &has, &theirs, err);
-    // It does not tell since when it is there.
+    // A setting does not record when it was created, so look for a deletion instead.
     bool deleted = now == 0 && merge_has_ended(&merge->ends, logged);
     int advice = -1;
     if (before >= 0 && now >= 0) {
@@ -271,7 +276,7 @@ static int advise_setting(const struct merge *merge, const struct logged *logged
         advice = judge(merge, logged, &stand, change);
     }
     change->kind = before == 1 ? CHANGE_SETTING_PUT : CHANGE_SETTING_DELETE;
-    change->expects = true; // 0: that there is none
+    change->expects = true; // expecting version 0 means that the setting must not exist
     change->value = buf_str(value);
     buf_free(&theirs);
     return advice;
@@ -279,7 +284,7 @@ static int advise_setting(const struct merge *merge, const struct logged *logged
 
 // --- admin tokens -------------------------------------------------------------------------------------------
 
-// One that was revoked on either side is revoked.
+// A token that was revoked on either side stays revoked.
 static int advise_token(const struct merge *merge, const struct logged *logged, struct change *change,
                         struct err *err) {
     struct admin_token token = {0};
@@ -314,27 +319,27 @@ int merge_advise(const struct merge *merge, const struct logged *logged, struct 
     }
 }
 
-// --- step by step -------------------------------------------------------------------------------------------
+// --- incremental merging -----------------------------------------------------------------------------------
 
 #define PAGE 256u
 
-struct attempt { // a change that is under way
+struct attempt { // a proposal in progress
     struct proposal proposal;
     struct buf value;
-    uint64_t clock; // of the change that it stands for
-    bool partly;    // the rest of it is left
+    uint64_t clock; // revision of the original change
+    bool partly;    // the rest of the original change is a conflict
 };
 
 struct merger {
     struct merging merging;
     struct merge rolls;
-    struct attempt *attempts; // PAGE of them
+    struct attempt *attempts; // array of PAGE entries
     size_t asked, open;
     struct proposal *wanted;
-    uint64_t done, round; // changes: in all, and in this round
-    uint64_t *again;      // those that this round looks at; NULL: the first, all
+    uint64_t done, round; // changes merged in total, and in this round
+    uint64_t *again;      // revisions to retry in this round; NULL in the first round, which reads all
     size_t again_count, again_at;
-    bool unsure; // an answer says nothing for good
+    bool unsure; // a result was inconclusive, so another round is needed
 };
 
 void merger_take(struct merger *merger, struct proposal *answered) {
@@ -388,7 +393,8 @@ static bool look(const struct logged *logged, void *context) {
     return true;
 }
 
-// 1: there may be more; 0: that was all; -1: a roll cannot be read.
+// Processes one page of changes. Returns 1 if there may be more, 0 at the end, and -1 if a database cannot be
+// read.
 static int take_page(struct merger *merger, struct err *err) {
     if (!merger->again) {
         int given = store_history(merger->rolls.had, merger->merging.at, PAGE, look, merger, err);
@@ -400,7 +406,8 @@ static int take_page(struct merger *merger, struct err *err) {
     return merger->again_at < merger->again_count;
 }
 
-// A login may be free by now, and a server that could not take changes may take them. False: nothing has changed since.
+// Starts another round for the rejected changes: a login may be free by now, or a failed write may succeed.
+// Returns false if there is nothing to retry or nothing has changed.
 static bool begin_again(struct merger *merger) {
     if (merger->merging.left_count == 0 || (merger->round == 0 && !merger->unsure)) return false;
     free(merger->again);
@@ -414,12 +421,13 @@ static bool begin_again(struct merger *merger) {
     return true;
 }
 
-// What was answered is written down; in later rounds only at their end, for some of what is left stands nowhere else.
+// Saves progress and processes the next page. Later rounds save only at their end, because the saved list is
+// the only durable record of the changes that are still to be retried.
 static int go_on(struct merger *merger, struct err *err) {
     clear(merger);
     if (!merger->again && merging_keep(&merger->merging, false, err) != 0) return -1;
     int more = take_page(merger, err);
-    if (more < 0 && merger->open > 0) merger->unsure = true; // those have to come back first
+    if (more < 0 && merger->open > 0) merger->unsure = true; // wait for the open proposals first
     if (more < 0 && merger->open == 0) return -1;
     if (more != 0 || merger->open > 0 || begin_again(merger)) return 1;
     return merging_keep(&merger->merging, true, err);
@@ -437,7 +445,7 @@ struct merger_sum merger_sum(const struct merger *merger) {
         .before = merger->merging.path, .done = merger->done, .left = merger->merging.left_count};
 }
 
-// --- beginning and end --------------------------------------------------------------------------------------
+// --- opening and closing -----------------------------------------------------------------------------------
 
 void merger_close(struct merger *merger) {
     if (!merger) return;
@@ -451,9 +459,10 @@ void merger_close(struct merger *merger) {
     free(merger);
 }
 
-// Others may list its changes meanwhile, so nobody keeps it locked.
+// Opens the abandoned database without keeping it locked, because its conflicts may be listed during the
+// merge.
 static struct store *open_abandoned(const char *path, struct err *err) {
-    struct store *writer = store_open_writer(path, err); // of an older schema it is brought up
+    struct store *writer = store_open_writer(path, err); // migrates an older schema
     if (!writer) return NULL;
     struct store *reader = store_open_reader(path, err);
     store_close(writer);

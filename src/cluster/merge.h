@@ -1,65 +1,72 @@
-// What an abandoned side had accepted is put into the cluster's roll again: of each thing that was changed there, its last
-// change tells what is to be done.
+// Merges the changes of an abandoned database (conflicts.h) into the cluster's database. For each object that
+// was changed on the abandoned side, its last change determines what to do.
 //
 // Rules:
-//  1. What is in the cluster's roll in the same way needs nothing.
-//  2. What is there as it was when the two sides parted becomes as it was here.
-//  3. What was changed or deleted there since stays as it is there. Nothing is overwritten, but by
-//  4. what takes something from somebody: it holds when either side has done it. Who was disabled is disabled, who is no
-//     admin any more is none, who was put out of a group is out, who was muted is muted.
-//  5. What would give such a thing back is left to people: nobody is enabled, becomes an admin, is in a group again or may
-//     speak again by a merge. All else of the same change is done.
+//  1. An object that is identical in the cluster's database needs no change.
+//  2. An object that the cluster has not changed since the split takes its state from the abandoned side.
+//  3. An object that the cluster has changed or deleted since the split is left alone. Only rule 4 overwrites
+//     it.
+//  4. A restriction applies if either side made it: disabling an account, revoking admin rights, removing a
+//     user from a group, or muting a user.
+//  5. Lifting a restriction is left to an operator. A merge never enables an account, grants admin rights,
+//     re-adds a removed group member or unmutes a user. The rest of the same change is applied.
 //
-// Sessions are no events, and stay those of the cluster's roll. An e-mail comes along, also verified.
+// Sessions are not in the change log, so the cluster's sessions stay as they are. An email address is merged
+// together with its verified flag.
 //
-// What rule 3 leaves, and what does not fit any more (a login that somebody has taken), is a conflict: conflicts.h.
+// A change that rule 3 rejects, or that no longer applies (such as a login that is now taken), is a conflict
+// (conflicts.h).
 #pragma once
 
 #include "cluster/propose.h"
 #include "store/journal.h"
 
-// What was deleted, or revoked, after a clock.
+// The objects that were deleted or revoked after a given revision.
 struct merge_ends {
-    struct uuid *things; // sorted; a setting by the digest of its key
+    struct uuid *things; // sorted; a setting is identified by the digest of its key
     size_t count;
 };
-// All of it, or -1.
+// Reads all deletions after revision `after`. Returns -1 on failure, without a partial result.
 int merge_ends_read(struct merge_ends *ends, struct store *store, uint64_t after, struct err *err);
-bool merge_has_ended(const struct merge_ends *ends, const struct logged *logged); // the thing of that change
+// Returns true if the object of the change `logged` was deleted.
+bool merge_has_ended(const struct merge_ends *ends, const struct logged *logged);
 void merge_ends_free(struct merge_ends *ends);
 
 struct merge {
-    struct store *had, *has; // readers: of the abandoned side, and of the cluster's roll
-    uint64_t shared;         // no change after this clock is in both
-    struct merge_ends ends;  // in the cluster's roll, after it
+    struct store *had, *has; // readers of the abandoned database and of the cluster's
+    uint64_t shared;         // no change after this revision is in both
+    struct merge_ends ends;  // deletions in the cluster's database after `shared`
 };
 
 enum merge_advice { MERGE_NOTHING, MERGE_PROPOSE, MERGE_CONFLICT, MERGE_PARTLY };
-// By a change of the abandoned side. MERGE_PROPOSE: `change` is to be made, with what must hold for it; a setting's value
-// lies in `value`. MERGE_PARTLY: the same, and the rest is a conflict. -1: a roll cannot be read.
+// Returns the merge_advice for one change of the abandoned side, or -1 if a database cannot be read. With
+// MERGE_PROPOSE, `change` is the change to propose, including its preconditions, and `value` holds a
+// setting's value. MERGE_PARTLY is the same, but the rest of the original change is a conflict.
 int merge_advise(const struct merge *merge, const struct logged *logged, struct change *change,
                  struct buf *value, struct err *err);
 
-// --- step by step -------------------------------------------------------------------------------------------
+// --- incremental merging -----------------------------------------------------------------------------------
 
-// Which changes are to be proposed now, by what has become of those before. Knows no thread, no clock and no order.
+// A merger chooses the next changes to propose from the results of the previous ones. It does not depend on
+// threads, time or the replicated log.
 //
-//   the abandoned log ──a page──► advice ──► proposals ──their answers──► the next page ──► ... ──► over
-//                                                │
-//                                                └── what did not fit, and may when others are done: once more
+//   abandoned change log ──page──► advice ──► proposals ──results──► next page ──► ... ──► done
+//                                                 │
+//                                                 └── rejected changes are retried, since others may unblock them
 struct merger;
-// `home`: DATA/cluster, `data`: with the cluster's roll. 1: there is something to merge; 0: nothing; -1.
+// `home` is DATA/cluster, and `data` holds the cluster's database. Returns 1 if there is something to merge,
+// 0 if not, and -1 on error.
 int merger_open(struct merger **merger, const char *home, const char *data, struct err *err);
-void merger_close(struct merger *merger); // all proposals have come back; NULL is fine
+void merger_close(struct merger *merger); // no proposal may be outstanding; accepts NULL
 
-// *wanted: a list, to be proposed now; each comes back by merger_take. 1: it goes on; 0: it is over, and that is written
-// down; -1: it failed, and may be begun again.
+// Sets *wanted to a list of proposals to submit now; pass each result to merger_take. Returns 1 if the merge
+// continues, 0 if it is finished and recorded as such, and -1 if it failed and may be restarted.
 int merger_step(struct merger *merger, struct proposal **wanted, struct err *err);
 void merger_take(struct merger *merger, struct proposal *answered);
-bool merger_waits(const struct merger *merger); // some have not come back yet
+bool merger_waits(const struct merger *merger); // true while proposals are outstanding
 
 struct merger_sum {
-    const char *before; // where the abandoned roll is
+    const char *before; // path of the abandoned database
     uint64_t done, left;
 };
-struct merger_sum merger_sum(const struct merger *merger); // when it is over
+struct merger_sum merger_sum(const struct merger *merger); // call when the merge is finished

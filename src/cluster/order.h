@@ -1,71 +1,76 @@
-// What puts batches in one order, the same for every member. Three are behind this door:
+// An "order" puts batches of changes into one total order that is the same on every node. This interface has
+// three implementations:
 //
-//   order_single.c      a server by itself: the order is that in which batches come
-//   order_journal.c    a cluster: slots of a journal, which etcd keeps (etcd/journal.h) ...
-//                      ... or a test, in virtual time
-//   order_wal.c    what an etcd had that has ended, and no more
+//   order_single.c     a single server: batches are ordered as they arrive
+//   order_journal.c    a cluster: a replicated log ("journal") in etcd (etcd/journal.h), or a simulated one in tests
+//   order_wal.c        read-only: the batches in the write-ahead log of a stopped etcd
 //
-// An order knows no thread and no clock: it is stepped by whoever applies (order_replica.h).
+// An order has no thread and reads no clock. The replica that applies the batches drives it
+// (order_replica.h).
 #pragma once
 
 #include "cluster/order_batch.h"
 #include "store/journal.h"
 
-struct ordered { // a batch whose turn it is; borrowed until the next call
-    struct batch
-        *own;         // one of ours that was given to `append`; NULL: another member's, or of an earlier life
-    bool ours;        // this member's, of whatever life
-    struct str bytes; // alone: empty
-    struct store_slot slot; // alone: of nobody
+struct ordered {            // the next batch to apply; borrowed until the next call
+    struct batch *own;      // the batch passed to `append`; NULL if from another node or an earlier process
+    bool ours;              // this node wrote it, possibly before a restart
+    struct str bytes;       // empty on a single server
+    struct store_slot slot; // unset on a single server
     uint64_t revision;
 };
 
 enum order_news {
-    ORDER_NOTHING, // for now
-    ORDER_BATCH,   // the next one
-    ORDER_MISSED, // `own` may be within the image that was taken: its answers are not known; it is the caller's again
-    ORDER_LOST,  // what comes next is not kept any more: an image is needed, then `resume`
-    ORDER_ENDED, // this is not our journal (any more); order->why
+    ORDER_NOTHING, // no batch is available now
+    ORDER_BATCH,   // the next batch is available
+    // `own` may be in the installed snapshot, so its results are unknown; the caller owns it again.
+    ORDER_MISSED,
+    ORDER_LOST,  // the next batch has been compacted: install a snapshot, then call `resume`
+    ORDER_ENDED, // the log is not, or no longer, this node's; see order->why
 };
 
 struct order;
 struct order_ops {
-    // Does it take a batch now? When it does not, nobody can be promised anything: order->why says what is missing.
+    // Returns true if the order accepts a batch now. If it does not, order->why may give the reason.
     bool (*ready)(const struct order *order);
-    // Takes it, until it comes by as `own`. Only when ready.
+    // Takes ownership of the batch until `next` returns it as `own`. Call it only when `ready` is true.
     void (*append)(struct order *order, struct batch *batch);
     enum order_news (*next)(struct order *order, struct ordered *ordered);
-    // All that `next` gave is durable here. Our own batches among it, oldest first, are the caller's again.
+    // Confirms that all batches from `next` are committed locally. Returns this node's own batches among
+    // them, oldest first; the caller owns them again.
     struct batch *(*applied)(struct order *order);
-    // Start over behind what the store has: at first, after a failure, after an image. What was given and not applied
-    // comes again. -1: memory is out, or the store cannot be read.
+    // Restarts after the store's position: at startup, after a failure and after a snapshot. Batches that
+    // were delivered but not applied are delivered again. Returns -1 if out of memory or the store cannot be
+    // read.
     int (*resume)(struct order *order, struct store *store, struct err *err);
-    // Takes a batch back that has waited too long. True: it is in no order and never will be, and is the caller's
-    // again. False: nobody knows.
+    // Withdraws a batch that has waited too long. Returns true if it has not been ordered and never will be;
+    // the caller then owns it again. Returns false if its outcome is unknown.
     bool (*withdraw)(struct order *order, struct batch *batch);
-    // Time has come this far. Returns when it wants to be called again; UINT64_MAX: when there is news.
+    // Advances time. Returns when to call it again, or UINT64_MAX to wait for the next event.
     uint64_t (*step)(struct order *order, uint64_t now_ms);
-    void (*close)(struct order *order); // its batches have been withdrawn, or are freed
+    void (*close)(struct order *order); // frees any batches that were not withdrawn
 };
-struct order { // first in what an implementation keeps
+struct order { // the first field of each implementation's struct
     const struct order_ops *ops;
-    bool encodes;  // batches travel as bytes
-    char why[160]; // a sentence without a full stop
+    bool encodes;  // batches must be serialized
+    char why[160]; // the current problem, as a sentence without a final period
 };
 
-struct order *order_alone_open(void); // NULL: memory is out
+struct order *order_alone_open(void); // returns NULL if out of memory
 
-// The roll stands before the first batch of that journal (empty: of none, alone). In an epoch of its own when `anew`, or
-// when it was in another journal: those who went on there may have changes that it lacks, and clients know their clocks.
+// Places the database before the first batch of the log `identity` (empty for a single server). Starts a new
+// epoch if `anew` is set or the database followed another log. Nodes that continued in that log may have
+// changes that this database lacks, and clients may know their revisions.
 int order_begin(struct store *store, const char *identity, bool anew, struct err *err);
-// It is a server's by itself from now on; nothing happens when it was before.
+// Detaches the database from its replicated log, for use by a single server. Does nothing if it has no log.
 int order_leave_journal(struct store *store, struct err *err);
 
-// The batches in the log of an etcd that has ended which the roll lacks; `directory`: etcd's. NULL: `err` says why. Where
-// some of them cannot be read any more, that is said; when another member may have them, at `elsewhere` (empty: nobody is
-// there), nothing is taken, and `resume` says where to go on.
+// Opens an order that delivers the batches which the database lacks from the write-ahead log of a stopped
+// etcd in `directory`. Returns NULL and sets `err` on failure. Unreadable batches are logged. But if
+// `elsewhere` is not empty, the node at that address may have them: then nothing is delivered, and `resume`
+// fails with advice to recover there.
 struct order *order_remains_open(const char *directory, const char *elsewhere, struct err *err);
-// The same of any log: `read` goes through it as wal_read does (etcd/wal.h).
+// Like order_remains_open, for any log. `read` iterates over it as wal_read does (etcd/wal.h).
 struct wal_batch;
 typedef int remains_reader(void *log,
                            int (*each)(void *context, const struct wal_batch *batch, struct err *err),
@@ -73,5 +78,6 @@ typedef int remains_reader(void *log,
 struct order *order_remains_of(remains_reader *read, void *log, const char *elsewhere, struct err *err);
 
 struct journal;
-// `member`: whose slots are ours. Takes the journal. NULL: memory is out, and the journal is the caller's still.
+// Opens the order of a cluster, writing to the slots of node `member`. Takes ownership of the journal.
+// Returns NULL if out of memory, and the caller then still owns the journal.
 struct order *order_journal_open(struct journal *journal, const char *member);

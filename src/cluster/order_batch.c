@@ -1,15 +1,16 @@
-// The bytes of a batch. See order_batch.h.
+// Batch encoding. See order_batch.h.
 #include "cluster/order_batch.h"
 
 #include <stdlib.h>
 #include <string.h>
 
 #define BATCH_FORMAT 1
-// A change without a setting's value takes no more; in the form of members before groups, and in the later one.
+// Maximum size of a change without a setting's value, in the format from before groups and in the later
+// format.
 #define FIXED 2048
 #define LATER 3072
 
-// A member of before takes any of them for ASKS, and does no more than it must.
+// Header flags. An older node treats any flag as ASKS, which is harmless.
 enum { ASKS = 1, COMPARES = 2, FLAGS_ALL = 3 };
 
 bool proposal_is_mark(const struct proposal *proposal) {
@@ -62,7 +63,7 @@ static uint64_t natural_at(const char *at, unsigned width) {
 
 // --- writing ----------------------------------------------------------------------------------------------
 
-// The length goes before a change, and is known behind it.
+// Appends a change with a length prefix, which is filled in after encoding.
 static int append_change(struct buf *out, const struct change *change) {
     size_t at = out->len;
     if (append_natural(out, 0, 4) != 0 || change_encode(change, out) != 0) return -1;

@@ -1,10 +1,11 @@
-// Changes that are put in order, applied and made durable together; and who waits for them.
+// A batch is a list of proposals whose changes are ordered, applied and committed together. Its encoding is:
 //
 //   format | level | process | number | elapsed | durable | flags | length, change | length, change | ...
 //
-// Encoded only for a cluster: alone, the changes are applied as they lie in the proposals. Each change has the number of its
-// own form (wire/change.h). Who meets a number that it does not know stops (order_replica.h): whatever bytes mean something
-// else than before have another one, and tests/unit/cluster/batch.c holds them against what they were.
+// Only a cluster encodes batches; a single server applies the changes directly from the proposals. Each
+// change carries its own format number (wire/change.h), and a node that meets an unknown number stops
+// applying (order_replica.h). Any change in the meaning of the bytes needs a new number.
+// tests/unit/cluster/batch.c checks the encoding against recorded bytes.
 #pragma once
 
 #include "base/buf.h"
@@ -13,54 +14,60 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#define BATCH_CHANGES 512            // at most, in one
-#define BATCH_BYTES   (1024u * 1024) // the same; etcd takes half as much again
-#define BATCH_LEVEL   5              // of what this member knows; a batch says what must be known to apply it
-#define BATCH_PROCESS 16             // bytes; random for each start of a member
+#define BATCH_CHANGES 512            // maximum changes in a batch
+#define BATCH_BYTES   (1024u * 1024) // maximum size; etcd accepts 1.5 times as much
+#define BATCH_LEVEL   5              // highest feature level that this node can apply
+#define BATCH_PROCESS 16             // bytes of the process ID, which is random for each start
 
 struct batch {
-    struct proposal *first; // in the order of the changes; NULL: nobody waits (any more)
-    struct buf bytes;       // empty: alone
-    uint64_t since_ms;      // when it was taken
-    bool unsure;            // the order's: it may have come there once
-    bool greets;   // a member's first: all that was ordered before it came is here when it has its turn
-    bool told;     // who waited was told that the outcome is not known
-    unsigned slot; // the order's
+    struct proposal *first; // proposals in order; NULL if none is waiting
+    struct buf bytes;       // the encoding; empty on a single server
+    uint64_t since_ms;      // when the batch was created
+    bool unsure;            // set by the order: a write may have reached the log
+    bool greets;            // the node's first batch: once it is applied, the node has caught up
+    bool told;              // its proposals have been answered with an unknown outcome
+    unsigned slot;          // used by the order, like `version`
     uint64_t version;
     uint32_t elapsed_ms;       // as in its header
-    uint64_t revision;         // of its turn
-    struct batch *prev, *next; // the replica's: those whose proposals wait
-    struct batch *link;        // the order's: given, or missed
+    uint64_t revision;         // its position in the log
+    struct batch *prev, *next; // the replica's list of batches with waiting proposals
+    struct batch *link;        // the order's list of delivered or missed batches
 };
 
-// A proposal without a change has only a place in the order: it is answered when everything before it is applied.
+// A proposal without a change is a barrier ("mark"). It is answered once everything before it has been
+// applied.
 bool proposal_is_mark(const struct proposal *proposal);
-// The most that it takes in a batch.
+// Returns an upper bound on the proposal's encoded size.
 size_t batch_room(const struct proposal *proposal);
-bool batch_asks(const struct proposal *first); // does one of them want copies?
+bool batch_asks(const struct proposal *first); // true if a barrier in the list waits for copies
 
-// What a member must know to apply it. 1: what all have always known; 2: hashes made anew, names that are reserved, and
-// accounts that have moved; 3: epochs that begin in the order of changes; 4: groups, sessions, and all else that
-// change_is_later tells of; 5: changes with the `strict` flag.
+// The feature level that a node needs in order to apply a change:
+//   1  the original changes
+//   2  rehashed passwords, name reservations and moved accounts
+//   3  epochs that start inside the log
+//   4  groups, sessions and everything else for which change_is_later is true
+//   5  changes with the `strict` flag
 #define BATCH_STRICT 5
-uint8_t batch_level_of(enum change_kind kind); // the least for such a one
+uint8_t batch_level_of(enum change_kind kind); // the minimum level for this kind
 uint8_t batch_level_for(const struct change *change);
-uint8_t batch_level(const struct proposal *first); // all of the list
+uint8_t batch_level(const struct proposal *first); // the highest level in the list
 
 struct batch_header {
     uint8_t level;
     uint8_t process[BATCH_PROCESS];
     uint64_t number;
-    uint32_t elapsed_ms; // since whoever keeps the time last said so
-    uint64_t durable;    // the revision up to which its member had everything on its disk
-    bool asks;           // the others shall say when they have this one there
-    bool compares;       // each digests the roll as it is behind this one (recover_compare.h)
+    uint32_t elapsed_ms; // time since the timekeeping node's previous batch
+    uint64_t durable;    // revision up to which the sending node has synced its disk
+    bool asks;           // other nodes must report when they have synced this batch
+    bool compares;       // every node digests its database after this batch (recover_compare.h)
 };
-// -1: memory is out.
+// Returns -1 if out of memory.
 int batch_encode(struct batch *batch, const struct batch_header *header);
-// 0; 1: of a later form or level; -1: of another form than this Herald knows. `rest` is what follows the header.
+// Parses the header and sets `rest` to the bytes after it. Returns 0 on success, 1 if the format or level is
+// newer than this Herald, and -1 if the format is unknown.
 int batch_open(struct str bytes, struct batch_header *header, struct str *rest);
-// 1: the next change lies in `change`; 0: that was the last one; -1: of a known form, and nothing that may be so (`rest` is
-// behind it): the same everywhere, so an outcome and no failure; -2: of another form than this Herald knows.
+// Decodes the next change into `change`. Returns 1 on success and 0 at the end. Returns -1 for an invalid
+// change in a known format, and skips it; every node rejects it alike, so this is not a failure of the
+// replica. Returns -2 for an unknown format.
 int batch_next(struct str *rest, struct change *change);
-void batch_free(struct batch *batch); // wipes
+void batch_free(struct batch *batch); // also wipes the encoded bytes

@@ -1,18 +1,22 @@
-// The order of a cluster: a journal in which each member has two slots.
+// The order of a cluster: a replicated log ("journal") in which each node writes to two slots (versioned
+// keys).
 //
 //              append            write                      WRITTEN
-//   batch ───────────► slot ──────────────► the journal ──┬────────────► waits for its turn ──BATCH──► own
+//   batch ───────────► slot ──────────────► the log ──────┬────────────► awaits delivery ──BATCH──► own
 //                       ▲                                 │
-//                       ├── REFUSED, UNSURE: the same again, a little later
-//                       └── PASSED: ours already; or the slot is further on (we were here before): behind that
+//                       ├── REFUSED, UNSURE: repeat the same write after a delay
+//                       └── PASSED: already written, or an earlier process advanced the slot: use the next version
 //
 // Rules:
-//  1. A slot has one batch under way. It is free when its batch has had its turn and the write was answered.
-//  2. A repeat is the same bytes at the same version, so it cannot be done twice.
-//  3. Of each slot versions come one by one. A gap means that something is missing: then an image is needed.
-//  4. A batch that was refused each time is in no order. One that was unsure once may be for ever.
-//  5. Following begins behind what is applied, never behind what was only seen.
-//  6. A journal that does not have what was applied is over: what is written now would stand before our place in it.
+//  1. A slot has one batch in flight. It is free once that batch has been delivered and the write has been
+//     answered.
+//  2. A retry writes the same bytes at the same version, so a batch cannot be applied twice.
+//  3. The versions of a slot are consecutive. A gap means that batches are missing and a snapshot is needed.
+//  4. A batch whose every write was refused is not in the log. After one uncertain write, it may appear at
+//     any time.
+//  5. Following the log resumes after the last applied batch, never after one that was only received.
+//  6. A log that lacks batches which this node has applied is unusable, because new writes would be ordered
+//     before this node's position.
 #include "cluster/order.h"
 #include "etcd/journal.h"
 
@@ -24,15 +28,16 @@
 #include <utlist.h>
 
 #define AGAIN_MS 50u
-// A leader that dies never answers; another one is there after half a second to a second. So a write is first given up
-// quickly, to be there when that one is, and later less often: the disk may be slow.
+// Write timeouts. A dead etcd leader never responds, and a new one is elected within 0.5 to 1 s. The first
+// attempts time out quickly, to reach the new leader soon. Later attempts wait longer, in case the disk is
+// slow.
 #define PATIENCE_MS  200u
 #define PATIENCE_MAX 1000u
 #define HASTY_TRIES  5u
 
 static_assert(JOURNAL_MEMBER_SIZE == STORE_MEMBER_SIZE, "node IDs must have the same size");
 
-struct slot_seen { // how far each slot of each member is
+struct slot_seen { // the latest version seen in one slot of one node
     struct {
         char member[STORE_MEMBER_SIZE];
         uint8_t slot;
@@ -42,12 +47,12 @@ struct slot_seen { // how far each slot of each member is
 };
 
 struct own_slot {
-    struct batch *batch; // NULL: its turn has come, or there was none
-    bool writing;        // the journal owes an answer
-    bool written;        // it is in the journal
-    bool late;       // an image has its version already: it is missed once the journal lets go of its bytes
-    struct buf lent; // bytes of one that is done: its first write did it, and the journal still has a repeat
-    uint64_t again_ms; // when to write it once more; 0: not
+    struct batch *batch; // NULL if the slot is empty or its batch has been delivered
+    bool writing;        // a write is awaiting its response
+    bool written;        // the batch is in the log
+    bool late;           // a snapshot covers its version; report it as missed once the write ends
+    struct buf lent;     // bytes of a delivered batch that a pending retry still refers to
+    uint64_t again_ms;   // time of the next retry; 0 if none
     uint32_t patience_ms;
     unsigned tries;
 };
@@ -57,20 +62,20 @@ struct journaled {
     struct journal *journal;
     char member[STORE_MEMBER_SIZE];
     struct slot_seen *seen;
-    uint64_t revision; // of the last batch that was given
+    uint64_t revision; // revision of the last delivered batch
     uint64_t now_ms, follow_ms;
     bool following, lost, ended;
     struct own_slot slots[JOURNAL_SLOTS];
-    struct batch *given;  // own ones that had their turn, and are not applied yet
-    struct batch *again;  // those that could not be: their turn comes again
-    struct batch *missed; // within an image
+    struct batch *given;  // own batches that were delivered but are not applied yet
+    struct batch *again;  // own batches that failed to apply and will be delivered again
+    struct batch *missed; // own batches that a snapshot may cover
 };
 
-// --- how far the slots are --------------------------------------------------------------------------------
+// --- slot versions -----------------------------------------------------------------------------------------
 
 static struct slot_seen *seen_of(struct journaled *to, const char *member, unsigned slot) {
     struct slot_seen *seen, look;
-    memset(&look.key, 0, sizeof look.key); // with its padding: the key is bytes
+    memset(&look.key, 0, sizeof look.key); // also zero the padding, which is hashed
     (void)snprintf(look.key.member, sizeof look.key.member, "%s", member);
     look.key.slot = (uint8_t)slot;
     HASH_FIND(hh, to->seen, &look.key, sizeof look.key, seen);
@@ -78,7 +83,7 @@ static struct slot_seen *seen_of(struct journaled *to, const char *member, unsig
     seen = calloc(1, sizeof *seen);
     if (!seen) return NULL;
     seen->key = look.key;
-    seen->version = 1; // with which whoever admits a member makes its slots: no batch
+    seen->version = 1; // slots are created at version 1, without a batch, when a node is admitted
     HASH_ADD(hh, to->seen, key, sizeof seen->key, seen);
     return seen;
 }
@@ -108,8 +113,9 @@ static void write_slot(struct journaled *to, unsigned number) {
     slot->patience_ms = slot->patience_ms * 2 < PATIENCE_MAX ? slot->patience_ms * 2 : PATIENCE_MAX;
 }
 
-// One batch at a time: what comes meanwhile gathers. Two under way would be twice as many of half the size, and etcd's work
-// is by the batch. The other slot is for who comes back while the journal still owes an answer for the first.
+// Only one batch is in flight, and new proposals accumulate meanwhile. Two in flight would mean twice as many
+// batches of half the size, and etcd's cost is per batch. The second slot is used when a batch has been
+// delivered but the response to its write is still pending.
 static bool ready(const struct order *order) {
     const struct journaled *to = (const struct journaled *)order;
     bool room = false;
@@ -140,14 +146,14 @@ static void answered(struct journaled *to, const struct journal_event *event) {
     struct own_slot *slot = &to->slots[event->slot];
     slot->writing = false;
     buf_wipe(&slot->lent);
-    if (!slot->batch) return; // its turn came first
+    if (!slot->batch) return; // the batch was delivered before this response
     if (slot->late) {
         LL_APPEND2(to->missed, slot->batch, link);
         slot->batch = NULL;
         return;
     }
     if (event->kind == JOURNAL_PASSED && event->version > 0 &&
-        event->version < version_of(to, event->slot)) { // rule 6
+        event->version < version_of(to, event->slot)) { // rule 6: data loss
         to->ended = true;
         (void)snprintf(to->order.why, sizeof to->order.why,
                        "the replicated log has lost changes of this server");
@@ -165,9 +171,9 @@ static void answered(struct journaled *to, const struct journal_event *event) {
         (void)snprintf(to->order.why, sizeof to->order.why, "%s", event->text);
 }
 
-// --- following --------------------------------------------------------------------------------------------
+// --- following the log -------------------------------------------------------------------------------------
 
-// Our batch that this one is, if it is.
+// Returns this node's pending batch that matches the event, or NULL.
 static struct batch *take_own(struct journaled *to, const struct journal_event *event) {
     struct batch *batch = to->slots[event->slot].batch;
     if (strcmp(event->member, to->member) != 0) return NULL;
@@ -189,7 +195,7 @@ static enum order_news take_batch(struct journaled *to, const struct journal_eve
                                   struct ordered *ordered) {
     if (event->revision <= to->revision || event->version == 1) return ORDER_NOTHING;
     struct slot_seen *seen = event->slot < JOURNAL_SLOTS ? seen_of(to, event->member, event->slot) : NULL;
-    if (!seen || event->version != seen->version + 1) { // rule 3
+    if (!seen || event->version != seen->version + 1) { // rule 3: a gap needs a snapshot
         to->following = false;
         to->lost = true;
         return ORDER_LOST;
@@ -231,7 +237,8 @@ static enum order_news take_event(struct journaled *to, const struct journal_eve
     return ORDER_NOTHING;
 }
 
-// The batch is no more ours: what the journal still has of it stays.
+// Before a batch goes back to the caller, moves its bytes to the slot if a pending write still refers to
+// them.
 static void let_go(struct journaled *to, struct batch *batch) {
     struct own_slot *slot = &to->slots[batch->slot];
     if (!slot->writing || slot->batch || slot->lent.data) return;
@@ -252,7 +259,7 @@ static enum order_news next(struct order *order, struct ordered *ordered) {
     if (to->missed) return give_missed(to, ordered);
     if (to->ended) return ORDER_ENDED;
     while (to->journal->ops->next(to->journal, &event)) {
-        // What an earlier following still brings is not what comes behind our place.
+        // Ignore leftover events of an earlier watch, which do not continue from the current position.
         if (!to->following && (event.kind == JOURNAL_BATCH || event.kind == JOURNAL_GONE)) continue;
         enum order_news news = take_event(to, &event, ordered);
         if (news != ORDER_NOTHING) return news;
@@ -270,7 +277,7 @@ static struct batch *applied(struct order *order) {
     return given;
 }
 
-// --- starting over ----------------------------------------------------------------------------------------
+// --- resuming ----------------------------------------------------------------------------------------------
 
 struct resuming {
     struct journaled *to;
@@ -284,7 +291,8 @@ static void read_slot(void *context, const struct store_slot *slot) {
     reading->failed |= !seen;
 }
 
-// Whatever the store has of our slots already, was applied without us.
+// Handles own batches whose slot version the store already has: a snapshot brought it, so their results are
+// unknown.
 static void pass_own(struct journaled *to) {
     struct batch *batch, *after;
     LL_CONCAT2(to->again, to->given, link);
@@ -317,7 +325,7 @@ static int resume(struct order *order, struct store *store, struct err *err) {
     if (store_journal(store, &journal, err) != 0 || store_slots(store, read_slot, &reading, err) != 0)
         return -1;
     if (reading.failed) return err_set(err, ERR_MEMORY, "out of memory");
-    to->revision = journal.revision; // rule 5
+    to->revision = journal.revision; // rule 5: resume after the last applied batch
     to->lost = false;
     to->follow_ms = 0;
     pass_own(to);
@@ -327,7 +335,8 @@ static int resume(struct order *order, struct store *store, struct err *err) {
 static bool withdraw(struct order *order, struct batch *batch) {
     struct journaled *to = (struct journaled *)order;
     struct own_slot *slot = &to->slots[batch->slot];
-    if (slot->batch != batch || slot->writing || slot->written || batch->unsure) return false; // rule 4
+    // Rule 4: a batch that may be in the log cannot be withdrawn.
+    if (slot->batch != batch || slot->writing || slot->written || batch->unsure) return false;
     slot->batch = NULL;
     return true;
 }
@@ -354,7 +363,7 @@ static uint64_t step(struct order *order, uint64_t now_ms) {
         else if (slot->again_ms < again_ms)
             again_ms = slot->again_ms;
     }
-    if (to->following && !busy) to->order.why[0] = '\0'; // nothing is refused that is not asked for
+    if (to->following && !busy) to->order.why[0] = '\0'; // without a pending write, an old refusal is stale
     return again_ms;
 }
 
@@ -367,7 +376,7 @@ static void free_batches(struct batch *list) {
 
 static void close_journaled(struct order *order) {
     struct journaled *to = (struct journaled *)order;
-    to->journal->ops->close(to->journal); // first: it reads their bytes
+    to->journal->ops->close(to->journal); // close it first, because it reads the batches' bytes
     for (unsigned i = 0; i < JOURNAL_SLOTS; i++) {
         batch_free(to->slots[i].batch);
         buf_wipe(&to->slots[i].lent);

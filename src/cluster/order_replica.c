@@ -1,4 +1,4 @@
-// A copy of the roll. See order_replica.h.
+// One copy of the account database. Rule numbers refer to order_replica.h.
 #include "cluster/order_replica.h"
 
 #include "base/secret.h"
@@ -18,7 +18,8 @@
 
 // --- copies -----------------------------------------------------------------------------------------------
 
-// When there are too many, members that have left are among them: they are the furthest behind.
+// Picks an entry for a new node. A full table includes nodes that have left, so reuse the one furthest
+// behind.
 static size_t place_for(const struct copies *copies) {
     size_t last = 0;
     if (copies->count < COPIES_MEMBERS) return copies->count;
@@ -27,7 +28,7 @@ static size_t place_for(const struct copies *copies) {
     return last;
 }
 
-// What a member says of itself; never of ourselves.
+// Records the synced revision that another node has reported.
 static void copies_hear(struct copies *copies, const char *member, uint64_t revision) {
     size_t i = 0;
     while (i < copies->count && strcmp(copies->heard[i].member, member) != 0) i++;
@@ -46,14 +47,14 @@ static unsigned count_of(const struct copies *copies, uint64_t revision) {
     return count;
 }
 
-// Takes a mark whose turn was at `revision`, until so many have that, or until then.
+// Holds a barrier that was delivered at `revision` until enough nodes have synced it, or until `due_ms`.
 static void copies_await(struct copies *copies, struct proposal *mark, uint64_t revision, uint64_t due_ms) {
     mark->place = revision;
     mark->due_ms = due_ms;
     LL_APPEND(copies->waiting, mark);
 }
 
-// Does somebody count on our disk, now?
+// Returns true if a request is waiting for the local disk to be synced.
 static bool copies_wanted(const struct copies *copies) {
     const struct proposal *mark;
     LL_FOREACH(copies->waiting, mark) {
@@ -62,7 +63,7 @@ static bool copies_wanted(const struct copies *copies) {
     return copies->asked > copies->own;
 }
 
-// Those who are answered now; each has in `copies` how many have it, this server among them. *again_ms: as replica_step.
+// Returns the finished barriers, with `copies` set to the count including this node. May lower *again_ms.
 static struct proposal *copies_step(struct copies *copies, uint64_t now_ms, uint64_t *again_ms) {
     struct proposal **at = &copies->waiting, *answered = NULL, **end = &answered;
     while (*at) {
@@ -82,15 +83,15 @@ static struct proposal *copies_step(struct copies *copies, uint64_t now_ms, uint
     return answered;
 }
 
-// --- beginning and end --------------------------------------------------------------------------------------
+// --- opening and closing -----------------------------------------------------------------------------------
 
-// How often the time is told.
+// Returns the interval at which elapsed time must be reported.
 static uint64_t tick_of(const struct store_meta *meta) {
     if (meta->reserved > 0) return REPLICA_TOCK_MS;
     return meta->requests > 0 || meta->sessions > 0 ? REPLICA_TICK_MS : UINT64_MAX;
 }
 
-// Alone nobody but an earlier life of this server can have reserved names. On a full disk they are free in their time.
+// On a single server, reservations at startup come from an earlier process. If this fails, they expire later.
 static void forget_reserved(struct store *store) {
     if (store_begin(store, NULL) != 0) return;
     if (store_forget_reserved(store, NULL) != 0)
@@ -137,7 +138,7 @@ void replica_fini(struct replica *replica) {
     watches_close(replica->watches);
 }
 
-// --- taking -----------------------------------------------------------------------------------------------
+// --- submitting --------------------------------------------------------------------------------------------
 
 static bool is_stuck(const struct replica *replica) {
     return replica->again_ms > 0 || replica->needs_image || replica->stopped || replica->unsynced;
@@ -151,7 +152,7 @@ const char *replica_trouble(const struct replica *replica) {
     return replica->failing || is_stuck(replica) ? replica->why : replica->order->why;
 }
 
-// Who begins to keep the time tells of what passes from now on: another has told of what was before.
+// A new timekeeper reports only the time from now on, because its predecessor reported the time before.
 static void begin_time(struct replica *replica, uint64_t now_ms) {
     bool keeps = replica->keeps_time;
     if (keeps && !replica->kept_time) replica->ticked_ms = now_ms;
@@ -183,13 +184,13 @@ int replica_take(struct replica *replica, struct proposal *first, uint64_t now_m
 // --- applying ---------------------------------------------------------------------------------------------
 
 struct step {
-    uint64_t last, ended; // clocks afterwards
+    uint64_t last, ended; // database revisions after the step
     uint64_t revision, bytes, now_ms;
-    unsigned taken; // batches
-    bool compares;  // the last of them names a moment
+    unsigned taken; // number of batches
+    bool compares;  // the last batch marks a comparison point
 };
 
-// A mark has no change: it tells how far the roll is when its turn comes.
+// A barrier has no change. Its answer is the database revision at its position in the log.
 static int answer_mark(struct replica *replica, struct proposal *proposal, struct err *err) {
     struct store_meta meta;
     if (store_meta(replica->store, &meta, err) != 0) return -1;
@@ -207,7 +208,7 @@ static int apply_change(struct replica *replica, const struct change *change, st
     return watches_end(replica->watches, answer) == 0 ? 0 : err_set(err, ERR_MEMORY, "out of memory");
 }
 
-// As they lie in the proposals.
+// Applies the changes directly from the proposals, on a single server.
 static int apply_proposals(struct replica *replica, const struct batch *batch, struct step *step,
                            struct err *err) {
     if (store_tick(replica->store, batch->elapsed_ms, err) != 0) return -1;
@@ -223,20 +224,20 @@ static struct proposal *answer_marks(struct replica *replica, struct proposal *p
     return p;
 }
 
-// Rule 4.
+// Rule 4: stop at a batch that this version cannot apply.
 static int stop(struct replica *replica, const char *why, struct err *err) {
     replica->stopped = true;
     return err_set(err, ERR_VERSION, "%s", why);
 }
 
-// What no member can read is nothing, here as everywhere.
+// Rejects a malformed change. Every node skips it in the same way.
 static void refuse(struct proposal *p) {
     if (!p) return;
     p->answer = (struct answer){.outcome = OUTCOME_FAILED, .kind = p->change.kind};
     (void)err_set(&p->err, ERR_INVALID, "this change is malformed, so no server can apply it");
 }
 
-// As they came through the order; who proposed them here may still wait.
+// Applies an encoded batch. If it is this node's own, fills in the answers of the waiting proposals.
 static int apply_bytes(struct replica *replica, const struct ordered *ordered, struct step *step,
                        struct err *err) {
     struct batch_header header;
@@ -266,7 +267,7 @@ static int apply_bytes(struct replica *replica, const struct ordered *ordered, s
 
 // --- answering --------------------------------------------------------------------------------------------
 
-// Those who want copies wait for them.
+// Moves the barriers that want copies from the batch to the list that waits for them.
 static void await_copies(struct replica *replica, struct batch *batch, uint64_t now_ms) {
     struct proposal **at = &batch->first;
     while (*at) {
@@ -281,7 +282,7 @@ static void await_copies(struct replica *replica, struct batch *batch, uint64_t 
     }
 }
 
-// Ends a batch: its proposals go to the end of `answered`.
+// Finishes a batch and appends its proposals to `answered`.
 static void release(struct replica *replica, struct batch *batch, struct proposal **answered) {
     DL_DELETE(replica->waiting, batch);
     LL_CONCAT(*answered, batch->first);
@@ -299,11 +300,11 @@ static void release_missed(struct replica *replica, struct batch *batch, struct 
     tell_all(batch, OUTCOME_UNKNOWN, ERR_UNKNOWN,
              "this server fell behind and installed a database snapshot from another node");
     if (!batch->told) release(replica, batch, answered);
-    if (batch->greets) replica->greeted = false; // once more
+    if (batch->greets) replica->greeted = false; // send the first batch again
     batch_free(batch);
 }
 
-// Rule 2.
+// Rule 2: answer the proposals that have timed out, as failed or as unknown.
 static void tell_fates(struct replica *replica, uint64_t now_ms, uint64_t *again_ms,
                        struct proposal **answered) {
     struct batch *batch, *after;
@@ -311,7 +312,7 @@ static void tell_fates(struct replica *replica, uint64_t now_ms, uint64_t *again
         uint64_t due_ms = batch->since_ms + REPLICA_FATE_MS;
         if (now_ms < due_ms) {
             if (due_ms < *again_ms) *again_ms = due_ms;
-            return; // the others are younger
+            return; // the remaining batches are newer
         }
         const char *why = replica_trouble(replica);
         if (!why[0]) why = "the other servers did not respond in time";
@@ -327,7 +328,8 @@ static void tell_fates(struct replica *replica, uint64_t now_ms, uint64_t *again
 
 // --- a step -----------------------------------------------------------------------------------------------
 
-// Takes batches whose turn it is, all in one transaction. 1: something was applied; 0: there was nothing; -1.
+// Applies the delivered batches in one transaction. Returns 1 if any were applied, 0 if none, and -1 on
+// error.
 static int apply_all(struct replica *replica, struct step *step, struct proposal **answered,
                      struct err *err) {
     struct order *order = replica->order;
@@ -362,14 +364,14 @@ static int apply_all(struct replica *replica, struct step *step, struct proposal
     return 1;
 }
 
-// Nobody else writes, so it is the roll as the last batch has left it. Without it this member is not compared, this time.
+// Keeps a read snapshot as of the last batch. If that fails, this node skips the current comparison.
 static void keep_moment(struct replica *replica) {
     struct store_journal journal;
     struct err err;
     store_close(atomic_exchange(&replica->moment, store_moment(replica->store, &journal, &err)));
 }
 
-// What is durable is seen by others first, then told to those who watch, and answered last.
+// Publishes a commit: first the new revisions, then the watchers' notifications, and last the answers.
 static void publish(struct replica *replica, const struct step *step, struct proposal **answered) {
     struct batch *batch = replica->order->ops->applied(replica->order), *after;
     uint64_t before = replica->clock;
@@ -388,8 +390,8 @@ static void publish(struct replica *replica, const struct step *step, struct pro
     }
 }
 
-// Nothing of the transaction has happened. What came through the order comes again (rule 3); a server alone says so to
-// who waits, unless the disk may yet bring it back.
+// Rolls back a failed transaction. In a cluster its batches are delivered again (rule 3). A single server
+// fails the proposals, unless the commit may still turn out to be on the disk.
 static void note_failure(struct replica *replica, uint64_t now_ms, const struct err *err,
                          struct proposal **answered) {
     struct batch *batch = replica->waiting;
@@ -417,7 +419,8 @@ int replica_sync(struct replica *replica, struct err *err) {
     return 0;
 }
 
-// Rule 1. Until the disk takes it again nothing more is taken: what a majority lacks cannot be forgotten.
+// Syncs within a second, or at once on request (rule 1). After a failure, proposals are refused until a sync
+// works.
 static void sync_in_time(struct replica *replica, uint64_t now_ms) {
     struct err err;
     if (replica->synced == replica->revision || !replica->order->encodes) return;
@@ -434,8 +437,8 @@ static int start_over(struct replica *replica, struct err *err) {
     return replica->order->ops->resume(replica->order, replica->store, err);
 }
 
-// A batch without changes: the first one, which tells when this copy is as far as the others; ticks; and that what others
-// have asked for is on the disk.
+// Sends an empty batch if one is needed: at startup, to detect when this replica has caught up; to advance
+// time; to confirm a sync that another node asked for; or to mark a comparison point.
 static void say_something(struct replica *replica, uint64_t now_ms) {
     begin_time(replica, now_ms);
     bool ticks = replica->kept_time && now_ms - replica->ticked_ms >= replica->tick_ms;
@@ -447,7 +450,7 @@ static void say_something(struct replica *replica, uint64_t now_ms) {
     replica->greeted = true;
 }
 
-// When there is something to say again; not while it could not be said.
+// Schedules the next time report, with a delay if it is overdue because it could not be sent.
 static void note_tick(const struct replica *replica, uint64_t now_ms, uint64_t *again_ms) {
     if (!replica->order->encodes || !replica->kept_time || replica->tick_ms == UINT64_MAX) return;
     uint64_t due_ms = replica->ticked_ms + replica->tick_ms;
@@ -473,13 +476,13 @@ struct proposal *replica_step(struct replica *replica, uint64_t now_ms, uint64_t
     }
     sync_in_time(replica, now_ms);
     say_something(replica, now_ms);
-    *again_ms = replica->order->ops->step(replica->order, now_ms); // what has come may have its time, too
+    *again_ms = replica->order->ops->step(replica->order, now_ms); // new events may have set timers
     if (replica->again_ms > 0 && replica->again_ms < *again_ms) *again_ms = replica->again_ms;
     if (replica->sync_ms > 0 && replica->sync_ms < *again_ms) *again_ms = replica->sync_ms;
     note_tick(replica, now_ms, again_ms);
     tell_fates(replica, now_ms, again_ms, &answered);
     bool more = step.taken == replica->together || step.compares;
-    if (more) *again_ms = now_ms; // of which no news will tell
+    if (more) *again_ms = now_ms; // no event will announce the remaining batches
     struct proposal *copied = copies_step(&replica->copies, now_ms, again_ms);
     LL_CONCAT(answered, copied);
     return answered;
@@ -501,7 +504,7 @@ struct proposal *replica_give_up(struct replica *replica) {
     return answered;
 }
 
-// --- another roll -----------------------------------------------------------------------------------------
+// --- installing a snapshot ---------------------------------------------------------------------------------
 
 static bool end_session(const struct logged *logged, void *context) {
     struct replica *replica = context;
@@ -512,8 +515,8 @@ static bool end_session(const struct logged *logged, void *context) {
     return watches_end(replica->watches, &answer) == 0;
 }
 
-// Whose sessions ended between the two: the change log tells; where it does not reach, everybody's. The same when nobody
-// knows whom the roll of before had let in.
+// Ends the sessions that the snapshot's changes invalidate, according to its change log. Ends all sessions if
+// that log does not reach back far enough, or if the old database had diverged.
 static void end_sessions(struct replica *replica, uint64_t clock, struct err *err) {
     struct answer everybody = {.clock = clock};
     uint64_t since = replica->clock;
@@ -525,7 +528,7 @@ static void end_sessions(struct replica *replica, uint64_t clock, struct err *er
     (void)watches_end(replica->watches, &everybody);
 }
 
-// The store has another roll now: all is well, from there on.
+// Clears all failures and publishes the position of the store's new contents.
 static void stand_at(struct replica *replica, const struct store_meta *meta, uint64_t revision) {
     replica->needs_image = replica->renounced = replica->failing = false;
     replica->again_ms = 0;
@@ -558,9 +561,9 @@ int replica_take_image(struct replica *replica, const char *path, struct err *er
     return 0;
 }
 
-// --- another order ----------------------------------------------------------------------------------------
+// --- switching to another order ----------------------------------------------------------------------------
 
-// Who had a name or a token in the other history may have none in this one.
+// Ends all sessions when the epoch changes, because an account or token may not exist in the new history.
 static void begin_history(struct replica *replica, const struct store_meta *meta) {
     struct answer everybody = {.clock = meta->clock};
     if (meta->epoch == replica->epoch) return;
@@ -586,7 +589,6 @@ int replica_change_order(struct replica *replica, struct order *order, replica_p
     begin_history(replica, &meta);
     stand_at(replica, &meta, journal.revision);
     replica->sync_ms = 0;
-    replica->synced = replica->copies.own =
-        0; // nothing of this order: another one's revisions do not compare
+    replica->synced = replica->copies.own = 0; // revisions of different orders are not comparable
     return 0;
 }

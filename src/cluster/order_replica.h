@@ -1,18 +1,20 @@
-// One copy of the roll: what is proposed here goes into the order, and what comes out of the order is applied, made
-// durable and answered. A step function: time is an argument, and nothing waits, so that a test can drive several
-// through a day of faults in a second. The storage thread is its rim (propose.c).
+// A replica is one copy of the account database. It submits local proposals to the order (order.h), applies
+// and commits the batches that the order delivers, and answers the proposals. It is a step function that
+// takes the time as an argument and never waits, so a test can simulate a day of faults on several replicas
+// in a second. In production the storage thread drives it (propose.c).
 //
-//   replica_take ──► batch ──► order ──► replica_step: apply all that has come, commit once ──► answered
+//   replica_take ──► batch ──► order ──► replica_step: apply all delivered batches, commit once ──► answers
 //
 // Rules:
-//  1. Who proposed is answered when the change is applied here and on the disk: alone on ours, in a cluster on those of
-//     a majority, which have it before it comes here. Ours follows within a second, or at once when disks are counted.
-//  2. After FATE_MS without an outcome: FAILED, if it is certain that the change is in no order; else UNKNOWN, and the
-//     order goes on trying.
-//  3. What is ordered and cannot be applied (a full disk) is tried again, and never skipped. Meanwhile nothing is
-//     taken: it is refused before anybody could order it.
-//  4. A batch that needs a newer Herald, or is of a form that this one does not know, stops the replica: without it, it
-//     would no longer be a copy.
+//  1. A proposal is answered when its change is applied locally and is durable. On a single server that means
+//     the local disk. In a cluster it means the disks of a majority, which have the change before it is
+//     delivered. The local disk is then synced within a second, or at once if a request is counting copies.
+//  2. After REPLICA_FATE_MS without a result, the outcome is FAILED if the change is certainly not ordered.
+//     Otherwise it is UNKNOWN, and the order keeps trying.
+//  3. An ordered batch that cannot be applied (for example on a full disk) is retried and never skipped.
+//     Meanwhile new proposals are refused before they can be ordered.
+//  4. A batch that needs a newer Herald or has an unknown format stops the replica, which would diverge
+//     without it.
 #pragma once
 
 #include "cluster/order.h"
@@ -26,27 +28,28 @@
 
 #define REPLICA_FATE_MS  5000u
 #define REPLICA_AGAIN_MS 100u
-// Without a batch of one's own an empty one tells the time: as long as requests age, and as names are reserved.
+// An idle timekeeping node sends empty batches to advance time: every REPLICA_TICK_MS while idempotency keys
+// or sessions can expire, and every REPLICA_TOCK_MS while names are reserved.
 #define REPLICA_TICK_MS  60000u
-#define REPLICA_SYNC_MS  1000u // in a cluster, after a change
+#define REPLICA_SYNC_MS  1000u // in a cluster, the maximum delay between a change and its fsync
 #define REPLICA_TOCK_MS  1000u
-#define REPLICA_TOGETHER 64 // batches of others in one commit
-#define COPIES_MEMBERS   32 // others who are listened to
+#define REPLICA_TOGETHER 64 // maximum batches in one commit
+#define COPIES_MEMBERS   32 // maximum number of other nodes whose disk position is tracked
 
-// How many members have a change on their disks. Each says in its batches how far it is, and at once when somebody wants
-// to know:
+// Counts the nodes that have a change on disk. Each node reports its synced revision in every batch, and at
+// once on request:
 //
-//   a mark that wants copies ──► a batch that asks ──► the others apply it, and say so in an empty one ──► counted
+//   a barrier wants copies ──► batch with `asks` ──► other nodes sync and send an empty batch ──► counted
 struct copies {
     struct {
         char member[STORE_MEMBER_SIZE];
-        uint64_t revision; // durable there
+        uint64_t revision; // synced on that node
     } heard[COPIES_MEMBERS];
     size_t count;
-    uint64_t own;             // durable here
-    uint64_t asked;           // somebody else wants to know when that revision is
-    uint64_t said;            // how far we said that we are
-    struct proposal *waiting; // marks that had their turn, oldest first
+    uint64_t own;             // revision synced on this node
+    uint64_t asked;           // another node wants to know when this revision is synced
+    uint64_t said;            // synced revision that this node last reported
+    struct proposal *waiting; // delivered barriers that wait for copies, oldest first
 };
 
 struct watches;
@@ -55,61 +58,66 @@ struct replica {
     struct store *store;                  // owned
     struct order *order;                  // owned
     struct watches *watches;              // owned
-    _Atomic uint64_t clock, epoch, ended; // durable: proposer_clock, ...
-    _Atomic uint64_t revision;            // of the journal, applied here; 0: alone
-    _Atomic uint64_t synced;              // the same, on our disk
-    _Atomic uint64_t batches, bytes;      // applied since it was opened
-    // The roll as it was when each member was to digest it (recover_compare.h): for another thread, which exchanges it for NULL.
+    _Atomic uint64_t clock, epoch, ended; // committed values; see proposer_clock and others
+    _Atomic uint64_t revision;            // applied log revision; 0 on a single server
+    _Atomic uint64_t synced;              // log revision synced to the local disk
+    _Atomic uint64_t batches, bytes;      // totals applied since the replica was opened
+    // A read snapshot of the database at the last comparison point (recover_compare.h). Another thread takes
+    // it by exchanging it for NULL.
     _Atomic(struct store *) moment;
-    atomic_bool compares;   // that moment is to be named, by the next batch
-    atomic_bool keeps_time; // its batches tell how much time has passed: a server alone, or the coordinator
-    // Of whoever steps it:
-    uint64_t ticked_ms; // said until
-    bool kept_time;     // at the last look
-    uint64_t tick_ms;   // after so long it is said again; UINT64_MAX: there is nothing that ages
+    atomic_bool compares;   // the next batch must mark a comparison point
+    atomic_bool keeps_time; // this replica's batches carry elapsed time: single server or coordinator
+    // Fields of the thread that steps the replica:
+    uint64_t ticked_ms; // elapsed time has been reported up to here
+    bool kept_time;     // `keeps_time` at the last check
+    uint64_t tick_ms;   // interval between time reports; UINT64_MAX if nothing can expire
     uint8_t process[BATCH_PROCESS];
-    uint64_t number;       // of batches
-    struct batch *waiting; // ours, oldest first, whose proposals are not answered
+    uint64_t number;       // number of the last batch
+    struct batch *waiting; // own batches with unanswered proposals, oldest first
     struct copies copies;
-    unsigned together; // batches in one commit, at most
-    uint64_t sync_ms;  // when the disk is to have what was applied; 0: it has
-    bool unsynced;     // it refused
+    unsigned together; // maximum batches in one commit
+    uint64_t sync_ms;  // deadline for syncing applied changes; 0 if all are synced
+    bool unsynced;     // the last sync failed
     bool failing;      // the last transaction failed
-    uint64_t again_ms; // when to try it again; 0: not by itself
+    uint64_t again_ms; // when to retry it; 0 if no retry is scheduled
     atomic_bool needs_image;
-    atomic_bool current; // it has been as far as the others since it was opened; at once, when it is alone
+    atomic_bool current; // has caught up since it was opened; true at once on a single server
     bool greeted;
-    atomic_bool over; // the order itself is over: another one is needed
+    atomic_bool over; // the order has ended and must be replaced
     bool stopped;
-    bool renounced; // it needs an image because what is here was wrong
-    char why[240];  // what is wrong; stays when it is right again
+    bool renounced; // a snapshot is needed because the local database diverged
+    char why[240];  // the last problem; not cleared on recovery
 };
 
-// Takes the store and the order. -1: `err` says why, and they are the caller's still.
+// Takes ownership of the store and the order. On failure returns -1 and sets `err`, and the caller still owns
+// them.
 int replica_init(struct replica *replica, struct store *store, struct order *order, uint64_t now_ms,
                  struct err *err);
-void replica_fini(struct replica *replica); // nobody is answered any more
+void replica_fini(struct replica *replica); // does not answer pending proposals
 
-bool replica_ready(const struct replica *replica);          // does it take proposals now?
-const char *replica_trouble(const struct replica *replica); // what is wrong; empty: nothing that is known
-// A list, at most what a batch holds (order_batch.h); none at all is a batch that only tells the time. -1: memory is out,
-// and they are the caller's still.
+bool replica_ready(const struct replica *replica);          // true if it accepts proposals now
+const char *replica_trouble(const struct replica *replica); // the current problem; empty if none is known
+// Submits a list of proposals that fits in one batch (order_batch.h). An empty list makes a batch that only
+// advances time. Returns -1 if out of memory, and the caller then still owns the proposals.
 int replica_take(struct replica *replica, struct proposal *first, uint64_t now_ms);
-// Returns those who are answered now. *again_ms: when to step again without news; UINT64_MAX: never.
+// Returns the proposals that are now answered. Sets *again_ms to the time of the next step if no event
+// arrives first, or to UINT64_MAX if none is needed.
 struct proposal *replica_step(struct replica *replica, uint64_t now_ms, uint64_t *again_ms);
 
-// Nothing more will come: those who wait hear that their outcome is not known.
+// Answers all pending proposals with an unknown outcome, and returns them.
 struct proposal *replica_give_up(struct replica *replica);
 
-// What is here is given up, for that reason: an image takes its place, and until then nothing is applied.
+// Marks the local database as invalid for the reason `why`. Nothing is applied until a snapshot replaces it.
 void replica_renounce(struct replica *replica, const char *why);
-// When needs_image, or at any time: becomes the roll of the image, and goes on behind it. -1: as before.
+// Replaces the database with the snapshot at `path` and resumes the log after it. It may be called at any
+// time, not only when `needs_image` is set. Returns -1 on failure, leaving the replica as it was.
 int replica_take_image(struct replica *replica, const char *path, struct err *err);
 
-// Goes on in another order, which it takes; give up first. `prepare` (may be NULL) may change the roll before, by the
-// writer's store. -1: as before, and the order is the caller's still.
+// replica_change_order switches to another order and takes ownership of it; call replica_give_up first.
+// `prepare` (may be NULL) can first modify the database through the writer's store. Returns -1 on failure,
+// leaving the replica as it was; the caller then still owns the order.
 typedef int replica_prepare(void *context, struct store *store, struct err *err);
 int replica_change_order(struct replica *replica, struct order *order, replica_prepare *prepare,
                          void *context, struct err *err);
-// All that is applied is on our disk when this returns 0.
+// Syncs all applied changes to the local disk. Returns 0 on success.
 int replica_sync(struct replica *replica, struct err *err);

@@ -1,4 +1,4 @@
-// The order of a server by itself: one batch at a time, and its turn is at once.
+// The order of a single server: it holds one batch at a time and delivers it immediately.
 #include "cluster/order.h"
 
 #include "base/clock.h"
@@ -8,7 +8,7 @@
 
 struct alone {
     struct order order;
-    struct batch *batch; // NULL: ready
+    struct batch *batch; // NULL when ready for the next batch
     bool given;
 };
 

@@ -1,16 +1,16 @@
-// How much of the journal may be forgotten. See order_trim.h.
+// Log compaction policy. Rule numbers refer to order_trim.h.
 #include "cluster/order_trim.h"
 
 #include <stdlib.h>
 
-#define MARK_PART 32 // marks are so many in the time that is kept
+#define MARK_PART 32 // number of samples per retention period
 
-// --- who is there -----------------------------------------------------------------------------------------
+// --- which nodes are online --------------------------------------------------------------------------------
 
 static void hear(struct trim *trim, uint64_t key, uint64_t report, uint64_t now_ms) {
     size_t i = 0;
     while (i < trim->heard_count && trim->heard[i].key != key) i++;
-    if (i == TRIM_MEMBERS) return; // such a cluster is refused long before
+    if (i == TRIM_MEMBERS) return; // a cluster this large is refused much earlier
     if (i < trim->heard_count && trim->heard[i].report == report) return;
     trim->heard[i].key = key;
     trim->heard[i].report = report;
@@ -25,7 +25,7 @@ bool trim_is_away(const struct trim *trim, const struct trim_settings *settings,
     return true;
 }
 
-// --- how far it was when ----------------------------------------------------------------------------------
+// --- samples of the log position ---------------------------------------------------------------------------
 
 static void mark(struct trim *trim, const struct trim_settings *settings, uint64_t revision, uint64_t bytes,
                  uint64_t now_ms) {
@@ -45,7 +45,8 @@ static void mark(struct trim *trim, const struct trim_settings *settings, uint64
         trim->first = (trim->first + 1) % TRIM_MARKS;
 }
 
-// The last mark with at least so many bytes behind it, or as old as that. 0: there is none.
+// Returns the revision of the newest sample that is at least `behind` bytes or `age_ms` old, or 0 if there is
+// none.
 static uint64_t revision_before(const struct trim *trim, uint64_t bytes, uint64_t behind, uint64_t now_ms,
                                 uint64_t age_ms) {
     uint64_t found = 0;
@@ -64,7 +65,7 @@ static int compare(const void *one, const void *other) {
     return a < b ? -1 : a > b;
 }
 
-// What more than half of all have.
+// Returns the highest revision that more than half of all nodes have synced.
 static uint64_t of_majority(const struct trim_member *members, size_t count) {
     uint64_t applied[TRIM_MEMBERS];
     for (size_t i = 0; i < count; i++) applied[i] = members[i].applied;
@@ -79,15 +80,19 @@ uint64_t trim_to(struct trim *trim, const struct trim_settings *settings, const 
     if (count == 0 || count > TRIM_MEMBERS) return 0;
     mark(trim, settings, journal->revision, bytes, now_ms);
     uint64_t far = revision_before(trim, bytes, settings->keep_bytes, now_ms, UINT64_MAX);
-    uint64_t to = revision_before(trim, bytes, settings->keep_bytes, now_ms, settings->keep_ms); // rule 5
+    // Rule 5: keep the most recent entries.
+    uint64_t to = revision_before(trim, bytes, settings->keep_bytes, now_ms, settings->keep_ms);
     uint64_t majority = of_majority(members, count);
     for (size_t i = 0; i < count; i++) {
         const struct trim_member *member = &members[i];
         hear(trim, keys[i], member->report, now_ms);
-        if (trim_is_away(trim, settings, keys[i], now_ms)) continue;                         // rule 1
-        if (member->applied < to && member->applied >= far) to = member->applied;            // rule 3
-        if (member->holds > 0 && member->holds < to && journal->used < settings->most_bytes) // rule 4
+        // Rule 1: an offline node does not hold back compaction.
+        if (trim_is_away(trim, settings, keys[i], now_ms)) continue;
+        // Rule 3: keep the entries that an online node lacks, unless it is far behind.
+        if (member->applied < to && member->applied >= far) to = member->applied;
+        // Rule 4: keep the entries after a snapshot that is being downloaded.
+        if (member->holds > 0 && member->holds < to && journal->used < settings->most_bytes)
             to = member->holds;
     }
-    return to < majority ? to : majority; // rule 2
+    return to < majority ? to : majority; // rule 2: never pass the majority
 }

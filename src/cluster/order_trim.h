@@ -1,12 +1,15 @@
-// How much of the journal may be forgotten: decided by the coordinator alone, from what the members report. Pure.
+// Decides how much of the replicated log may be compacted. Only the coordinator decides this, from the nodes'
+// reports. This module does no I/O.
 //
 // Rules:
-//  1. A member is there as long as the revision of its report changes; one that was not heard for `away_ms` is away.
-//     No clock but the coordinator's own is asked.
-//  2. What a majority of all members lacks on its disks is kept, whatever else.
-//  3. What a member that is there lacks is kept, unless it is more than `keep_bytes` behind: that one takes an image.
-//  4. While a member takes an image, what comes after it is kept, until the journal is larger than `most_bytes`.
-//  5. The last `keep_ms` are kept, at most `keep_bytes` of them: who was away for a moment needs no image.
+//  1. A node is online while the revision of its report keeps changing, and offline after `away_ms` without a
+//     change. Only the coordinator's clock is used.
+//  2. Entries that a majority of all nodes has not yet synced are always kept.
+//  3. Entries that an online node lacks are kept, unless it is more than `keep_bytes` behind. Such a node
+//     must download a snapshot.
+//  4. While a node downloads a snapshot, the entries after it are kept, until the log exceeds `most_bytes`.
+//  5. The entries of the last `keep_ms` are kept, up to `keep_bytes`, so that a brief outage needs no
+//     snapshot.
 #pragma once
 
 #include <stdbool.h>
@@ -18,18 +21,18 @@ struct trim_settings {
 };
 
 struct trim_member {
-    uint64_t report;  // revision of its last report: changes with each
-    uint64_t applied; // on its disk
-    uint64_t holds;   // behind which it keeps things for an image; 0: it holds nothing
+    uint64_t report;  // revision of the node's last report; changes with each report
+    uint64_t applied; // revision synced to its disk
+    uint64_t holds;   // entries after this revision are needed for a snapshot; 0 if none
 };
 
 #define TRIM_MARKS   64
 #define TRIM_MEMBERS 64
 
-struct trim { // zero-initialised; each time that one begins to coordinate
+struct trim { // zero-initialised whenever this node becomes the coordinator
     struct {
         uint64_t revision, bytes, at_ms;
-    } marks[TRIM_MARKS]; // a ring: how far the journal was, and when
+    } marks[TRIM_MARKS]; // ring buffer of samples of the log position over time
     size_t first, count;
     struct {
         uint64_t key, report, at_ms;
@@ -37,17 +40,17 @@ struct trim { // zero-initialised; each time that one begins to coordinate
     size_t heard_count;
 };
 
-struct trim_journal { // now
+struct trim_journal { // current state of the log
     uint64_t revision;
-    uint64_t written; // bytes, ever; only differences count
-    uint64_t used;    // bytes that it takes
+    uint64_t written; // cumulative bytes written; only differences matter
+    uint64_t used;    // bytes in use
 };
 
-// Call it about once a second. keys: one for each member, the same as long as it is one. Returns the revision up to
-// which all may be forgotten; 0: nothing.
+// Call this about once a second. `keys` has a stable identifier for each node. Returns the revision up to
+// which the log may be compacted, or 0 if nothing may be.
 uint64_t trim_to(struct trim *trim, const struct trim_settings *settings, const uint64_t *keys,
                  const struct trim_member *members, size_t count, const struct trim_journal *journal,
                  uint64_t now_ms);
-// Rule 1, as of the last call.
+// Returns true if the node is offline (rule 1), according to the reports at the last call of trim_to.
 bool trim_is_away(const struct trim *trim, const struct trim_settings *settings, uint64_t key,
                   uint64_t now_ms);

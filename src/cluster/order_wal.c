@@ -1,5 +1,5 @@
-// What was still in the log of this machine's own etcd when that had ended: an order that gives those batches which the
-// roll lacks, and takes none. After them the roll has all that this machine ever had.
+// A read-only order over the write-ahead log of the stopped local etcd. It delivers the batches that the
+// account database lacks. Afterwards the database has every change that this machine ever received.
 #include "base/log.h"
 #include "cluster/member_roster.h"
 #include "cluster/order.h"
@@ -12,7 +12,7 @@
 #include <utlist.h>
 
 struct remain {
-    struct store_slot slot; // with this batch
+    struct store_slot slot; // the slot and version of this batch
     struct buf bytes;
     struct remain *next;
 };
@@ -20,8 +20,8 @@ struct remain {
 struct remains {
     struct order order;
     struct remain *left, *given; // oldest first
-    struct remain *last;         // of those left
-    uint64_t revision;           // the journal's place stays as it is: another one follows
+    struct remain *last;         // last entry of `left`
+    uint64_t revision;           // stays unchanged, because a new log will follow this one
     char elsewhere[ROSTER_ADDRESS];
 };
 
@@ -58,7 +58,7 @@ static void drop_all(struct remain **list) {
     }
 }
 
-// --- an order ---------------------------------------------------------------------------------------------
+// --- the order interface -----------------------------------------------------------------------------------
 
 static bool ready(const struct order *order) {
     (void)order;
@@ -67,14 +67,14 @@ static bool ready(const struct order *order) {
 
 static void append(struct order *order, struct batch *batch) {
     (void)order, (void)batch;
-    abort(); // it is never ready
+    abort(); // unreachable: this order is never ready
 }
 
-// How far each slot is.
+// The current version of each slot.
 struct remains_seen {
     struct store_slot *slots;
     size_t count;
-    bool failed; // memory is out
+    bool failed; // out of memory
 };
 
 static void see(void *context, const struct store_slot *slot) {
@@ -91,13 +91,14 @@ static struct store_slot *find(struct remains_seen *seen, const struct store_slo
         if (seen->slots[i].slot == slot->slot && strcmp(seen->slots[i].member, slot->member) == 0)
             return &seen->slots[i];
     struct store_slot made = *slot;
-    made.version = 1; // with which whoever admits a member makes its slots: no batch
+    made.version = 1; // slots are created at version 1, without a batch, when a node is admitted
     see(seen, &made);
     return seen->failed ? NULL : &seen->slots[seen->count - 1];
 }
 
-// Of each slot those that follow, one by one, what the roll has. A repeat was no batch. Behind a gap something is missing
-// that others had: nothing that comes after it is put into another order. *lost: so many are missing from there on.
+// Keeps the batches whose slot versions continue consecutively from the database, and drops retries. A gap
+// means that a batch which other nodes had is missing, so everything after it is dropped instead of being
+// reordered. Adds the number of batches from the gap onwards to *lost.
 static int sift(struct remains *remains, struct remains_seen *seen, uint64_t *lost, struct err *err) {
     struct remain **at = &remains->left;
     while (*at) {
@@ -135,7 +136,7 @@ static int resume(struct order *order, struct store *store, struct err *err) {
     struct store_journal journal;
     struct remains_seen seen = {0};
     uint64_t lost = 0;
-    while (remains->given) { // they were not applied: once more
+    while (remains->given) { // deliver unapplied batches again
         struct remain *again = remains->given;
         LL_DELETE(remains->given, again);
         LL_PREPEND(remains->left, again);

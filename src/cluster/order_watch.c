@@ -1,11 +1,11 @@
-// News of what is durable, for other threads. Each watch has one mail and a note of what it has not been told
-// yet: while the mail is under way, further news is added to the note, so that a slow watcher costs no more
-// than the names it must still hear.
+// Notifies other threads of commits. Each watch has one mailbox message and a list of undelivered events.
+// While the message is in flight, new events are added to the list, so a slow watcher costs only the memory
+// for that list.
 //
 //   storage thread                                    watcher's thread
-//   watches_end: names ──► watches_tell: note ──mail──► deliver: takes the note ──► callback
+//   watches_end: accounts ──► watches_tell: list ──mail──► deliver: takes the list ──► callback
 //
-// All that needs memory is done before the batch commits; telling cannot fail.
+// All allocation happens before the batch commits, so notification cannot fail.
 #include "cluster/order_watch.h"
 
 #include <assert.h>
@@ -22,15 +22,15 @@ struct watch {
     struct mailbox *mailbox;
     watch_callback *callback;
     void *context;
-    bool mailed; // the mail is under way
-    bool left;   // whoever asked has gone; the mail's end frees
+    bool mailed; // the mailbox message is in flight
+    bool left;   // the watch was removed; delivering the message frees it
     uint64_t clock;
-    struct ended *pending; // of the batch that is being applied
-    struct ended *ended;   // durable, not told yet
+    struct ended *pending; // from the batch that is being applied
+    struct ended *ended;   // committed but not delivered yet
 };
 
 struct watches {
-    pthread_mutex_t mutex; // of everything below and of all watches
+    pthread_mutex_t mutex; // guards the list and all its watches
     struct watch *list;
 };
 
@@ -66,7 +66,7 @@ static void free_watch(struct watch *watch) {
 static void deliver(struct mail *mail, void *context) {
     (void)context;
     struct watch *watch = (struct watch *)((char *)mail - offsetof(struct watch, mail));
-    if (watch->left) { // by its own thread, which is this one; the list is without it
+    if (watch->left) { // removed by this same thread, and already unlinked
         free_watch(watch);
         return;
     }
@@ -76,7 +76,7 @@ static void deliver(struct mail *mail, void *context) {
     watch->ended = NULL;
     watch->mailed = false;
     pthread_mutex_unlock(&watch->watches->mutex);
-    watch->callback(clock, ended, watch->context); // may leave
+    watch->callback(clock, ended, watch->context); // may remove the watch
     free_list(ended);
 }
 

@@ -1,19 +1,19 @@
-// Who watches what becomes durable (cluster/propose.h). Used by the storage thread; any thread may join or
-// leave.
+// The watchers of committed changes (cluster/propose.h). The storage thread notifies them, and any thread may
+// add or remove a watcher.
 #pragma once
 
 #include "cluster/propose.h"
 
 struct watches;
-struct watches *watches_open(void); // NULL: memory is out
+struct watches *watches_open(void); // returns NULL if out of memory
 void watches_close(struct watches *watches);
 
 struct watch *watches_add(struct watches *watches, struct mailbox *mailbox, watch_callback *callback,
                           void *context);
 void watches_remove(struct watches *watches, struct watch *watch);
 
-// Prepares a batch's news, when there is memory to fail: notes that the sessions of an account must end.
-// -1: memory is out; watches_forget then.
+// Records that an account's sessions must end. Call it before the commit, while an allocation may still fail.
+// Returns -1 if out of memory; call watches_forget in that case.
 int watches_end(struct watches *watches, const struct answer *answer);
-void watches_forget(struct watches *watches);               // the batch did not happen
-void watches_tell(struct watches *watches, uint64_t clock); // it is durable
+void watches_forget(struct watches *watches);               // the batch was rolled back
+void watches_tell(struct watches *watches, uint64_t clock); // the batch was committed

@@ -1,9 +1,10 @@
-// Going on without the others. A member that reaches no majority asks the others at their ports how they stand, and does
-// what recover_decide.h says: it goes, or joins a later generation, or founds the next one when a person says so. So a
-// majority that lives is never left.
+// Continuing without the other nodes. A node without quorum asks the others for their status on their cluster
+// ports, and acts as recover_decide.h determines. It stops if it was removed, joins a later generation, or
+// bootstraps the next generation when an operator asks. It therefore never abandons a reachable quorum.
 //
-// A generation is an etcd of its own, and a journal; the roll goes on. What is begun stands in the state (`founding`, or a
-// journal that the roll does not have), and is taken up by the next turn, or by the next start.
+// Each generation has its own etcd cluster and replicated log; the account database carries over. The saved
+// state records unfinished work (`founding`, or a log ID that differs from the database's), and the next
+// iteration or the next start resumes that work.
 #include "cluster/member_private.h"
 
 #include "base/atomic_file.h"
@@ -23,15 +24,15 @@
 #include <unistd.h>
 
 #define LOOK_MS      2000u
-#define LOST_MS      3000u    // without a majority: then it may have a reason
-#define MEANWHILE    1000000u // changes that are accepted until it goes
-#define LOST_LOOK_MS 1000u    // for members of another generation, with one
+#define LOST_MS      3000u    // time without quorum before the other nodes are probed
+#define MEANWHILE    1000000u // margin for changes accepted until this node switches over
+#define LOST_LOOK_MS 1000u    // interval for probing other generations while there is quorum
 
-// --- following another generation ---------------------------------------------------------------------------
+// --- joining another generation ----------------------------------------------------------------------------
 
 struct remains_of {
     const struct member *member;
-    const char *elsewhere; // as of order_remains_open
+    const char *elsewhere; // see order_remains_open
 };
 
 static struct order *remains_order(void *context, struct proposer *proposer, struct err *err) {
@@ -42,7 +43,8 @@ static struct order *remains_order(void *context, struct proposer *proposer, str
     return order_remains_open(path, of->elsewhere, err);
 }
 
-// Its own etcd ends, and what was left in its log comes into the roll: all that this machine ever had.
+// Stops the local etcd and applies the rest of its write-ahead log, so that the database has every change
+// that this machine ever received.
 static int gather_remains(struct member *member, struct proposer *proposer, const char *elsewhere,
                           struct err *err) {
     struct remains_of of = {member, elsewhere};
@@ -52,10 +54,10 @@ static int gather_remains(struct member *member, struct proposer *proposer, cons
     child_close(member->child, 0);
     member->child = NULL;
     if (proposer_change_order(proposer, remains_order, NULL, &of, err) == 0) return 0;
-    return err->code == ERR_ABSENT ? 0 : -1; // it had none
+    return err->code == ERR_ABSENT ? 0 : -1; // there was no local etcd
 }
 
-// Nothing came of it: all is as it was.
+// Returns to the current generation after a failed attempt to leave it.
 static void return_to_old(struct member *member, struct proposer *proposer) {
     struct err err;
     if (member->child) return;
@@ -68,7 +70,7 @@ static void return_to_old(struct member *member, struct proposer *proposer) {
 
 static void forget_role(struct member *member) {
     pthread_mutex_lock(&member->mutex);
-    if (member->image.state == IMAGE_MADE) member->image.state = IMAGE_NONE; // of the generation before
+    if (member->image.state == IMAGE_MADE) member->image.state = IMAGE_NONE; // it is from the old generation
     pthread_mutex_unlock(&member->mutex);
     member->presence = (struct presence){0};
     member->leads.trim = (struct trim){0};
@@ -80,14 +82,14 @@ static void forget_role(struct member *member) {
     member->last.reported_ms = member->lag.count = 0;
 }
 
-// Both may have the same changes up to this clock.
+// Returns the last revision up to which the two generations may have the same changes.
 static uint64_t since(const struct state *before, const struct state *after) {
     if (after->generation > before->generation) return after->began;
     if (after->generation < before->generation) return before->began;
     return after->began < before->began ? after->began : before->began;
 }
 
-// Where those are to which this one may have to return, from a generation that a member has founded by itself.
+// In an automatically bootstrapped generation, records the addresses of the nodes that it may have to rejoin.
 static void note_lost(struct state *now, const struct state *before) {
     now->lost_count = 0;
     if (now->root == now->generation) return;
@@ -100,7 +102,7 @@ static int follow(struct member *member, struct proposer *proposer, const char *
     int rc = member_ask_in_again(member, address, proposer_epoch(proposer),
                                  proposer_clock(proposer) + MEANWHILE, err);
     after = member->state;
-    member->state = before; // until all is kept that was here
+    member->state = before; // keep the old state until the local data is saved
     note_lost(&after, &before);
     if (rc == 0) rc = gather_remains(member, proposer, "", err);
     if (rc == 0)
@@ -124,7 +126,7 @@ static int follow(struct member *member, struct proposer *proposer, const char *
     return member_make_papers(member, err);
 }
 
-// The roll of the others takes the place of ours.
+// Replaces the local database with that of the new generation.
 static void move(struct member *member, struct proposer *proposer) {
     struct err err;
     if (member_place(member, &err) != 0 || member_take_over(member, proposer, &err) != 0) {
@@ -135,9 +137,9 @@ static void move(struct member *member, struct proposer *proposer) {
     member_tell_conflicts(member);
 }
 
-// --- founding the next one ----------------------------------------------------------------------------------
+// --- bootstrapping the next generation ---------------------------------------------------------------------
 
-// Each step may have been done before.
+// Each step is idempotent, because an earlier attempt may have completed it.
 static int found_next(struct member *member, struct proposer *proposer, struct err *err) {
     if (member_found_etcd(member, err) != 0 ||
         proposer_change_order(proposer, member_order, member_begin_journal, member, err) != 0)
@@ -147,7 +149,8 @@ static int found_next(struct member *member, struct proposer *proposer, struct e
     return state_write(member->home, &member->state, err) == 0 ? member_tell_founded(member, err) : -1;
 }
 
-// Another one that decides and answers, though there is no majority: it may have what is damaged here.
+// Finds another voter that responds although there is no quorum. It may have log entries that are damaged
+// here.
 static void find_elsewhere(struct member *member, char address[ROSTER_ADDRESS]) {
     pthread_mutex_lock(&member->mutex);
     const struct member_view *view = &member->view;
@@ -160,7 +163,7 @@ static void find_elsewhere(struct member *member, char address[ROSTER_ADDRESS]) 
     pthread_mutex_unlock(&member->mutex);
 }
 
-// `person`: has said so.
+// `person` is true if an operator requested the recovery, and false if it is automatic (--survive).
 static void recover(struct member *member, struct proposer *proposer, bool person) {
     struct err err;
     struct state next = member->state;
@@ -187,7 +190,7 @@ static void recover(struct member *member, struct proposer *proposer, bool perso
     secret_wipe(&next, sizeof next);
 }
 
-// With the mutex.
+// The caller holds the mutex.
 static int may_recover(const struct member_view *view, struct err *err) {
     if (view->reached)
         return err_set(err, ERR_INVALID, "the cluster has quorum: there is nothing to recover");
@@ -221,7 +224,7 @@ int member_conflicts(struct member *member, bool (*each)(const struct conflict *
     return conflicts_read(member->home, each, context, epoch, err);
 }
 
-// --- a turn without a majority ------------------------------------------------------------------------------
+// --- an iteration without quorum ---------------------------------------------------------------------------
 
 static void note_better(struct member *member, const struct standing *better) {
     pthread_mutex_lock(&member->mutex);
@@ -267,14 +270,14 @@ static void look_around(struct member *member, struct proposer *proposer, uint64
     note_answers(member, others, count);
     struct outlook outlook = standing_judge(&own, others, count, now_ms - member->reach.last_ms, survive_ms);
     bool late =
-        now_ms - member->reach.last_ms >= STANDING_PATIENCE_MS; // the others may only have been restarted
+        now_ms - member->reach.last_ms >= STANDING_PATIENCE_MS; // earlier, the others may be restarting
     if (anew && late && outlook.move == MOVE_STAY && !(outlook.better && outlook.better->reached)) {
         (void)member_refuse_old(member, anew, &err);
         member_stop(member, &err);
         return;
     }
     if (outlook.move == MOVE_GO) member_go(member);
-    char address[ROSTER_ADDRESS] = ""; // that one lies in what changes now
+    char address[ROSTER_ADDRESS] = ""; // a copy, because follow() overwrites the state
     if (outlook.other) (void)str_copy(str_of(outlook.other->address), address, sizeof address);
     if (outlook.move == MOVE_JOIN && follow(member, proposer, address, &err) != 0)
         log_warn(L_MSG("cannot join the later generation of the cluster yet"), L_STR("why", err.text));
@@ -293,7 +296,7 @@ bool member_give_way(struct member *member, struct proposer *proposer, uint64_t 
     member->reach.looked_ms = now_ms;
     member_look_for_lost(member);
     if (state->lost_count == 0) return false;
-    char address[ROSTER_ADDRESS]; // that one lies in what changes now
+    char address[ROSTER_ADDRESS]; // a copy, because follow() overwrites the state
     memcpy(address, state->lost[member->reach.turn++ % state->lost_count], sizeof address);
     if (!member_ask_standing(member, address, &other) || !standing_yields(&own, &other)) return false;
     if (follow(member, proposer, address, &err) == 0) return true;
@@ -333,7 +336,7 @@ void member_renew(struct member *member, struct proposer *proposer, uint64_t now
         if (found_next(member, proposer, &err) != 0)
             log_error(L_MSG("cannot bootstrap the next generation of the cluster yet"),
                       L_STR("why", err.text));
-        member->reach.last_ms = clock_monotonic_ms(); // this one has not been without a majority yet
+        member->reach.last_ms = clock_monotonic_ms(); // restart the no-quorum timer
         return;
     }
     if (member->moves) move(member, proposer);

@@ -1,4 +1,4 @@
-// What a member does when the others are lost, or were. The member's thread.
+// Recovery after the loss of quorum, and rejoining afterwards. Cluster thread only.
 #pragma once
 
 #include "base/err.h"
@@ -12,31 +12,36 @@ struct member;
 struct proposer;
 struct token;
 
-// --- going on without them (recover.c) ------------------------------------------------------------------------
-// What a turn does when no majority answers, and what was begun then.
+// --- continuing without the other nodes (recover.c) --------------------------------------------------------
+// Runs in each iteration without quorum, and continues a recovery or a move to another generation.
 void member_renew(struct member *member, struct proposer *proposer, uint64_t now_ms);
-// When the last member was asked to leave: it is a server by itself from the next start on. False: it stays.
+// Handles a request for the last node to leave. It runs as a single server from its next start. Returns false
+// if the node stays.
 bool member_end(struct member *member, struct proposer *proposer);
-// In a generation that a member has founded by itself: whether it is left, for one that goes before it.
+// In a generation that a node bootstrapped automatically (--survive), looks for a generation that takes
+// precedence and tries to join it. Returns true if it found one.
 bool member_give_way(struct member *member, struct proposer *proposer, uint64_t now_ms);
 
-// --- what was accepted here alone comes into their roll (recover_merge.c) -------------------------------------
-void member_merge(struct member *member, struct proposer *proposer); // a part of it, in each turn
-void member_merge_end(struct member *member);                        // no answer comes any more
+// --- merging changes that only this node accepted (recover_merge.c) ----------------------------------------
+void member_merge(struct member *member, struct proposer *proposer); // does one step per iteration
+void member_merge_end(struct member *member);                        // no result may arrive afterwards
 
-// --- whether it may come back with what it has (recover_rejoin.c) ----------------------------------------------
-// Before it touches etcd. `before`: where it was last. -1: it runs elsewhere, or its cluster was founded anew; `err` says
-// where. Finds out whether our etcd is surpassed.
+// --- checking whether this node may rejoin with its data (recover_rejoin.c) --------------------------------
+// Call this before starting etcd. `before` is the node's previous address. Returns -1 if the node is running
+// elsewhere or its cluster was replaced by a new one; `err` gives the address. It also detects whether a
+// later generation has superseded the local etcd.
 int member_may_return(struct member *member, const char *before, struct err *err);
-bool member_has_twin(struct member *member); // in each turn: then it stops, or tells the others nothing yet
+// Call in each iteration; true if the node stops or must not report yet.
+bool member_has_twin(struct member *member);
 
-// A cluster that was founded with the roll of another one shows which journals the roll had followed: one name for each.
+// A cluster that was bootstrapped from another cluster's database lists, in its certificates, one name for
+// each log that the database followed before.
 #define MEMBER_AFTER_SIZE 40
 size_t member_names_before(const struct member *member, char names[STORE_JOURNALS_BEFORE][MEMBER_AFTER_SIZE]);
-bool member_is_anew(const struct member *member,
-                    struct member_client *ask); // whom `ask` could not ask is of such a cluster
+// Returns true if the peer that `ask` failed to query belongs to such a cluster.
+bool member_is_anew(const struct member *member, struct member_client *ask);
 int member_check_cluster(const struct member *member, const struct token *token,
-                         struct err *err); // it is of this one
-int member_refuse_old(const struct member *member, const char *address,
-                      struct err *err);                         // -1: that one is elsewhere now
-void member_stop(struct member *member, const struct err *err); // without a change to what it has
+                         struct err *err); // fails if the token belongs to another cluster
+// Logs how to join the new cluster at `address`, and returns -1.
+int member_refuse_old(const struct member *member, const char *address, struct err *err);
+void member_stop(struct member *member, const struct err *err); // stops the server; its data is unchanged

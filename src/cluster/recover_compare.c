@@ -1,4 +1,4 @@
-// Comparing the members' rolls. See recover_compare.h, whose rules have the same numbers.
+// Compares the nodes' account databases. Rule numbers refer to recover_compare.h.
 #include "cluster/recover_compare.h"
 
 #include "cluster/conflicts.h"
@@ -14,11 +14,11 @@ static bool is_readable(const struct roster_roll *roll) {
     return roll->digest[0] && strcmp(roll->digest, ROLLS_UNREADABLE) != 0;
 }
 
-static bool are_compared(const struct roster_roll *one, const struct roster_roll *other) { // rule 1
+static bool are_compared(const struct roster_roll *one, const struct roster_roll *other) {
     return one->moment == other->moment && one->schema == other->schema;
 }
 
-static bool has_majority(const struct roster *roster, const struct roster_roll *roll) { // rule 2
+static bool has_majority(const struct roster *roster, const struct roster_roll *roll) {
     size_t equal = 0;
     for (size_t i = 0; i < roster->count; i++) {
         const struct roster_roll *other = &roster->members[i].roll;
@@ -46,14 +46,15 @@ enum rolls_stand rolls_judge(const struct roster *roster, const bool *there, siz
     if (has_majority(roster, own)) return ROLLS_SAME;
     for (size_t i = 0; i < roster->count; i++) {
         const struct roster_roll *other = &roster->members[i].roll;
-        if (are_compared(own, other) && has_majority(roster, other)) return ROLLS_APART; // rule 3
+        // Rule 3: the majority differs.
+        if (are_compared(own, other) && has_majority(roster, other)) return ROLLS_APART;
         awaited |= there[i] && other->schema == own->schema && other->moment != own->moment;
     }
-    if (awaited) return ROLLS_OPEN; // rule 4
+    if (awaited) return ROLLS_OPEN; // rule 4: wait for all online nodes
     return rolls_other(roster, member) < roster->count || !is_readable(own) ? ROLLS_SPLIT : ROLLS_OPEN;
 }
 
-bool rolls_due(const struct roster *roster, const bool *there, uint64_t since_ms) { // rule 5
+bool rolls_due(const struct roster *roster, const bool *there, uint64_t since_ms) {
     bool wanted = since_ms >= COMPARE_MS;
     for (size_t i = 0; i < roster->count; i++) {
         const struct roster_member *member = &roster->members[i];
@@ -62,17 +63,18 @@ bool rolls_due(const struct roster *roster, const bool *there, uint64_t since_ms
     return wanted && since_ms >= COMPARE_SOON_MS;
 }
 
-// --- what a member does ---------------------------------------------------------------------------------------
+// --- this node's part in the comparison --------------------------------------------------------------------
 //
-//   a moment is there ──► a thread digests it ──► reported ──► judged ──┬─ as most others: well
-//                                                                       ├─ most others have another: it is set aside, and
-//                                                                       │  theirs takes its place (member_image.c)
-//                                                                       └─ nobody can tell: all say so
+//   read snapshot ──► digest thread ──► report ──► verdict ──┬─ same as the majority: healthy
+//                                                            ├─ the majority differs: save the database and
+//                                                            │  replace it with theirs (member_image.c)
+//                                                            └─ no majority agrees: every node reports the problem
 
-// While a moment is kept SQLite's write-ahead log only grows. Beyond this it is let go, and the next one is compared.
+// SQLite's write-ahead log grows while a read snapshot is open. Above this size the comparison is abandoned
+// until the next one.
 #define LOG_MOST (128u << 20)
 #define AGAIN_MS 10000u
-#define SPLIT_MS 10000u // until it is said that nobody can tell: who has just started may yet
+#define SPLIT_MS 10000u // delay before reporting a split: a node that just started may resolve it
 
 static const char mended[] = "this node's database diverged from the majority and is replaced with the "
                              "majority's copy; if this happens again, check the disk and memory of this "
@@ -83,15 +85,15 @@ struct comparer {
     bool runs;
     atomic_bool done, stop;
     struct store *moment;
-    struct roster_roll found;         // the thread's, until it is done
-    uint64_t log_before;              // bytes
-    struct roster_roll roll;          // reported
-    char journal[STATE_JOURNAL_SIZE]; // that it is of: moments of another one do not compare
-    uint64_t named_ms;                // 0: never
-    uint64_t again_ms;                // not before: it failed
-    uint64_t mended_ms;               // when it was given up
-    uint64_t split_ms;                // since then no majority has the same; 0: that is not so
-    bool apart;                       // an image is wanted because of it
+    struct roster_roll found;         // owned by the digest thread until `done`
+    uint64_t log_before;              // size of the write-ahead log at the start, in bytes
+    struct roster_roll roll;          // the digest that is reported
+    char journal[STATE_JOURNAL_SIZE]; // log ID of the digest; those of other logs are not comparable
+    uint64_t named_ms;                // when a comparison was last requested; 0 if never
+    uint64_t again_ms;                // earliest retry after a failure
+    uint64_t mended_ms;               // when the diverged database was abandoned
+    uint64_t split_ms;                // since when no majority agrees; 0 if not split
+    bool apart;                       // a snapshot is needed because of divergence
 };
 
 static void *digest_moment(void *context) {
@@ -120,7 +122,7 @@ static uint64_t log_size(const struct member *member) {
     return stat(path, &stat_of) == 0 ? (uint64_t)stat_of.st_size : 0;
 }
 
-// Of another generation it tells nothing.
+// Starts digesting a new read snapshot, unless it belongs to another generation.
 static void begin(struct member *member, struct proposer *proposer) {
     struct comparer *comparer = member->comparer;
     struct store_journal journal;
@@ -149,7 +151,7 @@ static void await(struct member *member) {
 
 // --- judging --------------------------------------------------------------------------------------------------
 
-// As it is by now, and not as it was reported last.
+// Returns this node's index in the roster, after replacing its last reported digest with the current one.
 static size_t find_own(struct member *member) {
     size_t own = 0;
     pthread_mutex_lock(&member->mutex);
@@ -160,7 +162,8 @@ static size_t find_own(struct member *member) {
     return own;
 }
 
-// The roll is kept, unless it cannot be read, and is not followed any more: the end of this turn takes another one.
+// Saves the diverged database, unless it is unreadable, and stops applying changes to it. A snapshot is
+// downloaded at the end of this iteration.
 static void set_aside(struct member *member, struct proposer *proposer, uint64_t now_ms) {
     struct comparer *comparer = member->comparer;
     struct err err;
@@ -210,19 +213,19 @@ static void judge(struct member *member, struct proposer *proposer, uint64_t now
     case ROLLS_APART: set_aside(member, proposer, now_ms); return;
     case ROLLS_SAME: break;
     }
-    // Who looks after the cluster shall see that it was wrong.
+    // Keep reporting a recent divergence for a while, so that the operator sees it.
     bool lately = comparer->mended_ms > 0 && now_ms - comparer->mended_ms < COMPARE_MS;
     if (member_trouble(member, TROUBLE_ROLL, lately ? mended : "") && !lately)
         log_info(L_MSG("this node's database matches the other nodes again"));
 }
 
-// --- for the rest of the member -------------------------------------------------------------------------------
+// --- interface to the rest of the node ---------------------------------------------------------------------
 
 void member_check_roll(struct member *member, struct proposer *proposer, uint64_t now_ms) {
     const struct member_view *view = &member->view;
     if (!member->comparer) member->comparer = calloc(1, sizeof *member->comparer);
     struct comparer *comparer = member->comparer;
-    if (!comparer) return; // memory is out: later
+    if (!comparer) return; // out of memory; retry later
     if (comparer->runs)
         await(member);
     else
@@ -254,7 +257,7 @@ bool member_may_take_from(const struct member *member, struct proposer *proposer
     if (!giver) return !apart;
     enum rolls_stand stand = rolls_judge(&view->roster, view->there, (size_t)(giver - view->roster.members));
     if (!apart) return stand != ROLLS_APART;
-    *clock = giver->clock; // ours tells nothing
+    *clock = giver->clock; // the diverged local revision is meaningless
     return stand == ROLLS_SAME && giver->applied >= proposer_revision(proposer, NULL);
 }
 

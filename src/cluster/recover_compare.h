@@ -1,45 +1,50 @@
-// Are the members' rolls the same? A batch names a moment, and each member digests its roll as it is behind that one, and
-// reports what comes of it (member_roster.h). What to think of that is decided here, by the roster
-// alone, so that all think the same.
+// Detects diverged account databases. A batch marks a comparison point ("moment"). Each node digests its
+// database as of that batch and reports the digest (member_roster.h). The verdict depends on the roster
+// alone, so all nodes reach the same one.
 //
-//   the coordinator's batch ──► every replica keeps a view ──► a thread digests it ──► at/ID ──► rolls_judge
+//   coordinator's batch ──► each replica keeps a read snapshot ──► a thread digests it ──► at/ID ──► rolls_judge
 //
 // Rules:
-//  1. Only digests of one moment and one schema are compared.
-//  2. A majority is one of all members, whoever of them is there.
-//  3. Who has another digest than an equal majority is wrong, and so is who cannot read its roll.
-//  4. Without an equal majority nobody can tell who is wrong; but before that is said, all who are there have answered.
-//  5. A moment is named each COMPARE_MS, and soon when somebody has had none since its start, or since it took an image.
+//  1. Only digests with the same comparison point and schema are compared.
+//  2. A majority means a majority of all nodes, whether or not they are online.
+//  3. If a majority has the same digest, a node with a different digest or an unreadable database has
+//     diverged.
+//  4. Without such a majority the wrong node cannot be identified. That is reported only after all online
+//     nodes have sent their digests.
+//  5. A comparison runs every COMPARE_MS, and soon if a node has had none since it started or installed a
+//     snapshot.
 #pragma once
 
 #include "cluster/member_roster.h"
 
 #define COMPARE_MS         600000u
 #define COMPARE_SOON_MS    5000u
-#define ROLLS_UNREADABLE   "unreadable" // instead of a digest
+#define ROLLS_UNREADABLE   "unreadable" // reported instead of a digest
 #define ROLLS_DIGEST_BYTES ((ROSTER_DIGEST - 1) / 2)
 
 enum rolls_stand {
-    ROLLS_OPEN,  // nothing new is known
-    ROLLS_SAME,  // as most others
-    ROLLS_APART, // most others have the same, and this member another one
-    ROLLS_SPLIT, // some differ, and there is no majority
+    ROLLS_OPEN,  // no verdict yet
+    ROLLS_SAME,  // the node agrees with the majority
+    ROLLS_APART, // a majority agrees, and the node differs from it
+    ROLLS_SPLIT, // some nodes differ, and no majority agrees
 };
-// How that member stands. `there`: as roster->members.
+// Returns the verdict for the node at index `member`. `there` flags the online nodes, indexed like
+// roster->members.
 enum rolls_stand rolls_judge(const struct roster *roster, const bool *there, size_t member);
-// Another one that has another digest; roster->count: nobody.
+// Returns the index of a node whose digest differs from that of `member`, or roster->count if there is none.
 size_t rolls_other(const struct roster *roster, size_t member);
-// Is a moment to be named, so long after the last one?
+// Returns true if a comparison is due, `since_ms` after the last one.
 bool rolls_due(const struct roster *roster, const bool *there, uint64_t since_ms);
 
-// --- what a member does, so that its roll is compared ------------------------------------------------------
+// --- this node's part in the comparison --------------------------------------------------------------------
 
 struct member;
 struct proposer;
-// A part of it, in each turn in which a majority answers.
+// Does one step of the comparison. Call it in each iteration with quorum.
 void member_check_roll(struct member *member, struct proposer *proposer, uint64_t now_ms);
-struct roster_roll member_roll(const struct member *member); // to be reported
-// May the roll be taken from that one? *clock: the one that it must have at least; ours.
+struct roster_roll member_roll(const struct member *member); // the digest to report
+// Returns true if a snapshot may be downloaded from the node at `address`. Sets *clock to the minimum
+// revision that the snapshot must have, which is normally the local one.
 bool member_may_take_from(const struct member *member, struct proposer *proposer, const char *address,
                           uint64_t *clock);
-void member_end_roll(struct member *member); // no answer comes any more
+void member_end_roll(struct member *member); // stops the digest thread

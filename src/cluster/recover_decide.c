@@ -1,4 +1,4 @@
-// By what others say. See recover_decide.h, whose rules have the same numbers.
+// Recovery decisions. Rule numbers refer to recover_decide.h.
 #include "cluster/recover_decide.h"
 
 #include <string.h>
@@ -13,7 +13,7 @@ bool standing_yields(const struct standing *own, const struct standing *other) {
     return other->reached && own->root < own->generation && goes_before(other, own);
 }
 
-// As far as this one, and placed before it.
+// Returns true if `other` would bootstrap instead of this node: it has the same revision and a lower address.
 static bool survives_first(const struct standing *own, const struct standing *other) {
     return other->survives && strcmp(other->journal, own->journal) == 0 && other->clock == own->clock &&
            strcmp(other->address, own->address) < 0;
@@ -26,16 +26,19 @@ struct outlook standing_judge(const struct standing *own, const struct standing 
     for (size_t i = 0; i < count; i++) {
         const struct standing *other = &others[i];
         bool same = strcmp(other->journal, own->journal) == 0;
-        if (other->reached && same && !other->member) return (struct outlook){.move = MOVE_GO}; // rule 1
-        if (other->reached && !same && alone_ms >= STANDING_PATIENCE_MS &&                      // rule 2
-            other->root >= own->root && (!outlook.other || goes_before(other, outlook.other)))
+        // Rule 1: the quorum of this generation has removed this node.
+        if (other->reached && same && !other->member) return (struct outlook){.move = MOVE_GO};
+        // Rule 2: join another generation that has quorum, after waiting for this one to return.
+        if (other->reached && !same && alone_ms >= STANDING_PATIENCE_MS && other->root >= own->root &&
+            (!outlook.other || goes_before(other, outlook.other)))
             outlook = (struct outlook){MOVE_JOIN, other, NULL};
         const struct standing *best = outlook.better;
         bool ahead = same && other->clock > (best ? best->clock : own->clock);
-        if (other->reached || (ahead && !(best && best->reached))) outlook.better = other; // rule 3
+        // Rule 3: recovery must not happen here.
+        if (other->reached || (ahead && !(best && best->reached))) outlook.better = other;
         first &= !survives_first(own, other);
     }
     if (outlook.move == MOVE_STAY && !outlook.better && first && survive_ms > 0 && alone_ms >= survive_ms)
-        outlook.move = MOVE_FOUND; // rule 4
+        outlook.move = MOVE_FOUND; // rule 4: bootstrap automatically
     return outlook;
 }

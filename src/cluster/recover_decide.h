@@ -1,19 +1,23 @@
-// What a member does by what the others say of themselves: a pure core.
+// Decides how a node recovers, from the status ("standing") that the other nodes report. This module does no
+// I/O.
 //
-// Without a majority:
-//  1. One has a majority of this generation, and this member is not among its members: it was taken out, and goes.
-//  2. One has a majority of another generation whose root is no earlier one, and this member has been without a majority for
-//     STANDING_PATIENCE_MS: it joins that generation. Until then the others of its own may yet come.
-//  3. Otherwise it stays. A person may have the next generation founded here, unless one has a majority, or more changes of
-//     this generation.
-//  4. Who shall survive founds it by itself, when it has been without a majority for so long and a person might: of several
-//     that are as far, the one with the lowest address.
-// With a majority, in a generation that was founded by rule 4:
-//  5. It gives way to one that has a majority of a generation that goes before its own: that with the later root; else the
-//     earlier one; else that whose journal has the lower name. So what a person has decided, and a majority that others had
-//     only been cut off from, is never left for what went on by itself.
+// Without quorum:
+//  1. If another node has quorum in this generation and does not list this node, this node was removed and
+//     stops.
+//  2. If another node has quorum in another generation with the same or a later root, this node joins it
+//     after STANDING_PATIENCE_MS without quorum. Until then, the nodes of its own generation may still
+//     return.
+//  3. Otherwise the node stays. An operator may bootstrap the next generation on it, unless another node has
+//     quorum or has more changes of this generation.
+//  4. With --survive, the node bootstraps the next generation automatically after that long without quorum,
+//     if rule 3 would allow it. Among nodes at the same revision, the one with the lowest address does so.
+// With quorum, in a generation that was bootstrapped by rule 4:
+//  5. The node yields to a generation that has quorum and takes precedence. Precedence goes to the later
+//     root, then the earlier generation, then the lower log ID. So an automatic generation never displaces
+//     one that an operator chose, or a quorum from which it was only partitioned.
 //
-// The root of a generation is the last one before it that did not begin by rule 4.
+// The root of a generation is the latest generation in its ancestry, itself included, that did not begin by
+// rule 4.
 #pragma once
 
 #include "cluster/member_roster.h"
@@ -27,25 +31,28 @@
 struct standing {
     const char *address;
     uint64_t generation, root, clock;
-    uint64_t synced; // so far the roll of this one was on the disk, as it knows
-    bool reached;    // it has a majority
-    bool member;     // this one is among its members
-    bool survives;   // it would found the next generation by itself
-    bool there;      // this one reports to it
-    bool twin;       // it is this one itself, in another process
-    bool anew;       // no member, and silent on how it stands: our roll was made the first of another cluster
+    uint64_t synced; // log revision that the requester had synced, as far as the responder knows
+    bool reached;    // the responder has quorum
+    bool member;     // the requester is in the responder's roster
+    bool survives;   // the responder would bootstrap the next generation automatically
+    bool there;      // the responder sees the requester as online
+    bool twin;       // the responder is the same node as the requester, in another process
+    bool anew;       // no status: the peer is in a new cluster bootstrapped from this cluster's database
     char journal[STORE_JOURNAL_ID_SIZE];
-    // What it knows of this one, which may run elsewhere, too (recover_rejoin.c); empty: nothing.
+    // The requester's name and address in the responder's roster, or empty. They reveal a duplicate that runs
+    // elsewhere (recover_rejoin.c).
     char name[ROSTER_NAME], place[ROSTER_ADDRESS];
 };
 
 enum move { MOVE_STAY, MOVE_GO, MOVE_JOIN, MOVE_FOUND };
 struct outlook {
     enum move move;
-    const struct standing *other;  // whom to join
-    const struct standing *better; // MOVE_STAY: where the cluster is, or should go on; NULL: here
+    const struct standing *other;  // the node to join
+    const struct standing *better; // with MOVE_STAY: a node with quorum or more changes, or NULL
 };
-// `alone_ms`: for so long this one has reached no majority. `survive_ms`: rule 4; 0: a person decides.
+// Applies rules 1 to 4. `alone_ms` is the time without quorum. `survive_ms` is the timeout of rule 4, or 0 if
+// only an operator may recover.
 struct outlook standing_judge(const struct standing *own, const struct standing *others, size_t count,
                               uint64_t alone_ms, uint64_t survive_ms);
-bool standing_yields(const struct standing *own, const struct standing *other); // rule 5
+// Returns true if `own` must yield to the generation of `other` (rule 5).
+bool standing_yields(const struct standing *own, const struct standing *other);

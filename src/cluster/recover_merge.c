@@ -1,4 +1,4 @@
-// Merging what was accepted here alone, on the member's thread: some of it in each turn (merge.h).
+// Merges the changes that only this node accepted (merge.h), one step per iteration of the cluster thread.
 #include "cluster/member_private.h"
 
 #include "base/clock.h"
@@ -8,11 +8,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define AGAIN_MS 5000u // after a failure
+#define AGAIN_MS 5000u // retry delay after a failure
 
-struct member_merge { // one that is under way
+struct member_merge { // a merge in progress
     struct merger *merger;
-    char journal[STATE_JOURNAL_SIZE]; // which one has the changes
+    char journal[STATE_JOURNAL_SIZE]; // ID of the log that receives the changes
     struct loop *loop;
     struct mailbox *answers;
 };
@@ -25,14 +25,14 @@ static void on_answer(struct proposal *proposal, void *context) {
 void member_merge_end(struct member *member) {
     struct member_merge *merge = member->merging.now;
     if (!merge) return;
-    mailbox_close(merge->answers); // delivers those that are there
+    mailbox_close(merge->answers); // delivers the results that have arrived
     if (merge->loop) loop_close(merge->loop);
     merger_close(merge->merger);
     free(merge);
     member->merging.now = NULL;
 }
 
-// 1: begun; 0: there is nothing to merge; -1.
+// Returns 1 if a merge was started, 0 if there is nothing to merge, and -1 on error.
 static int begin(struct member *member, struct err *err) {
     struct member_merge *merge = calloc(1, sizeof *merge);
     if (!merge) return err_set(err, ERR_MEMORY, "out of memory");
@@ -84,10 +84,9 @@ void member_merge(struct member *member, struct proposer *proposer) {
         more = begin(member, &err);
         member->merging.wanted = more != 0;
     } else {
-        bool elsewhere =
-            strcmp(merge->journal, member->state.journal) != 0; // the cluster's roll is another one now
+        bool elsewhere = strcmp(merge->journal, member->state.journal) != 0; // the generation has changed
         more = elsewhere ? 0 : go_on(merge, proposer, &err);
-        if (more <= 0) member_merge_end(member); // the next turn looks whether there is another one
+        if (more <= 0) member_merge_end(member); // the next iteration looks for another merge
     }
     if (more >= 0) return;
     member->merging.again_ms = now_ms + AGAIN_MS;

@@ -1,17 +1,18 @@
-// Whether a member may come back with what it has. If not it stops, and all stays as it is.
+// Checks whether a node may rejoin with its data. If it may not, it stops and leaves its data unchanged.
 //
-// One member is one process. Two with one member's data, such as a machine and its clone, would both vote for it in etcd, and
-// write to the same slots of the journal.
+// A node must run as only one process. Two processes with the same data ("twins"), such as a machine and its
+// clone, would both cast its vote in etcd and write to the same log slots.
 //
-//   at the start    whoever is where this one was, and the others, say whether it runs: then it does not start
-//   in each turn    its record names another place than it did: the other process has come after all, and this one stops
+//   at startup          The node asks its old address and the other nodes. If it is running, it does not start.
+//   in each iteration   If its record changes to another address, a twin has started, and this process stops.
 //
-// So the one stays that is where the cluster knows it. Who comes to another address looks for longer than a start takes: of two
-// that start at once, too, the one stays that did not move.
+// So the process at the address that the cluster knows keeps running. A process at a new address waits longer
+// than a startup takes, so the one that did not move wins even if both start at once.
 //
-// One roll is in one cluster. Who has founded another one with it, from a backup, wants that one: the members of before do not
-// go on beside it, unless a majority of them does already. They know it by the certificate that is shown where a member was:
-// there the journals stand that the roll had followed, as digests.
+// A database must belong to only one cluster. An operator who bootstraps a new cluster from a backup wants
+// the new one, so the old nodes do not continue beside it unless they already have quorum. They recognize the
+// new cluster by the certificate presented at an old node's address, which lists digests of the logs that the
+// database followed.
 #include "cluster/member_private.h"
 
 #include "base/clock.h"
@@ -27,24 +28,25 @@
 #include <time.h>
 #include <unistd.h>
 
-#define LOOK_MS  1500u                     // for one question to all
-#define MOVES_MS (PRESENCE_AWAY_MS + 500u) // who comes to another address looks for so long
-#define THERE_MS 10000u                    // so long it may still count as there where it was
-#define TELL_MS  60000u                    // that a copy wanted to start
-#define STRANGE  3u // one report may have been on its way when the process before ended
+#define LOOK_MS  1500u                     // time limit for one round of status requests
+#define MOVES_MS (PRESENCE_AWAY_MS + 500u) // how long a node at a new address looks for a twin
+#define THERE_MS 10000u                    // how long a stopped node may still appear online
+#define TELL_MS  60000u                    // how long a refused twin is reported
+#define STRANGE  3u // foreign reports that prove a twin; the previous process may have left one in flight
 
 struct elsewhere {
-    bool later;   // a majority is in a later generation, and none in this one
-    bool awaited; // somebody of this generation is there, who may lack only this member for a majority
+    bool later;   // a later generation has quorum, and this one does not
+    bool awaited; // a node of this generation responded, and may need only this node for quorum
     struct standing place;
-    char anew[ROSTER_ADDRESS]; // there the roll is in another cluster
+    char anew[ROSTER_ADDRESS]; // address of a new cluster bootstrapped from this database
 };
 
 static bool is_elsewhere(const struct member *member, const struct standing *place) {
     return place->place[0] && strcmp(place->place, member->address) != 0;
 }
 
-// True: it is this member itself, or has a majority of the same generation.
+// Requests a node's status. Returns true if the node is a twin of this one, or has quorum in the same
+// generation.
 static bool ask(struct member *member, const char *address, struct elsewhere *seen) {
     struct standing other;
     if (!member_ask_standing(member, address, &other)) {
@@ -80,7 +82,8 @@ static int say(const char *name, const char *place, struct err *err) {
                    name[0] ? " (" : "", name, name[0] ? ")" : "", place);
 }
 
-// What it had promised in etcd after that copy was made is not in the copy's etcd.
+// Detects data that is older than this node last reported. Such a copy lacks writes that its etcd has
+// acknowledged, so its etcd must not vote.
 static int compare(struct member *member, const struct standing *place, struct err *err) {
     struct store_journal journal;
     struct store *store = store_open_writer(member->data, err);
@@ -106,7 +109,8 @@ int member_may_return(struct member *member, const char *before, struct err *err
         uint64_t looked_ms = clock_monotonic_ms() - began_ms;
         if (place->twin || (there && looked_ms >= THERE_MS)) return say(place->name, place->place, err);
         if (seen.anew[0] && !seen.awaited) return member_refuse_old(member, seen.anew, err);
-        // With others that come back, or alone, it would be a majority of what a person has given up: recover.c sees to it.
+        // Do not start a superseded etcd: alone or with other returning nodes, it could form a quorum in a
+        // generation that an operator has abandoned. recover.c joins the later generation instead.
         member->stands = member->state.votes && seen.later ? ETCD_SURPASSED : ETCD_AS_KNOWN;
         member->own_record.asked = place->place[0] != '\0';
         if (!there && (looked_ms >= MOVES_MS || !(moves || elsewhere))) return compare(member, place, err);
@@ -134,7 +138,7 @@ static void tell_twin(struct member *member, uint64_t now_ms) {
     if (member_trouble(member, TROUBLE_TWIN, text) && text[0]) log_warn(L_MSG(text));
 }
 
-// Where both have one address, such as two machines with one image, nobody can say which is meant: the numbers decide.
+// If twins have the same address, such as two machines from one disk image, the higher random number wins.
 bool member_has_twin(struct member *member) {
     const struct roster_member *own = roster_find(&member->view.roster, member->state.id);
     struct err err;
@@ -147,7 +151,8 @@ bool member_has_twin(struct member *member) {
     bool displaced =
         !here && member->own_record.place[0] && strcmp(own->address, member->own_record.place) != 0;
     bool yields = member->own_record.strange >= STRANGE && own->number > member->number;
-    // Nobody had answered before the start: the other one may be there, and has to be silent before this one takes its place.
+    // If no node responded before startup, a twin may be running. Take over the record only once it has gone
+    // silent.
     bool unsure = !here && !member->own_record.place[0] && !member->own_record.asked;
     displaced |= unsure && member->own_record.strange > 1;
     if (here) memcpy(member->own_record.place, own->address, sizeof member->own_record.place);
@@ -158,7 +163,7 @@ bool member_has_twin(struct member *member) {
     return true;
 }
 
-// --- the roll of another cluster ----------------------------------------------------------------------------
+// --- a database that belongs to another cluster ------------------------------------------------------------
 
 int member_refuse_old(const struct member *member, const char *address, struct err *err) {
     char line[4 * sizeof member->data + 64];
