@@ -11,7 +11,7 @@
 #include "net/sock.h"
 #include "store/store.h"
 
-// event, msg
+// Each row has the `event` name and the `msg` text of a log line.
 #define AUDIT_EVENTS(X)                                                                                      \
     X(login_failed, "login failed")                                                                          \
     X(token_refused, "admin token refused")                                                                  \
@@ -48,8 +48,8 @@ enum audit_event {
 
 // The fields of one line. Fields that are NULL are left out.
 struct audit {
-    const char
-        *address; // The client's numeric address, without a port. It is also left out when it is empty.
+    // The client's numeric address, without a port. It is also left out when it is empty.
+    const char *address;
     // The target: an account, or the login as it was typed.
     struct str login;
     const struct uuid *uuid;

@@ -1,4 +1,4 @@
-// What a server of any protocol stands on: the stream, HTTP, and whatever comes next.
+// The shared services that the server for each protocol (TCP, HTTP) is built on.
 #pragma once
 
 struct desk;
@@ -8,10 +8,10 @@ struct conn_limits;
 struct workers;
 
 struct serving {
-    struct loop *loop;            // of the core thread
-    struct workers *workers;      // its connections live there,
-    struct conn_limits *visitors; // are counted here,
-    struct desk *desk;            // and here it is decided who they are
-    struct proposer *proposer;    // changes of the roll
-    const char *directory;        // where that is: readers are opened on it; outlives all
+    struct loop *loop;            // the main thread's event loop
+    struct workers *workers;      // the worker threads that serve connections
+    struct conn_limits *visitors; // counts connections and enforces their limits
+    struct desk *desk;            // the authenticator
+    struct proposer *proposer;    // submits changes to the account database
+    const char *directory;        // the data directory, for opening readers; outlives all servers
 };

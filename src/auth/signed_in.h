@@ -1,30 +1,36 @@
-// Who is signed in by the secret of a session: of the roll (store/directory.h), and of this server alone, where the roll could not
-// be written. Those end with it. Any thread.
+// Looks up browser sessions and password reset links by their secret token. Sessions are normally stored in
+// the account database (store/directory.h). When the database cannot be written, this module holds them in
+// memory instead; such a session is valid only on this server and ends when the server stops. These functions
+// may be called on any thread.
 #pragma once
 
 #include "store/directory.h"
 
 #define SIGNED_IN_MS        (12u * 3600 * 1000)
-#define SIGNED_IN_KEEP_MS   (30u * 24 * 3600 * 1000) // on a device of one's own
-#define SIGNED_IN_LINK_MS   (7u * 24 * 3600 * 1000)  // to set a password by a link
-#define SIGNED_IN_HELD      4096u                    // here alone, of all accounts: one more ends the oldest
+#define SIGNED_IN_KEEP_MS   (30u * 24 * 3600 * 1000) // session lifetime on the user's own device
+#define SIGNED_IN_LINK_MS   (7u * 24 * 3600 * 1000)  // lifetime of a password reset link
+#define SIGNED_IN_HELD      4096u  // in-memory sessions in total; one more evicts the oldest
 #define SIGNED_IN_RECENT_MS 600000 // For this long after sign-in, the cookie alone can change the password.
 
 struct signed_in;
-struct signed_in *signed_in_open(void); // NULL: memory is out
+struct signed_in *signed_in_open(void); // Returns NULL if out of memory.
 void signed_in_close(struct signed_in *all);
 
-// Whose it is, looked up with `store`: of a browser, or a link. 1 found, 0 not there (any more), -1.
+// Finds the session or reset link with this token digest, and its account, in memory or through `store`.
+// Returns 1 if found, 0 if it does not exist or has ended, and -1 on error.
 int signed_in_find(struct signed_in *all, struct store *store, const struct secret_digest *secret,
                    int64_t now_ms, struct stored_session *session, struct account *account, struct err *err);
-// What the roll could not be told: that somebody has signed in (a SESSION_ADD), or out. -1: memory is out.
+// Records in memory a sign-in (SESSION_ADD) or sign-out that could not be written to the database. Returns -1
+// if out of memory.
 int signed_in_hold(struct signed_in *all, const struct change *change);
 int signed_in_leave(struct signed_in *all, const struct secret_digest *secret, const struct uuid *account);
 
-// Browsers by which an account is signed in: of the roll, then those that are held here. -1: the store failed.
+// Lists an account's browser sessions: first those in the database, then those in memory. Returns -1 on a
+// database error.
 int signed_in_each(struct signed_in *all, struct store *store, const struct uuid *account, int64_t now_ms,
                    bool (*each)(const struct stored_session *session, void *context), void *context,
                    struct err *err);
-// Ends those that are held here: the one of that id, or (NULL) all but `spared`. False: there was none.
+// Ends the account's in-memory session `id` or, if `id` is NULL, all of them except `spared`. Returns false
+// if there was no such session.
 bool signed_in_end(struct signed_in *all, const struct uuid *account, const struct uuid *id,
                    const struct uuid *spared);

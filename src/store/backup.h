@@ -1,12 +1,12 @@
-// Backups: the roll of a server in one file, of which a new data directory is made.
+// Backup and restore. A backup is one file that holds a server's account database.
 //
-//   store_backup_make     roll ──store_image_make──► FILE, sealed
-//   store_restore         FILE ──► DIRECTORY/restoring ──looked at, begun anew──► DIRECTORY/state.db
+//   store_backup_make     database ──store_image_make──► FILE, with a checksum trailer
+//   store_restore         FILE ──► DIRECTORY/restoring ──verify, new epoch──► DIRECTORY/state.db
 //
-//   FILE:  an SQLite database │ "herald backup 1\n" │ a digest of all that stands before it
+//   FILE:  an SQLite database │ "herald backup 1\n" │ a digest of all preceding bytes
 //
-// It is read as any SQLite database is. One without a seal, such as a copy of state.db, is restored too, but what SQLite
-// does not see of its damages is then not seen.
+// The code calls the trailer the seal. Any SQLite tool can read a backup. A database without a trailer, such
+// as a copy of state.db, can also be restored, but then only damage that SQLite itself detects is noticed.
 #pragma once
 
 #include "base/err.h"
@@ -15,37 +15,45 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-// The server's own TLS key and certificate, as they are called in a data directory and in a backup that has them.
+// The file names of the server's self-generated TLS key and certificate ("papers"). The names are the same in
+// a data directory and in a backup.
 #define STORE_PAPERS 2
 extern const char *const store_papers[STORE_PAPERS];
 
-// As store_image_make. `papers`: with them; ERR_ABSENT when there are none. *clock: the event clock of what it holds.
+// Creates a backup, under the same conditions as store_image_make. If `papers` is set, the backup includes
+// the TLS key and certificate, and the call fails with ERR_ABSENT if they do not exist. Sets *clock to the
+// database revision of the backup.
 int store_backup_make(const char *directory, const char *path, bool papers, const atomic_bool *stop,
                       uint64_t *clock, struct err *err);
 
-// Is the file as it was made? 1: yes; 0: it has no seal; -1: ERR_INVALID: it is damaged or cut short, or it cannot be
-// read. *size: without the seal.
+// Verifies a backup's checksum. Returns 1 if it matches, 0 if the file has no checksum trailer, and -1 if the
+// file cannot be read or is damaged or truncated (ERR_INVALID). Sets *size to the size without the trailer.
 int store_backup_check(int fd, uint64_t *size, struct err *err);
 
 // --- restoring --------------------------------------------------------------------------------------------
 struct store_restore {
-    int from; // is read to its end; a pipe will do
-    const char
-        *path; // where that is; NULL: nowhere. Beside a copy of state.db may be its log, which is taken, too
-    const char *directory; // made if it is not there; what is above it is
-    int64_t now_ms;        // since 1970: makes an epoch that no server has had
-    bool (*on)(void *context, uint64_t copied, const char *doing); // now and then; false: stop
+    int from; // file descriptor that is read to its end; may be a pipe
+    // The path of `from`, or NULL if it has none. If a write-ahead log lies next to a copy of state.db, the
+    // log is restored too.
+    const char *path;
+    const char *directory; // created if missing; its parent must exist
+    int64_t now_ms;        // Unix time, used to choose an epoch that no server has used
+    // Called periodically to report progress. It returns false to cancel the restore.
+    bool (*on)(void *context, uint64_t copied, const char *doing);
     void *context;
 };
 struct store_restored {
-    uint64_t epoch, clock, accounts, settings, tokens; // as of struct store_meta
+    uint64_t epoch, clock, accounts, settings, tokens; // as in struct store_meta
     int64_t at_ms;
-    bool papers; // they were in it,
-    bool stay;   // but the directory has some, which stay
+    bool papers; // the backup contained a TLS key and certificate
+    bool stay;   // the directory already had its own, which were kept
 };
-// The roll of the file as that of a server by itself: it is no member of a cluster, and its clock has a new epoch, so that
-// nobody waits for what the server had seen after the backup. -1: the directory has no roll, as before, but for a disk that
-// could not be synced. ERR_EXISTS: it has
-// one; ERR_BUSY: a server uses it, or what is restored, or `on` has stopped it; ERR_INVALID: the file is damaged, cut short or none;
-// ERR_VERSION: it is of a newer Herald.
+// Restores a backup as the database of a standalone server. The restored database belongs to no cluster and
+// starts a new epoch, so that clients do not wait for revisions that were created after the backup.
+//
+// Returns -1 on failure. The directory then still has no database, unless only the final sync failed.
+//   ERR_EXISTS   the directory already has a database
+//   ERR_BUSY     a server is using the directory or the source file, or `on` cancelled the restore
+//   ERR_INVALID  the file is damaged, truncated or not a backup
+//   ERR_VERSION  a newer Herald created the backup
 int store_restore(const struct store_restore *how, struct store_restored *restored, struct err *err);

@@ -1,17 +1,19 @@
-// Finding people, the groups they are in, and what lets them in besides a password.
+// Queries for user search, groups, browser sessions and password reset links.
 //
-// Lists are as those of store.h: in order, by a cursor, and short.
+// As in store.h, lists are ordered and are read in short pages with a cursor. An "event clock" is a database
+// revision.
 #pragma once
 
 #include "store/store.h"
 
-// --- finding ----------------------------------------------------------------------------------------------
+// --- search ------------------------------------------------------------------------------------------------
 
-// Accounts of which each word of `begins` is the beginning of the login or of a word of the real name, in any case, with or
-// without accents; in the order of creation, after the event clock `after`. The first page takes as long with a million
-// accounts as with ten, as long as the words have at most SEARCH_LETTERS. Nothing but blanks finds nobody.
+// Finds the accounts for which every word of `begins` is a prefix of the login or of a word of the full name,
+// ignoring case and accents. Results come in order of creation, starting after revision `after`. The time for
+// the first page does not depend on the number of accounts, provided that no word is longer than
+// SEARCH_LETTERS. A query of only whitespace matches nothing.
 #define SEARCH_LETTERS 16
-#define SEARCH_WORDS   4 // of `begins`; what comes behind them is not looked at
+#define SEARCH_WORDS   4 // words of `begins` that are used; the rest are ignored
 int store_search(struct store *store, struct str begins, uint64_t after, unsigned limit,
                  bool (*each)(const struct account *account, void *context), void *context, struct err *err);
 // Like store_search, but also finds accounts whose e-mail address contains `begins`, if that has at least SEARCH_EMAIL_LEAST
@@ -20,67 +22,73 @@ int store_search(struct store *store, struct str begins, uint64_t after, unsigne
 int store_search_with_email(struct store *store, struct str begins, uint64_t after, unsigned limit,
                             bool (*each)(const struct account *account, void *context), void *context,
                             struct err *err);
-// The writer's, outside a transaction, when it has nothing else to do: some milliseconds of joining the parts that the index
-// was written in, each of which a search has to ask. The roll stays the same. 1: there may be more to do; 0; -1: nothing is lost.
+// Spends a few milliseconds merging segments of the search index, because a search must read every segment.
+// The writer calls this when idle, outside a transaction. The database's contents do not change. Returns 1 if
+// more work may remain, 0 if none does, and -1 on an error, which loses no data.
 int store_tidy(struct store *store, struct err *err);
 
-// By case-folded e-mail (email_parse): the account whose it is verified to be first, then all others that say so, in the
-// order of creation.
+// Lists the accounts with this case-folded e-mail address (email_parse). The account that has the address
+// verified comes first, and the others follow in order of creation.
 int store_email(struct store *store, const char *fold, unsigned limit,
                 bool (*each)(const struct account *account, void *context), void *context, struct err *err);
 // Finds the account that has this case-folded address verified. Returns 1, 0 (there is none) or -1.
 int store_find_verified(struct store *store, const char *fold, struct account *account, struct err *err);
 
-// --- groups -----------------------------------------------------------------------------------------------
-// Of accounts; there are no groups in groups. Who is deleted is in none any more, without an event of its own.
+// --- groups ------------------------------------------------------------------------------------------------
+// Groups contain only accounts, never other groups. Deleting an account removes it from its groups without a
+// separate event in the change feed.
 
-#define GROUPS_MOST         100000 // of a roll
-#define GROUP_MEMBERS_MOST  100000 // of a group
-#define ACCOUNT_GROUPS_MOST 1000   // of an account
+#define GROUPS_MOST         100000 // groups in one database
+#define GROUP_MEMBERS_MOST  100000 // members of one group
+#define ACCOUNT_GROUPS_MOST 1000   // groups of one account
 
 struct group {
     struct uuid uuid;
     char name[LOGIN_MAX_BYTES + 1];
-    struct uuid
-        speakers; // who may speak: members that are in this group, too; nil: all. Nobody, while there is no such group
+    // Only members who are also in this second group may publish. If it is nil, all members may publish. If
+    // it names a group that does not exist, nobody may.
+    struct uuid speakers;
     int64_t created_ms, modified_ms;
-    uint64_t created; // event clock: the order of lists
-    uint64_t version; // event clock of its last change; who comes and goes does not move it
-    uint64_t members; // how many
+    uint64_t created; // revision that created the group; lists are in this order
+    uint64_t version; // revision of the last change, not counting membership changes
+    uint64_t members; // number of members
 };
 
 struct membership {
-    uint64_t joined; // event clock. Who was disabled since counts as having joined at account.enabled
+    // The revision at which the account joined. An account that was later disabled counts as having joined at
+    // account.enabled.
+    uint64_t joined;
     bool muted;
 };
 
-// 1 found, 0 not there, -1.
+// These lookups return 1 if found, 0 if not found, and -1 on error.
 int store_group(struct store *store, const struct uuid *uuid, struct group *group, struct err *err);
 int store_group_named(struct store *store, const char *fold, struct group *group, struct err *err);
+// Returns 0 if the account is not a member or the group does not exist.
 int store_membership(struct store *store, const struct uuid *group, const struct uuid *account,
-                     struct membership *membership,
-                     struct err *err); // 0: not in it, or there is no such group
+                     struct membership *membership, struct err *err);
 
-// After the event clock `after` (`created`), as store_accounts.
+// Lists the groups created after revision `after`, in the same way as store_accounts.
 int store_groups(struct store *store, uint64_t after, unsigned limit,
                  bool (*each)(const struct group *group, void *context), void *context, struct err *err);
-// In the order in which they joined; the cursor is `joined`.
+// Lists a group's members in the order in which they joined. The cursor is `joined`.
 int store_members(struct store *store, const struct uuid *group, uint64_t after, unsigned limit,
                   bool (*each)(const struct account *account, const struct membership *membership,
                                void *context),
                   void *context, struct err *err);
-// Of an account; the cursor is `created`.
+// Lists the groups of an account. The cursor is the group's `created`.
 int store_groups_of(struct store *store, const struct uuid *account, uint64_t after, unsigned limit,
                     bool (*each)(const struct group *group, const struct membership *membership,
                                  void *context),
                     void *context, struct err *err);
 
-// --- sessions of browsers, and links ----------------------------------------------------------------------
-// They end with a new secret of their account (so a link serves once), when it is disabled or deleted, by SESSION_END, and
-// in their time; a restored roll has none. Nothing is written when one is used, and nobody is told when one ends alone:
-// whoever keeps something open by it looks again now and then. links.c lists the other events that end a link.
+// --- browser sessions and password reset links -------------------------------------------------------------
+// A session or link ends when the account's password changes (so a link works only once), when the account is
+// disabled or deleted, on SESSION_END, and when it expires. A restored database has none. Using a session
+// writes nothing, and no notification is sent when a single session ends, so code that keeps a connection
+// open for a session must check it periodically. links.c lists the other events that end a link.
 
-#define ACCOUNT_SESSIONS_MOST 20 // of each kind: one more ends the oldest
+#define ACCOUNT_SESSIONS_MOST 20 // for each kind; one more evicts the oldest
 
 #define LINK_BY_MACHINE "control socket"
 
@@ -91,18 +99,20 @@ struct stored_session {
     // The name of the browser. A link has its issuer here: the UUID of a token or an admin account, or LINK_BY_MACHINE.
     // Earlier releases left it empty for links.
     char client[CHANGE_LABEL_MAX + 1];
-    char address[CHANGE_ADDRESS_MAX + 1]; // where it was made
-    // When by the clock of who made it, and for how long. The roll counts elapsed time, which stands still while nothing
-    // happens or no server runs: who lets somebody in by it refuses it also when made_ms + lasts_ms is past.
+    char address[CHANGE_ADDRESS_MAX + 1]; // the client address that created it
+    // The creation time, by the creating server's wall clock, and the lifetime. The database expires sessions
+    // by its own elapsed time, which does not advance while it is idle or no server runs. Callers must
+    // therefore also reject a session once made_ms + lasts_ms has passed.
     int64_t made_ms;
     uint32_t lasts_ms;
-    uint64_t number; // the order in which they were made
+    uint64_t number; // increases in order of creation
 };
 
-// By the digest of its secret, with its account, which is enabled. 1 found, 0 not there (any more), -1.
+// Finds a session or link by the digest of its token, together with its account, which is always enabled.
+// Returns 1 if found, 0 if it does not exist or has ended, and -1 on error.
 int store_find_session(struct store *store, const struct secret_digest *secret,
                        struct stored_session *session, struct account *account, struct err *err);
-// Of an account, of both kinds, oldest first.
+// Lists an account's sessions and links, oldest first.
 int store_sessions(struct store *store, const struct uuid *account,
                    bool (*each)(const struct stored_session *session, void *context), void *context,
                    struct err *err);

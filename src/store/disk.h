@@ -1,4 +1,4 @@
-// The disk under the roll: what it takes of it, what there is, and when changes are on it.
+// Disk usage of the account database, and control over when commits are synced to disk.
 #pragma once
 
 #include "base/err.h"
@@ -8,15 +8,18 @@
 
 struct store;
 
-struct store_disk { // bytes; 0: it cannot be told
-    uint64_t roll;  // the database and its log
+struct store_disk { // Sizes in bytes; 0 means unknown.
+    uint64_t roll;  // the database and its write-ahead log
     uint64_t free, all;
 };
-void store_disk(const struct store *store, struct store_disk *disk); // any thread
+void store_disk(const struct store *store, struct store_disk *disk); // May be called on any thread.
 
-// --- the writer's, outside a transaction ------------------------------------------------------------------
-// Does a commit wait until it is on the disk? At first it does. It need not where changes that a power cut takes come
-// again from elsewhere; the roll is whole after one all the same, only older.
+// --- for the writer, outside a transaction -----------------------------------------------------------------
+//
+// Sets whether each commit waits for a sync to disk, which is the default. Syncing can be turned off when
+// changes lost in a power failure can be replayed from elsewhere. After such a failure the database is still
+// consistent, but older.
 int store_sync_each(struct store *store, bool each, struct err *err);
-// All that is committed is on the disk when this returns 0. -1: nobody knows; only another call that succeeds tells.
+// Returns 0 once all committed changes are on disk. After a return of -1, their durability is unknown until a
+// later call succeeds.
 int store_sync(struct store *store, struct err *err);

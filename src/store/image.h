@@ -1,34 +1,36 @@
-// The whole roll as one file: what a server that comes anew is given, and what a backup is.
+// Snapshots ("images") of the whole account database as one file. They initialize a joining node and are the
+// basis of backups.
 //
-//   store_image_make        a moment of the roll ──VACUUM INTO──► FILE, 0600, not synced; however busy the server is
-//   store_image_take        FILE ──sqlite3_backup, one transaction──► the open database; its readers keep the view
-//                           that they have, and see the new one next
+//   store_image_make   database ──VACUUM INTO──► FILE (mode 0600, not synced); works under any write load
+//   store_image_take   FILE ──sqlite3_backup, one transaction──► the open database; readers keep their
+//                      current view, and see the new data on their next read
 #pragma once
 
 #include "store/journal.h"
 
 #include <stdatomic.h>
 
-// Of the roll in the data directory `directory`, from any thread, on a connection of its own. `path` must not exist;
-// after a failure there is nothing there. Reads and writes the whole roll, so it takes a while; it ends soon with ERR_BUSY
-// when *stop (NULL: never) becomes true. The last room of a disk (STORE_IMAGE_LEAVES, or an eighth of a small one) is left
-// to those who write.
+// Writes a snapshot of the database in `directory` to `path`, which must not exist and is removed on failure.
+// It uses its own connection, so any thread may call it. It copies the whole database and can take a while.
+// If `stop` is not NULL, the call fails with ERR_BUSY soon after *stop becomes true. It leaves
+// STORE_IMAGE_LEAVES bytes, or an eighth of a small disk, free for other writers.
 #define STORE_IMAGE_LEAVES (16u << 20)
 int store_image_make(const char *directory, const char *path, const atomic_bool *stop, struct err *err);
 
-// Looks before anything is touched: an image of Herald, whole, of this schema or an older one (which it is brought up
-// from).
+// The result of checking a snapshot before anything is changed. The file must be an intact Herald database
+// with the current schema or an older one, which is migrated when the snapshot is installed.
 struct store_image {
     uint64_t clock;
-    struct store_journal journal; // where it stands
+    struct store_journal journal; // the snapshot's position in the replicated log
 };
 int store_image_check(const char *path, struct store_image *image, struct err *err);
 
-// The writer's, outside of a transaction: a reader that keeps the roll as it is now, and where it stands. Whoever closes it
-// may be another thread, and does so soon: store_hold. NULL: `err`.
+// Opens a reader that is pinned to the current state of the database, and reports that state's position in
+// the replicated log. The writer calls this outside a transaction. Another thread may close the reader, and
+// must do so soon (see store_hold). Returns NULL and sets `err` on failure.
 struct store *store_moment(const struct store *writer, struct store_journal *journal, struct err *err);
-unsigned store_moment_schema(void); // who has another one digests otherwise
-// store_digest of what such a reader keeps; it ends soon with ERR_BUSY when *stop becomes true.
+unsigned store_moment_schema(void); // Digests are comparable only if this version is equal.
+// Computes store_digest for a reader from store_moment. Fails with ERR_BUSY soon after *stop becomes true.
 int store_moment_digest(struct store *moment, const atomic_bool *stop, struct secret_digest *digest,
                         struct err *err);
 
@@ -36,6 +38,6 @@ int store_moment_digest(struct store *moment, const atomic_bool *stop, struct se
 // soon after *stop (which may be NULL) becomes true.
 int store_check_pages(struct store *store, const atomic_bool *stop, struct err *err);
 
-// The writer's, outside of a transaction: the roll becomes that of the image, all or nothing. Accounts in memory are
-// forgotten. The file stays.
+// Atomically replaces the database's contents with the snapshot at `path`, and clears the account cache. The
+// snapshot file is kept. The writer calls this outside a transaction.
 int store_image_take(struct store *store, const char *path, struct err *err);

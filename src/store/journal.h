@@ -1,20 +1,21 @@
-// Where in the journal of a cluster the roll stands (cluster/order.h). It is written in the transaction that applies
-// a batch, so the two cannot differ; but it is no part of the state, and store_digest passes it over. A server alone
-// has none.
+// The database's position in the cluster's replicated log, which the code calls the journal
+// (cluster/order.h). The position is written in the transaction that applies a batch, so it always matches
+// the data. It is not part of the replicated state, and store_digest skips it. A standalone server has no
+// position.
 #pragma once
 
 #include "store/store.h"
 
 #define STORE_JOURNAL_ID_SIZE 33 // 32 hex digits and the terminator
-#define STORE_MEMBER_SIZE     17 // 16
+#define STORE_MEMBER_SIZE     17 // 16 hex digits and the terminator
 
 struct store_journal {
-    char identity[STORE_JOURNAL_ID_SIZE]; // empty: alone
-    uint64_t revision;                    // all batches up to it are applied
+    char identity[STORE_JOURNAL_ID_SIZE]; // the log's id; empty on a standalone server
+    uint64_t revision;                    // all batches up to this revision are applied
 };
 int store_journal(struct store *store, struct store_journal *journal, struct err *err);
 
-// The version at which each slot of each member was applied last.
+// The version last applied from one proposal slot of one node.
 struct store_slot {
     char member[STORE_MEMBER_SIZE];
     unsigned slot;
@@ -23,25 +24,31 @@ struct store_slot {
 int store_slots(struct store *store, void (*each)(void *context, const struct store_slot *slot),
                 void *context, struct err *err);
 
-// The journals that the roll has followed before, that of a backup among them: the latest ones, in any order.
+// The ids of the most recent logs that this database followed earlier, in no particular order. They include
+// the log of a restored backup.
 #define STORE_JOURNALS_BEFORE 8
 int store_journals_before(struct store *store, char identities[STORE_JOURNALS_BEFORE][STORE_JOURNAL_ID_SIZE],
                           size_t *count, struct err *err);
 
-// --- the writer's, within a transaction -------------------------------------------------------------------
-// Begins with another journal (identity empty: with none): the slots of the one before are forgotten, and its name is kept.
+// --- for the writer, within a transaction ------------------------------------------------------------------
+//
+// Switches to another replicated log, or to none if `identity` is empty. The slots of the previous log are
+// dropped, and its id is remembered.
 int store_journal_begin(struct store *store, const struct store_journal *journal, struct err *err);
-// The log as store_changes gives it, and what is kept of the epochs before: their clocks lie apart.
+// Lists changes like store_changes, but includes those retained from earlier epochs. The revisions of
+// different epochs do not overlap.
 int store_history(struct store *store, uint64_t since, unsigned limit,
                   bool (*each)(const struct logged *logged, void *context), void *context, struct err *err);
 
-// The clock behind which the last so many of them are, up to `until`.
+// Sets *clock to the revision that precedes the last `count` changes up to revision `until`.
 int store_history_back(struct store *store, uint64_t until, unsigned count, uint64_t *clock, struct err *err);
 
-// --- the writer's, within a transaction: epochs ------------------------------------------------------------
-// Changes may have been lost: from here on clocks are of another history, and the change log begins anew. Its clocks begin behind all that servers which went on in the
-// old one may have come to, so that whoever compares clocks of one process is right still.
+// --- epochs: for the writer, within a transaction ----------------------------------------------------------
+//
+// A new epoch starts when changes may have been lost, and the change log restarts with it. Its revisions
+// begin STORE_EPOCH_CLOCKS higher, above any revision that servers still in the old epoch can have reached.
+// Code that compares revisions within one process therefore stays correct.
 #define STORE_EPOCH_CLOCKS UINT64_C(1000000000)
 int store_epoch_begin(struct store *store, int64_t now_ms, struct err *err);
-// A batch was applied: `slot` is at that version now, and the journal at `revision`.
+// Records that a batch was applied: stores the new version of `slot` and the log's `revision`.
 int store_journal_on(struct store *store, const struct store_slot *slot, uint64_t revision, struct err *err);

@@ -1,15 +1,16 @@
-// Names that are reserved: for an account that is going to be made, while other servers are asked for its name.
-// CHANGE_RESERVE and CHANGE_RELEASE begin and end it, and so does the account, or time (store_tick).
+// Username reservations. A username is reserved for a pending registration while federated servers are asked
+// whether it is free. CHANGE_RESERVE creates a reservation. It ends on CHANGE_RELEASE, when the account is
+// created, or when it expires (store_tick).
 #pragma once
 
 #include "store/store.h"
 
 struct reservation {
-    struct uuid uuid;                   // that the account will have
-    char server[CHANGE_SERVER_MAX + 1]; // who asks: its id on the stream
+    struct uuid uuid;                   // the UUID that the account will get
+    char server[CHANGE_SERVER_MAX + 1]; // the server id of the node that holds the reservation
 };
-// By case-folded login. 1 found, 0 not there, -1 the database failed.
+// Finds a reservation by case-folded login. Returns 1 if found, 0 if not found, and -1 on a database error.
 int store_reserved(struct store *store, const char *fold, struct reservation *reservation, struct err *err);
 
-// Nobody asks any more. Within a transaction, which must be rolled back on -1.
+// Deletes all reservations. Call it within a transaction, and roll the transaction back if it returns -1.
 int store_forget_reserved(struct store *store, struct err *err);

@@ -1,8 +1,9 @@
-// Every SQL statement that is kept prepared, and which columns an account has. Nobody else includes it but internal.h.
+// All prepared SQL statements, and the columns of an account. Only internal.h includes this file.
 #pragma once
 
-// What a row of an account has, by the names of struct account: in `accounts`, and in `requests` as part of an answer.
-// A new one is a row here, a member there, a column of both tables (schema.c), and may lie in the cache (cache.c).
+// The columns of an account, named after the fields of struct account. They appear in the table `accounts`,
+// and in `requests` as part of a stored response. A new column needs a row here, a field in struct account, a
+// column in both tables (schema.c), and possibly a place in the cache (cache.c).
 #define ACCOUNT_FIELDS(X)                                                                                    \
     X(UUID, uuid)                                                                                            \
     X(TEXT, login)                                                                                           \
@@ -23,9 +24,9 @@ enum {
 #define ACCOUNT_COLUMN(type, name) ACCOUNT_##name,
     ACCOUNT_FIELDS(ACCOUNT_COLUMN)
 #undef ACCOUNT_COLUMN
-        ACCOUNT_HAS_SECRET, // behind them, wherever a row has an account
+        ACCOUNT_HAS_SECRET, // follows the account's columns in every row that has them
     ACCOUNT_END,
-    ACCOUNT_SECRET_KEY = ACCOUNT_END, // of ACCOUNT_ROW
+    ACCOUNT_SECRET_KEY = ACCOUNT_END, // only in ACCOUNT_ROW
     ACCOUNT_SECRET_HASH,
     ACCOUNT_FOLD,
 };
@@ -41,7 +42,7 @@ enum {
     ACCOUNT_COLUMNS "secret_hash IS NOT NULL, id, kind, client, address, made_ms, lasts_ms, number "         \
                     "FROM sessions JOIN accounts ON created = account "
 
-// Kept prepared for as long as the store is open. Readers have those that only read.
+// These statements stay prepared while the store is open. Readers prepare only the read-only ones.
 #define STATEMENTS(X)                                                                                        \
     X(FIND, true, "SELECT " ACCOUNT_ROW "WHERE fold = ?1")                                                   \
     X(FIND_UUID, true, "SELECT " ACCOUNT_ROW "WHERE uuid = ?1")                                              \

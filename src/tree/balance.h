@@ -6,7 +6,7 @@
 // least, and that one would send them on; so those who were sent count at once, and Herald servers tell each
 // other of them. Plain servers hear nothing of it: among them a storm takes several redirects to settle.
 //
-// Rules, numbered as in protocol.md and the tests:
+// Rules, numbered as in server-protocol.md and the tests:
 //  1. A login is sent away when our load, the new client included, minus another server's is 2 or more, to
 //     the least loaded (among equals, one by the dice). The one sent away does not count as ours. Who has an account
 //     is sent only to servers that know it; who has asked for rooms, only to those that have the same ones.

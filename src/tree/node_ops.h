@@ -1,4 +1,5 @@
-// What a node does to the world (node.h). `context` is the owner's.
+// The callbacks through which a node (node.h) performs I/O and reaches the rest of the server. `context`
+// belongs to the node's owner.
 #pragma once
 
 #include "tree/locks.h"
@@ -11,38 +12,43 @@
 #include <stdint.h>
 
 struct node_ops {
-    // Append one line (with its newline) to the link's lane.
+    // Appends one line, including its newline, to the link's send queue.
     void (*send)(void *context, uint32_t link, struct str line);
-    // Hold back (true) or let go (false) all that is to be sent on the link. A new link is not held.
+    // Pauses (true) or resumes (false) all output on the link. A new link is not paused.
     void (*hold)(void *context, uint32_t link, bool held);
-    // The link is up: it hears the reel from here on. herald: frames carry origin and sequence.
+    // Marks the link as up, so that it is sent new messages from the ring buffer. If `herald` is set, the
+    // messages carry their origin and sequence number.
     void (*up)(void *context, uint32_t link, bool herald);
-    // The link hears nothing of the reel, until `resume`: then what `theirs`, which lives as long as the link, does not have.
+    // `wait` stops sending messages on the link. `resume` restarts it with the messages that the watermarks
+    // `theirs` do not include. `theirs` stays valid as long as the link.
     void (*wait)(void *context, uint32_t link);
     void (*resume)(void *context, uint32_t link, const struct watermarks_list *theirs);
-    // Close the link once what is queued has gone out. No callback follows; the node has forgotten it.
+    // Closes the link once its queued output is sent. No callback follows, because the node has already
+    // dropped the link.
     void (*cut)(void *context, uint32_t link, const char *why);
-    // Connect; the answer is node_linked_out or node_dial_failed.
+    // Starts a connection. The owner reports the result with node_linked_out or node_dial_failed.
     void (*dial)(void *context, const struct settings_target *target);
-    // Stamp and append. origin: node_origin() knows its name; NODE_OURS: ours to number. False: the reel is
-    // busy, nothing happened.
+    // Stamps a message with its sender and appends it to the ring buffer. node_origin() maps `origin` to a
+    // server id; with NODE_OURS, this server assigns the sequence number. Returns false, without any effect,
+    // if the ring buffer is busy.
     bool (*publish)(void *context, const struct message *message, struct str user, uint32_t link,
                     uint32_t origin, uint64_t sequence);
-    uint64_t (*number)(void *context); // the last one given to what is ours
-    // The numbers of `origin` in (after, until] are lost: to be told at this place of the reel. quietly: we may have heard them
-    // without their names.
+    uint64_t (*number)(void *context); // Returns the last sequence number that this server assigned.
+    // Records, at the current position of the ring buffer, that the messages of `origin` with numbers in
+    // (after, until] were lost. `quietly` means that they may have arrived without their IDs.
     void (*lose)(void *context, uint32_t link, uint32_t origin, uint64_t after, uint64_t until, bool quietly);
-    void (*open)(void *context);     // clients may come in; called once
-    uint64_t (*load)(void *context); // clients that count
-    // What other servers have to do with balancing.
+    void (*open)(void *context);     // starts accepting clients; called once
+    uint64_t (*load)(void *context); // returns the number of clients that count as load
+    // Events about other servers, for load balancing.
     void (*server_heard)(void *context, const struct peer *peer, uint64_t now_ms);
     void (*server_gone)(void *context, const struct peer *peer);
     void (*hinted)(void *context, struct str id, uint32_t count, bool us, uint64_t now_ms);
-    // Whom we sent away in this round, and in those before it, is expected where it goes, or has waited long enough.
+    // Reports that the clients redirected in this round and in earlier rounds may leave: their target servers
+    // expect them, or the wait has timed out.
     void (*told)(void *context, uint64_t round);
-    // Accounts.
+    // Account lookups and registration locks.
     bool (*is_account)(void *context, const char *fold);
-    void (*decided)(void *context, struct lock *lock, enum lock_outcome outcome); // locks_ops.decided
-    bool (*reserve)(void *context, struct lock *lock);                            // the same; NULL: never
-    void (*release)(void *context, struct lock *lock, bool used);                 // the same
+    void (*decided)(void *context, struct lock *lock, enum lock_outcome outcome); // see locks_ops.decided
+    bool (*reserve)(void *context, struct lock *lock);            // see locks_ops.reserve; may be NULL
+    void (*release)(void *context, struct lock *lock, bool used); // see locks_ops.release
 };

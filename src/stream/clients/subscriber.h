@@ -1,112 +1,129 @@
-// Who hears the stream with a cursor: one piece for every protocol that clients speak. A client is a server at the edge that has no
-// news: its cursor is the list of what it has heard, and what it lacks is said again, in the order of the reel.
+// Resumable subscriptions to the message stream, shared by all client protocols. A subscriber is treated like
+// a linked server that never publishes. Its cursor lists the messages it has received, and the messages it
+// lacks are replayed in the order of the ring buffer (the "reel"). A subscriber receives these events:
 //
-//   begin ──► PLACE                    where it begins, at once: its own cursor, if it came with one that can be read
-//         ──► MISSED                   what it lacks and is gone, if there is any
-//         ──► ACTIVITY, MISSED, ...    what it lacks, then what comes; each with the cursor from which on it would go on
+//   begin ──► PLACE                    at once: the starting cursor (the client's own, if that is valid)
+//         ──► MISSED                   only if it lacks messages that are no longer retained
+//         ──► ACTIVITY, MISSED, ...    the replay, then new messages; each has the cursor to resume from
 //
-// What is promised: each activity once, in each sender's order, and after what it answers; or MISSED says how many are lost, and whose.
-// An empty MISSED: nobody knows how many, or whose. That is the answer to cursors that nobody can read, too, which then begin now.
+// Each message is delivered once, in its sender's order, and after any message that it replies to. Otherwise
+// a MISSED event reports how many messages were lost, and from which servers. An empty MISSED means that the
+// number and the servers are unknown. An invalid cursor also gets an empty MISSED, and the subscription then
+// starts with new messages.
 //
-// All of it happens on the thread of one worker. Those that stand at the same place share the work of making lines.
+// Everything here runs on one worker's thread. Subscribers at the same position share the encoded output.
 #pragma once
 
 #include "base/uuid.h"
 #include "stream/links/link_output.h"
 #include "stream/ring/known.h"
 
-// --- what is said ------------------------------------------------------------------------------------------
+// --- events ------------------------------------------------------------------------------------------------
 
 enum subscriber_kind { SUBSCRIBER_PLACE, SUBSCRIBER_ACTIVITY, SUBSCRIBER_MISSED, SUBSCRIBER_GONE };
 
 struct subscriber_thing {
     enum subscriber_kind kind;
     struct str cursor;                // letters, digits, "-", "_" and "." only
-    struct str activity;              // the object, in one line
-    uint64_t at_ms;                   // when its first server took it; 0: that is not known
-    struct str origin;                // with `number` the name of the activity in the whole tree
-    uint64_t number;                  // of a GONE: that of the one that was taken back
-    const struct message_run *missed; // `last`: how many
+    struct str activity;              // the message's JSON object, on one line
+    uint64_t at_ms;                   // when its origin server accepted it; 0 if unknown
+    struct str origin;                // with `number`, the message ID, unique in the tree
+    uint64_t number;                  // for GONE: the number of the deleted message
+    const struct message_run *missed; // for MISSED: in each entry, `last` is the count
     size_t missed_count;
-    bool rooms;               // a PLACE: it has asked for them; an ACTIVITY, a MISSED: it is of one
-    struct str to;            // the name of the group of such an ACTIVITY,
-    const struct uuid *group; // and which it is
-    void *context;            // of a PLACE: the listener's own. All others are for everybody who stands there
+    // For PLACE: the subscriber asked for rooms. For ACTIVITY and MISSED: the event concerns a room.
+    bool rooms;
+    struct str to;            // for a room message: the group's name
+    const struct uuid *group; // for a room message: the group's UUID
+    // For PLACE: the subscriber's own context. All other events are shared by the subscribers at the same
+    // position.
+    void *context;
 };
 
-// Appends it as a protocol spells it. -1: memory is out.
+// Appends an event to `out` in one protocol's encoding. Returns -1 if out of memory.
 typedef int subscriber_write(struct buf *out, const struct subscriber_thing *thing);
 
-// What stands behind the dot of its cursors, and what it hears besides: of who has asked for rooms (rooms_listen.h). -1: memory is out.
+// Callbacks for a subscriber that asked for rooms (rooms_listen.h). `half` provides the part of the cursor
+// after the dot, and `more` delivers room messages. Both return -1 if out of memory.
 struct subscriber;
 struct subscriber_rooms {
     int (*half)(struct subscriber_rooms *rooms, struct str *half);
-    int (*more)(struct subscriber_rooms *rooms,
-                struct subscriber *listen); // it has been sent what is public, as far as was asked
+    // Called once the subscriber has been sent the public messages up to the requested position.
+    int (*more)(struct subscriber_rooms *rooms, struct subscriber *listen);
     void (*end)(struct subscriber_rooms *rooms);
 };
 
 struct subscriber_ask {
-    struct str since; // a cursor, or how long ago: "5m"; empty: from now on
-    uint64_t last;    // without a cursor: so many of what was said last come first
+    struct str since; // a cursor, or a duration such as "5m"; empty for new messages only
+    uint64_t last;    // without a cursor: the number of recent messages to replay first
     subscriber_write *write;
-    // In the worker's turns, when there may be more: may call subscriber_more, and subscriber_end for this one. Clients of a shard are
-    // called for rooms alone.
+    // Called from the worker's event loop when more events may be ready. It may call subscriber_more, and
+    // subscriber_end for this subscriber. For TCP clients it is called only for room messages.
     void (*more)(void *context);
     void *context;
-    struct subscriber_rooms *rooms; // NULL: what stands behind the dot is given back as it came
+    struct subscriber_rooms *rooms; // if NULL, the cursor's part after the dot is returned unchanged
 };
 
-// --- for other protocols than the stream's own (stream_listen in say.h begins) ------------------------------
+// --- for protocols other than TCP (start with stream_listen in say.h) --------------------------------------
 
 enum subscriber_result {
-    SUBSCRIBER_DONE, // there is no more just now: ask->more tells when there is
-    SUBSCRIBER_ROOM, // `out` is full: again when that is sent
-    SUBSCRIBER_LAPPED, // it took too long: what comes next is gone. To be closed; with its cursor it is told what it missed
-    SUBSCRIBER_MEMORY, // memory is out: to be closed
+    SUBSCRIBER_DONE, // nothing more for now; ask->more signals new events
+    SUBSCRIBER_ROOM, // `out` is full; call again once it is sent
+    // The subscriber is too slow, and its next message was overwritten. Close the connection. When the client
+    // resumes with its cursor, it is told what it missed.
+    SUBSCRIBER_LAPPED,
+    SUBSCRIBER_MEMORY, // out of memory; close the connection
 };
-// Appends what comes next, until `out` has `most` bytes, and to the end of the thing that this is in; with 0 it only tells whether what
-// comes next is gone.
+// Appends the next events until `out` holds `most` bytes, and then completes the current event. If `most` is
+// 0, it only checks whether the next message has been overwritten.
 enum subscriber_result subscriber_more(struct subscriber *listen, struct buf *out, size_t most);
-void subscriber_end(struct subscriber *listen); // NULL is fine
+void subscriber_end(struct subscriber *listen); // Accepts NULL.
 
-// --- for shards --------------------------------------------------------------------------------------------
+// --- for the workers that serve TCP clients (shards) -------------------------------------------------------
 
-// The listeners of one worker, and what they share. Without any it costs nothing.
+// The subscribers of one worker and their shared state. "Others" are subscribers that use a protocol other
+// than TCP. A worker without subscribers does no work here.
 struct listeners {
     struct reel *reel;
     struct known *known;
-    unsigned participant, spare;               // of reel_enter
-    const atomic_bool *open;                   // others wait for it
-    atomic_uint *count;                        // of all who listen on this worker
-    atomic_uint_fast64_t *deliveries, *lapped; // to others, and of them
-    uint64_t now_ms, due_ms;                   // when somebody's wait ends; 0: nobody waits
-    bool overdue;                              // one has ended
-    unsigned passes;                           // within each other
-    reel_pos tail;                             // of the pass
+    unsigned participant, spare;               // arguments for reel_enter
+    const atomic_bool *open;                   // others receive nothing until this is true
+    atomic_uint *count;                        // number of subscribers on this worker
+    atomic_uint_fast64_t *deliveries, *lapped; // messages sent to others; others dropped as too slow
+    uint64_t now_ms, due_ms;                   // due_ms: the next subscriber timeout, or 0 if none
+    bool overdue;                              // a timeout has expired
+    unsigned passes;                           // nesting depth of listeners_enter
+    reel_pos tail;                             // the oldest readable position in the current pass
     struct subscriber *others;
-    reel_pos told;      // where the reel ended when others were told of it last
-    uint64_t told_lost; // likewise
+    reel_pos told;      // the ring buffer's head when others were last notified
+    uint64_t told_lost; // the number of recorded losses at that time
     struct subscriber_shared *shared;
 };
 
 void listeners_close(struct listeners *listeners);
-// A pass over the reel; one within another is the same. Returns its tail.
+// Begins a read pass over the ring buffer, and returns the oldest readable position. Nested calls share the
+// outer pass.
 reel_pos listeners_enter(struct listeners *listeners);
 void listeners_leave(struct listeners *listeners);
-void listeners_tell(struct listeners *listeners); // others, in a turn, outside of a pass
-// Something else than a frame is there for those who listen.
+// Notifies the non-TCP subscribers of new events. Call it from the event loop, outside a read pass.
+void listeners_tell(struct listeners *listeners);
+// Returns true if subscribers need attention for a reason other than a new message: a loss or a timeout.
 bool listeners_news(const struct listeners *listeners);
 
-// Of another protocol (stream_listen). NULL: memory is out.
+// Creates a subscriber for a protocol other than TCP (stream_listen). Returns NULL if out of memory.
 struct subscriber *subscriber_other(struct listeners *listeners, const struct subscriber_ask *ask);
-// On a client's socket, where `cursor` is its place in the reel. `first` gets what goes out before all else. NULL: memory is out.
+// Creates a subscriber for a TCP client, and sets *cursor to its position in the ring buffer. `first`
+// receives the bytes that must be sent before anything else. Returns NULL if out of memory.
 struct subscriber *subscriber_begin(struct listeners *listeners, const struct subscriber_ask *ask,
                                     reel_pos *cursor, struct buf *first);
-// Within a pass: the bytes that come next, up to `head`, as long as no other listener is asked. Then how many of them are sent.
+// Within a read pass, subscriber_next returns the next bytes to send, up to `head`. They stay valid until the
+// next call for another subscriber. Report with subscriber_sent how many of them were sent.
 struct str subscriber_next(struct subscriber *listen, reel_pos *cursor, reel_pos head);
 void subscriber_sent(struct subscriber *listen, reel_pos *cursor, size_t len);
-bool subscriber_is_cut(const struct subscriber *listen); // what was sent last ends in the middle of a thing
-bool subscriber_has_failed(const struct subscriber *listen); // memory is out: to be closed
-// It has heard something elsewhere that has not come here yet: what it says now may be an answer to it, and waits, if not for ever.
+// Returns true if the last send ended in the middle of an event.
+bool subscriber_is_cut(const struct subscriber *listen);
+// Returns true if the subscriber ran out of memory and must be closed.
+bool subscriber_has_failed(const struct subscriber *listen);
+// Returns true if the client has received messages at another server that have not arrived here yet. What the
+// client publishes may be a reply to those, so it is held back, for a limited time.
 bool subscriber_is_ahead(const struct subscriber *listen);

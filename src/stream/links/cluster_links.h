@@ -1,14 +1,16 @@
-// Links between the members of a cluster (tree/cluster_peers.h): sealed, at the port that members have for each other, where
-// each shows by its certificate who it is. Links to other servers are as they always were.
+// Stream links between the nodes of a cluster (tree/cluster_peers.h). They use the cluster port and mutual
+// TLS, so each node proves its identity with its certificate. Links to other servers are not encrypted.
 //
-//   trunk_dial ──► cluster_links_seal ──► pipe ──TLS──► the other one's gateway ──► stream_take_member ──► pipe ──► trunk_adopt
+//   trunk_dial ──► cluster_links_seal ──► tunnel ──TLS──► the other node's gateway
+//                                                         ──► stream_take_member ──► tunnel ──► trunk_adopt
 //
-// The trunk has a socket to either pipe, and knows of no TLS.
+// On both nodes the link code (trunk.c) sees only a plain socket to the tunnel, and does not handle TLS.
 #pragma once
 
 #include "net/sock.h"
 
 struct stream;
 
-// `fd` is connected to a member at `host`. Returns a socket to say AUTHENTICATE to; -1: `err`, and `fd` is closed.
+// Starts TLS on `fd`, which is connected to the node at `host`. Returns a plain socket on which to send
+// AUTHENTICATE. On failure it closes `fd`, sets `err` and returns -1.
 int cluster_links_seal(struct stream *stream, int fd, const char *host, struct err *err);

@@ -1,4 +1,4 @@
-// A connection that began with AUTHENTICATE, on its way from a shard to the core: a server's.
+// A connection from another server (it began with AUTHENTICATE), while a worker hands it to the main thread.
 #pragma once
 
 #include "net/loop.h"
@@ -8,10 +8,10 @@
 struct handoff {
     struct mail mail;
     int fd;
-    bool member; // of our cluster, as its certificate says
+    bool member; // its certificate identifies it as a node of this cluster
     struct address from;
-    struct buf line;      // the AUTHENTICATE line; wiped
-    struct framer framer; // what was read behind it
+    struct buf line;      // the AUTHENTICATE line; wiped before it is freed
+    struct framer framer; // the bytes that were read after that line
 };
-struct handoff *handoff_new(const struct address *from, struct str line); // NULL: memory is out
+struct handoff *handoff_new(const struct address *from, struct str line); // Returns NULL if out of memory.
 void handoff_free(struct handoff *adoption);

@@ -1,64 +1,74 @@
-// A link's way through the reel: what goes out on it, in which order. Between Heralds that resume, a link begins where the
-// other side's list says (tree/watermarks.h), leaves out what that has, and tells what is lost at its place:
+// Selects and encodes what a server link sends from the ring buffer (the "reel"). Between Herald servers that
+// support resuming, a link starts from the peer's watermarks (tree/watermarks.h), skips the messages that the
+// peer already has, and reports lost messages at the position where they are missing:
 //
-//   reel:      [a1][b1]  ┊  [a4][b2] ...          ┊ a2 and a3 are lost
-//   another:   [b1]  {"lost":[["a",3]]}  [a4][b2] ...        its list has a1
+//   ring buffer:  [a1][b1]  ┊  [a4][b2] ...               ┊ a2 and a3 were lost
+//   link:         [b1]  {"lost":[["a",3]]}  [a4][b2] ...    the peer already has a1
 //
-// No socket and no thread: trunk_flush.c sends, and the simulation plays it.
+// This module uses no sockets or threads. trunk_flush.c does the sending, and the simulation drives the
+// module directly.
 #pragma once
 
 #include "stream/ring/reel.h"
 #include "tree/node.h"
 
-// --- what is lost ------------------------------------------------------------------------------------------
+// --- lost messages -----------------------------------------------------------------------------------------
 
-#define LOSSES_MAX 4096u // the latest; of an older one the next number of its run still tells
+// Only the latest losses are kept. A peer still detects an older loss from the gap in the run's sequence
+// numbers.
+#define LOSSES_MAX 4096u
 
-// The numbers of a run in (after, until] are lost: between the frames that end and begin at `at`.
+// Records that one run's messages with numbers in (after, until] were lost. The gap is at ring buffer
+// position `at`, between two frames.
 struct loss {
     reel_pos at;
-    uint32_t source, origin; // as frames have them
+    uint32_t source, origin; // as in struct reel_frame
     uint64_t after, until;
-    bool quietly;   // who listens here may have heard them without their names
-    uint64_t clock; // of words for rooms: the highest of the roll that one of them had
+    bool quietly;   // do not tell clients, who may have received the messages without IDs
+    uint64_t clock; // for room messages: the highest database revision among them
 };
 
 struct losses {
     struct loss ring[LOSSES_MAX];
-    uint64_t count; // ever noted
+    uint64_t count; // total number of losses ever recorded
 };
 
 void losses_note(struct losses *losses, const struct loss *loss);
-uint64_t losses_oldest(const struct losses *losses); // the first that is still there, by `count`
+// Returns the index of the oldest loss that is still kept. Indexes count all losses ever recorded.
+uint64_t losses_oldest(const struct losses *losses);
 const struct loss *loss_at(const struct losses *losses, uint64_t number);
-uint64_t losses_from(const struct losses *losses, reel_pos pos); // the first that was noted after `pos`
+// Returns the index of the first loss after ring buffer position `pos`.
+uint64_t losses_from(const struct losses *losses, reel_pos pos);
 
-// --- after a start -------------------------------------------------------------------------------------------
+// --- after a restart ---------------------------------------------------------------------------------------
 
-// The node hears from the reel that was kept what was heard before it was there; what is missing between frames was lost. Before the
-// first link. ended: the last number that we gave then; 0: nobody knows, or others tell. -1: memory is out.
+// Rebuilds the node's watermarks from the persisted ring buffer, and records gaps between frames as losses.
+// Call it before the first link comes up. `ended` is the last sequence number that this server assigned
+// before the restart, or 0 if it is unknown or will be learned from other servers. Returns -1 if out of
+// memory.
 int link_output_remember(struct reel *reel, struct losses *losses, struct node *node, uint64_t ended);
-// The same into any list whose origins are those of the reel.
+// Like link_output_remember, but fills any list that numbers origins in the same way as the ring buffer.
 int link_output_recall(struct reel *reel, struct losses *losses, struct watermarks_list *list,
                        uint64_t ended);
 
-// --- the way -----------------------------------------------------------------------------------------------
+// --- a link's read position --------------------------------------------------------------------------------
 
 struct link_output {
     reel_pos cursor;
-    uint64_t loss;                       // the next one to tell
-    uint32_t link;                       // what came from it does not go back
-    bool herald, resumes;                // with names; losses are told
-    bool member;                         // of our cluster: it is told by which account something was said
-    const struct watermarks_list *lists; // what the other side has; NULL: nothing that we have not sent
-    uint32_t ahead;                      // watermarks_ahead
+    uint64_t loss;                       // index of the next loss to report
+    uint32_t link;                       // messages from this link are not sent back
+    bool herald, resumes;                // herald: send message IDs; resumes: report losses
+    bool member;                         // the peer is in this cluster: send the author's account
+    const struct watermarks_list *lists; // the peer's watermarks; NULL if it has only what we sent
+    uint32_t ahead;                      // the search position for watermarks_ahead
 };
 
-// Sets it as far back as something is lacking, but not below `tail`; what then is left of `lacks` is gone. Within a pass.
+// Rewinds the read position to the oldest message that the peer lacks, but not past `tail`. Whatever remains
+// in `lacks` afterwards is no longer retained. Call it within a read pass.
 void link_output_back(struct link_output *way, const struct reel *reel, const struct losses *losses,
                       reel_pos head, reel_pos tail, struct lacks *lacks);
-// The same on a link, for who has `theirs`. What it cannot have any more is told in `first`, which goes out before all else.
-// -1: memory is out.
+// Rewinds a link whose peer has the watermarks `theirs`. Messages that are no longer retained are reported in
+// `first`, which must be sent before anything else. Returns -1 if out of memory.
 int link_output_begin(struct link_output *way, struct reel *reel, const struct losses *losses,
                       struct node *node, const struct watermarks_list *theirs, reel_pos tail,
                       struct buf *first);
@@ -66,24 +76,25 @@ int link_output_begin(struct link_output *way, struct reel *reel, const struct l
 #define BATCH_FRAMES 256
 #define BATCH_BYTES  (256u * 1024)
 
-// What goes out on a link next, and on every other that stands where it does.
+// The next encoded bytes for a link. Other links at the same position can reuse the batch.
 struct link_batch {
-    struct link_output from; // it was gathered for this one
-    reel_pos head;           // and at most up to there
-    reel_pos next;           // and this follows
+    struct link_output from; // the read position that the batch was built for
+    reel_pos head;           // the batch does not extend past this position
+    reel_pos next;           // the position after the batch
     uint64_t next_loss;
-    size_t count;    // frames, and losses
-    size_t left_out; // more frames, which the other side has
+    size_t count;    // frames and losses in the batch
+    size_t left_out; // frames skipped because the peer has them
     struct buf bytes;
     struct {
         reel_pos next;
         uint64_t next_loss;
-        size_t end; // of its bytes
+        size_t end; // end offset in `bytes`
         uint32_t source;
     } frames[BATCH_FRAMES];
 };
 
-// How a frame is said, and a loss. 1: appended to `out`; 0: left out, the other side has it; -1: memory is out.
+// Encoders for a frame and for a loss. Each returns 1 if it appended to `out`, 0 if it skipped the item
+// because the peer has it, and -1 if out of memory.
 struct link_output_words {
     int (*frame)(void *context, struct buf *out, const struct link_output *way,
                  const struct reel_frame *frame);
@@ -91,18 +102,20 @@ struct link_output_words {
     void *context;
 };
 
-// The other side has it: it came from there, or is in its list.
+// Returns true if the peer already has this message, because the peer sent it or its watermarks include it.
 bool link_output_knows(const struct link_output *way, uint32_t source, uint32_t origin, uint64_t sequence);
 void link_output_go(struct link_output *way, reel_pos cursor, uint64_t loss);
-// All up to `head` is sent. The list is needed no more once we have all that is in it.
+// Drops the peer's watermarks once everything up to `head` is sent and this server has every message that
+// they include.
 void link_output_settle(struct link_output *way, const struct watermarks_list *ours, reel_pos head);
 bool link_output_more(const struct link_output *way, const struct losses *losses, reel_pos head);
-// Whether what was gathered for another link is what this one needs.
+// Returns true if a batch that was built for another link can be reused for this link.
 bool batch_serves(const struct link_batch *batch, const struct link_output *way, reel_pos head);
+// Builds the next batch for a link. Returns -1 if out of memory.
 int batch_fill(struct link_batch *batch, const struct link_output *way, const struct reel *reel,
-               const struct losses *losses, const struct link_output_words *words,
-               reel_pos head);                                            // -1: memory is out
-struct link_output_words link_output_link_words(const struct node *node); // as links say it
-// `sent` bytes of it went out: the way goes on behind the last frame that was begun, and what is missing of that is kept in
-// `rest`. -1: memory is out.
+               const struct losses *losses, const struct link_output_words *words, reel_pos head);
+// Returns the encoders for server links.
+struct link_output_words link_output_link_words(const struct node *node);
+// Records that `sent` bytes of the batch were sent. The read position moves past the last frame that was
+// started, and the unsent part of that frame is saved in `rest`. Returns -1 if out of memory.
 int batch_sent(const struct link_batch *batch, struct link_output *way, size_t sent, struct buf *rest);

@@ -1,11 +1,13 @@
-// Which accounts other servers know (tree/peer_accounts.h), kept in DIRECTORY/neighbours while this server is stopped. The file
-// is written at an orderly end and taken away at the start, so that after a crash nobody relies on what is old.
+// Saves which accounts other servers know (tree/peer_accounts.h) in DIRECTORY/neighbours while this server is
+// stopped. The file is written on a clean shutdown and removed at startup, so that stale data is never used
+// after a crash.
 #pragma once
 
 #include "tree/peer_accounts.h"
 
 #define PEER_CACHE_FILE "neighbours"
 
-// `clock`: the roll's event clock now. What cannot be read or written is as good as absent; the log says why.
+// `clock` is the current database revision. If the file cannot be read or written, the reason is logged and
+// the file is treated as absent.
 void peer_cache_take(const char *directory, uint64_t clock, struct peer_accounts *acquaint);
 void peer_cache_leave(const char *directory, uint64_t clock, const struct peer_accounts *acquaint);

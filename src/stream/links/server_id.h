@@ -1,9 +1,10 @@
-// Who this server is among servers, from one start to the next: its id, and where its numbers go on. Others keep both in
-// mind: some wait for ever for the answers of an id that is gone, and Heralds take of each id only numbers above the last.
+// This server's persistent identity among linked servers: its id, and where its sequence numbers continue.
+// Both must survive a restart. Some third-party servers wait forever for answers from an id that has
+// disappeared, and Herald servers accept from each id only numbers above the last one they received.
 //
-// It is kept in a file of its own, DIRECTORY/server.id. A copy of the roll does not have it. A copy of the whole directory
-// has, and must not be believed, or two servers would be taken for one: the file tells the place that it was written for,
-// which is the inode of the directory's lock and when that was made. No copy has the same.
+// The identity is stored in DIRECTORY/server.id, so a copy of the database does not include it. A copy of the
+// whole directory does, and must not use it, or two servers would share one id. The file therefore records
+// the inode and creation time of the directory's lock file (its "place"), which differ in every copy.
 #pragma once
 
 #include "base/secret.h"
@@ -12,22 +13,25 @@
 #include <stdint.h>
 
 #define SERVER_ID_FILE "server.id"
-// A number is run * SERVER_ID_STEP + place. Each start has a run of its own, and its places begin at 1: so others can tell what
-// they have heard of each.
+// A sequence number is run * SERVER_ID_STEP + position. Each start of the server begins a new run, whose
+// positions count from 1. Other servers can therefore track what they have received of each run.
 #define SERVER_ID_STEP (UINT64_C(1) << 32)
 
 struct server_id {
     char id[SECRET_TOKEN_SIZE];
-    uint64_t
-        first; // number of an activity, and of a round of clients sent away (tree/balance.h): above all earlier ones
-    bool linked;     // another Herald may have heard something in the last run
-    uint64_t before; // a number of that run; 0: there was none
-    uint64_t ended;  // the last one; 0: it did not stop by itself, and nobody knows
+    // The first number for messages and for rounds of client redirects (tree/balance.h). It is higher than
+    // all numbers of earlier runs.
+    uint64_t first;
+    bool linked;     // another Herald server may have received messages of the previous run
+    uint64_t before; // a number from the previous run; 0 if there was none
+    uint64_t ended;  // the previous run's last number; 0 if unknown after a crash
 };
 
-// At each start, once the directory is ours. A new id, with numbers from 1, when there is none for this place, or the file
-// cannot be written; the log says why.
+// Loads the identity at startup, after the data directory is locked. If the directory has no valid identity
+// or the file cannot be written, this logs the reason and generates a new id whose numbers start at 1.
 void server_id_take(const char *directory, int64_t wall_ms, struct server_id *ident);
-// In this run another Herald hears us. Does not wait for the disk: if that loses it, clients hear some old news at the next start.
+// Records that another Herald server receives this run's messages. The write is not synced. If it is lost,
+// clients receive some old messages after the next start.
 void server_id_linked(const char *directory);
-void server_id_ended(const char *directory, uint64_t last); // the same of its end: `last` was the last number
+// Records the run's last sequence number at shutdown. This write is not synced either.
+void server_id_ended(const char *directory, uint64_t last);

@@ -9,45 +9,46 @@
 
 #define CACHE_LINE 64
 
-// Of the index: one frame. Behind the last one stands one with only its offset, where that frame ends.
+// The index entry of one frame. An extra entry after the last frame holds only the offset where that frame
+// ends.
 struct entry {
     uint64_t sequence, at_ms, author;
     uint32_t offset, origin;
-    _Atomic uint32_t source; // ENTRY_GONE is added when the frame is taken back
-    uint32_t sum;            // where the reel is kept: of the frame and its name; 0: there is none
+    _Atomic uint32_t source; // ENTRY_GONE is added when the message is deleted
+    uint32_t sum;            // if persisted: checksum of the frame and its ID; 0 for no frame
 };
 
 #define ENTRY_GONE (1u << 31)
 
 struct segment {
-    uint64_t first;         // frames appended before its first one
-    uint32_t used;          // bytes, once sealed: read only when the head is in a later segment
-    uint32_t before;        // `used` of the segment before it, which may be gone
-    _Atomic uint32_t count; // frames; release, after their entries
+    uint64_t first;         // number of frames appended before this segment
+    uint32_t used;          // size in bytes; valid only once the head is in a later segment
+    uint32_t before;        // `used` of the previous segment, which may have been overwritten
+    _Atomic uint32_t count; // number of frames; stored with release order after their entries
 };
 
 struct pin {
-    alignas(CACHE_LINE) _Atomic reel_pos tail; // the tail when its pass began, NO_PIN between passes
+    alignas(CACHE_LINE) _Atomic reel_pos tail; // the tail when its read pass began; NO_PIN between passes
 };
 
-struct reel { // NOLINT(clang-analyzer-optin.performance.Padding): who writes has a cache line apart
+struct reel { // NOLINT(clang-analyzer-optin.performance.Padding): writers get separate cache lines
     alignas(CACHE_LINE) _Atomic reel_pos head;
-    _Atomic uint64_t frames; // ever appended
+    _Atomic uint64_t frames; // total number of frames ever appended
     alignas(CACHE_LINE) _Atomic reel_pos tail;
 
-    alignas(CACHE_LINE) unsigned segment_count; // from here on nothing changes, up to the lock
+    alignas(CACHE_LINE) unsigned segment_count; // the fields from here to `lock` are constant
     unsigned participants;
-    size_t segment_size, index_size; // per segment: bytes, entries
+    size_t segment_size, index_size; // bytes and index entries per segment
     struct segment *segments;
     struct pin *pins;
     char *bytes;
     struct entry *index;
-    uint64_t first;    // serial: nothing lies before it
-    reel_pos begun;    // frames before it are of earlier runs
-    struct keep *keep; // NULL: it ends with the process
+    uint64_t first;    // serial number of the first segment
+    reel_pos begun;    // frames before this position are from earlier runs
+    struct keep *keep; // the backing file; NULL if the buffer is only in memory
 
     alignas(CACHE_LINE) pthread_mutex_t lock; // held for copying one frame and its bookkeeping
-    uint64_t local_sequence;                  // the last one given
+    uint64_t local_sequence;                  // the last sequence number assigned to a local message
 };
 
 static inline reel_pos pos_of(uint64_t serial) {
@@ -78,8 +79,9 @@ static inline char *bytes_at(const struct reel *reel, reel_pos pos) {
     return &reel->bytes[slot_at(reel, pos) * reel->segment_size + offset_of(pos)];
 }
 
-// The least serial that readers may reach while `serial` is being written; one retired segment lies between
-// it and the next one to be overwritten. Never above `serial`, as `spare` is at most half the ring.
+// Returns the lowest segment serial that readers may access while segment `serial` is being written. One
+// retired segment separates it from the next segment to be overwritten. The result never exceeds `serial`,
+// because `spare` is at most half the ring.
 static inline uint64_t least_serial(const struct reel *reel, uint64_t serial, unsigned spare) {
     uint64_t beyond = serial + 2 + spare;
     return beyond > reel->segment_count + reel->first ? beyond - reel->segment_count : reel->first;
@@ -88,10 +90,10 @@ static inline uint64_t least_serial(const struct reel *reel, uint64_t serial, un
 // --- reel_file.c -------------------------------------------------------------------------------------------
 
 uint64_t keep_hash(struct str bytes);
-// Of a frame's entry at `pos`, whose bytes have that hash.
+// Returns the checksum for the index entry of the frame at `pos`. `hash` is keep_hash of the frame's bytes.
 uint32_t keep_sum(reel_pos pos, const struct entry *entry, uint64_t hash);
-#define KEEP_GONE                                                                                            \
-    0u // in place of the hash, when the frame is taken back: its bytes are wiped at the next start
-// With the lock: the frame at `pos`, the `place`-th of its segment, is about to be written.
+#define KEEP_GONE 0u // replaces the hash of a deleted frame, whose bytes are wiped at the next start
+// Allocates disk space for the frame that is about to be written at `pos`, as entry `place` of its segment.
+// The caller holds the lock.
 void keep_room(struct reel *reel, reel_pos pos, uint32_t place, size_t len);
 void keep_close(struct reel *reel);
