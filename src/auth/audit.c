@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#define CHANGED_SIZE 64 // enough for all names of name_changed
+#define CHANGED_SIZE 64 // fits all field names that name_changed can list
 
 static const struct {
     const char *name, *msg;

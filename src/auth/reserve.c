@@ -1,15 +1,15 @@
-// Names in the order of the whole cluster, while other servers are asked for them:
+// Reserves a username in the cluster's replicated log while federated servers are asked whether it is free:
 //
-//   locks ──desk_reserve──► RESERVE ──► locks_reserved ──► asked, or allowed ──► settle.c: CREATE, by the same uuid
-//     └─────desk_release──► RELEASE: no account comes of it
+//   locks ──desk_reserve──► RESERVE ──► locks_reserved ──► ask or allow ──► settle.c: CREATE, same uuid
+//     └─────desk_release──► RELEASE, if no account is created
 //
-// Without it two members could give a name away at once, one to a client and one to another server. The account is made
-// by whoever has a lock for it first: members that are in one tree hear of the same locks, and know from the
-// reservation which uuid it will have.
+// Without a reservation, two nodes could grant the same name at once, one to a client and one to another
+// server. The first node that holds a lock for the name creates the account. Nodes in the same tree receive
+// the same lock requests, and the reservation tells them which UUID the account will get.
 //
-// A server by itself reserves nothing: who is asked has an answer at once, in the order of the questions. Where nothing can
-// be reserved (a full disk, a member that is cut off, one of an earlier version) the name is asked for
-// all the same: whether the account can be made is decided when it is.
+// A standalone server reserves nothing, because it answers each request at once, in order of arrival. If a
+// reservation is impossible (the disk is full, the node is partitioned, or a node runs an older version), the
+// lock request proceeds anyway, and any conflict is decided when the account is created.
 #include "auth/desk_private.h"
 
 #include "base/clock.h"
@@ -18,19 +18,19 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define SPARE_MS      10000u // for hashing and making the account, when all have answered
-#define RESERVING_MAX 1024u  // at once; more come only in a flood
+#define SPARE_MS      10000u // extra time to hash the password and create the account
+#define RESERVING_MAX 1024u  // limit on concurrent reservation requests; only a flood reaches it
 
-struct claim {         // of a lock
-    struct lock *lock; // NULL: it has gone, while the order was asked
+struct claim {         // the reservation that belongs to one lock
+    struct lock *lock; // NULL if the lock ended while the reservation was pending
     struct uuid uuid;
     bool asking;
-    bool ours; // to be released; else another member's
+    bool ours; // true if this node must release it; false if another node owns it
 };
 
 struct asking {
     struct desk *desk;
-    struct claim *claim; // NULL: a RELEASE
+    struct claim *claim; // NULL for a RELEASE
     struct proposal proposal;
 };
 
@@ -39,10 +39,10 @@ static struct asking *asking_of(struct proposal *proposal) {
 }
 
 static void on_released(struct proposal *proposal, void *context) {
-    (void)context; // the mailbox's
+    (void)context; // this is the mailbox's context, not ours
     struct asking *asking = asking_of(proposal);
     asking->desk->reserving--;
-    free(asking); // if it failed, time ends the reservation
+    free(asking); // if the release failed, the reservation will expire
 }
 
 static void release(struct desk *desk, struct asking *asking) {
@@ -52,7 +52,7 @@ static void release(struct desk *desk, struct asking *asking) {
     propose(desk->proposer, &asking->proposal);
 }
 
-// What the lock may do now.
+// Decides from the result of the reservation whether the lock is granted, is refused or has to wait.
 static enum lock_outcome judge(struct desk *desk, struct claim *claim, const struct proposal *proposal) {
     struct reservation reservation;
     struct err err;
@@ -60,19 +60,22 @@ static enum lock_outcome judge(struct desk *desk, struct claim *claim, const str
     claim->ours = answer->outcome == OUTCOME_DONE || answer->outcome == OUTCOME_UNKNOWN;
     if (answer->outcome != OUTCOME_TAKEN) return LOCK_GRANTED;
     if (!answer->reserved) return LOCK_REFUSED;
+    // If the lookup finds nothing, the reservation has just ended.
     if (store_reserved(desk->store, proposal->change.login.fold, &reservation, &err) != 1)
-        return LOCK_PENDING;                                            // it has ended this moment
-    claim->ours = strcmp(reservation.server, desk->tree.node->id) == 0; // left behind by a lock that has gone
+        return LOCK_PENDING;
+    // If the reservation is this node's own, an earlier lock left it behind.
+    claim->ours = strcmp(reservation.server, desk->tree.node->id) == 0;
     claim->uuid = reservation.uuid;
     if (claim->ours) return LOCK_GRANTED;
-    // A member in our tree hears of every lock that we hear of, and denies what has to be denied.
+    // Another node holds the reservation. If that node is in our tree, it receives the same lock requests as
+    // this node and denies those that conflict, so this node can grant a remote request.
     bool judges =
         !claim->lock->ours && peers_find(&desk->tree.node->peers, str_of(reservation.server)) != NULL;
     return judges ? LOCK_GRANTED : LOCK_PENDING;
 }
 
 static void on_reserved(struct proposal *proposal, void *context) {
-    (void)context; // the mailbox's
+    (void)context; // this is the mailbox's context, not ours
     struct asking *asking = asking_of(proposal);
     struct desk *desk = asking->desk;
     struct claim *claim = asking->claim;
@@ -106,7 +109,7 @@ static struct asking *asking_for(struct desk *desk, const struct lock *lock, con
 bool desk_reserve(struct desk *desk, struct lock *lock) {
     const struct tree_settings *settings = desk->tree.node->settings;
     char trouble[240];
-    if (proposer_revision(desk->proposer, NULL) == 0) return false; // it has its accounts for itself
+    if (proposer_revision(desk->proposer, NULL) == 0) return false; // a standalone server
     proposer_trouble(desk->proposer, trouble, sizeof trouble);
     if (trouble[0] || desk->stopping || desk->reserving >= RESERVING_MAX ||
         !proposer_may(desk->proposer, CHANGE_RESERVE))
@@ -138,7 +141,7 @@ void desk_release(struct desk *desk, struct lock *lock, bool used) {
     struct claim *claim = lock->claim;
     lock->claim = NULL;
     claim->lock = NULL;
-    if (claim->asking) return; // on_reserved finds that it has gone
+    if (claim->asking) return; // on_reserved will see that the lock has ended
     struct asking *asking =
         claim->ours && !used && !desk->ended ? asking_for(desk, lock, &claim->uuid) : NULL;
     if (asking) release(desk, asking);

@@ -1,4 +1,5 @@
-// Sessions that are held here, in the order in which they came. There are none but in bad times. See signed_in.h.
+// The in-memory sessions, in order of creation. The list is empty unless a write to the database has failed.
+// See signed_in.h.
 #include "auth/signed_in.h"
 
 #include <pthread.h>
@@ -8,9 +9,9 @@
 
 struct held {
     struct secret_digest secret;
-    bool over; // the roll may have it still
+    bool over; // signed out, although the database may still have the session
     struct stored_session session;
-    uint64_t credential; // the version that let them in
+    uint64_t credential; // the account's credential version at sign-in
     struct held *prev, *next;
 };
 
@@ -71,7 +72,8 @@ int signed_in_find(struct signed_in *all, struct store *store, const struct secr
     return !is_past(session, now_ms);
 }
 
-// The oldest goes: of the account, when it has as many as the roll would let it have, else of all.
+// Evicts a session if a limit is reached: the account's oldest at the per-account limit, or else the oldest
+// of all at the total limit.
 static void make_room(struct signed_in *all, const struct uuid *account) {
     struct held *held, *oldest = NULL;
     unsigned own = 0;
@@ -115,7 +117,7 @@ int signed_in_leave(struct signed_in *all, const struct secret_digest *secret, c
     return hold(all, &(struct held){.secret = *secret, .over = true, .session.account = *account});
 }
 
-// --- all of an account --------------------------------------------------------------------------------------
+// --- all sessions of an account ----------------------------------------------------------------------------
 
 struct listing {
     int64_t now_ms;

@@ -1,11 +1,13 @@
-// Verifying a secret on the pool, also by a hash that others have made (base/imported_hash.h).
+// Verifies passwords on the thread pool, against Herald's own hashes and imported ones
+// (base/imported_hash.h).
 //
-//   ours        argon2id ──────────────────► right, or wrong after a rest
-//   others'     theirs ──► wrong: argon2id, against nobody's ──► wrong, after what is left of a rest
-//                      └─► right: argon2id, for a hash of ours ──► right; and the hash is proposed (CHANGE_RENEW)
+//   own hash:  argon2id ──► right, or wrong after a delay
+//   imported:  its algorithm ──► wrong: argon2id on a dummy hash ──► wrong, after the rest of the delay
+//                            └─► right: compute an argon2id hash ──► right; store the new hash (CHANGE_RENEW)
 //
-// So none is answered sooner than one of ours. Those that take longer would tell that an account is there, and came from
-// elsewhere: each answer that says "wrong" waits for as long as the slowest of them has taken so far.
+// An imported hash is therefore never rejected faster than a native one. A slower response would reveal that
+// the account exists and was imported, so every failure is delayed to match the slowest imported hash
+// verified so far.
 #include "auth/desk_private.h"
 
 #include "base/clock.h"
@@ -16,9 +18,9 @@
 #include <string.h>
 #include <time.h>
 
-// --- on the pool --------------------------------------------------------------------------------------------
+// --- on the thread pool ------------------------------------------------------------------------------------
 
-// Of this thread alone: how busy the machine is does not count.
+// Returns this thread's CPU time, which does not depend on the machine's load.
 static uint64_t worked_ms(void) {
     struct timespec at;
     (void)clock_gettime(CLOCK_THREAD_CPUTIME_ID, &at);
@@ -39,10 +41,12 @@ static int verify_foreign(struct request *request) {
     request->foreign_ms = worked_ms() - began_ms;
     if (right < 0) return right;
     if (right == 0) return password_verify(secret_hash_of_nobody(), &credential->key, secret);
-    if (right == 2) return right; // a hash of ours would count the blanks around it from now on
+    // The password matched only without its surrounding whitespace. Do not rehash it, because the new hash
+    // would make that whitespace significant.
+    if (right == 2) return right;
     secret_random(&renewed->key, sizeof renewed->key);
     password_digest(&renewed->key, secret, &digest);
-    if (secret_hash(&digest, renewed->hash) != 0) renewed->hash[0] = '\0'; // next time
+    if (secret_hash(&digest, renewed->hash) != 0) renewed->hash[0] = '\0'; // retry at the next login
     secret_wipe(&digest, sizeof digest);
     return right;
 }
@@ -54,10 +58,10 @@ void verify_work(struct job *job) {
                        ? verify_foreign(request)
                        : password_verify(credential->hash, &credential->key, buf_str(&request->secret));
     request->verified = verified > 0;
-    request->worked = verified >= 0; // without memory nothing is known of the secret
+    request->worked = verified >= 0; // out of memory is neither right nor wrong
 }
 
-// --- on the core thread -------------------------------------------------------------------------------------
+// --- on the main thread ------------------------------------------------------------------------------------
 
 uint64_t verify_rest(struct desk *desk, const struct request *request) {
     if (request->foreign_ms > desk->slowest_ms) desk->slowest_ms = request->foreign_ms;
@@ -77,7 +81,8 @@ static void renewed(struct proposal *proposal, void *stream) {
     free(renewal);
 }
 
-// Whatever comes of it: the old hash is as right as the new one, and the next login tries again.
+// Replaces an imported hash with the new argon2id hash. Failure is harmless: the old hash stays valid, and
+// the next login tries again.
 void verify_renew(struct desk *desk, const struct request *request) {
     if (request->renewed.hash[0] == '\0' || desk->stopping || !proposer_may(desk->proposer, CHANGE_RENEW))
         return;

@@ -1,4 +1,4 @@
-// Making backups, and their seal. See backup.h.
+// Creates backups and verifies their checksum trailer (the "seal"). See backup.h.
 #include "store/backup.h"
 
 #include "base/atomic_file.h"
@@ -16,12 +16,12 @@
 #define MARK_SIZE  (sizeof MARK - 1)
 #define SEAL_SIZE  (MARK_SIZE + SECRET_DIGEST_SIZE)
 #define NO_BACKUP  "the file is damaged, truncated, or not a Herald backup"
-#define PAGE_LEAST 512u   // of SQLite; a database is made of pages
-#define BLOCK      65536u // each is digested under the digest of those before it
+#define PAGE_LEAST 512u   // SQLite's smallest page size; a database consists of whole pages
+#define BLOCK      65536u // each block's digest is keyed with the digest of the blocks before it
 
 const char *const store_papers[STORE_PAPERS] = {"tls_key.pem", "tls_certificate.pem"};
 
-// --- the seal ---------------------------------------------------------------------------------------------
+// --- the checksum trailer ----------------------------------------------------------------------------------
 
 static ssize_t read_at(int fd, char *bytes, size_t len, uint64_t at) {
     size_t got = 0;
@@ -35,7 +35,7 @@ static ssize_t read_at(int fd, char *bytes, size_t len, uint64_t at) {
     return (ssize_t)got;
 }
 
-// Of the first `size` bytes.
+// Computes the digest of the file's first `size` bytes.
 static int digest_file(int fd, uint64_t size, struct secret_digest *digest, struct err *err) {
     struct secret_key before = {0};
     char *block = malloc(BLOCK);
@@ -88,7 +88,7 @@ int store_backup_check(int fd, uint64_t *size, struct err *err) {
     return err_set(err, ERR_INVALID, NO_BACKUP);
 }
 
-// --- making -----------------------------------------------------------------------------------------------
+// --- creating a backup -------------------------------------------------------------------------------------
 
 static int add_paper(struct store *image, const char *name, struct str bytes, struct err *err) {
     sqlite3_stmt *statement = NULL;
@@ -117,14 +117,15 @@ static int add_papers(struct store *image, const char *directory, struct err *er
     return rc;
 }
 
-// What only a backup has; and what one has that was put in place by hand, which is not this one's.
+// Adds the TLS key and certificate to the snapshot if requested, and reads its revision. It first drops any
+// old table backup_papers, which exists if a backup was copied into place by hand.
 static int finish(const char *directory, const char *path, bool papers, uint64_t *clock, struct err *err) {
     struct store image = {.directory = (char *)path, .lock = -1};
     int64_t number = 0;
     int rc = sqlite3_open_v2(path, &image.db,
                              SQLITE_OPEN_READWRITE | SQLITE_OPEN_NOMUTEX | SQLITE_OPEN_EXRESCODE, NULL);
     if (rc != SQLITE_OK) rc = store_refused(&image, rc, err);
-    // It is no backup before it is sealed, so nothing of it has to survive a failure.
+    // The file is not a valid backup until it has its trailer, so these writes need not survive a crash.
     if (rc == 0)
         rc = store_exec(&image,
                         "PRAGMA journal_mode = MEMORY; PRAGMA synchronous = OFF; PRAGMA secure_delete = ON;"

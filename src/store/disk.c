@@ -1,4 +1,4 @@
-// The disk of the data directory. See disk.h.
+// Disk usage and syncing of the data directory. See disk.h.
 #include "store/disk.h"
 
 #include "store/internal.h"
@@ -23,8 +23,8 @@ int store_sync_each(struct store *store, bool each, struct err *err) {
     return store_exec(store, each ? "PRAGMA synchronous = FULL" : "PRAGMA synchronous = NORMAL", err);
 }
 
-// A disk that refused a sync may have dropped what it was to write, and call the next one a success. So all of it is
-// written once more, to where it belongs.
+// After a failed sync, the kernel may have dropped the unwritten pages and still report the next sync as
+// successful. A checkpoint writes all of the log's pages again, into the database file.
 static int bring_home(struct store *store, struct err *err) {
     int frames, home;
     int rc = sqlite3_wal_checkpoint_v2(store->db, NULL, SQLITE_CHECKPOINT_PASSIVE, &frames, &home);

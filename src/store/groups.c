@@ -1,12 +1,12 @@
-// Groups, and who is in them. See directory.h.
+// Groups and their members. See directory.h.
 #include "store/internal.h"
 
 #include <assert.h>
 #include <string.h>
 
-// --- looking up -------------------------------------------------------------------------------------------
+// --- lookups -----------------------------------------------------------------------------------------------
 
-#define GROUP_END 8 // columns of GROUP_COLUMNS
+#define GROUP_END 8 // number of columns in GROUP_COLUMNS
 
 static bool copy_group(struct row *row, struct group *group) {
     *group = (struct group){.created_ms = row_number(row, 3),
@@ -43,7 +43,7 @@ static struct membership membership_at(struct row *row, int column) {
     return (struct membership){.joined = row_natural(row, column), .muted = row_number(row, column + 1) != 0};
 }
 
-// Of what is known by `created`.
+// Finds a membership. The group and the account are identified by their `created` revisions.
 static int find_member(struct store *store, uint64_t group, uint64_t account, struct membership *membership,
                        struct err *err) {
     struct row row = row_begin(store, STATEMENT_MEMBER);
@@ -131,7 +131,7 @@ int store_groups_of(struct store *store, const struct uuid *account, uint64_t af
     return more < 0 ? -1 : count;
 }
 
-// --- what changes of groups do ----------------------------------------------------------------------------
+// --- changes to groups -------------------------------------------------------------------------------------
 
 static void note_name(struct answer *answer, const struct change *change, const char *name) {
     static_assert(sizeof answer->account.name >= LOGIN_MAX_BYTES + 1, "a group's name fits");
@@ -214,7 +214,7 @@ static int grow(struct store *store, uint64_t group, int by, struct err *err) {
     return row_run(&row, err);
 }
 
-// 1: both are there; 0; -1.
+// Looks up the group and the account that a change names. Returns 1 if both exist, 0 if not, and -1 on error.
 static int meet_both(struct store *store, const struct change *change, struct group *group,
                      struct account *account, struct answer *answer, struct err *err) {
     int found = store_group(store, &change->uuid, group, err);

@@ -1,4 +1,4 @@
-// Images. See image.h.
+// Database snapshots. See image.h.
 #include "store/image.h"
 
 #include "store/internal.h"
@@ -10,9 +10,10 @@
 #include <unistd.h>
 
 #define PATIENCE_MS 5000
-#define LOOK_EACH   200 // steps of SQLite's machine; a row takes a few, and has 64 KiB at the most
+// SQLite VM steps between progress checks. A row takes a few steps and is at most 64 KiB.
+#define LOOK_EACH 200
 
-// Something that is no store of ours yet, for store_refused.
+// Reports an SQLite error through store_refused for a database that is not open as a store.
 static int refused(sqlite3 *db, const char *path, int rc, struct err *err) {
     struct store of = {.db = db, .directory = (char *)path};
     return store_refused(&of, rc, err);
@@ -24,12 +25,12 @@ static int open_file(const char *path, int flags, sqlite3 **db, struct err *err)
     return rc == SQLITE_OK ? 0 : refused(*db, path, rc, err);
 }
 
-// --- making -----------------------------------------------------------------------------------------------
+// --- creating a snapshot -----------------------------------------------------------------------------------
 
 struct making {
     const char *path;
     const atomic_bool *stop;
-    bool crowds; // it takes the room that others need
+    bool crowds; // the copy is using up the disk space reserved for other writers
 };
 
 static int look_around(void *context) {
@@ -61,7 +62,8 @@ int store_image_make(const char *directory, const char *path, const atomic_bool 
     struct making making = {.path = path, .stop = stop};
     sqlite3 *db = NULL;
     char *from = sqlite3_mprintf("%s/%s", directory, STORE_FILE);
-    // Made here, so that nobody else can read it for a moment; SQLite takes an empty file for none.
+    // Create the file here with mode 0600, so that other users can never read it. SQLite accepts an empty
+    // file as the target.
     int fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC | O_NOFOLLOW, 0600);
     if (fd < 0) {
         sqlite3_free(from);
@@ -77,9 +79,9 @@ int store_image_make(const char *directory, const char *path, const atomic_bool 
     return rc;
 }
 
-// --- taking -----------------------------------------------------------------------------------------------
+// --- installing a snapshot ---------------------------------------------------------------------------------
 
-// Where an older schema stands: it knows of no journal.
+// Reads a snapshot's revision and log position. An older schema has no log position.
 static int look(struct store *image, int64_t version, struct store_image *found, struct err *err) {
     int64_t clock = 0, revision = 0;
     sqlite3_stmt *statement = NULL;
@@ -101,7 +103,7 @@ int store_image_check(const char *path, struct store_image *found, struct err *e
     struct store image = {.directory = (char *)path, .lock = -1};
     int64_t version;
     int rc = open_file(path, SQLITE_OPEN_READONLY, &image.db, err);
-    image.writer = true; // an older schema will do: taking it migrates
+    image.writer = true; // accept an older schema; installing migrates it
     if (rc == 0) rc = schema_check(&image, &version, err);
     if (rc == 0 && version == 0) rc = store_refused(&image, SQLITE_NOTADB, err);
     if (rc == 0) rc = store_check_pages(&image, NULL, err);
@@ -113,7 +115,7 @@ int store_image_check(const char *path, struct store_image *found, struct err *e
 static int copy_pages(struct store *store, sqlite3 *image, struct err *err) {
     sqlite3_backup *backup = sqlite3_backup_init(store->db, "main", image, "main");
     if (!backup) return store_refused(store, sqlite3_errcode(store->db), err);
-    int rc = sqlite3_backup_step(backup, -1); // all pages, one transaction
+    int rc = sqlite3_backup_step(backup, -1); // copies all pages in one transaction
     int end = sqlite3_backup_finish(backup);
     if (rc == SQLITE_DONE) rc = end;
     return rc == SQLITE_OK ? 0 : store_refused(store, rc, err);

@@ -1,4 +1,4 @@
-// The place in a journal. See journal.h.
+// The database's position in the replicated log. See journal.h.
 #include "store/journal.h"
 
 #include "store/internal.h"
@@ -11,7 +11,7 @@ int store_journal(struct store *store, struct store_journal *journal, struct err
         if (!row_text(&row, 0, journal->identity, sizeof journal->identity)) found = row_damaged(&row, err);
     }
     row_end(&row);
-    if (found == 0) return store_refused(store, SQLITE_CORRUPT, err); // the row has always been there
+    if (found == 0) return store_refused(store, SQLITE_CORRUPT, err); // the row must always exist
     return found == 1 ? 0 : -1;
 }
 
@@ -38,7 +38,8 @@ static int keep_journal(struct store *store, const struct store_journal *journal
     return row_run(&row, err);
 }
 
-// Not in the schema, which members of before could not read then: the table is made when it is needed.
+// Remembers the id of the log that the database has followed so far. The table is created on demand, because
+// adding it to the schema would stop older nodes from reading the database.
 static int note_before(struct store *store, struct err *err) {
     struct store_journal before = {0};
     if (store_journal(store, &before, err) != 0) return -1;
@@ -81,7 +82,8 @@ uint64_t epoch_next(uint64_t epoch, int64_t now_ms) {
     return now > epoch ? now : epoch + 1;
 }
 
-// The log of before is kept for store_history, no longer than it would be.
+// Starts a new epoch. The previous epoch's change log is kept for store_history, within the usual retention
+// limit.
 static int begin_epoch(struct store *store, uint64_t epoch, uint64_t clock, struct err *err) {
     uint64_t until, before = store->meta.clock;
     if (store_history_back(store, before, (unsigned)store->changes_kept, &until, err) != 0) return -1;
@@ -98,7 +100,8 @@ int store_epoch_begin(struct store *store, int64_t now_ms, struct err *err) {
                        err);
 }
 
-// Whoever has seen a clock of either history goes on with this one, and no clock goes back.
+// Starts an epoch above the epochs and revisions of both histories, so that clients of either history can
+// continue and no revision decreases.
 enum outcome apply_epoch(struct store *store, const struct change *change, struct answer *answer,
                          struct err *err) {
     const struct store_meta *meta = &store->meta;

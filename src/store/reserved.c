@@ -1,12 +1,12 @@
-// Names that an account is going to have: from the question to other servers until it is made, or they refuse it. Such
-// a name is given to nobody else, whichever member of a cluster is asked for it.
+// Username reservations. A reservation lasts from the lock request to other servers until the account is
+// created or they deny it. Meanwhile no node of the cluster gives the name to anyone else.
 //
 //   RESERVE ──► a row ──CREATE with its uuid──► the account
-//                 └── RELEASE, or its time is over ──► free
+//                 └── RELEASE, or expiry ──► the name is free
 //
-// Time is counted in ticks that stand in the order of changes (store_tick), so that it is over for every server at the
-// same change. The ticks can be far apart, and tell of what was before the reservation, too: so it begins with the next
-// one.
+// Time advances by ticks in the replicated log (store_tick), so a reservation expires at the same change on
+// every node. Ticks can be far apart, and a tick also covers time before the reservation was made. The
+// lifetime therefore starts at the next tick.
 #include "store/reserved.h"
 
 #include "store/internal.h"
@@ -66,7 +66,7 @@ int reserved_age(struct store *store, struct err *err) {
 
 // --- changes ----------------------------------------------------------------------------------------------
 
-// Once more for the same uuid, after an outcome that was not known, it is as it was.
+// Repeating a reservation with the same UUID, as happens after an unknown outcome, changes nothing.
 enum outcome apply_reserve(struct store *store, const struct change *change, struct answer *answer,
                            struct err *err) {
     uint64_t owner;

@@ -1,5 +1,5 @@
-// A data directory out of a backup. All is done in a directory within it; what is there when that is over is moved to its
-// place, the roll last.
+// Restores a backup into a data directory. The work is done in a subdirectory. At the end its files are moved
+// into place, the database last.
 #include "store/backup.h"
 
 #include "base/atomic_file.h"
@@ -24,8 +24,10 @@ struct restoring {
     const struct store_restore *how;
     struct store_restored *restored;
     int directory, lock;
-    int log, quiet; // of a copy of state.db: its log; locked, so that no server writes them
-    char home[PATH_MOST], roll[PATH_MOST + 16]; // DIRECTORY/restoring, and the roll in it
+    // When restoring a copy of state.db: `log` is its write-ahead log, and `quiet` is its lock file, held so
+    // that no server writes to the copy.
+    int log, quiet;
+    char home[PATH_MOST], roll[PATH_MOST + 16]; // DIRECTORY/restoring, and the database in it
 };
 
 static bool go_on(const struct restoring *restoring, uint64_t copied, const char *doing, struct err *err) {
@@ -35,9 +37,10 @@ static bool go_on(const struct restoring *restoring, uint64_t copied, const char
     return false;
 }
 
-// --- the directory ----------------------------------------------------------------------------------------
+// --- the data directory ------------------------------------------------------------------------------------
 
-// A log without its database would be taken for the new one's.
+// Fails if the directory has any database file. SQLite would apply a leftover write-ahead log to the restored
+// database.
 static int check_empty(const struct restoring *restoring, struct err *err) {
     static const char *const files[] = {STORE_FILE, STORE_FILE "-wal", STORE_FILE "-shm", "cluster"};
     const char *directory = restoring->how->directory;
@@ -52,7 +55,7 @@ static int check_empty(const struct restoring *restoring, struct err *err) {
     return 0;
 }
 
-// Also what an earlier attempt has left that was killed.
+// Removes the working subdirectory, including anything left by an earlier restore that was killed.
 static void clear(const struct restoring *restoring) {
     static const char *const files[] = {STORE_FILE, STORE_FILE "-wal", STORE_FILE "-shm",
                                         STORE_FILE "-journal", "lock"};
@@ -81,12 +84,13 @@ static int enter(struct restoring *restoring, struct err *err) {
     return atomic_file_directory(restoring->home, err);
 }
 
-// --- beside the file --------------------------------------------------------------------------------------
+// --- the source's write-ahead log --------------------------------------------------------------------------
 
-// What a server has done last is in the log only, unless it has ended in good order.
+// Opens the write-ahead log next to the source file, if there is one. Unless the server shut down cleanly,
+// its latest changes are only in that log.
 static int find_log(struct restoring *restoring, struct err *err) {
-    char *path =
-        restoring->how->path ? realpath(restoring->how->path, NULL) : NULL; // as SQLite names the log
+    // SQLite puts the log next to the resolved path.
+    char *path = restoring->how->path ? realpath(restoring->how->path, NULL) : NULL;
     char beside[PATH_MOST + 16];
     int len = path ? snprintf(beside, sizeof beside, "%s-wal", path) : 0;
     char *name = path ? strrchr(path, '/') : NULL;
@@ -107,7 +111,7 @@ static int find_log(struct restoring *restoring, struct err *err) {
     return rc;
 }
 
-// --- the file ---------------------------------------------------------------------------------------------
+// --- the backup file ---------------------------------------------------------------------------------------
 
 static int write_all(int fd, const char *bytes, size_t len) {
     while (len > 0) {
@@ -146,7 +150,7 @@ static int take_log(const struct restoring *restoring, char *piece, struct err *
     return rc;
 }
 
-// Copies it and looks at the copy, which nobody else can change.
+// Copies the backup and then verifies the copy, which no other process can change.
 static int take_file(const struct restoring *restoring, struct err *err) {
     uint64_t size;
     char *piece = malloc(PIECE);
@@ -176,7 +180,7 @@ static int check_image(const struct restoring *restoring, struct err *err) {
     return err_set(err, ERR_INVALID, "the file is damaged, truncated, or not a Herald backup");
 }
 
-// --- papers -----------------------------------------------------------------------------------------------
+// --- the TLS key and certificate ---------------------------------------------------------------------------
 
 static int write_paper(const struct restoring *restoring, struct store *store, const char *name,
                        struct err *err) {
@@ -207,9 +211,10 @@ static int take_papers(const struct restoring *restoring, struct store *store, s
     return found > 0 ? store_exec(store, "PRAGMA secure_delete = ON; DROP TABLE backup_papers", err) : 0;
 }
 
-// --- the roll ---------------------------------------------------------------------------------------------
+// --- the database ------------------------------------------------------------------------------------------
 
-// A new epoch also when the same backup is restored again. Who has ended a session since then has not ended this one.
+// Starts a new epoch, even if the same backup was restored before. Also deletes all sessions, because the
+// backup may contain sessions that were ended after it was taken.
 static int begin_anew(const struct restoring *restoring, struct store *store, struct err *err) {
     const struct store_journal none = {0};
     if (store_begin(store, err) != 0) return -1;
@@ -238,22 +243,23 @@ static int tell(const struct restoring *restoring, struct store *store, struct e
 static int make_roll(const struct restoring *restoring, struct err *err) {
     struct stat log;
     char path[PATH_MOST + 32];
-    struct store *store = store_open_writer(restoring->home, err); // brings an older schema up
+    struct store *store = store_open_writer(restoring->home, err); // migrates an older schema
     if (!store) return -1;
     int rc = take_papers(restoring, store, err) == 0 && begin_anew(restoring, store, err) == 0
                  ? tell(restoring, store, err)
                  : -1;
     store_close(store);
     (void)snprintf(path, sizeof path, "%s-wal", restoring->roll);
-    if (rc == 0 &&
-        stat(path, &log) == 0) // nobody else looks at it, so it is empty and gone, or the disk failed
+    // No other process has the database open, so closing it removes the write-ahead log unless the disk
+    // failed.
+    if (rc == 0 && stat(path, &log) == 0)
         rc = err_set(err, ERR_STORAGE, "cannot write to the disk (%s)", path);
     return rc;
 }
 
-// --- in its place -----------------------------------------------------------------------------------------
+// --- moving the files into place ---------------------------------------------------------------------------
 
-// Root restores for whom the directory belongs to.
+// When running as root, gives a restored file to the owner of the data directory.
 static int give(const struct restoring *restoring, const char *name, struct err *err) {
     struct stat stat;
     if (geteuid() != 0) return 0;

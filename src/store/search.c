@@ -1,21 +1,23 @@
-// By which words an account is found: its login, and each word of the real name.
+// The search index. An account is found by its login and by each word of its full name.
 //
-//   "Jürgen Meyer-Schmidt", "JSchmidt" ──► jschmidt jurgen meyer-schmidt schmidt ──► table `found` ──"schm"*──► accounts
+//   "Jürgen Meyer-Schmidt", "JSchmidt" ──► jschmidt jurgen meyer-schmidt schmidt ──► table `found`
+//   table `found` ──"schm"*──► accounts
 //
-// The words are made here, from what the account has; SQLite's full-text search cuts them at blanks, and knows beginnings of
-// up to SEARCH_LETTERS letters by themselves. So a page takes as long however many accounts there are.
+// This file derives the words from the account. SQLite's full-text search splits them at spaces and has
+// prefix indexes for up to SEARCH_LETTERS letters, so the time for a page does not depend on the number of
+// accounts.
 //
-// Writing these is dear for one account and cheap for many, so accounts are put there SEARCH_LATE event clocks at a time:
+// Indexing is much cheaper in bulk, so accounts are added once every SEARCH_LATE revisions:
 //
-//     accounts  1 ─────────── found ───────────┤├─ newer: read and compared one by one ─┤ clock
+//   accounts  1 ────── in `found` ──────┤├─ newer: scanned one by one ─┤ current revision
 //
-// Where the two meet follows from the clock alone, so that members of a cluster have the same.
+// The boundary depends only on the revision, so it is the same on every node of a cluster.
 #include "base/glyph.h"
 #include "store/internal.h"
 
 #include <string.h>
 
-// A search reads fewer accounts than this one by one.
+// A search scans fewer unindexed accounts than this.
 #define SEARCH_LATE 512u
 
 static uint64_t found_until(uint64_t clock) {
@@ -24,7 +26,8 @@ static uint64_t found_until(uint64_t clock) {
 
 // --- words ------------------------------------------------------------------------------------------------
 
-// Letters that have no accent by Unicode, and that people type without all the same.
+// Letters that Unicode does not decompose into a base letter and an accent, but that users type as plain
+// letters.
 static const struct {
     uint32_t character;
     const char *plain;
@@ -32,13 +35,14 @@ static const struct {
                {0x131, "i"}, {0x142, "l"}, {0x153, "oe"}};
 
 static int append_plain(const struct glyph *glyph, struct str bytes, struct buf *out) {
-    if (glyph->character >= 0x300 && glyph->character < 0x370) return 0; // an accent
+    if (glyph->character >= 0x300 && glyph->character < 0x370) return 0; // a combining accent
     for (size_t i = 0; i < sizeof strokes / sizeof *strokes; i++)
         if (strokes[i].character == glyph->character) return buf_append_text(out, strokes[i].plain);
     return buf_append(out, bytes.ptr, glyph->len);
 }
 
-// Most names: small letters are all that there is to do. False: it has other characters, and nothing was written.
+// The fast path for printable ASCII, which only needs lower-casing. Returns false, and writes nothing, if the
+// text has other characters.
 static bool write_ascii(struct str text, struct buf *out, int *rc) {
     for (size_t i = 0; i < text.len; i++)
         if (text.ptr[i] < ' ' || text.ptr[i] > '~') return false;
@@ -49,7 +53,7 @@ static bool write_ascii(struct str text, struct buf *out, int *rc) {
     return true;
 }
 
-// Without case and accents, and with nothing that is not seen but single bytes of ' '.
+// Writes the text without case or accents. The only invisible character in the output is the ASCII space.
 static int write_plain(struct str text, struct buf *out) {
     struct buf folded = {0}, apart = {0};
     int rc;
@@ -88,13 +92,13 @@ static bool one_begins(struct str words, struct str so) {
     return false;
 }
 
-// What another word begins with is found by that one.
+// Appends a word unless it is a prefix of a word already in `out`, which matches the same searches.
 static int append_word(struct str word, struct buf *out) {
     if (one_begins(buf_str(out), word)) return 0;
     return buf_append_str(out, word) | buf_append(out, " ", 1);
 }
 
-// "meyer-schmidt" is a word, and so is "schmidt".
+// Appends a word and its later parts: "meyer-schmidt" also yields "schmidt".
 static int append_words(struct str word, struct buf *out) {
     int rc = append_word(word, out);
     for (size_t at = 1, end; at < word.len && rc == 0; at = end) {
@@ -114,7 +118,7 @@ static int write_words(struct str fold, struct str name, struct buf *out) {
     return rc;
 }
 
-// --- the table --------------------------------------------------------------------------------------------
+// --- the index table ---------------------------------------------------------------------------------------
 
 int search_change(struct store *store, const struct account *account, const char *fold, struct err *err) {
     struct buf words = {0};
@@ -150,7 +154,8 @@ static int fill_one(struct row *from, sqlite3_stmt *insert, struct buf *words, s
     return row_run(&to, err);
 }
 
-// Those made after that event clock, until the other. A migration has no prepared statements yet.
+// Indexes the accounts created at revisions in (after, until]. It prepares its own statements, because a
+// migration calls it before the store's statements are prepared.
 static int fill(struct store *store, uint64_t after, uint64_t until, struct err *err) {
     struct row from = {.store = store};
     sqlite3_stmt *insert = NULL;
@@ -198,21 +203,22 @@ int store_tidy(struct store *store, struct err *err) {
         store_rollback(store);
         return -1;
     }
-    bool worked = sqlite3_total_changes64(store->db) - before >= 2; // as SQLite documents it
+    // SQLite's documented test for whether a merge did any work.
+    bool worked = sqlite3_total_changes64(store->db) - before >= 2;
     return store_commit(store, err) == 0 ? worked : -1;
 }
 
-// --- finding ----------------------------------------------------------------------------------------------
+// --- searching ---------------------------------------------------------------------------------------------
 
 struct question {
     struct buf plain;
-    struct str words[SEARCH_WORDS]; // of `plain`
+    struct str words[SEARCH_WORDS]; // point into `plain`
     unsigned count;
     struct buf email; // The case-folded part of an address to look for, or empty.
     bool (*each)(const struct account *account, void *context);
     void *context;
-    uint64_t last; // event clock of the last account given, or that they are to be after
-    unsigned left; // that may still be given
+    uint64_t last; // revision of the last account returned, or the starting cursor
+    unsigned left; // number of results that may still be returned
     int rc;
 };
 
@@ -231,7 +237,7 @@ static int question_read_email(struct question *question, struct str begins) {
     return normal_write(word, NORMAL_FOLDED, &question->email);
 }
 
-// "anna schm" ──► "anna"* "schm"*
+// Builds the full-text query: "anna schm" becomes "anna"* "schm"*.
 static int question_write(const struct question *question, struct buf *out) {
     int rc = 0;
     for (unsigned i = 0; i < question->count && rc == 0; i++) {
@@ -275,7 +281,8 @@ static bool give_fitting(const struct account *account, void *context) {
     return question->rc == 0 && (!fits || give(account, question));
 }
 
-// `found` is read after the clock, so it has at least those until there; the newer ones begin behind what it gave.
+// Reads the revision before the index, so the index covers at least the accounts up to that revision's
+// boundary. The scan of newer accounts starts after the last result from the index.
 static int find(struct store *store, struct question *question, struct str match, struct err *err) {
     struct store_meta meta;
     if (meta_read(store, &meta, err) != 0) return -1;

@@ -1,7 +1,7 @@
-// Sessions of browsers, and links by which a password is set. See directory.h.
+// Browser sessions and password reset links. See directory.h.
 //
-// They are no events: signing in must not push out of the change log what mirrors need. Their time is counted as that of
-// reservations is (reserved.c).
+// They create no events in the change log, because sign-ins must not evict the changes that mirrors need.
+// They expire in the same way as reservations (reserved.c).
 #include "store/internal.h"
 
 #include <assert.h>
@@ -59,7 +59,7 @@ int store_sessions(struct store *store, const struct uuid *account,
     return more < 0 ? -1 : count;
 }
 
-// --- what ends them ---------------------------------------------------------------------------------------
+// --- ending sessions ---------------------------------------------------------------------------------------
 
 int sessions_drop(struct store *store, struct row *row, struct err *err) {
     if (row_run(row, err) != 0) return -1;
@@ -99,7 +99,8 @@ static int keep_few(struct store *store, uint64_t account, const struct change *
     return sessions_drop(store, &row, err);
 }
 
-// Whoever has a link to an admin's account is that admin.
+// Adds a session or a reset link. A link to an admin's account grants that admin's rights, so creating one
+// needs a stricter permission check.
 enum outcome apply_session_add(struct store *store, const struct change *change, struct answer *answer,
                                struct err *err) {
     struct account account;

@@ -1,4 +1,5 @@
-// One server among servers: itself, its place in the tree, and time. See node.h.
+// A server's life cycle among linked servers: startup, announcements, finding a parent, and timers. See
+// node.h.
 #include "tree/node_private.h"
 
 #include "base/log.h"
@@ -6,7 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-// --- life --------------------------------------------------------------------------------------------------
+// --- setup and configuration -------------------------------------------------------------------------------
 
 void node_init(struct node *node, const struct node_identity *identity, const struct tree_settings *settings,
                const struct node_ops *ops, void *context, uint64_t now_ms) {
@@ -53,8 +54,8 @@ void node_settings_changed(struct node *node, uint64_t now_ms) {
     node_announce_by(node, now_ms + node->settings->announce_interval_ms);
 }
 
-// Rule 3 of cluster_peers.h, for a link that was dialled before the coordinator changed. Returns why the link must end,
-// or NULL.
+// Enforces rule 3 of cluster_peers.h (only the coordinator dials servers outside the cluster) for a link that
+// was dialled before the coordinator changed. Returns why the link must end, or NULL.
 static const char *wrong_parent(const struct node *node, const struct cluster_peers *cluster,
                                 const struct node_link *link) {
     if (!link->dialled) return NULL;
@@ -81,7 +82,7 @@ void node_cluster_changed(struct node *node, const struct cluster_peers *cluster
     tree_set_targets(&node->tree, node->settings, &node->cluster, now_ms);
 }
 
-// --- announcing --------------------------------------------------------------------------------------------
+// --- announcements -----------------------------------------------------------------------------------------
 
 static void node_announce(struct node *node, uint64_t now_ms) {
     node->announced_ms = now_ms;
@@ -90,7 +91,8 @@ static void node_announce(struct node *node, uint64_t now_ms) {
     HASH_ITER(hh, node->links, link, next) {
         if (!link->quiet) continue;
         if (now_ms - link->since_ms < NODE_QUIET_MS) {
-            node_announce_by(node, link->since_ms + NODE_QUIET_MS); // this one comes too early for it
+            // The link is still in its quiet period, so announce again when that ends.
+            node_announce_by(node, link->since_ms + NODE_QUIET_MS);
             continue;
         }
         link->quiet = false;
@@ -104,7 +106,7 @@ void node_goodbye(struct node *node) {
     if (message_write_goodbye(&node->line, str_of(node->id)) == 0) node_send_others(node, 0, true);
 }
 
-// --- the tree ----------------------------------------------------------------------------------------------
+// --- finding a parent --------------------------------------------------------------------------------------
 
 static bool is_us(const struct node *node, const struct settings_target *target) {
     if (target->port != node->port) return false;
@@ -115,7 +117,8 @@ static bool is_us(const struct node *node, const struct settings_target *target)
             (address_parse(target->host, target->port, &address) && address_is_loopback(&address)));
 }
 
-// A member that we reach already: it is below us, by whatever way.
+// Returns true if the target is a cluster node that is already reachable through some link, which means that
+// it is below this server in the tree.
 static bool is_linked_member(struct node *node, const struct settings_target *target) {
     for (size_t i = 0; i < node->cluster.above; i++) {
         const struct cluster_peer *one = &node->cluster.others[i];
@@ -134,7 +137,7 @@ static bool target_refused(void *context, const struct settings_target *target) 
     else if (peers_at(&node->peers, node_target_host(target), target->port) != NULL)
         why = "that server is already linked to this one; a second link would form a cycle";
     if (why == NULL) return false;
-    // It may stay so for good: said the first times only.
+    // The condition may be permanent, so warn only until the backoff reaches its maximum.
     enum log_level level = node->tree.backoff_ms < node->tree.most_ms ? LOG_WARN : LOG_DEBUG;
     log_write(level, (const struct log_field[]){L_MSG("not connecting"),
                                                 L_STR("host", target->host),
@@ -150,7 +153,7 @@ void node_dial_failed(struct node *node, const char *why, uint64_t now_ms) {
     tree_failed(&node->tree, now_ms);
 }
 
-// --- time --------------------------------------------------------------------------------------------------
+// --- timers ------------------------------------------------------------------------------------------------
 
 static void peer_forgotten(void *context, const struct peer *peer) {
     struct node *node = context;

@@ -1,14 +1,19 @@
-// Registration locks on links: what locks.c decides, told to each peer as it takes it. See locks.h for the rules.
+// Sends and receives registration locks on links. locks.c makes the decisions (see locks.h for the rules),
+// and this file sends them in the form that each peer accepts.
 //
-//   locks ── request, denial ──► all links
-//     └── denial of ours, permission ──► who asked, as it takes them (node_lock_detect.c)
+//   locks ── LOCK_REQUEST, forwarded LOCK_DENIED ──► all links
+//     └── our own LOCK_DENIED, LOCK_ALLOWED ──► the requester, in its format (node_lock_detect.c)
 //
-// A peer leaves `secret` out, others close when it is missing. So those are told one that we make from the name, and what
-// comes back with it is as if it had none; Herald servers take it as it is.
+// One third-party implementation omits `secret`, and others close the link when it is missing. Third-party
+// servers are therefore sent a placeholder derived from the username, and a message that returns with the
+// placeholder is treated as having no secret. Herald servers get the message unchanged.
 //
-// Who has left NODE_UNANSWERED registrations in a row without an answer is not waited for (rule 8) until it answers one.
-// Some servers go on announcing themselves though the thread that answers has died: they would end every registration.
-// Members of our cluster are not asked at all: the order of changes decides among them (auth/reserve.c).
+// After a server fails to answer NODE_UNANSWERED registrations in a row, registrations stop waiting for it
+// until it answers again (rule 8). Some servers keep announcing themselves after their answering thread has
+// died, and would otherwise make every registration fail.
+//
+// Nodes of this cluster get no lock requests, because the replicated log decides between them
+// (auth/reserve.c).
 #include "tree/node_private.h"
 
 #include "base/log.h"
@@ -17,7 +22,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-// --- what we say -------------------------------------------------------------------------------------------
+// --- sending -----------------------------------------------------------------------------------------------
 
 void node_made_secret(const struct node *node, struct str username, char made[NODE_MADE_SIZE]) {
     struct secret_digest digest;
@@ -51,8 +56,8 @@ static void node_broadcast_lock(void *context, enum command command, struct str 
     }
 }
 
-// Some do not say who they are, and others want to know. So each of those behind the link is named once, though it may be
-// the answer of another.
+// Chooses the server id to put in an answer. Some servers omit their id and others require one, so each
+// server behind the link is named once, even if the answer came from a different one.
 static struct str node_signer(void *context, const struct lock_answer *answer) {
     struct node *node = context;
     if (answer->server.ptr != NULL && lock_seen_name(&node->locks, answer, answer->server))
@@ -62,7 +67,7 @@ static struct str node_signer(void *context, const struct lock_answer *answer) {
         if (peer->link == answer->from && lock_seen_name(&node->locks, answer, str_of(peer->id)))
             return str_of(peer->id);
     }
-    return str_of(node->id); // it has not announced itself: nobody waits for its name
+    return str_of(node->id); // the sender is unannounced, so nobody waits for its id
 }
 
 static void node_deny(void *context, uint32_t to, struct str username, struct str secret) {
@@ -72,7 +77,8 @@ static void node_deny(void *context, uint32_t to, struct str username, struct st
     if (link != NULL && link->state == NODE_LINK_UP) link_tell(node, link, COMMAND_LOCK_DENIED, &lock);
 }
 
-// Some wait for every server that they have ever heard of: for those that are gone we answer.
+// Sends LOCK_ALLOWED on behalf of departed servers, because some third-party servers wait for every server
+// that was ever announced to them.
 static void link_allow_for_gone(struct node *node, const struct node_link *link,
                                 const struct lock_answer *answer) {
     struct lock_answer said = *answer;
@@ -97,7 +103,7 @@ static void node_allow(void *context, uint32_t to, const struct lock_answer *ans
         link_allow_for_gone(node, link, answer);
 }
 
-// --- what we hear ------------------------------------------------------------------------------------------
+// --- receiving ---------------------------------------------------------------------------------------------
 
 static bool is_made(const struct node *node, const struct message *message) {
     char made[NODE_MADE_SIZE];
@@ -110,7 +116,8 @@ static bool is_made(const struct node *node, const struct message *message) {
 
 enum node_result node_lock_heard(struct node *node, struct node_link *link, const struct message *message,
                                  uint64_t now_ms) {
-    if (message->username.ptr == NULL) return NODE_TAKEN; // a peer sends such for each activity
+    // One third-party implementation sends a lock message without a username for each published message.
+    if (message->username.ptr == NULL) return NODE_TAKEN;
     node_kind_heard(link, message);
     if (node_probe_heard(node, link, message, now_ms)) return NODE_TAKEN;
     if (message->secret.ptr == NULL) link->no_secrets = true;
@@ -122,7 +129,7 @@ enum node_result node_lock_heard(struct node *node, struct node_link *link, cons
     return NODE_TAKEN;
 }
 
-// --- who answers -------------------------------------------------------------------------------------------
+// --- tracking which servers answer -------------------------------------------------------------------------
 
 static void now_answers(unsigned *unanswered, const char *id) {
     if (*unanswered >= NODE_UNANSWERED)
@@ -130,7 +137,8 @@ static void now_answers(unsigned *unanswered, const char *id) {
     *unanswered = 0;
 }
 
-// The nth of those behind the link that are excused, or are not; NULL: there are fewer, and *nth is so many less.
+// Returns the *nth server behind the link whose excused state equals `excused`. Registrations do not wait for
+// an excused server. If there are too few, returns NULL and reduces *nth by their number.
 static struct peer *peer_behind(struct node *node, uint32_t link, bool excused, unsigned *nth) {
     struct peer *peer, *next;
     HASH_ITER(hh, node->peers.table, peer, next) {
@@ -140,7 +148,8 @@ static struct peer *peer_behind(struct node *node, uint32_t link, bool excused, 
     return NULL;
 }
 
-// Who does not sign is told by number: the first answers are taken for those of whom we wait for.
+// Credits a LOCK_ALLOWED to a server. Answers without a server id are assigned by count, first to the servers
+// that registrations wait for.
 static void node_allowed(void *context, const struct lock_answer *answer) {
     struct node *node = context;
     struct node_link *link = node_link_find(node, answer->from);
@@ -160,13 +169,13 @@ static void node_unanswered(void *context, const struct lock_expected *server) {
     struct node *node = context;
     struct node_link *link = node_link_find(node, server->link);
     struct peer *peer = peers_find(&node->peers, str_of(server->id));
-    if (link == NULL || (peer == NULL && server->id[0] != '\0')) return; // it has gone meanwhile
+    if (link == NULL || (peer == NULL && server->id[0] != '\0')) return; // it has left the tree
     if (++*(peer != NULL ? &peer->unanswered : &link->unanswered) != NODE_UNANSWERED) return;
     log_warn(L_MSG("registrations no longer wait for this peer"), L_STR("id", server->id),
              L_STR("peer", link->address), L_STR("why", "it did not answer two lock requests"));
 }
 
-// --- what the locks ask ------------------------------------------------------------------------------------
+// --- callbacks for locks.c ---------------------------------------------------------------------------------
 
 static bool node_is_account(void *context, const char *fold) {
     struct node *node = context;
@@ -210,7 +219,7 @@ const struct locks_ops node_lock_ops = {.broadcast = node_broadcast_lock,
 enum locks_result node_register(struct node *node, const struct login *login, struct str secret,
                                 void *request, uint64_t now_ms) {
     size_t room = peers_count(&node->peers) + HASH_COUNT(node->links), count = 0;
-    struct lock_expected *expected = calloc(room + 1, sizeof *expected); // there may be nobody
+    struct lock_expected *expected = calloc(room + 1, sizeof *expected); // + 1, because `room` may be 0
     if (expected == NULL) return LOCKS_FULL;
     struct peer *peer, *next_peer;
     HASH_ITER(hh, node->peers.table, peer, next_peer) {

@@ -1,11 +1,14 @@
-// How a server of others takes the answers to its LOCK_REQUESTs. We cannot ask; what it says tells:
+// Detects how a third-party server expects its LOCK_REQUESTs to be answered. The protocol has no negotiation,
+// so the format is inferred from the server's own messages:
 //
-//  - Some servers close the link when LOCK_ALLOWED lacks `server`, and others when it has that field. Each gets the form that
-//    it uses itself, which a probe (node_probe.c) finds out. A parent that accepted the field `herald` in our handshake
-//    tolerates unknown fields, so it gets `server` until it answers without it.
-//  - Most want a permission of each server that was ever announced to them. Those that are gone cannot give it: we do.
-//  - One wants a single permission of each link, and hears nothing after a second one. It is the one that announces its port
-//    as a text. It gets ours, when all behind us have given theirs.
+// - Some servers close the link when LOCK_ALLOWED lacks `server`, and others when it has that field. Each gets
+//   the form that it uses itself, which a probe (node_probe.c) finds out. A parent that accepted the field
+//   `herald` in our handshake tolerates unknown fields, so it gets `server` until it answers without it.
+// - Most expect a LOCK_ALLOWED from every server that was ever announced to them. This server answers on
+//   behalf of those that have left.
+// - One implementation expects a single LOCK_ALLOWED per link, and stops reading after a second one. It is
+//   recognized by announcing its port as a string. It gets one answer, once all servers behind this server
+//   have allowed the name.
 #include "tree/node_private.h"
 
 #include "tree/lock_seen.h"
@@ -13,7 +16,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-// --- with `server`, or without -----------------------------------------------------------------------------
+// --- whether to send the `server` field --------------------------------------------------------------------
 
 static bool link_minds_nothing(const struct node_link *link) {
     return link->dialled && link->greeted_herald;
@@ -38,7 +41,7 @@ void node_kind_heard(struct node_link *link, const struct message *message) {
         *(message->server.ptr != NULL ? &link->signs : &link->bare) = true;
 }
 
-// --- one for each, or one for all --------------------------------------------------------------------------
+// --- one answer per server, or one per link ----------------------------------------------------------------
 
 // Decides whether the parent is a server that announces its port as a string. An announcement does not reveal whether it is
 // the parent's own or was forwarded. The dialled port is only a hint, because it may be a forwarded port, and because
@@ -70,7 +73,7 @@ bool node_kind_wants_one_answer(const struct node *node, const struct node_link 
     return link->dialled ? parent_port_is_text(node, link) : link->first_port_is_text;
 }
 
-// How many permissions a registration waits for from behind the link.
+// Returns how many LOCK_ALLOWED messages a registration waits for from this link.
 static size_t link_owes(const struct node *node, const struct node_link *link) {
     if (link->state != NODE_LINK_UP) return 0;
     if (!link->announced) return link->unanswered < NODE_UNANSWERED;
@@ -89,10 +92,10 @@ bool node_kind_is_told(struct node *node, const struct node_link *link, const st
         if (other != link && lock_seen_permissions(&node->locks, answer, other->id) < link_owes(node, other))
             return false;
     }
-    return lock_seen_name(&node->locks, answer, str_of(link->address)); // once
+    return lock_seen_name(&node->locks, answer, str_of(link->address)); // true only the first time
 }
 
-// --- who is gone -------------------------------------------------------------------------------------------
+// --- servers that have left --------------------------------------------------------------------------------
 
 void node_is_gone(struct node *node, const struct peer *peer) {
     struct node_link *link, *next;

@@ -1,16 +1,20 @@
-// Nothing is lost over a link that breaks: Heralds tell each other what they have heard, and what is lacking is said again.
+// Resumes the stream after a link breaks. Herald servers exchange lists of watermarks, and each replays the
+// messages that the other lacks.
 //
-//   link up ──► our list, when no other link is busy with one ──►   ┐ in any order
-//           ◄── theirs: until it is whole, nothing of our reel  ◄── ┘
-//           ──► what it lacks of our reel, from there on as ever (stream/links/link_output.h)
+//   link up ──► send our list, once no other link is catching up     ┐ in either order
+//           ◄── receive the peer's list; send no messages until then ┘
+//           ──► replay what the peer lacks, then continue normally (stream/links/link_output.h)
 //
-// On one link at a time: whoever has just started would get all that there is from each neighbour. The next one gets our list
-// when we have what the first one named, or after NODE_LIST_MS.
+// A server catches up on one link at a time. Otherwise a server that has just started would get the whole
+// history from every neighbour. The next link gets our list once we have every message in the first link's
+// list, or after NODE_LIST_MS.
 //
-// What a plain server has passed on has lost its name. Who is announced by such a way stands in our list without a number
-// (heard.vague): what it says from when the link came up is wanted, no more.
+// A third-party server strips the IDs from the messages that it forwards. A server that is announced through
+// such a path appears in our list without a number (heard.vague), which requests only its messages since the
+// link came up.
 //
-// A server that has started lets clients in when it has caught up with one neighbour, or they would hear old news.
+// After startup, a server accepts clients only once it has caught up with one neighbour, so that they do not
+// receive old messages as new ones.
 #include "tree/node_private.h"
 
 #include "base/log.h"
@@ -21,8 +25,9 @@
 const struct watermarks_list *node_heard(struct node *node, uint64_t number) {
     struct watermarks *own = watermarks_at(&node->heard, NODE_OURS);
     if (own == NULL) return &node->heard;
+    // Any earlier run since this start has used up all its numbers.
     for (uint64_t run = node->first >> 32; run < number >> 32; run++)
-        watermarks_raise(own, run << 32 | UINT32_MAX); // it was full
+        watermarks_raise(own, run << 32 | UINT32_MAX);
     if ((uint32_t)number != 0) watermarks_raise(own, number);
     return &node->heard;
 }
@@ -31,7 +36,7 @@ bool node_is_ours(const struct node *node, struct str id, uint64_t number) {
     return number >= node->first && str_equal_text(id, node->id);
 }
 
-// The numbers of a run in (after, until] will not come any more.
+// Records that a run's messages from its current watermark up to `until` will never arrive.
 static void node_lose(struct node *node, const struct node_link *link, uint32_t origin, uint64_t until,
                       bool quietly) {
     struct watermarks *heard = &node->heard.of[origin];
@@ -39,19 +44,21 @@ static void node_lose(struct node *node, const struct node_link *link, uint32_t 
     if (until <= after) return;
     watermarks_raise(heard, until);
     node->ops->lose(node->context, link->id, origin, after, until, quietly);
-    if (!quietly && node->open) // before that nobody is here who could miss them
+    if (!quietly && node->open) // before clients are accepted, nobody can miss them
         log_warn(L_MSG("messages lost"), L_STRN("server", node_origin(node, origin)),
                  L_UINT("count", until - after), L_STR("peer", link->address));
 }
 
 void node_skipped(struct node *node, const struct node_link *link, uint32_t origin, uint64_t number) {
     const struct watermarks *heard = &node->heard.of[origin];
-    // An older Herald begins a run anywhere. All that it announces is vague, and a jump is the only word of a loss on its link.
+    // An older Herald may begin a run at any number, so a jump at the start of a run is not reported. Every
+    // server that it announces is marked vague, but on its link a jump within a run is the only sign of a
+    // loss.
     bool quietly = link->resumes ? heard->vague : (uint32_t)watermarks_until(heard, number) == 0;
     if ((uint32_t)number > 1) node_lose(node, link, origin, number - 1, quietly);
 }
 
-// --- our list ----------------------------------------------------------------------------------------------
+// --- sending our watermarks --------------------------------------------------------------------------------
 
 static size_t list_runs(const struct node *node, struct message_run *runs) {
     size_t count = 0;
@@ -83,7 +90,7 @@ static void list_say(struct node *node, struct node_link *link, uint64_t now_ms)
     free(runs);
 }
 
-// We have not yet all that it named.
+// Returns true if the peer's list is incomplete or includes messages that have not arrived here yet.
 static bool link_is_behind(struct node *node, struct node_link *link) {
     return !link->whole || watermarks_ahead(&link->theirs, &node->heard, &link->ahead);
 }
@@ -96,7 +103,7 @@ static void node_let_in(struct node *node) {
 void node_lists_turn(struct node *node, uint64_t now_ms) {
     struct node_link *link, *next, *first = NULL;
     bool caught_up = now_ms >= node->open_ms;
-    uint64_t busy_ms = 0; // until when, with a list that is said
+    uint64_t busy_ms = 0; // deadline of a link that is catching up; 0 if there is none
     HASH_ITER(hh, node->links, link, next) {
         if (link->state != NODE_LINK_UP) continue;
         if (link->resumes && !link->listed) {
@@ -126,7 +133,7 @@ void node_resume_up(struct node *node, struct node_link *link, uint64_t now_ms) 
     node_lists_turn(node, now_ms);
 }
 
-// --- theirs ------------------------------------------------------------------------------------------------
+// --- receiving the peer's watermarks -----------------------------------------------------------------------
 
 static struct watermarks *list_place(struct node *node, struct node_link *link,
                                      const struct message_run *run) {
@@ -135,7 +142,8 @@ static struct watermarks *list_place(struct node *node, struct node_link *link,
     return origin != NULL ? watermarks_at(&link->theirs, origin->index) : NULL;
 }
 
-// Who is heard without a name by one of us is taken as heard up to when the link came up.
+// If either side receives an origin's messages without IDs, treats that side as having all of them up to the
+// time when the link came up.
 static void list_settle(struct node *node, struct node_link *link) {
     for (uint32_t origin = 0; origin < link->theirs.count && origin < node->heard.count; origin++) {
         struct watermarks *theirs = &link->theirs.of[origin], *ours = &node->heard.of[origin];

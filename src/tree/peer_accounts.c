@@ -1,5 +1,6 @@
-// Which of our accounts another server knows. See peer_accounts.h.
-// Memory may run out while a table grows: the element then has hh.tbl == NULL.
+// Tracks which of this server's accounts other servers know. See peer_accounts.h.
+//
+// If memory runs out while a hash table grows, the added element has hh.tbl == NULL.
 #define HASH_NONFATAL_OOM          1
 #define uthash_nonfatal_oom(entry) ((void)(entry))
 #include "tree/peer_accounts.h"
@@ -42,7 +43,8 @@ static uint64_t length(const struct peer_accounts_range *range) {
     return range->until - range->after;
 }
 
-// The one that goes on at `clock`, else the shortest, emptied.
+// Returns the range that can continue at revision `clock`. If there is none, empties the shortest range and
+// returns that.
 static struct peer_accounts_range *range_from(struct acquaintance *one, uint64_t clock) {
     struct peer_accounts_range *shortest = &one->ranges[0];
     for (unsigned i = 0; i < PEER_ACCOUNTS_RANGES; i++) {
@@ -72,7 +74,7 @@ void peer_accounts_gone(struct peer_accounts *acquaint, struct str id, uint64_t 
     }
 }
 
-// What was split off; the shortest makes room for it.
+// Adds the range that was split off from `kept`, evicting the shortest range to make room.
 static void range_add(struct acquaintance *one, const struct peer_accounts_range *kept,
                       const struct peer_accounts_range *added) {
     struct peer_accounts_range *shortest = NULL;
@@ -112,9 +114,9 @@ bool peer_accounts_knows(const struct peer_accounts_range ranges[PEER_ACCOUNTS_R
     return false;
 }
 
-// --- from one start to the next ----------------------------------------------------------------------------
+// --- saving and loading ------------------------------------------------------------------------------------
 //
-// AFTER-UNTIL AFTER-UNTIL … ID
+// Each line has the form "AFTER-UNTIL AFTER-UNTIL … ID".
 
 int peer_accounts_write(const struct peer_accounts *acquaint, uint64_t clock, struct buf *out) {
     struct acquaintance *one, *next;
@@ -132,7 +134,7 @@ int peer_accounts_write(const struct peer_accounts *acquaint, uint64_t clock, st
     return 0;
 }
 
-// An id may hold anything but a line's end and a NUL, so it comes last.
+// The id comes last on the line, because it may contain any character except a newline or NUL.
 static void read_line(struct peer_accounts *acquaint, const char *line) {
     struct peer_accounts_range ranges[PEER_ACCOUNTS_RANGES] = {{0}};
     unsigned count = 0;

@@ -1,4 +1,4 @@
-// What was heard of each server. See watermarks.h.
+// Tracks which messages have been received from each server. See watermarks.h.
 #include "tree/watermarks.h"
 
 #include <stdlib.h>
@@ -74,7 +74,7 @@ bool watermarks_ahead(const struct watermarks_list *theirs, const struct waterma
     return false;
 }
 
-// --- what is lacking ---------------------------------------------------------------------------------------
+// --- messages that a peer lacks ----------------------------------------------------------------------------
 
 int lacks_begin(struct lacks *lacks, const struct watermarks_list *ours,
                 const struct watermarks_list *theirs) {

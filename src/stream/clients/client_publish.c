@@ -1,8 +1,9 @@
-// What a client says, and takes back: to its shard, and the answer to the client. See client.h.
+// Passes a TCP client's publish and delete requests to its worker (shard), and sends the response. See
+// client.h.
 #include "stream/clients/client.h"
 
 #define KEPT    "the message is not yours, was not published here, is already deleted, or is too old"
-#define KEPT_MS 20 // it was sought in the whole reel: others come first
+#define KEPT_MS 20 // pause after a failed delete, which searches the whole ring buffer
 
 static struct speaker speaker_of(struct client *client, struct str user) {
     return (struct speaker){.uuid = client->account,
@@ -17,7 +18,7 @@ static bool client_said(struct client *client, enum said said) {
     if (said == SAID_BUSY) return false;
     if (said == SAID_MEMORY) shard_doom(shard, client, CLOSE_MEMORY);
     uint64_t rest_ms = said == SAID_INVALID ? KEPT_MS : shard_rest_ms(shard, client->paid_us);
-    if (rest_ms > 0 && !client->resting) { // not read until it is paid
+    if (rest_ms > 0 && !client->resting) { // rate limit: stop reading for this long
         client->resting = true;
         shard_deadline(shard, client, &shard->resting, rest_ms);
     }
@@ -27,8 +28,8 @@ static bool client_said(struct client *client, enum said said) {
 bool client_publish(void *context, const struct message *message, struct str user) {
     struct client *client = context;
     struct speaker speaker = speaker_of(client, user);
-    if (client->listen != NULL && subscriber_is_ahead(client->listen))
-        return false; // it may answer what is not here yet
+    // Hold the message back, because it may be a reply to a message that has not arrived here yet.
+    if (client->listen != NULL && subscriber_is_ahead(client->listen)) return false;
     enum said said = shard_publish(client->shard, &speaker, message);
     if (said != SAID_BUSY) client->said++;
     if (said_why(said) != NULL && !client->in_rooms)

@@ -1,4 +1,5 @@
-// What is said on a shard goes into the reel, or into that of rooms, if its speaker may say it there. See shard.h.
+// Checks a sender's permissions, and appends the message to the public ring buffer or to the one for rooms.
+// See shard.h.
 #include "stream/clients/shard.h"
 
 #include "base/clock.h"
@@ -7,12 +8,12 @@
 #include <assert.h>
 #include <string.h>
 
-#define SHARE_US 1000000u // of publish_limit: a second's share may be spent at once
-#define OVERHEAD 256u     // bytes that sending anything costs as much as
+#define SHARE_US 1000000u // burst size: one second's worth of publish_limit
+#define OVERHEAD 256u     // fixed cost of each message, in bytes
 
-// --- refusals ----------------------------------------------------------------------------------------------
+// --- rejections --------------------------------------------------------------------------------------------
 
-// Codes are those of HTTP's problems. No sentence tells whether a group exists.
+// The codes match the HTTP API's problem codes. No text reveals whether a group exists.
 static const struct {
     const char *code, *why;
 } REFUSALS[] = {
@@ -36,10 +37,10 @@ int said_write_refused(struct buf *out, enum said said, uint64_t number) {
     return room_write_refused(out, REFUSALS[said].why, REFUSALS[said].code, number);
 }
 
-// --- who may -----------------------------------------------------------------------------------------------
+// --- permissions -------------------------------------------------------------------------------------------
 
-// An account that was renamed, disabled, deleted or given a new secret must not be heard any more once that is durable.
-// Told: every session of whom that is so has been closed.
+// Returns true if this worker has closed the sessions of all accounts that were renamed, disabled, deleted or
+// given a new password. Once such a change is durable, the old sessions must not publish.
 static bool shard_is_told(const struct shard *shard) {
     return shard->told >= proposer_ended(shard->hub->proposer);
 }
@@ -48,7 +49,7 @@ bool shard_has_ended(const struct shard *shard, const struct uuid *account, uint
     return former_since(&shard->former, account, as_of);
 }
 
-// Who was muted, and was answered so, is.
+// Refreshes the membership cache, so that an acknowledged mute applies.
 static int know_roll(struct shard *shard) {
     struct seats *seats = &shard->rooms.seats;
     bool knows = seats->clock >= proposer_clock(shard->hub->proposer) &&
@@ -56,7 +57,8 @@ static int know_roll(struct shard *shard) {
     return knows ? 0 : seats_look(seats);
 }
 
-// SAID_HEARD: it is in the group, at *seat. What is said as anonymous is nobody's.
+// Finds the sender's membership of a group. Returns SAID_HEARD and sets *seat if the sender is a member. A
+// message sent as anonymous belongs to no account, and so to no group.
 static enum said find_seat(struct shard *shard, const struct speaker *speaker, struct str group,
                            const struct seat **seat) {
     if (uuid_is_nil(&speaker->uuid) || str_equal_text(speaker->user, LOGIN_ANONYMOUS)) return SAID_NO_ROOM;
@@ -83,13 +85,14 @@ static uint64_t author_of(const struct uuid *account) {
     return uuid_is_nil(account) ? REEL_ANYBODY : halves[0] ^ halves[1];
 }
 
-// shard->frame, empty but for the place of whom it is for.
+// Starts a new frame in shard->frame. A room message begins with a header that identifies its room.
 static int frame_begin(struct shard *shard, const struct room_word *word) {
     buf_truncate(&shard->frame, 0);
     return word != NULL ? buf_append(&shard->frame, word, sizeof *word) : 0;
 }
 
-// shard->frame, which costs so much. word: NULL for everybody.
+// Appends shard->frame to a ring buffer and charges it to the sender's rate limit. `word` is the room header,
+// or NULL for a public message.
 static enum said frame_append(struct shard *shard, const struct room_word *word, uint64_t author,
                               uint64_t *paid_us) {
     struct hub *hub = shard->hub;
@@ -147,15 +150,16 @@ uint64_t shard_rest_ms(const struct shard *shard, uint64_t paid_us) {
     return paid_us > free_us ? (paid_us - free_us + 999) / 1000 : 0;
 }
 
-// --- taking back -------------------------------------------------------------------------------------------
+// --- deleting messages -------------------------------------------------------------------------------------
 
-// What was said elsewhere is taken back there.
+// Returns true if the requester may delete this message. A message from a server outside the cluster has no
+// author here, and can be deleted only at that server.
 static bool may_take_back(const struct reel_frame *frame, const struct speaker *speaker, bool admin) {
     if (frame->author == 0 || frame->author == REEL_DELETES) return false;
     return admin || (!uuid_is_nil(&speaker->uuid) && frame->author == author_of(&speaker->uuid));
 }
 
-// Within a pass over `reel`, in which `frame` is.
+// Deletes the message in `frame`. The caller is within a read pass over `reel`, which contains the frame.
 static enum said take_back(struct shard *shard, const struct speaker *speaker, const struct message_run *name,
                            struct reel *reel, const struct reel_frame *frame, const struct room_word *word) {
     if (frame_begin(shard, word) != 0 || buf_append_text(&shard->frame, ACTIVITY_FRAME_PREFIX) != 0 ||
@@ -166,7 +170,8 @@ static enum said take_back(struct shard *shard, const struct speaker *speaker, c
     return said;
 }
 
-// It is told to who was given the word, and to nobody who has joined since.
+// Deletes a room message. The deletion is sent to the members who could receive the message, not to those who
+// joined later.
 static enum said take_back_in_room(struct shard *shard, const struct speaker *speaker, bool admin,
                                    const struct message_run *name) {
     struct rooms *rooms = &shard->hub->rooms;

@@ -1,11 +1,14 @@
-// Who hears with a cursor. See subscriber.h for what is said.
+// Delivers messages to subscribers, with a cursor for each message. See subscriber.h for the events.
 //
-//   reel:    [a1][b1][a2]   ┊   [b2][a3]               `heard`, the list, goes along: back by frames to where somebody is
-//   heard:        a2 b1     ┊                          behind, and on while lines are made
-//   batch:                      {b2: a2 b2}{a3: a3 b2}     each with the cursor of that place
+//   ring buffer:  [a1][b1][a2]   ┊   [b2][a3]
+//   heard:             a2 b1     ┊
+//   batch:                           {b2: a2 b2}{a3: a3 b2}     each message with its cursor
 //
-// Who has heard things elsewhere that are not here yet stands apart (way.lists): they are in its cursors, and are left out when they
-// come. So nobody has a list of his own but for that.
+// A worker has one shared list of watermarks, `heard`. The list is rewound frame by frame to a subscriber
+// that is behind, and advanced while messages are encoded.
+//
+// A subscriber has private watermarks (way.lists) only if it has received messages at another server that
+// have not arrived here yet. Its cursors include those messages, and they are skipped when they arrive.
 #include "stream/clients/subscriber_private.h"
 
 #include "wire/activity.h"
@@ -13,7 +16,7 @@
 #include <stdlib.h>
 #include <utlist.h>
 
-// --- what was heard at a place -----------------------------------------------------------------------------
+// --- the shared watermarks ---------------------------------------------------------------------------------
 
 static int shared_reserve(struct subscriber_shared *shared, uint32_t origin) {
     if (watermarks_at(&shared->heard, origin) == NULL) return -1;
@@ -27,7 +30,7 @@ static int shared_reserve(struct subscriber_shared *shared, uint32_t origin) {
     return 0;
 }
 
-// As of now, and everything that is lost up to now.
+// Rebuilds the shared watermarks for the newest message, including all losses so far.
 int subscriber_list_renew(struct listeners *listeners) {
     struct subscriber_shared *shared = listeners->shared;
     shared->at = 0;
@@ -42,7 +45,8 @@ int subscriber_list_renew(struct listeners *listeners) {
     return -1;
 }
 
-// Each number of a run is above the one before: so it makes no difference in which order frames and losses are taken back.
+// Rewinds one run's watermark. Numbers increase within a run, so frames and losses can be undone in any
+// order.
 static void take_back(struct subscriber_shared *shared, uint32_t origin, uint64_t after) {
     watermarks_lower(&shared->heard.of[origin], after);
 }
@@ -77,7 +81,7 @@ static int go_on(struct listeners *listeners, reel_pos pos, uint64_t loss) {
     return 0;
 }
 
-// The list becomes that of this place.
+// Moves the shared watermarks to ring buffer position `pos` and loss index `loss`.
 int subscriber_list_go(struct listeners *listeners, reel_pos pos, uint64_t loss) {
     struct subscriber_shared *shared = listeners->shared;
     if (shared->at == pos && shared->loss == loss) return 0;
@@ -117,12 +121,12 @@ int subscriber_half(struct subscriber *listen, struct str *half) {
 
 static int write_run(struct subscriber *listen, uint32_t origin, uint64_t run, uint32_t place) {
     uint64_t tag = subscriber_tag(listen->listeners, origin, run);
-    if (listen->strange.count > 0 && cursor_find(&listen->strange, tag) != NULL)
-        return 0; // is written with those
+    // Skip a run that is in `strange`, because write_cursor appends those separately.
+    if (listen->strange.count > 0 && cursor_find(&listen->strange, tag) != NULL) return 0;
     return cursor_add(&listen->listeners->shared->raw, tag, place);
 }
 
-// Of who stands where the list is.
+// Builds the subscriber's cursor for the current position of the shared watermarks.
 static int write_cursor(struct subscriber *listen) {
     struct listeners *listeners = listen->listeners;
     struct subscriber_shared *shared = listeners->shared;
@@ -150,7 +154,7 @@ static int write_cursor(struct subscriber *listen) {
     return subscriber_half(listen, &half) == 0 ? cursor_end(&shared->raw, half, &shared->cursor) : -1;
 }
 
-// --- making lines ------------------------------------------------------------------------------------------
+// --- encoding events ---------------------------------------------------------------------------------------
 
 int subscriber_take_floor(struct subscriber *listen, struct cursor *cursor, uint32_t origin) {
     const struct watermarks *ours = &listen->listeners->shared->heard.of[origin];
@@ -159,7 +163,8 @@ int subscriber_take_floor(struct subscriber *listen, struct cursor *cursor, uint
                              &listen->theirs, origin);
 }
 
-// The run of `number` is known here from now on: what it has heard of that is, too.
+// This server now knows the run of `number`. If the subscriber's cursor names that run, moves its position
+// from the unknown runs (`strange`) to the subscriber's watermarks.
 static int recognise(struct subscriber *listen, uint32_t origin, uint64_t number) {
     if (listen->strange.count == 0) return 0;
     int below = subscriber_take_floor(listen, &listen->strange, origin);
@@ -224,7 +229,7 @@ static int listen_loss(void *context, struct buf *out, const struct link_output 
         &(struct subscriber_thing){.kind = SUBSCRIBER_MISSED, .missed = &missed, .missed_count = 1});
 }
 
-// What comes next for it: as it was made for another, or anew. NULL: memory is out.
+// Returns the subscriber's next batch, reusing a cached batch if possible. Returns NULL if out of memory.
 static struct made *made_for(struct subscriber *listen, reel_pos head) {
     struct listeners *listeners = listen->listeners;
     struct subscriber_shared *shared = listeners->shared;
@@ -254,7 +259,8 @@ static struct made *made_for(struct subscriber *listen, reel_pos head) {
     return shared->last = made;
 }
 
-// It stands apart as long as it is ahead in anything, and its cursors have something that others have not.
+// A subscriber keeps its private watermarks while it is ahead of this server in any run, or while its cursors
+// carry data that other subscribers' cursors lack.
 void subscriber_settle(struct subscriber *listen, reel_pos head) {
     struct listeners *listeners = listen->listeners;
     if (listen->way.lists == NULL || listen->way.cursor < head) return;
@@ -285,7 +291,7 @@ struct str subscriber_next(struct subscriber *listen, reel_pos *cursor, reel_pos
         if (made->batch.count > 0) return buf_str(&made->batch.bytes);
         bool still = made->batch.next == listen->way.cursor && made->batch.next_loss == listen->way.loss;
         link_output_go(&listen->way, made->batch.next, made->batch.next_loss);
-        if (still) break; // what is lost is noted beyond `head`
+        if (still) break; // the next loss is recorded after `head`
     }
     *cursor = listen->way.cursor;
     subscriber_settle(listen, head);
@@ -294,8 +300,9 @@ struct str subscriber_next(struct subscriber *listen, reel_pos *cursor, reel_pos
     return listen->failed ? (struct str){0} : buf_str(&listen->rest);
 }
 
-// Idle listeners hold nothing, and a busy room should not take its pages from the kernel anew in each turn.
-#define SPARE_MOST ((size_t)16 << 20) // bytes, of one worker
+// Buffers for room messages are pooled. Idle subscribers then hold no memory, and a busy room does not
+// allocate new pages in every loop iteration.
+#define SPARE_MOST ((size_t)16 << 20) // pool size per worker, in bytes
 
 static void rest_sent(struct subscriber *listen) {
     struct subscriber_shared *shared = listen->listeners->shared;
@@ -348,7 +355,7 @@ bool subscriber_is_ahead(const struct subscriber *listen) {
             watermarks_ahead(&listen->theirs, &listen->listeners->shared->heard, &from));
 }
 
-// --- on a socket of the stream ---------------------------------------------------------------------------
+// --- TCP subscribers ---------------------------------------------------------------------------------------
 
 static struct subscriber *listen_new(struct listeners *listeners, const struct subscriber_ask *ask) {
     struct subscriber *listen = calloc(1, sizeof *listen);
@@ -376,14 +383,14 @@ struct subscriber *subscriber_begin(struct listeners *listeners, const struct su
     (void)listeners_enter(listeners);
     int rc = subscriber_start(listen, first);
     listeners_leave(listeners);
-    listen->ask.since = (struct str){0}; // the caller's
+    listen->ask.since = (struct str){0}; // the caller owns this string
     *cursor = listen->way.cursor;
     if (rc == 0) return listen;
     listen_free(listen);
     return NULL;
 }
 
-// --- all of a worker ---------------------------------------------------------------------------------------
+// --- all subscribers of a worker ---------------------------------------------------------------------------
 
 static bool is_due(const struct listeners *listeners) {
     return listeners->overdue || (listeners->due_ms != 0 && listeners->now_ms >= listeners->due_ms);
@@ -392,7 +399,7 @@ static bool is_due(const struct listeners *listeners) {
 reel_pos listeners_enter(struct listeners *listeners) {
     if (listeners->passes++ > 0) return listeners->tail;
     listeners->overdue = is_due(listeners);
-    if (listeners->overdue) listeners->due_ms = 0; // who has to wait longer says so again
+    if (listeners->overdue) listeners->due_ms = 0; // subscribers that still wait set it again
     listeners->tail = reel_enter(listeners->reel, listeners->participant, listeners->spare);
     if (listeners->shared != NULL) known_losses(listeners->known, &listeners->shared->losses);
     return listeners->tail;
@@ -470,7 +477,7 @@ static enum subscriber_result more(struct subscriber *listen, struct buf *out, s
         subscriber_sent(listen, &listen->cursor, bytes.len);
     }
     if (listen->failed) return SUBSCRIBER_MEMORY;
-    if (most == 0) return SUBSCRIBER_ROOM; // words for rooms wait here, where they are counted
+    if (most == 0) return SUBSCRIBER_ROOM; // room messages stay in `rest`, where they are counted
     size_t rest = listen->rest.len;
     if (buf_append_str(out, buf_str(&listen->rest)) != 0) return SUBSCRIBER_MEMORY;
     subscriber_sent(listen, &listen->cursor, rest);
@@ -498,7 +505,7 @@ void listeners_tell(struct listeners *listeners) {
     reel_pos head = reel_head(listeners->reel);
     uint64_t lost = atomic_load_explicit(&listeners->known->lost, memory_order_relaxed);
     bool news = head != listeners->told || lost != listeners->told_lost || is_due(listeners);
-    listeners->overdue = false; // those of the stream were asked before
+    listeners->overdue = false; // TCP subscribers have already been checked
     if (listeners->others == NULL || !atomic_load(listeners->open)) return;
     listeners->told = head;
     listeners->told_lost = lost;

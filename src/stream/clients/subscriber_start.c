@@ -1,6 +1,8 @@
-// Where a listener begins. See subscriber.h.
+// Finds a new subscriber's starting position. See subscriber.h.
 //
-//   its cursor ──► `theirs`, what is known here of that; the rest is strange ──► back to where it lacks something ──► gone: MISSED
+// The runs in the client's cursor are split into those that this server knows (`theirs`) and the rest
+// (`strange`). The subscriber is then rewound to the oldest message that it lacks. Messages that are no
+// longer retained are reported as MISSED.
 #include "stream/clients/subscriber_private.h"
 
 #include "base/clock.h"
@@ -8,9 +10,9 @@
 
 #include <stdlib.h>
 
-#define NO_LINK UINT32_MAX // as the source of frames: everything is for clients
+#define NO_LINK UINT32_MAX // matches no frame's source, so clients get every frame
 
-// The cursor that it came with, and behind its dot where it begins in rooms.
+// Replaces the part of the client's cursor after the dot with its starting position in rooms.
 static int with_half(struct subscriber *listen, struct str *cursor) {
     struct buf *text = &listen->listeners->shared->cursor;
     const char *dot = memchr(cursor->ptr, '.', cursor->len);
@@ -35,7 +37,8 @@ static int begin_said(struct subscriber *listen, struct subscriber_thing *thing,
     return listen->ask.write(first, thing);
 }
 
-// Of what its cursor has, what is known here becomes `theirs`; the rest is strange. *known: how many runs.
+// Splits a cursor: runs that this server knows go into `theirs`, and the others into `strange`. Sets *known
+// to the number of known runs.
 static int take_cursor(struct subscriber *listen, struct cursor *cursor, size_t *known) {
     struct listeners *listeners = listen->listeners;
     const struct watermarks_list *heard = &listeners->shared->heard;
@@ -60,14 +63,16 @@ static int take_cursor(struct subscriber *listen, struct cursor *cursor, size_t 
         listen->behind = strndup(cursor->behind.ptr, cursor->behind.len);
         if (listen->behind == NULL) return -1;
     }
+    // Drop the runs of which the client has received no message.
     for (size_t i = cursor->count; i-- > 0;)
-        if (cursor->runs[i].place == 0) cursor_drop(cursor, &cursor->runs[i]); // nothing was heard of it
+        if (cursor->runs[i].place == 0) cursor_drop(cursor, &cursor->runs[i]);
     listen->strange = *cursor;
     *cursor = (struct cursor){0};
     return 0;
 }
 
-// What is gone, as `lacks` has it left. unsure: there may be more, of which nobody knows.
+// Sends MISSED for the messages that remain in `lacks`. If `unsure` is set, an unknown number of further
+// messages may be lost, so the event is empty.
 static int tell_gone(struct subscriber *listen, const struct lacks *lacks, bool unsure, struct buf *first) {
     uint32_t at = 0, origin, before = UINT32_MAX;
     uint64_t until;
@@ -88,12 +93,13 @@ static int tell_gone(struct subscriber *listen, const struct lacks *lacks, bool 
     return rc;
 }
 
-// Goes back to where it lacks something. It stands apart if it has anything beyond that.
+// Rewinds the subscriber to the oldest message that it lacks. It keeps private watermarks if it already has
+// any later message.
 static int go_back_to(struct subscriber *listen, bool unsure, struct buf *first) {
     struct listeners *listeners = listen->listeners;
     struct subscriber_shared *shared = listeners->shared;
     struct lacks lacks;
-    struct watermarks_list now = {0}; // the shared one goes back meanwhile
+    struct watermarks_list now = {0}; // a copy, because the shared list is rewound below
     listen->way.lists = &listen->theirs;
     int rc = watermarks_copy(&shared->heard, &now);
     if (rc != 0 || lacks_begin(&lacks, &now, &listen->theirs) != 0) {
@@ -115,7 +121,9 @@ static void wait_longer(const struct subscriber *listen) {
     if (listeners->due_ms == 0 || until < listeners->due_ms) listeners->due_ms = until;
 }
 
-// Whether what it has heard is known here by now. After a while it is taken for another tree's: it would lack everything.
+// Checks whether this server now knows any run in the subscriber's cursor. After KNOWN_MS the cursor is
+// assumed to come from another tree, and the subscriber gets an empty MISSED instead of a replay of
+// everything.
 int subscriber_find_out(struct subscriber *listen) {
     struct listeners *listeners = listen->listeners;
     struct cursor cursor = listen->strange;
@@ -134,7 +142,8 @@ int subscriber_find_out(struct subscriber *listen) {
     return begin_said(listen, &(struct subscriber_thing){.kind = SUBSCRIBER_MISSED}, &listen->rest);
 }
 
-// It has heard of our run before this one, of which nobody knows how far it went. Once it was told, it has heard of this one, too.
+// Returns true if the cursor names this server's previous run, whose end is unknown, but not its current run.
+// A client that was already told of the possible loss has the current run in its cursor.
 static bool is_unsure(struct listeners *listeners, const struct cursor *cursor) {
     uint64_t before = listeners->known->unsure, now = listeners->shared->heard.of[NODE_OURS].last[0];
     return before != 0 && cursor_find(cursor, subscriber_tag(listeners, NODE_OURS, before >> 32)) != NULL &&
@@ -158,8 +167,8 @@ static int begin_at_cursor(struct subscriber *listen, struct cursor *cursor, str
     return go_back_to(listen, unsure, first);
 }
 
-// By so many frames, and to the first one that was said since then: news of another part of the tree may be older than what
-// came before it.
+// Rewinds by `frames` frames, or to the first message published at or after `since_ms`. The search by time
+// scans the whole buffer, because messages from other servers can be older than the messages before them.
 static void go_back_by(struct subscriber *listen, uint64_t frames, uint64_t since_ms) {
     struct listeners *listeners = listen->listeners;
     struct reel_back back = reel_back_from(listeners->reel, listen->way.cursor);

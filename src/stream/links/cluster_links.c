@@ -1,4 +1,4 @@
-// Links between members. See cluster_links.h.
+// Stream links between cluster nodes. See cluster_links.h.
 #include "stream/links/cluster_links.h"
 
 #include "base/log.h"
@@ -22,10 +22,10 @@ int cluster_links_seal(struct stream *stream, int fd, const char *host, struct e
     return -1;
 }
 
-// What was read behind the first line comes with it.
+// Builds a handoff from the first line in `words`. The bytes after that line are passed along with it.
 static struct handoff *adoption_of(const struct address *from, struct str words) {
     const char *end = memchr(words.ptr, '\n', words.len);
-    if (end == NULL) return NULL; // it comes in one record
+    if (end == NULL) return NULL; // the whole line arrives in one TLS record
     size_t len = (size_t)(end - words.ptr);
     struct str rest = {end + 1, words.len - len - 1};
     struct handoff *adoption = handoff_new(from, (struct str){words.ptr, len});

@@ -1,4 +1,4 @@
-// The other members of this server's cluster. See cluster_nodes.h.
+// The addresses of the cluster's other nodes. See cluster_nodes.h.
 #include "stream/links/cluster_nodes.h"
 
 #include "cluster/member.h"
@@ -14,7 +14,8 @@ static bool is_loopback(const char *address) {
     return begins(address, "127.") || begins(address, "[::1]:");
 }
 
-// Where others reach it: one that listens at all its addresses, at that of its members' port.
+// Appends a node's client address. If the node listens on a wildcard address, the host of its cluster address
+// is used instead.
 static void add(const struct roster_member *member, char others[CLUSTER_NODES_SIZE]) {
     const char *port = strrchr(member->stream, ':'), *end = strrchr(member->address, ':');
     size_t at = strlen(others);
@@ -23,7 +24,7 @@ static void add(const struct roster_member *member, char others[CLUSTER_NODES_SI
     int host = (int)(anywhere ? end - member->address : port - member->stream);
     int len = snprintf(others + at, CLUSTER_NODES_SIZE - at, "%s%.*s%s", at > 0 ? " " : "", host,
                        anywhere ? member->address : member->stream, port);
-    if (len < 0 || (size_t)len >= CLUSTER_NODES_SIZE - at) others[at] = '\0'; // there is no room
+    if (len < 0 || (size_t)len >= CLUSTER_NODES_SIZE - at) others[at] = '\0'; // the address does not fit
 }
 
 void cluster_nodes_of(const struct member_view *view, char others[CLUSTER_NODES_SIZE]) {

@@ -1,4 +1,4 @@
-// Adoptions: memory only. See handoff.h.
+// Allocates and frees handoffs. See handoff.h.
 #include "stream/links/handoff.h"
 
 #include <stdlib.h>

@@ -1,16 +1,16 @@
-// What goes out on a link, gathered from the reel. See link_output.h.
+// Builds a link's output from the ring buffer. See link_output.h.
 //
-//   reel:    [frame 1][frame 2][frame 3] ...
-//   batch:   [envelope 1|body 1][envelope 3|body 3] ...      a Herald link, without what came from it
-//            [frame 1][frame 3] ...                          a plain one
+//   ring buffer:  [frame 1][frame 2][frame 3] ...
+//   batch:        [envelope 1|body 1][envelope 3|body 3] ...     to a Herald server, which sent frame 2
+//                 [frame 1][frame 3] ...                         to a third-party server
 //
-// A copy costs less than a piece of a sendmsg for each frame (bench/parts/sends.c), and links that stand at the
-// same place share one.
+// Copying frames into a batch is cheaper than one sendmsg iovec per frame (bench/parts/sends.c), and links at
+// the same position share a batch.
 #include "stream/links/link_output.h"
 
 #include "wire/activity.h"
 
-// --- what is lost ------------------------------------------------------------------------------------------
+// --- lost messages -----------------------------------------------------------------------------------------
 
 void losses_note(struct losses *losses, const struct loss *loss) {
     losses->ring[losses->count++ % LOSSES_MAX] = *loss;
@@ -30,9 +30,10 @@ uint64_t losses_from(const struct losses *losses, reel_pos pos) {
     return next;
 }
 
-// --- after a start -----------------------------------------------------------------------------------------
+// --- after a restart ---------------------------------------------------------------------------------------
 
-// All up to `until` was heard, or is lost from `at` on: what lies before the first frame of a run is gone with them.
+// Raises the watermark to `until`, and records any gap as a loss at position `at`. Messages before a run's
+// first retained frame were evicted, and do not count as a loss.
 static int heard_before(struct losses *losses, struct watermarks_list *list, reel_pos at, uint32_t origin,
                         uint64_t until) {
     struct watermarks *heard = watermarks_at(list, origin);
@@ -66,7 +67,8 @@ int link_output_recall(struct reel *reel, struct losses *losses, struct watermar
     reel_pos tail = reel_enter(reel, 0, 0);
     int rc = remember_frames(reel, losses, list, tail);
     reel_leave(reel, 0);
-    // Where there are frames of a run, they tell it better: when the machine stopped, some may have been lost that others have.
+    // Use a saved watermark only for a run without frames. After a machine crash the watermark may cover
+    // frames that were lost here, and that other servers can still replay.
     for (uint32_t origin = 1; rc == 0 && reel_was_heard(reel, origin, &id, &last); origin++) {
         struct watermarks *heard = watermarks_at(list, origin);
         for (unsigned i = WATERMARKS_RUNS; heard != NULL && i-- > 0;)
@@ -79,15 +81,16 @@ int link_output_recall(struct reel *reel, struct losses *losses, struct watermar
 int link_output_remember(struct reel *reel, struct losses *losses, struct node *node, uint64_t ended) {
     struct str id = str_of(node->id);
     struct watermarks last;
-    if (node_origin_of(node, id) == NULL) return -1; // what we said in earlier runs is as others' is
+    // This server's earlier runs are tracked like those of any other origin.
+    if (node_origin_of(node, id) == NULL) return -1;
     for (uint32_t origin = 1; reel_was_heard(reel, origin, &id, &last); origin++)
         if (node_origin_of(node, id) == NULL) return -1;
     return link_output_recall(reel, losses, &node->heard, ended);
 }
 
-// --- where it begins ---------------------------------------------------------------------------------------
+// --- a link's starting position ----------------------------------------------------------------------------
 
-// Those noted at `pos` or after it count for what they stand for.
+// Counts the messages of every loss recorded at or after `pos` as found.
 static void count_losses(const struct losses *losses, reel_pos pos, uint64_t *next, struct lacks *lacks) {
     for (; lacks->all > 0 && *next > losses_oldest(losses); --*next) {
         const struct loss *loss = loss_at(losses, *next - 1);
@@ -128,7 +131,7 @@ int link_output_begin(struct link_output *way, struct reel *reel, const struct l
                       struct buf *first) {
     uint64_t count, number;
     struct lacks lacks;
-    reel_pos head = reel_here(reel, &count, &number); // shards append meanwhile
+    reel_pos head = reel_here(reel, &count, &number); // workers may append concurrently
     way->lists = theirs;
     way->resumes = true;
     if (lacks_begin(&lacks, node_heard(node, number), theirs) != 0) return -1;
@@ -138,7 +141,7 @@ int link_output_begin(struct link_output *way, struct reel *reel, const struct l
     return rc;
 }
 
-// --- what comes next ---------------------------------------------------------------------------------------
+// --- building batches --------------------------------------------------------------------------------------
 
 void link_output_go(struct link_output *way, reel_pos cursor, uint64_t loss) {
     way->cursor = cursor;
@@ -177,7 +180,7 @@ static void batch_added(struct link_batch *batch, int said, uint32_t source) {
     batch->count++;
 }
 
-// Those that are noted up to `pos`.
+// Adds the losses recorded up to position `pos` to the batch.
 static int batch_add_losses(struct link_batch *batch, const struct losses *losses,
                             const struct link_output_words *words, reel_pos pos) {
     if (batch->next_loss < losses_oldest(losses)) batch->next_loss = losses_oldest(losses);
@@ -226,7 +229,7 @@ int batch_sent(const struct link_batch *batch, struct link_output *way, size_t s
     return buf_append(rest, batch->bytes.data + sent, batch->frames[i].end - sent);
 }
 
-// --- on a link ---------------------------------------------------------------------------------------------
+// --- encoding for server links -----------------------------------------------------------------------------
 
 bool link_output_knows(const struct link_output *way, uint32_t source, uint32_t origin, uint64_t sequence) {
     return source == way->link || (way->lists != NULL && watermarks_has(way->lists, origin, sequence));
@@ -239,7 +242,7 @@ static int link_frame(void *node, struct buf *out, const struct link_output *way
     if (link_output_knows(way, frame->source, frame->origin, frame->sequence)) return 0;
     int rc = way->herald ? activity_envelope(out, name.id, name.last, way->resumes ? frame->at_ms : 0)
                          : buf_append_text(out, ACTIVITY_FRAME_PREFIX);
-    struct message_run gone = name; // in the place of one that is gone its number is needed all the same
+    struct message_run gone = name; // a deleted message is still sent, as a placeholder with its ID
     bool deletes = frame->gone || (frame->author == REEL_DELETES && activity_gone(frame->bytes, &gone));
     if (rc == 0 && deletes && way->resumes) rc = activity_envelope_gone(out, &gone);
     if (rc == 0 && !deletes && way->herald && way->member && frame->author != 0)

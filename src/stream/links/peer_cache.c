@@ -1,4 +1,4 @@
-// Which accounts other servers know, from one start to the next. See peer_cache.h.
+// Saves and loads the record of which accounts other servers know. See peer_cache.h.
 #include "stream/links/peer_cache.h"
 
 #include "base/atomic_file.h"

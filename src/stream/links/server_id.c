@@ -1,4 +1,4 @@
-// Who this server is among servers. See server_id.h.
+// This server's persistent id and sequence numbers. See server_id.h.
 #include "stream/links/server_id.h"
 
 #include "base/atomic_file.h"
@@ -14,7 +14,8 @@
 #define PATH_MOST  4096
 #define PLACE_SIZE 64
 
-// False: it cannot be told from that of a copy.
+// Writes a text that identifies this data directory. Returns false if the directory cannot be distinguished
+// from a copy.
 static bool place_of(const char *directory, char place[PLACE_SIZE]) {
     char path[PATH_MOST];
     struct statx status;
@@ -30,7 +31,8 @@ static bool place_of(const char *directory, char place[PLACE_SIZE]) {
 #define ENDED     "ended "
 #define LINE_SIZE 192
 
-// The line is ID PLACE NUMBER; LINKED may follow, and ENDED with a number.
+// Parses the file. Its first line is "ID PLACE NUMBER". A LINKED line and an ENDED line with a number may
+// follow.
 static bool ident_parse(struct str text, const char *place, int64_t wall_ms, struct server_id *ident) {
     char line[LINE_SIZE], was[PLACE_SIZE];
     uint64_t last;
@@ -38,8 +40,9 @@ static bool ident_parse(struct str text, const char *place, int64_t wall_ms, str
     if (sscanf(line, "%26s %63s %" SCNu64, ident->id, was, &last) != 3) return false;
     if (strlen(ident->id) != SECRET_TOKEN_SIZE - 1 || strcmp(was, place) != 0) return false;
     if (last > INT64_MAX - 2 * SERVER_ID_STEP) return false;
-    // The clock may have been set back, and a start may follow the other at once. Where the last run did not begin at
-    // place 1, an older Herald numbered it, which may have gone on into the next one.
+    // The run number comes from the wall clock, but must exceed the previous run even if the clock was set
+    // back or the restart was immediate. If the previous run did not begin at position 1, an older Herald
+    // numbered it and may have overflowed into the next run, so skip that run too.
     uint64_t run = (wall_ms > 0 ? (uint64_t)wall_ms * 1000 : 0) / SERVER_ID_STEP;
     uint64_t next = last / SERVER_ID_STEP + (last % SERVER_ID_STEP > 1 ? 2 : 1);
     ident->before = last;
@@ -87,7 +90,7 @@ static void ident_add(const char *directory, struct str line) {
     char path[PATH_MOST];
     snprintf(path, sizeof path, "%s/" SERVER_ID_FILE, directory);
     int fd = open(path, O_WRONLY | O_APPEND | O_CLOEXEC);
-    if (fd < 0) return; // it has a new id at each start
+    if (fd < 0) return; // without the file, each start gets a new id anyway
     if (write(fd, line.ptr, line.len) < 0)
         log_debug(L_MSG("cannot update the server id file"), L_STR("path", path));
     close(fd);

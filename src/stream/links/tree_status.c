@@ -1,4 +1,4 @@
-// The tree as this server knows it. See say.h.
+// Reports the tree of linked servers as this server sees it. See say.h.
 #include "stream/say.h"
 
 #include "stream/stream_private.h"
@@ -6,7 +6,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-// Who is at the other end of a link. A server of others does not say which of those behind it it is: then the first of them.
+// Returns the id of the server at the other end of a link. A third-party server does not identify itself, so
+// the first server announced through that link is used.
 static const char *neighbour(const struct node *node, const struct node_link *link) {
     const struct peer *peer = node->peers.table;
     if (link->herald_id[0]) return link->herald_id;
@@ -14,7 +15,7 @@ static const char *neighbour(const struct node *node, const struct node_link *li
     return peer != NULL ? peer->id : "";
 }
 
-// Those behind a neighbour are told as its children, for only neighbours say whose they are.
+// Adds the servers behind a neighbour as its direct children, because only neighbours report their parent.
 static void add_behind(struct stream_servers *all, const struct node *node, const struct node_link *link) {
     const char *by = neighbour(node, link);
     for (const struct peer *peer = node->peers.table; peer != NULL; peer = peer->hh.next) {

@@ -1,4 +1,4 @@
-// Cursors. See cursor.h for how they are spelled.
+// Parses and writes cursors. See cursor.h for the format.
 #include "stream/ring/cursor.h"
 
 #include "base/base64.h"
@@ -10,9 +10,9 @@
 #define TAG_SIZE   5u
 #define CHECK_SIZE 2u
 #define TAG_MASK   ((UINT64_C(1) << 8 * TAG_SIZE) - 1)
-#define RUN_MOST   (TAG_SIZE + 5) // with a varint of 32 bits
+#define RUN_MOST   (TAG_SIZE + 5) // a tag and a 32-bit varint
 
-static const struct secret_table_key open_key; // all zeros: what it makes is the same everywhere
+static const struct secret_table_key open_key; // all zeros, so that every server computes the same hashes
 
 static void put_bytes(uint64_t number, size_t len, char *to) {
     for (size_t i = 0; i < len; i++) to[i] = (char)(number >> 8 * i);
@@ -26,7 +26,7 @@ static uint64_t get_bytes(const char *from, size_t len) {
 
 uint64_t cursor_tag(struct str id, uint64_t run) {
     char bytes[256];
-    size_t len = id.len < sizeof bytes - 8 ? id.len : sizeof bytes - 8; // ids are shorter
+    size_t len = id.len < sizeof bytes - 8 ? id.len : sizeof bytes - 8; // valid ids always fit
     memcpy(bytes, id.ptr, len);
     put_bytes(run, 8, bytes + len);
     return secret_table_hash(&open_key, (struct str){bytes, len + 8}) & TAG_MASK;
@@ -43,7 +43,7 @@ static int by_tag(const void *a, const void *b) {
     return (one->tag > two->tag) - (one->tag < two->tag);
 }
 
-// One run off the front. False: it is cut short, or its place is none.
+// Parses one run from the front of `raw`. Returns false if it is truncated or its position is invalid.
 static bool take_run(struct str *raw, struct cursor_run *run) {
     uint64_t place = 0;
     size_t at = TAG_SIZE;
@@ -77,7 +77,7 @@ static int take_runs(struct str raw, struct cursor *cursor) {
     return 0;
 }
 
-// It goes back into lines, and into heads of HTTP.
+// Returns true if the text has only characters that are safe to echo in protocol lines and HTTP headers.
 static bool is_plain(struct str text) {
     for (size_t i = 0; i < text.len; i++) {
         char c = text.ptr[i];
@@ -117,7 +117,8 @@ void cursor_drop(struct cursor *cursor, const struct cursor_run *run) {
     memmove(&cursor->runs[at], &cursor->runs[at + 1], (--cursor->count - at) * sizeof *run);
 }
 
-// A list that has gone back names runs of which nothing is heard yet; nor are those before them, then.
+// Rewound watermarks can name a run of which nothing is received yet. Older runs then do not count as
+// received either, so there is no floor.
 uint32_t cursor_floor(const struct watermarks *heard) {
     for (unsigned i = WATERMARKS_RUNS; i-- > 0;)
         if ((uint32_t)heard->last[i] == 0) return 0;
@@ -155,7 +156,7 @@ int cursor_add(struct buf *raw, uint64_t tag, uint32_t place) {
     return buf_append(raw, bytes, len);
 }
 
-// The first runs that fit.
+// Truncates the cursor to the leading runs that fit in `most` bytes.
 static void cut(struct buf *raw, size_t most) {
     struct str rest = {raw->data + 1, raw->len - 1};
     struct cursor_run run;

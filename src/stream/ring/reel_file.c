@@ -1,15 +1,16 @@
-// The reel in a file, so that it outlives its process. The file is the reel's memory:
+// Persists the ring buffer across restarts by mapping it from a file. The file has four parts:
 //
-//   head       what it is, whose, and by slot the serial of the segment that lies there
-//   names      of the origins, in their order, with what was heard of each
-//   index      ┐ as reel.c has them; each entry with a sum over the frame, its name, its time and its place,
-//   bytes      ┘ so a frame that is not wholly there, or of an earlier lap, is none
+//   head    the format, the server's id, and the serial of the segment in each slot
+//   names   the ids of the origin servers, in order, with their watermarks
+//   index   ┐ as in reel.c. Each entry has a checksum over the frame, its ID, its time and its position,
+//   bytes   ┘ so an incomplete frame, or one left from an earlier lap of the ring, is rejected.
 //
-// What a process has written into such memory is the kernel's: the process may be killed at any moment. When the machine
-// stops, what was not on the disk yet is missing.
+// Writes to the mapping are in the kernel's page cache, so the process can be killed at any time without
+// loss. A machine crash loses the pages that were not yet on disk.
 //
-// A page without a place on the disk would end the process when the disk is full. So places are taken before the
-// first frame comes there, and where there are none, memory stands in, and nothing is kept.
+// Writing to a page without allocated disk space would kill the process when the disk is full. Space is
+// therefore allocated before the first write. If that fails, anonymous memory is used instead and nothing is
+// persisted.
 #include "stream/ring/reel_private.h"
 
 #include "base/log.h"
@@ -29,7 +30,7 @@
 #include <unistd.h>
 
 #define MAGIC     "herald reel 4\n"
-#define STEP      ((size_t)64 * 1024) // of room that is taken on the disk
+#define STEP      ((size_t)64 * 1024) // disk space is allocated in multiples of this
 #define PATH_MOST 4096
 #define NOT_KEPT  "message history will not survive a restart"
 #define BOOT_SIZE 40
@@ -40,35 +41,35 @@ enum part { HEAD, NAMES, INDEX, BYTES, PARTS };
 
 struct head {
     char magic[16];
-    char id[ID_SIZE];     // whose reel it is
-    char boot[BOOT_SIZE]; // the machine has run since then without a stop
+    char id[ID_SIZE];     // the server that owns the file
+    char boot[BOOT_SIZE]; // the kernel's boot id; if it is unchanged, no page was lost
     uint64_t segments, segment_size;
-    uint64_t ready[PARTS]; // of each part so much has its place on the disk
+    uint64_t ready[PARTS]; // bytes of each part that have disk space allocated
     uint64_t notes[REEL_NOTES];
-    uint64_t serials[]; // by slot; 0: nothing lies there
+    uint64_t serials[]; // segment serial by slot; 0 if the slot is empty
 };
 
 struct name {
     char id[ID_SIZE];
-    uint64_t last[WATERMARKS_RUNS]; // heard (tree/watermarks.h)
+    uint64_t last[WATERMARKS_RUNS]; // the origin's watermarks (tree/watermarks.h)
     uint32_t id_sum, last_sum;
 };
 
 struct keep {
     char path[PATH_MOST];
-    int fd; // -1: the disk was full, and nothing is kept
+    int fd; // -1 after the disk was full and persistence stopped
     struct {
         char *memory;
-        size_t at, size; // in the file
-        size_t ready;    // has its place on the disk
+        size_t at, size; // offset and size in the file
+        size_t ready;    // bytes that have disk space allocated
     } parts[PARTS];
     uint32_t names;
     bool whole;
 };
 
-// --- sums --------------------------------------------------------------------------------------------------
+// --- checksums ---------------------------------------------------------------------------------------------
 
-// Each word, of four at a time, changes all that follows.
+// Mixes four 64-bit words into the hash state. Each word affects all later values.
 static void mix(uint64_t hash[4], const uint64_t words[4]) {
     for (unsigned i = 0; i < 4; i++) {
         hash[i] = (hash[i] ^ words[i]) * UINT64_C(0x9E3779B97F4A7C15);
@@ -76,8 +77,8 @@ static void mix(uint64_t hash[4], const uint64_t words[4]) {
     }
 }
 
-// Against accidents, not against people: who can write this file can write anything. Every activity is hashed at every server, so
-// it is to be quick.
+// A non-cryptographic hash that detects accidental damage. An attacker who can write the file could forge any
+// checksum. The hash must be fast, because every server computes it for every message.
 uint64_t keep_hash(struct str bytes) {
     uint64_t hash[4] = {bytes.len, 1, 2, 3}, words[4];
     for (; bytes.len >= sizeof words; bytes.ptr += sizeof words, bytes.len -= sizeof words) {
@@ -101,7 +102,7 @@ uint32_t keep_sum(reel_pos pos, const struct entry *entry, uint64_t hash) {
     return sum(all, sizeof all);
 }
 
-// --- room on the disk --------------------------------------------------------------------------------------
+// --- allocating disk space ---------------------------------------------------------------------------------
 
 static struct head *head_of(const struct keep *keep) {
     void *memory = keep->parts[HEAD].memory;
@@ -114,7 +115,8 @@ static struct name *name_at(const struct keep *keep, uint32_t origin) {
     return &names[origin - 1];
 }
 
-// Memory stands in for all that has no place on the disk yet. No reader has ever been there.
+// Stops persisting, and maps anonymous memory over every range that has no disk space yet. No reader has
+// accessed those ranges.
 static void keep_end(struct keep *keep, int why) {
     log_warn(L_MSG(NOT_KEPT), L_STR("path", keep->path), L_STR("why", strerror(why)),
              L_STR("cure", "free some disk space and restart the server"));
@@ -124,7 +126,7 @@ static void keep_end(struct keep *keep, int why) {
         void *memory = size == 0 ? NULL
                                  : mmap(keep->parts[i].memory + ready, size, PROT_READ | PROT_WRITE,
                                         MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE | MAP_FIXED, -1, 0);
-        assert(memory != MAP_FAILED); // it takes the place of as much
+        assert(memory != MAP_FAILED); // it replaces a mapping of the same size
         keep->parts[i].ready = keep->parts[i].size;
     }
     close(keep->fd);
@@ -134,7 +136,7 @@ static void keep_end(struct keep *keep, int why) {
 static void reserve(struct keep *keep, enum part part, size_t until) {
     size_t ready = keep->parts[part].ready, size = keep->parts[part].size;
     if (until <= ready) return;
-    until = (until + until / 8 + STEP - 1) / STEP * STEP; // seldom
+    until = (until + until / 8 + STEP - 1) / STEP * STEP; // allocate ahead, so that this is rare
     if (until > size) until = size;
     int why = posix_fallocate(keep->fd, (off_t)(keep->parts[part].at + ready), (off_t)(until - ready));
     if (why == 0)
@@ -143,7 +145,8 @@ static void reserve(struct keep *keep, enum part part, size_t until) {
         keep_end(keep, why);
 }
 
-// Up to where the parts are needed for a frame: in the index, the entry behind it, too.
+// These two functions return how much of the bytes part and of the index part a frame needs. The index also
+// needs the entry after the frame's own.
 static size_t bytes_until(const struct reel *reel, reel_pos pos, size_t len) {
     return slot_at(reel, pos) * reel->segment_size + offset_of(pos) + len;
 }
@@ -168,12 +171,12 @@ uint64_t reel_noted(const struct reel *reel, unsigned which) {
     return reel->keep != NULL ? head_of(reel->keep)->notes[which] : 0;
 }
 
-// --- names -------------------------------------------------------------------------------------------------
+// --- ids of origin servers ---------------------------------------------------------------------------------
 
 void reel_name_next(struct reel *reel, struct str id) {
     struct keep *keep = reel->keep;
     if (keep == NULL) return;
-    pthread_mutex_lock(&reel->lock); // who appends may find the disk full
+    pthread_mutex_lock(&reel->lock); // an appending thread may find the disk full and end persistence
     reserve(keep, NAMES, (keep->names + (size_t)1) * sizeof(struct name));
     struct name *name = name_at(keep, ++keep->names);
     *name = (struct name){0};
@@ -210,7 +213,7 @@ static void take_names(struct keep *keep) {
     }
 }
 
-// --- what is there already ---------------------------------------------------------------------------------
+// --- recovering the file's contents ------------------------------------------------------------------------
 
 static bool is_whole(struct reel *reel, reel_pos pos, uint32_t place) {
     struct entry *entry = index_at(reel, pos) + place;
@@ -224,11 +227,11 @@ static bool is_whole(struct reel *reel, reel_pos pos, uint32_t place) {
     bool gone = entry->sum == keep_sum(pos, entry, KEEP_GONE);
     if (gone != ((atomic_load(&entry->source) & ENTRY_GONE) != 0))
         atomic_store(&entry->source, gone ? ENTRY_GONE : REEL_LOCAL);
-    if (gone) memset(bytes_at(reel, pos), ' ', bytes.len); // nobody reads it any more
+    if (gone) memset(bytes_at(reel, pos), ' ', bytes.len); // erase the deleted message; it has no readers now
     return gone || entry->sum == keep_sum(pos, entry, keep_hash(bytes));
 }
 
-// The frames of a segment, up to the first that is not whole. False: one is there.
+// Recovers a segment's frames up to the first invalid one. Returns false if it stopped at a damaged frame.
 static bool take_segment(struct reel *reel, uint64_t serial) {
     reel_pos pos = pos_of(serial);
     const struct entry *index = index_at(reel, pos);
@@ -248,7 +251,8 @@ static uint64_t find_newest(struct reel *reel) {
             is_whole(reel, pos_of(serial), 0))
             newest = serial;
     }
-    for (unsigned slot = 0; slot < reel->segment_count; slot++) { // a later one whose first frame is damaged
+    // Look for a later segment whose first frame is damaged.
+    for (unsigned slot = 0; slot < reel->segment_count; slot++) {
         reel_pos pos = pos_of(head_of(reel->keep)->serials[slot]);
         if (serial_of(pos) > newest && index_until(reel, pos, 0) <= reel->keep->parts[INDEX].ready &&
             index_at(reel, pos)->sum != 0)
@@ -257,11 +261,11 @@ static uint64_t find_newest(struct reel *reel) {
     return newest;
 }
 
-// The reel becomes what it was, up to the first frame that is not whole. What follows that is no more.
+// Recovers the ring buffer up to the first damaged frame, and discards everything after that frame.
 static void take_frames(struct reel *reel) {
     struct keep *keep = reel->keep;
     uint64_t *serials = head_of(keep)->serials, newest = find_newest(reel), serial = newest, count = 0;
-    uint32_t before = UINT32_MAX; // no position ends there
+    uint32_t before = UINT32_MAX; // an offset at which no segment ends
     if (newest == 0) return;
     while (serial > 1 && serials[slot_at(reel, pos_of(serial - 1))] == serial - 1) serial--;
     reel->first = serial;
@@ -275,7 +279,7 @@ static void take_frames(struct reel *reel) {
         if (serial == newest || !keep->whole) break;
     }
     for (unsigned slot = 0; slot < reel->segment_count; slot++) {
-        reel->segments[slot].first -= count; // they are counted from the start on
+        reel->segments[slot].first -= count; // frame counts are relative to this start
         if (serials[slot] < reel->first || serials[slot] > serial) serials[slot] = 0;
     }
     reel->begun = pos_of(serial) | before;
@@ -301,7 +305,8 @@ static void lay_out(const struct reel *reel, struct keep *keep) {
         [BYTES] = reel->segment_count * reel->segment_size,
     };
     size_t at = 0;
-    for (int i = 0; i < PARTS; i++) { // a part begins with a page, also where pages are larger
+    // Each part starts on a page boundary, also on systems with large pages.
+    for (int i = 0; i < PARTS; i++) {
         keep->parts[i].at = at;
         keep->parts[i].size = (sizes[i] + STEP - 1) / STEP * STEP;
         at += keep->parts[i].size;
@@ -312,7 +317,8 @@ static size_t file_size(const struct keep *keep) {
     return keep->parts[BYTES].at + keep->parts[BYTES].size;
 }
 
-// What another server has kept, or a reel of another size, is of no use.
+// Returns false if the file belongs to another server or to a ring buffer of another size, and so cannot be
+// reused.
 static bool is_ours(const struct keep *keep, const struct head *ours) {
     struct head head;
     return pread(keep->fd, &head, sizeof head, 0) == (ssize_t)sizeof head &&
@@ -324,7 +330,8 @@ static bool is_ours(const struct keep *keep, const struct head *ours) {
 static int begin_anew(struct keep *keep) {
     int flags = 0;
     if (ftruncate(keep->fd, 0) != 0) return -1;
-    // Where writing anew takes new places on the disk, it could be full then: not with this, which others do not know.
+    // On a copy-on-write file system, overwriting needs new disk space and could fail. Turn copy-on-write
+    // off; other file systems do not support this flag.
     if (ioctl(keep->fd, FS_IOC_GETFLAGS, &flags) == 0) {
         flags |= FS_NOCOW_FL;
         (void)ioctl(keep->fd, FS_IOC_SETFLAGS, &flags);
@@ -344,7 +351,7 @@ static int keep_map(struct keep *keep, const struct head *ours, bool *anew) {
     return 0;
 }
 
-// Instead of memory that ends with the process.
+// Replaces the ring buffer's anonymous memory with the file's mappings.
 static void keep_take_over(struct reel *reel, struct keep *keep) {
     munmap(reel->bytes, reel->segment_count * reel->segment_size);
     munmap(reel->index, reel->segment_count * reel->index_size * sizeof *reel->index);
@@ -359,13 +366,14 @@ static void keep_begin(struct reel *reel, const struct head *ours, bool anew) {
     struct head *head = head_of(keep);
     reserve(keep, HEAD, keep->parts[HEAD].size);
     keep->whole = !anew && ours->boot[0] != '\0' && memcmp(head->boot, ours->boot, sizeof head->boot) == 0;
-    for (int i = NAMES; i < PARTS; i++) // it may have been cut
+    for (int i = NAMES; i < PARTS; i++) // the file may have been truncated
         reserve(keep, (enum part)i,
                 head->ready[i] < keep->parts[i].size ? head->ready[i] : keep->parts[i].size);
     take_names(keep);
     take_frames(reel);
     if (keep->names == 0) reel_name_next(reel, str_of(ours->id));
-    // The next frame comes here: the one before it has said where that is, or there is none.
+    // Allocate the index entry for the next frame. The previous frame, if any, has already written its offset
+    // there.
     reel_pos head_pos = atomic_load(&reel->head);
     uint32_t count = atomic_load(&segment_at(reel, head_pos)->count);
     reserve(keep, INDEX, index_until(reel, head_pos, count));
