@@ -1,12 +1,14 @@
-# Made of src/http/routes.c by tests/unit/http/openapi.c.
+# Generated from src/http/routes.c by tests/unit/http/openapi.c. Do not edit.
 openapi: 3.1.0
 info:
   title: Herald
   version: "1"
   license: {name: Apache-2.0, identifier: Apache-2.0}
   description: >-
-    Accounts, settings, the change log, activities. Every GET also answers HEAD; every path answers OPTIONS.
-    docs/http.md says what this page cannot.
+    The HTTP API for users (identities), sessions, groups, messages
+    (activities), settings and the change feed. Every GET route also
+    supports HEAD, and every path supports OPTIONS. For guides, see
+    api.md, authentication.md, accounts.md and messaging.md in docs/.
 servers:
   - url: http://127.0.0.1:3781
 paths:
@@ -14,34 +16,36 @@ paths:
     post:
       operationId: createIdentity
       tags: [identities]
+      summary: Create a user
       description: >-
-        Makes an account. Without a password only an admin can change it later.
+        Creates a user account. If the account has no password, only an admin can change it later.
       security: [{}, {session: []}, {admin: []}]
       parameters:
         - name: Idempotency-Key
           in: header
           schema: {type: string, minLength: 1, maxLength: 255}
-          description: "The same request with the same key is done once, and answered the same again for a day."
+          description: "Makes retries safe. For one day, repeating the request with the same key returns the original response and does not apply the change again."
         - name: Herald-Clock
           in: header
           schema: {type: string}
-          description: "EPOCH.CLOCK of an answer: wait until this server has reached it."
+          description: "A database revision (EPOCH.CLOCK) from an earlier response. The server waits until it has reached this revision."
         - name: Herald-Consistency
           in: header
           schema: {enum: [local, causal, linearizable]}
-          description: "How fresh what is read must be."
+          description: "The consistency level for reads."
         - name: Herald-Write-Concern
           in: header
           schema: {type: string, default: majority}
-          description: "`majority`, `all` that are there, or how many members shall have it on disk before it is answered."
+          description: "How many nodes must have the write on disk before the response: `majority`, `all` (every online node) or a number."
       requestBody:
         required: true
         content:
           application/json:
             schema: {$ref: '#/components/schemas/NewIdentity'}
+            example: {login: alice, name: Alice Smith, password: correct horse battery}
       responses:
         "201":
-          description: Done.
+          description: Created.
           headers:
             Idempotency-Replayed: {$ref: '#/components/headers/Replayed'}
             Herald-Copies: {$ref: '#/components/headers/Copies'}
@@ -49,6 +53,7 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Identity'}
+              example: {uuid: 3f2b8c1e-7a54-4d09-9b6e-2c81d5f0a437, login: alice, name: Alice Smith, created_at: '2026-01-31T09:30:00.000Z', modified_at: '2026-01-31T09:30:00.000Z', created_from: 192.0.2.10}
         "409":
           $ref: '#/components/responses/Problem'
         "422":
@@ -72,58 +77,60 @@ paths:
     get:
       operationId: listIdentities
       tags: [identities]
+      summary: List or search users
       description: >-
-        With `login` the one account of that login; else a page of all, in the order of their creation; with `begins` or `email` of those that it finds.
+        Returns a page of users in order of creation, optionally filtered by `begins` or `email`. With `login`, returns that one user instead of a page.
       security: [{}, {account: []}, {session: []}, {admin: []}]
       parameters:
         - name: begins
           in: query
           schema: {type: string}
-          description: "Beginnings of words: of the login, or of words of the real name, in any case, with or without accents. For admins, three or more characters also match any part of an e-mail address."
+          description: "Search by prefix of the login or of words in the full name, ignoring case and accents. For admins, three or more characters also match any part of an e-mail address."
         - name: email
           in: query
           schema: {type: string}
-          description: "Whose it is, and who says so. From admins only."
+          description: "Return the users with this e-mail address, verified or not. Admins only."
         - name: groups
           in: query
           schema: {type: boolean, default: false}
-          description: "Also the groups that each is in. From admins only."
+          description: "Include the groups of each user. Admins only."
         - name: login
           in: query
           schema: {type: string}
-          description: "The login of one account, in any case."
+          description: "Return only the user with this login, ignoring case."
         - name: limit
           in: query
           schema: {type: integer, minimum: 1, maximum: 1000, default: 100}
-          description: "The most that a page holds."
+          description: "The maximum number of items in a page."
         - name: after
           in: query
           schema: {type: string}
-          description: "What the page before had as `next`."
+          description: "The `next` value of the previous response."
         - name: secrets
           in: query
           schema: {type: boolean, default: false}
-          description: "Also what is kept of passwords, to take them elsewhere. From admin tokens only."
+          description: "Include password hashes, for migration to another server. Requires an admin token."
         - name: If-None-Match
           in: header
           schema: {type: string}
-          description: "An ETag: 304 if it is still that; on PUT `*`: only if there is none."
+          description: "On GET, an ETag: the response is 304 if it still matches. On PUT, `*`: the write succeeds only if the setting does not exist."
         - name: Herald-Clock
           in: header
           schema: {type: string}
-          description: "EPOCH.CLOCK of an answer: wait until this server has reached it."
+          description: "A database revision (EPOCH.CLOCK) from an earlier response. The server waits until it has reached this revision."
         - name: Herald-Consistency
           in: header
           schema: {enum: [local, causal, linearizable]}
-          description: "How fresh what is read must be."
+          description: "The consistency level for reads."
       responses:
         "200":
-          description: Done.
+          description: OK.
           content:
             application/json:
               schema: {$ref: '#/components/schemas/IdentityOrPage'}
+              example: {identities: [{uuid: 3f2b8c1e-7a54-4d09-9b6e-2c81d5f0a437, login: alice, name: Alice Smith, created_at: '2026-01-31T09:30:00.000Z', modified_at: '2026-01-31T09:30:00.000Z', created_from: 192.0.2.10}], next: null}
         "304":
-          description: Done.
+          description: Not Modified.
         "404":
           $ref: '#/components/responses/Problem'
         "400":
@@ -140,50 +147,52 @@ paths:
     post:
       operationId: importPeople
       tags: [identities]
+      summary: Import users from a file
       description: >-
-        Reads a list of people as it is, of any kind that `herald import` reads, and makes those who are not here, with their groups. Who is here stays as they are. It answers after a second or so: send the same again with `after` until `next` is null.
+        Creates users and their groups from a file in any format that `herald import` reads. Existing users keep their password and status, but are added to the groups that the file lists. Each request works for about a second. Send the same file again with `after` until `next` is null.
       security: [{account: []}, {session: []}, {admin: []}]
       parameters:
         - name: file
           in: query
           schema: {type: string}
-          description: "The name of the file, whose ending says what it is; else it is CSV."
+          description: "The file name. Its extension selects the format; the default is CSV."
         - name: columns
           in: query
           schema: {type: string}
-          description: "What is what, such as `login=Email,name=Full name`."
+          description: "Maps fields to columns, such as `login=Email,name=Full name`."
         - name: encoding
           in: query
           schema: {type: string}
-          description: "Where it is neither UTF-8 nor UTF-16, such as `windows-1252`."
+          description: "The encoding of the file if it is neither UTF-8 nor UTF-16, such as `windows-1252`."
         - name: preview
           in: query
           schema: {type: boolean, default: false}
-          description: "Only tells what would be done."
+          description: "Report what the import would do, without changing anything."
         - name: after
           in: query
           schema: {type: string}
-          description: "What the page before had as `next`."
+          description: "The `next` value of the previous response."
         - name: Herald-Clock
           in: header
           schema: {type: string}
-          description: "EPOCH.CLOCK of an answer: wait until this server has reached it."
+          description: "A database revision (EPOCH.CLOCK) from an earlier response. The server waits until it has reached this revision."
         - name: Herald-Consistency
           in: header
           schema: {enum: [local, causal, linearizable]}
-          description: "How fresh what is read must be."
+          description: "The consistency level for reads."
         - name: Herald-Write-Concern
           in: header
           schema: {type: string, default: majority}
-          description: "`majority`, `all` that are there, or how many members shall have it on disk before it is answered."
+          description: "How many nodes must have the write on disk before the response: `majority`, `all` (every online node) or a number."
       requestBody:
         required: true
         content:
           application/octet-stream:
             schema: {type: string}
+            example: "login,name\nalice,Alice Smith\n"
       responses:
         "200":
-          description: Done.
+          description: OK.
           headers:
             Idempotency-Replayed: {$ref: '#/components/headers/Replayed'}
             Herald-Copies: {$ref: '#/components/headers/Copies'}
@@ -191,6 +200,7 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Import'}
+              example: {separator: ',', columns: [{name: login, is: login}, {name: name, is: name}], first: [{login: alice, name: Alice Smith, email: '', groups: [], password: false}], made: 1, present: 0, refused: 0, no_password: 1, lines: [], next: null}
         "400":
           $ref: '#/components/responses/Problem'
         "401":
@@ -211,39 +221,41 @@ paths:
     get:
       operationId: getIdentity
       tags: [identities]
+      summary: Get a user
       description: >-
-        One account.
+        Returns one user account.
       security: [{}, {account: []}, {session: []}, {admin: []}]
       parameters:
         - name: uuid
           in: path
           required: true
           schema: {$ref: '#/components/schemas/Uuid'}
-          description: "Of the account, or of the group."
+          description: "The UUID of the user or group."
         - name: groups
           in: query
           schema: {type: boolean, default: false}
-          description: "Also the groups that each is in. From admins only."
+          description: "Include the groups of each user. Admins only."
         - name: If-None-Match
           in: header
           schema: {type: string}
-          description: "An ETag: 304 if it is still that; on PUT `*`: only if there is none."
+          description: "On GET, an ETag: the response is 304 if it still matches. On PUT, `*`: the write succeeds only if the setting does not exist."
         - name: Herald-Clock
           in: header
           schema: {type: string}
-          description: "EPOCH.CLOCK of an answer: wait until this server has reached it."
+          description: "A database revision (EPOCH.CLOCK) from an earlier response. The server waits until it has reached this revision."
         - name: Herald-Consistency
           in: header
           schema: {enum: [local, causal, linearizable]}
-          description: "How fresh what is read must be."
+          description: "The consistency level for reads."
       responses:
         "200":
-          description: Done.
+          description: OK.
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Identity'}
+              example: {uuid: 3f2b8c1e-7a54-4d09-9b6e-2c81d5f0a437, login: alice, name: Alice Smith, created_at: '2026-01-31T09:30:00.000Z', modified_at: '2026-01-31T09:30:00.000Z', created_from: 192.0.2.10}
         "304":
-          description: Done.
+          description: Not Modified.
         "404":
           $ref: '#/components/responses/Problem'
         "400":
@@ -259,45 +271,47 @@ paths:
     patch:
       operationId: modifyIdentity
       tags: [identities]
+      summary: Update a user
       description: >-
-        Changes what the body has. A new login or password, or being disabled, ends the open sessions of the account.
+        Updates the fields that the body contains. Changing the login or password, or disabling the account, ends the user's open sessions.
       security: [{account: []}, {session: []}, {admin: []}]
       parameters:
         - name: uuid
           in: path
           required: true
           schema: {$ref: '#/components/schemas/Uuid'}
-          description: "Of the account, or of the group."
+          description: "The UUID of the user or group."
         - name: If-Match
           in: header
           schema: {type: string}
-          description: "An ETag, or a list of them: only if it is still that version (else 412)."
+          description: "One or more ETags. The request fails with 412 unless the current version matches."
         - name: Idempotency-Key
           in: header
           schema: {type: string, minLength: 1, maxLength: 255}
-          description: "The same request with the same key is done once, and answered the same again for a day."
+          description: "Makes retries safe. For one day, repeating the request with the same key returns the original response and does not apply the change again."
         - name: Herald-Clock
           in: header
           schema: {type: string}
-          description: "EPOCH.CLOCK of an answer: wait until this server has reached it."
+          description: "A database revision (EPOCH.CLOCK) from an earlier response. The server waits until it has reached this revision."
         - name: Herald-Consistency
           in: header
           schema: {enum: [local, causal, linearizable]}
-          description: "How fresh what is read must be."
+          description: "The consistency level for reads."
         - name: Herald-Write-Concern
           in: header
           schema: {type: string, default: majority}
-          description: "`majority`, `all` that are there, or how many members shall have it on disk before it is answered."
+          description: "How many nodes must have the write on disk before the response: `majority`, `all` (every online node) or a number."
       requestBody:
         required: true
         content:
           application/json:
             schema: {$ref: '#/components/schemas/IdentityPatch'}
+            example: {name: Alice Smith}
           application/merge-patch+json:
             schema: {$ref: '#/components/schemas/IdentityPatch'}
       responses:
         "200":
-          description: Done.
+          description: OK.
           headers:
             Idempotency-Replayed: {$ref: '#/components/headers/Replayed'}
             Herald-Copies: {$ref: '#/components/headers/Copies'}
@@ -305,6 +319,7 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Identity'}
+              example: {uuid: 3f2b8c1e-7a54-4d09-9b6e-2c81d5f0a437, login: alice, name: Alice Smith, created_at: '2026-01-31T09:30:00.000Z', modified_at: '2026-01-31T09:30:00.000Z', created_from: 192.0.2.10}
         "404":
           $ref: '#/components/responses/Problem'
         "409":
@@ -332,38 +347,39 @@ paths:
     delete:
       operationId: deleteIdentity
       tags: [identities]
+      summary: Delete a user
       description: >-
-        Deletes an account. Its open sessions end; its login is free.
+        Deletes the account and ends its open sessions. The login becomes available again.
       security: [{account: []}, {session: []}, {admin: []}]
       parameters:
         - name: uuid
           in: path
           required: true
           schema: {$ref: '#/components/schemas/Uuid'}
-          description: "Of the account, or of the group."
+          description: "The UUID of the user or group."
         - name: If-Match
           in: header
           schema: {type: string}
-          description: "An ETag, or a list of them: only if it is still that version (else 412)."
+          description: "One or more ETags. The request fails with 412 unless the current version matches."
         - name: Idempotency-Key
           in: header
           schema: {type: string, minLength: 1, maxLength: 255}
-          description: "The same request with the same key is done once, and answered the same again for a day."
+          description: "Makes retries safe. For one day, repeating the request with the same key returns the original response and does not apply the change again."
         - name: Herald-Clock
           in: header
           schema: {type: string}
-          description: "EPOCH.CLOCK of an answer: wait until this server has reached it."
+          description: "A database revision (EPOCH.CLOCK) from an earlier response. The server waits until it has reached this revision."
         - name: Herald-Consistency
           in: header
           schema: {enum: [local, causal, linearizable]}
-          description: "How fresh what is read must be."
+          description: "The consistency level for reads."
         - name: Herald-Write-Concern
           in: header
           schema: {type: string, default: majority}
-          description: "`majority`, `all` that are there, or how many members shall have it on disk before it is answered."
+          description: "How many nodes must have the write on disk before the response: `majority`, `all` (every online node) or a number."
       responses:
         "204":
-          description: Done.
+          description: No Content.
           headers:
             Idempotency-Replayed: {$ref: '#/components/headers/Replayed'}
             Herald-Copies: {$ref: '#/components/headers/Copies'}
@@ -388,37 +404,39 @@ paths:
     get:
       operationId: listGroupsOf
       tags: [groups]
+      summary: List a user's groups
       description: >-
-        The groups that the account is in, in the order of their creation.
+        Returns a page of the groups that the user belongs to, in order of group creation.
       security: [{account: []}, {session: []}, {admin: []}]
       parameters:
         - name: uuid
           in: path
           required: true
           schema: {$ref: '#/components/schemas/Uuid'}
-          description: "Of the account, or of the group."
+          description: "The UUID of the user or group."
         - name: limit
           in: query
           schema: {type: integer, minimum: 1, maximum: 1000, default: 100}
-          description: "The most that a page holds."
+          description: "The maximum number of items in a page."
         - name: after
           in: query
           schema: {type: string}
-          description: "What the page before had as `next`."
+          description: "The `next` value of the previous response."
         - name: Herald-Clock
           in: header
           schema: {type: string}
-          description: "EPOCH.CLOCK of an answer: wait until this server has reached it."
+          description: "A database revision (EPOCH.CLOCK) from an earlier response. The server waits until it has reached this revision."
         - name: Herald-Consistency
           in: header
           schema: {enum: [local, causal, linearizable]}
-          description: "How fresh what is read must be."
+          description: "The consistency level for reads."
       responses:
         "200":
-          description: Done.
+          description: OK.
           content:
             application/json:
               schema: {$ref: '#/components/schemas/GroupPage'}
+              example: {groups: [{uuid: 9d41e6a0-52c3-4b7f-8e15-6a0f3c9b72d8, name: support, members: 1, created_at: '2026-01-31T09:30:00.000Z', modified_at: '2026-01-31T09:30:00.000Z'}], next: null}
         "404":
           $ref: '#/components/responses/Problem'
         "400":
@@ -435,30 +453,32 @@ paths:
     post:
       operationId: signIn
       tags: [sessions]
+      summary: Sign in
       description: >-
-        Signs in from a web page: sets the cookie that other requests are then let in by.
+        Signs in from a browser and sets the session cookie that authenticates later requests.
       security: []
       parameters:
         - name: Herald-Clock
           in: header
           schema: {type: string}
-          description: "EPOCH.CLOCK of an answer: wait until this server has reached it."
+          description: "A database revision (EPOCH.CLOCK) from an earlier response. The server waits until it has reached this revision."
         - name: Herald-Consistency
           in: header
           schema: {enum: [local, causal, linearizable]}
-          description: "How fresh what is read must be."
+          description: "The consistency level for reads."
         - name: Herald-Write-Concern
           in: header
           schema: {type: string, default: majority}
-          description: "`majority`, `all` that are there, or how many members shall have it on disk before it is answered."
+          description: "How many nodes must have the write on disk before the response: `majority`, `all` (every online node) or a number."
       requestBody:
         required: true
         content:
           application/json:
             schema: {$ref: '#/components/schemas/SignIn'}
+            example: {login: alice, password: correct horse battery}
       responses:
         "201":
-          description: Done.
+          description: Created.
           headers:
             Idempotency-Replayed: {$ref: '#/components/headers/Replayed'}
             Herald-Copies: {$ref: '#/components/headers/Copies'}
@@ -466,6 +486,7 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Session'}
+              example: {uuid: 3f2b8c1e-7a54-4d09-9b6e-2c81d5f0a437, login: alice, admin: false, until: '2026-01-31T21:30:00.000Z'}
         "400":
           $ref: '#/components/responses/Problem'
         "401":
@@ -488,24 +509,26 @@ paths:
     get:
       operationId: getSession
       tags: [sessions]
+      summary: Get the current session
       description: >-
-        Who is signed in by the cookie.
+        Returns the user that the session cookie belongs to.
       security: [{session: []}]
       parameters:
         - name: Herald-Clock
           in: header
           schema: {type: string}
-          description: "EPOCH.CLOCK of an answer: wait until this server has reached it."
+          description: "A database revision (EPOCH.CLOCK) from an earlier response. The server waits until it has reached this revision."
         - name: Herald-Consistency
           in: header
           schema: {enum: [local, causal, linearizable]}
-          description: "How fresh what is read must be."
+          description: "The consistency level for reads."
       responses:
         "200":
-          description: Done.
+          description: OK.
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Session'}
+              example: {uuid: 3f2b8c1e-7a54-4d09-9b6e-2c81d5f0a437, login: alice, admin: false, until: '2026-01-31T21:30:00.000Z'}
         "400":
           $ref: '#/components/responses/Problem'
         "401":
@@ -519,25 +542,26 @@ paths:
     delete:
       operationId: signOut
       tags: [sessions]
+      summary: Sign out
       description: >-
-        Signs out.
+        Ends the session that the cookie belongs to.
       security: [{session: []}]
       parameters:
         - name: Herald-Clock
           in: header
           schema: {type: string}
-          description: "EPOCH.CLOCK of an answer: wait until this server has reached it."
+          description: "A database revision (EPOCH.CLOCK) from an earlier response. The server waits until it has reached this revision."
         - name: Herald-Consistency
           in: header
           schema: {enum: [local, causal, linearizable]}
-          description: "How fresh what is read must be."
+          description: "The consistency level for reads."
         - name: Herald-Write-Concern
           in: header
           schema: {type: string, default: majority}
-          description: "`majority`, `all` that are there, or how many members shall have it on disk before it is answered."
+          description: "How many nodes must have the write on disk before the response: `majority`, `all` (every online node) or a number."
       responses:
         "204":
-          description: Done.
+          description: No Content.
           headers:
             Idempotency-Replayed: {$ref: '#/components/headers/Replayed'}
             Herald-Copies: {$ref: '#/components/headers/Copies'}
@@ -558,30 +582,31 @@ paths:
     post:
       operationId: makeLink
       tags: [sessions]
+      summary: Create a password reset link
       description: >-
-        Makes an address at which the account's owner sets a password, once, within 7 days.
+        Creates a URL at which the user can set a password. The link works once and expires after 7 days.
       security: [{account: []}, {session: []}, {admin: []}]
       parameters:
         - name: uuid
           in: path
           required: true
           schema: {$ref: '#/components/schemas/Uuid'}
-          description: "Of the account, or of the group."
+          description: "The UUID of the user or group."
         - name: Herald-Clock
           in: header
           schema: {type: string}
-          description: "EPOCH.CLOCK of an answer: wait until this server has reached it."
+          description: "A database revision (EPOCH.CLOCK) from an earlier response. The server waits until it has reached this revision."
         - name: Herald-Consistency
           in: header
           schema: {enum: [local, causal, linearizable]}
-          description: "How fresh what is read must be."
+          description: "The consistency level for reads."
         - name: Herald-Write-Concern
           in: header
           schema: {type: string, default: majority}
-          description: "`majority`, `all` that are there, or how many members shall have it on disk before it is answered."
+          description: "How many nodes must have the write on disk before the response: `majority`, `all` (every online node) or a number."
       responses:
         "201":
-          description: Done.
+          description: Created.
           headers:
             Idempotency-Replayed: {$ref: '#/components/headers/Replayed'}
             Herald-Copies: {$ref: '#/components/headers/Copies'}
@@ -589,6 +614,7 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Link'}
+              example: {address: 'https://chat.example.org/#link=TOKEN', until: '2026-02-07T09:30:00.000Z'}
         "404":
           $ref: '#/components/responses/Problem'
         "400":
@@ -607,29 +633,31 @@ paths:
     get:
       operationId: listSessions
       tags: [sessions]
+      summary: List a user's sessions
       description: >-
-        Browsers that the account is signed in with, 20 at most.
+        Returns the user's browser sessions. A user has at most 20 sessions.
       security: [{account: []}, {session: []}, {admin: []}]
       parameters:
         - name: uuid
           in: path
           required: true
           schema: {$ref: '#/components/schemas/Uuid'}
-          description: "Of the account, or of the group."
+          description: "The UUID of the user or group."
         - name: Herald-Clock
           in: header
           schema: {type: string}
-          description: "EPOCH.CLOCK of an answer: wait until this server has reached it."
+          description: "A database revision (EPOCH.CLOCK) from an earlier response. The server waits until it has reached this revision."
         - name: Herald-Consistency
           in: header
           schema: {enum: [local, causal, linearizable]}
-          description: "How fresh what is read must be."
+          description: "The consistency level for reads."
       responses:
         "200":
-          description: Done.
+          description: OK.
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Sessions'}
+              example: {sessions: [{id: c7a90b35-1e68-4f2d-a4c7-58e3b1d60f92, client: 'Firefox, Linux', address: 192.0.2.10, since: '2026-01-31T09:30:00.000Z', until: '2026-01-31T21:30:00.000Z', self: true}]}
         "400":
           $ref: '#/components/responses/Problem'
         "401":
@@ -643,30 +671,31 @@ paths:
     delete:
       operationId: endSessions
       tags: [sessions]
+      summary: End a user's other sessions
       description: >-
-        Ends all of them but the one that asks.
+        Ends all sessions of the user, except the session that sends this request.
       security: [{account: []}, {session: []}, {admin: []}]
       parameters:
         - name: uuid
           in: path
           required: true
           schema: {$ref: '#/components/schemas/Uuid'}
-          description: "Of the account, or of the group."
+          description: "The UUID of the user or group."
         - name: Herald-Clock
           in: header
           schema: {type: string}
-          description: "EPOCH.CLOCK of an answer: wait until this server has reached it."
+          description: "A database revision (EPOCH.CLOCK) from an earlier response. The server waits until it has reached this revision."
         - name: Herald-Consistency
           in: header
           schema: {enum: [local, causal, linearizable]}
-          description: "How fresh what is read must be."
+          description: "The consistency level for reads."
         - name: Herald-Write-Concern
           in: header
           schema: {type: string, default: majority}
-          description: "`majority`, `all` that are there, or how many members shall have it on disk before it is answered."
+          description: "How many nodes must have the write on disk before the response: `majority`, `all` (every online node) or a number."
       responses:
         "204":
-          description: Done.
+          description: No Content.
           headers:
             Idempotency-Replayed: {$ref: '#/components/headers/Replayed'}
             Herald-Copies: {$ref: '#/components/headers/Copies'}
@@ -687,35 +716,36 @@ paths:
     delete:
       operationId: endSession
       tags: [sessions]
+      summary: End a session
       description: >-
-        Ends one of them.
+        Ends one session of the user.
       security: [{account: []}, {session: []}, {admin: []}]
       parameters:
         - name: uuid
           in: path
           required: true
           schema: {$ref: '#/components/schemas/Uuid'}
-          description: "Of the account, or of the group."
+          description: "The UUID of the user or group."
         - name: session
           in: path
           required: true
           schema: {$ref: '#/components/schemas/Uuid'}
-          description: "Its `id`."
+          description: "The `id` of the session."
         - name: Herald-Clock
           in: header
           schema: {type: string}
-          description: "EPOCH.CLOCK of an answer: wait until this server has reached it."
+          description: "A database revision (EPOCH.CLOCK) from an earlier response. The server waits until it has reached this revision."
         - name: Herald-Consistency
           in: header
           schema: {enum: [local, causal, linearizable]}
-          description: "How fresh what is read must be."
+          description: "The consistency level for reads."
         - name: Herald-Write-Concern
           in: header
           schema: {type: string, default: majority}
-          description: "`majority`, `all` that are there, or how many members shall have it on disk before it is answered."
+          description: "How many nodes must have the write on disk before the response: `majority`, `all` (every online node) or a number."
       responses:
         "204":
-          description: Done.
+          description: No Content.
           headers:
             Idempotency-Replayed: {$ref: '#/components/headers/Replayed'}
             Herald-Copies: {$ref: '#/components/headers/Copies'}
@@ -738,34 +768,36 @@ paths:
     post:
       operationId: createGroup
       tags: [groups]
+      summary: Create a group
       description: >-
-        Makes a group.
+        Creates a group, which is also a room for messages.
       security: [{account: []}, {session: []}, {admin: []}]
       parameters:
         - name: Idempotency-Key
           in: header
           schema: {type: string, minLength: 1, maxLength: 255}
-          description: "The same request with the same key is done once, and answered the same again for a day."
+          description: "Makes retries safe. For one day, repeating the request with the same key returns the original response and does not apply the change again."
         - name: Herald-Clock
           in: header
           schema: {type: string}
-          description: "EPOCH.CLOCK of an answer: wait until this server has reached it."
+          description: "A database revision (EPOCH.CLOCK) from an earlier response. The server waits until it has reached this revision."
         - name: Herald-Consistency
           in: header
           schema: {enum: [local, causal, linearizable]}
-          description: "How fresh what is read must be."
+          description: "The consistency level for reads."
         - name: Herald-Write-Concern
           in: header
           schema: {type: string, default: majority}
-          description: "`majority`, `all` that are there, or how many members shall have it on disk before it is answered."
+          description: "How many nodes must have the write on disk before the response: `majority`, `all` (every online node) or a number."
       requestBody:
         required: true
         content:
           application/json:
             schema: {$ref: '#/components/schemas/NewGroup'}
+            example: {name: support}
       responses:
         "201":
-          description: Done.
+          description: Created.
           headers:
             Idempotency-Replayed: {$ref: '#/components/headers/Replayed'}
             Herald-Copies: {$ref: '#/components/headers/Copies'}
@@ -773,6 +805,7 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Group'}
+              example: {uuid: 9d41e6a0-52c3-4b7f-8e15-6a0f3c9b72d8, name: support, members: 1, created_at: '2026-01-31T09:30:00.000Z', modified_at: '2026-01-31T09:30:00.000Z'}
         "409":
           $ref: '#/components/responses/Problem'
         "422":
@@ -796,36 +829,38 @@ paths:
     get:
       operationId: listGroups
       tags: [groups]
+      summary: List groups
       description: >-
-        With `name` the one group of that name; else a page: for an admin of all, for others of those that they are in.
+        Returns a page of groups. Admins see all groups, and other users see the groups that they belong to. With `name`, returns that one group instead of a page.
       security: [{account: []}, {session: []}, {admin: []}]
       parameters:
         - name: name
           in: query
           schema: {type: string}
-          description: "The name of one group, in any case."
+          description: "Return only the group with this name, ignoring case."
         - name: limit
           in: query
           schema: {type: integer, minimum: 1, maximum: 1000, default: 100}
-          description: "The most that a page holds."
+          description: "The maximum number of items in a page."
         - name: after
           in: query
           schema: {type: string}
-          description: "What the page before had as `next`."
+          description: "The `next` value of the previous response."
         - name: Herald-Clock
           in: header
           schema: {type: string}
-          description: "EPOCH.CLOCK of an answer: wait until this server has reached it."
+          description: "A database revision (EPOCH.CLOCK) from an earlier response. The server waits until it has reached this revision."
         - name: Herald-Consistency
           in: header
           schema: {enum: [local, causal, linearizable]}
-          description: "How fresh what is read must be."
+          description: "The consistency level for reads."
       responses:
         "200":
-          description: Done.
+          description: OK.
           content:
             application/json:
               schema: {$ref: '#/components/schemas/GroupOrPage'}
+              example: {groups: [{uuid: 9d41e6a0-52c3-4b7f-8e15-6a0f3c9b72d8, name: support, members: 1, created_at: '2026-01-31T09:30:00.000Z', modified_at: '2026-01-31T09:30:00.000Z'}], next: null}
         "404":
           $ref: '#/components/responses/Problem'
         "400":
@@ -842,29 +877,31 @@ paths:
     get:
       operationId: getGroup
       tags: [groups]
+      summary: Get a group
       description: >-
-        One group, for its members and for admins.
+        Returns one group. Only its members and admins can read it.
       security: [{account: []}, {session: []}, {admin: []}]
       parameters:
         - name: uuid
           in: path
           required: true
           schema: {$ref: '#/components/schemas/Uuid'}
-          description: "Of the account, or of the group."
+          description: "The UUID of the user or group."
         - name: Herald-Clock
           in: header
           schema: {type: string}
-          description: "EPOCH.CLOCK of an answer: wait until this server has reached it."
+          description: "A database revision (EPOCH.CLOCK) from an earlier response. The server waits until it has reached this revision."
         - name: Herald-Consistency
           in: header
           schema: {enum: [local, causal, linearizable]}
-          description: "How fresh what is read must be."
+          description: "The consistency level for reads."
       responses:
         "200":
-          description: Done.
+          description: OK.
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Group'}
+              example: {uuid: 9d41e6a0-52c3-4b7f-8e15-6a0f3c9b72d8, name: support, members: 1, created_at: '2026-01-31T09:30:00.000Z', modified_at: '2026-01-31T09:30:00.000Z'}
         "404":
           $ref: '#/components/responses/Problem'
         "400":
@@ -880,45 +917,47 @@ paths:
     patch:
       operationId: modifyGroup
       tags: [groups]
+      summary: Update a group
       description: >-
-        Changes what the body has.
+        Updates the fields that the body contains.
       security: [{account: []}, {session: []}, {admin: []}]
       parameters:
         - name: uuid
           in: path
           required: true
           schema: {$ref: '#/components/schemas/Uuid'}
-          description: "Of the account, or of the group."
+          description: "The UUID of the user or group."
         - name: If-Match
           in: header
           schema: {type: string}
-          description: "An ETag, or a list of them: only if it is still that version (else 412)."
+          description: "One or more ETags. The request fails with 412 unless the current version matches."
         - name: Idempotency-Key
           in: header
           schema: {type: string, minLength: 1, maxLength: 255}
-          description: "The same request with the same key is done once, and answered the same again for a day."
+          description: "Makes retries safe. For one day, repeating the request with the same key returns the original response and does not apply the change again."
         - name: Herald-Clock
           in: header
           schema: {type: string}
-          description: "EPOCH.CLOCK of an answer: wait until this server has reached it."
+          description: "A database revision (EPOCH.CLOCK) from an earlier response. The server waits until it has reached this revision."
         - name: Herald-Consistency
           in: header
           schema: {enum: [local, causal, linearizable]}
-          description: "How fresh what is read must be."
+          description: "The consistency level for reads."
         - name: Herald-Write-Concern
           in: header
           schema: {type: string, default: majority}
-          description: "`majority`, `all` that are there, or how many members shall have it on disk before it is answered."
+          description: "How many nodes must have the write on disk before the response: `majority`, `all` (every online node) or a number."
       requestBody:
         required: true
         content:
           application/json:
             schema: {$ref: '#/components/schemas/GroupPatch'}
+            example: {name: support}
           application/merge-patch+json:
             schema: {$ref: '#/components/schemas/GroupPatch'}
       responses:
         "200":
-          description: Done.
+          description: OK.
           headers:
             Idempotency-Replayed: {$ref: '#/components/headers/Replayed'}
             Herald-Copies: {$ref: '#/components/headers/Copies'}
@@ -926,6 +965,7 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Group'}
+              example: {uuid: 9d41e6a0-52c3-4b7f-8e15-6a0f3c9b72d8, name: support, members: 1, created_at: '2026-01-31T09:30:00.000Z', modified_at: '2026-01-31T09:30:00.000Z'}
         "404":
           $ref: '#/components/responses/Problem'
         "409":
@@ -953,38 +993,39 @@ paths:
     delete:
       operationId: deleteGroup
       tags: [groups]
+      summary: Delete a group
       description: >-
-        Deletes a group. Its members stay as they are.
+        Deletes the group. The accounts of its members are not deleted.
       security: [{account: []}, {session: []}, {admin: []}]
       parameters:
         - name: uuid
           in: path
           required: true
           schema: {$ref: '#/components/schemas/Uuid'}
-          description: "Of the account, or of the group."
+          description: "The UUID of the user or group."
         - name: If-Match
           in: header
           schema: {type: string}
-          description: "An ETag, or a list of them: only if it is still that version (else 412)."
+          description: "One or more ETags. The request fails with 412 unless the current version matches."
         - name: Idempotency-Key
           in: header
           schema: {type: string, minLength: 1, maxLength: 255}
-          description: "The same request with the same key is done once, and answered the same again for a day."
+          description: "Makes retries safe. For one day, repeating the request with the same key returns the original response and does not apply the change again."
         - name: Herald-Clock
           in: header
           schema: {type: string}
-          description: "EPOCH.CLOCK of an answer: wait until this server has reached it."
+          description: "A database revision (EPOCH.CLOCK) from an earlier response. The server waits until it has reached this revision."
         - name: Herald-Consistency
           in: header
           schema: {enum: [local, causal, linearizable]}
-          description: "How fresh what is read must be."
+          description: "The consistency level for reads."
         - name: Herald-Write-Concern
           in: header
           schema: {type: string, default: majority}
-          description: "`majority`, `all` that are there, or how many members shall have it on disk before it is answered."
+          description: "How many nodes must have the write on disk before the response: `majority`, `all` (every online node) or a number."
       responses:
         "204":
-          description: Done.
+          description: No Content.
           headers:
             Idempotency-Replayed: {$ref: '#/components/headers/Replayed'}
             Herald-Copies: {$ref: '#/components/headers/Copies'}
@@ -1009,37 +1050,39 @@ paths:
     get:
       operationId: listMembers
       tags: [groups]
+      summary: List group members
       description: >-
-        Who is in a group, for its members and for admins, in the order in which they joined.
+        Returns a page of members in the order in which they joined. Only members and admins can read the list.
       security: [{account: []}, {session: []}, {admin: []}]
       parameters:
         - name: uuid
           in: path
           required: true
           schema: {$ref: '#/components/schemas/Uuid'}
-          description: "Of the account, or of the group."
+          description: "The UUID of the user or group."
         - name: limit
           in: query
           schema: {type: integer, minimum: 1, maximum: 1000, default: 100}
-          description: "The most that a page holds."
+          description: "The maximum number of items in a page."
         - name: after
           in: query
           schema: {type: string}
-          description: "What the page before had as `next`."
+          description: "The `next` value of the previous response."
         - name: Herald-Clock
           in: header
           schema: {type: string}
-          description: "EPOCH.CLOCK of an answer: wait until this server has reached it."
+          description: "A database revision (EPOCH.CLOCK) from an earlier response. The server waits until it has reached this revision."
         - name: Herald-Consistency
           in: header
           schema: {enum: [local, causal, linearizable]}
-          description: "How fresh what is read must be."
+          description: "The consistency level for reads."
       responses:
         "200":
-          description: Done.
+          description: OK.
           content:
             application/json:
               schema: {$ref: '#/components/schemas/MemberPage'}
+              example: {members: [{uuid: 3f2b8c1e-7a54-4d09-9b6e-2c81d5f0a437, login: alice, name: Alice Smith}], next: null}
         "404":
           $ref: '#/components/responses/Problem'
         "400":
@@ -1056,44 +1099,46 @@ paths:
     put:
       operationId: putMember
       tags: [groups]
+      summary: Add or mute a group member
       description: >-
-        Takes an account into a group, or changes whether it is muted there.
+        Adds a user to the group, or mutes or unmutes an existing member.
       security: [{account: []}, {session: []}, {admin: []}]
       parameters:
         - name: uuid
           in: path
           required: true
           schema: {$ref: '#/components/schemas/Uuid'}
-          description: "Of the account, or of the group."
+          description: "The UUID of the user or group."
         - name: member
           in: path
           required: true
           schema: {$ref: '#/components/schemas/Uuid'}
-          description: "Of the account."
+          description: "The UUID of the user."
         - name: Idempotency-Key
           in: header
           schema: {type: string, minLength: 1, maxLength: 255}
-          description: "The same request with the same key is done once, and answered the same again for a day."
+          description: "Makes retries safe. For one day, repeating the request with the same key returns the original response and does not apply the change again."
         - name: Herald-Clock
           in: header
           schema: {type: string}
-          description: "EPOCH.CLOCK of an answer: wait until this server has reached it."
+          description: "A database revision (EPOCH.CLOCK) from an earlier response. The server waits until it has reached this revision."
         - name: Herald-Consistency
           in: header
           schema: {enum: [local, causal, linearizable]}
-          description: "How fresh what is read must be."
+          description: "The consistency level for reads."
         - name: Herald-Write-Concern
           in: header
           schema: {type: string, default: majority}
-          description: "`majority`, `all` that are there, or how many members shall have it on disk before it is answered."
+          description: "How many nodes must have the write on disk before the response: `majority`, `all` (every online node) or a number."
       requestBody:
         required: true
         content:
           application/json:
             schema: {$ref: '#/components/schemas/Membership'}
+            example: {muted: false}
       responses:
         "204":
-          description: Done.
+          description: No Content.
           headers:
             Idempotency-Replayed: {$ref: '#/components/headers/Replayed'}
             Herald-Copies: {$ref: '#/components/headers/Copies'}
@@ -1123,39 +1168,40 @@ paths:
     delete:
       operationId: deleteMember
       tags: [groups]
+      summary: Remove a group member
       description: >-
-        Takes an account out of a group.
+        Removes a user from the group.
       security: [{account: []}, {session: []}, {admin: []}]
       parameters:
         - name: uuid
           in: path
           required: true
           schema: {$ref: '#/components/schemas/Uuid'}
-          description: "Of the account, or of the group."
+          description: "The UUID of the user or group."
         - name: member
           in: path
           required: true
           schema: {$ref: '#/components/schemas/Uuid'}
-          description: "Of the account."
+          description: "The UUID of the user."
         - name: Idempotency-Key
           in: header
           schema: {type: string, minLength: 1, maxLength: 255}
-          description: "The same request with the same key is done once, and answered the same again for a day."
+          description: "Makes retries safe. For one day, repeating the request with the same key returns the original response and does not apply the change again."
         - name: Herald-Clock
           in: header
           schema: {type: string}
-          description: "EPOCH.CLOCK of an answer: wait until this server has reached it."
+          description: "A database revision (EPOCH.CLOCK) from an earlier response. The server waits until it has reached this revision."
         - name: Herald-Consistency
           in: header
           schema: {enum: [local, causal, linearizable]}
-          description: "How fresh what is read must be."
+          description: "The consistency level for reads."
         - name: Herald-Write-Concern
           in: header
           schema: {type: string, default: majority}
-          description: "`majority`, `all` that are there, or how many members shall have it on disk before it is answered."
+          description: "How many nodes must have the write on disk before the response: `majority`, `all` (every online node) or a number."
       responses:
         "204":
-          description: Done.
+          description: No Content.
           headers:
             Idempotency-Replayed: {$ref: '#/components/headers/Replayed'}
             Herald-Copies: {$ref: '#/components/headers/Copies'}
@@ -1178,37 +1224,40 @@ paths:
     post:
       operationId: postActivity
       tags: [activities]
+      summary: Publish a message
       description: >-
-        Publishes an activity to everyone who listens now, or `to` a group that the account is in, stamped with its login like any other.
+        Publishes a message (an activity) to the public stream or, with `to`, to the room of a group that the user belongs to. The server sets `authenticated_user` to the sender's login.
       security: [{account: []}, {session: []}]
       parameters:
         - name: to
           in: query
           schema: {type: string}
-          description: "A group, by its name or uuid: only its members hear it."
+          description: "The name or UUID of a group. Only its members receive the message."
         - name: Herald-Clock
           in: header
           schema: {type: string}
-          description: "EPOCH.CLOCK of an answer: wait until this server has reached it."
+          description: "A database revision (EPOCH.CLOCK) from an earlier response. The server waits until it has reached this revision."
         - name: Herald-Consistency
           in: header
           schema: {enum: [local, causal, linearizable]}
-          description: "How fresh what is read must be."
+          description: "The consistency level for reads."
       requestBody:
         required: true
         content:
           application/json:
             schema: {$ref: '#/components/schemas/Activity'}
+            example: {type: Note, content: Hello}
           application/activity+json:
             schema: {$ref: '#/components/schemas/Activity'}
           application/ld+json:
             schema: {$ref: '#/components/schemas/Activity'}
       responses:
         "202":
-          description: Done.
+          description: Accepted.
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Accepted'}
+              example: {authenticated_user: alice}
         "403":
           $ref: '#/components/responses/Problem'
         "404":
@@ -1232,22 +1281,23 @@ paths:
     get:
       operationId: hearActivities
       tags: [activities]
+      summary: Subscribe to messages (SSE)
       description: >-
-        Activities as Server-Sent Events. Whoever comes again with the `id` of the last event, at any server of the tree, hears what came meanwhile, or how much of it is gone. `since` may also say how long ago, such as `5m`. A comment comes every 15 s when nothing else does.
+        Streams messages as Server-Sent Events. To resume, reconnect to any server of the federation tree with the `id` of the last event. The server then sends the missed messages and reports those that it no longer has. `since` also accepts a duration, such as `5m`. An idle stream gets a comment line every 15 seconds.
       security: [{}, {account: []}, {session: []}, {admin: []}]
       parameters:
         - name: since
           in: query
           schema: {type: string}
-          description: "The `id` of the last event that came, or the time of the last step: what came after it."
+          description: "Return only data after this position: the `id` of the last event received or, for the load history, the time of the last step."
         - name: last
           in: query
           schema: {type: integer, minimum: 0, default: 0}
-          description: "Without `since`: so many of the latest come first."
+          description: "Start with this many of the most recent messages. Applies only without `since`."
         - name: rooms
           in: query
           schema: {type: boolean, default: false}
-          description: "Also what is said to the groups of who asks."
+          description: "Also receive the messages of all rooms that the authenticated user belongs to."
         - name: heartbeat
           in: query
           schema: {type: integer, minimum: 1, maximum: 60}
@@ -1255,25 +1305,26 @@ paths:
         - name: lastEventId
           in: query
           schema: {type: string}
-          description: "As the header, of scripts that cannot send it."
+          description: "The same as the `Last-Event-ID` header, for scripts that cannot set headers."
         - name: Last-Event-ID
           in: header
           schema: {type: string}
-          description: "As `since`, and before it; browsers send it."
+          description: "The same as `since`, and takes precedence over it. Browsers send it when they reconnect."
         - name: Herald-Clock
           in: header
           schema: {type: string}
-          description: "EPOCH.CLOCK of an answer: wait until this server has reached it."
+          description: "A database revision (EPOCH.CLOCK) from an earlier response. The server waits until it has reached this revision."
         - name: Herald-Consistency
           in: header
           schema: {enum: [local, causal, linearizable]}
-          description: "How fresh what is read must be."
+          description: "The consistency level for reads."
       responses:
         "200":
-          description: Done.
+          description: OK.
           content:
             text/event-stream:
               schema: {type: string}
+              example: "id: CURSOR\ndata: {\"activity\":{\"type\":\"Note\",\"content\":\"Hello\",\"authenticated_user\":\"alice\"},\"at\":1769851800000,\"name\":[\"east\",5]}\n\n"
         "400":
           $ref: '#/components/responses/Problem'
         "401":
@@ -1288,31 +1339,32 @@ paths:
     delete:
       operationId: deleteActivity
       tags: [activities]
+      summary: Delete a message
       description: >-
-        Takes an activity back, by the `name` that listeners are told: for the account that has said it, and for admins, at the server where it was said, or at any member of its cluster. Who heard it is told, who comes later is spared it.
+        Deletes a message by its ID, which subscribers receive as `name`. The sender or an admin can delete it, on the server where it was published or on any node of that server's cluster. Subscribers that received the message are notified, and later subscribers do not receive it.
       security: [{account: []}, {session: []}, {admin: []}]
       parameters:
         - name: origin
           in: path
           required: true
           schema: {type: string}
-          description: "The first part of its `name`: a server."
+          description: "The first part of the message ID (`name`), which identifies the server."
         - name: number
           in: path
           required: true
           schema: {type: integer, minimum: 1}
-          description: "The second part of its `name`."
+          description: "The second part of the message ID (`name`), a sequence number."
         - name: Herald-Clock
           in: header
           schema: {type: string}
-          description: "EPOCH.CLOCK of an answer: wait until this server has reached it."
+          description: "A database revision (EPOCH.CLOCK) from an earlier response. The server waits until it has reached this revision."
         - name: Herald-Consistency
           in: header
           schema: {enum: [local, causal, linearizable]}
-          description: "How fresh what is read must be."
+          description: "The consistency level for reads."
       responses:
         "204":
-          description: Done.
+          description: No Content.
         "404":
           $ref: '#/components/responses/Problem'
         "400":
@@ -1329,22 +1381,23 @@ paths:
     get:
       operationId: openStream
       tags: [activities]
+      summary: Open a WebSocket
       description: >-
-        A WebSocket. Its text messages are lines of the stream's protocol: what is said is heard as by a client that goes on by cursors, and `ACTIVITY_MESSAGE` needs no secret.
+        Opens a WebSocket on which each text message is one line of the client protocol. The client receives messages with cursors for resuming, and can publish with `ACTIVITY_MESSAGE` without a `secret` field.
       security: [{}, {account: []}, {session: []}, {admin: []}]
       parameters:
         - name: since
           in: query
           schema: {type: string}
-          description: "The `id` of the last event that came, or the time of the last step: what came after it."
+          description: "Return only data after this position: the `id` of the last event received or, for the load history, the time of the last step."
         - name: last
           in: query
           schema: {type: integer, minimum: 0, default: 0}
-          description: "Without `since`: so many of the latest come first."
+          description: "Start with this many of the most recent messages. Applies only without `since`."
         - name: rooms
           in: query
           schema: {type: boolean, default: false}
-          description: "Also what is said to the groups of who asks."
+          description: "Also receive the messages of all rooms that the authenticated user belongs to."
         - name: heartbeat
           in: query
           schema: {type: integer, minimum: 1, maximum: 60}
@@ -1352,22 +1405,22 @@ paths:
         - name: lastEventId
           in: query
           schema: {type: string}
-          description: "As the header, of scripts that cannot send it."
+          description: "The same as the `Last-Event-ID` header, for scripts that cannot set headers."
         - name: Last-Event-ID
           in: header
           schema: {type: string}
-          description: "As `since`, and before it; browsers send it."
+          description: "The same as `since`, and takes precedence over it. Browsers send it when they reconnect."
         - name: Herald-Clock
           in: header
           schema: {type: string}
-          description: "EPOCH.CLOCK of an answer: wait until this server has reached it."
+          description: "A database revision (EPOCH.CLOCK) from an earlier response. The server waits until it has reached this revision."
         - name: Herald-Consistency
           in: header
           schema: {enum: [local, causal, linearizable]}
-          description: "How fresh what is read must be."
+          description: "The consistency level for reads."
       responses:
         "101":
-          description: Done.
+          description: Switching Protocols.
         "426":
           $ref: '#/components/responses/Problem'
         "400":
@@ -1384,36 +1437,38 @@ paths:
     get:
       operationId: listSettings
       tags: [settings]
+      summary: List settings
       description: >-
-        A page of the settings whose keys begin with `prefix`, in the order of their bytes, without their values.
+        Returns a page of the settings whose keys start with `prefix`, sorted bytewise by key. Values are not included.
       security: [{}, {account: []}, {session: []}, {admin: []}]
       parameters:
         - name: prefix
           in: query
           schema: {type: string}
-          description: "What the keys begin with."
+          description: "Return only keys that start with this prefix."
         - name: limit
           in: query
           schema: {type: integer, minimum: 1, maximum: 1000, default: 100}
-          description: "The most that a page holds."
+          description: "The maximum number of items in a page."
         - name: after
           in: query
           schema: {type: string}
-          description: "What the page before had as `next`."
+          description: "The `next` value of the previous response."
         - name: Herald-Clock
           in: header
           schema: {type: string}
-          description: "EPOCH.CLOCK of an answer: wait until this server has reached it."
+          description: "A database revision (EPOCH.CLOCK) from an earlier response. The server waits until it has reached this revision."
         - name: Herald-Consistency
           in: header
           schema: {enum: [local, causal, linearizable]}
-          description: "How fresh what is read must be."
+          description: "The consistency level for reads."
       responses:
         "200":
-          description: Done.
+          description: OK.
           content:
             application/json:
               schema: {$ref: '#/components/schemas/SettingPage'}
+              example: {settings: [{key: app/theme, version: 1, size: 4, modified_at: '2026-01-31T09:30:00.000Z'}], next: null}
         "400":
           $ref: '#/components/responses/Problem'
         "401":
@@ -1428,35 +1483,37 @@ paths:
     get:
       operationId: getSetting
       tags: [settings]
+      summary: Get a setting
       description: >-
-        The value of a setting, as it was put.
+        Returns the value of the setting exactly as it was stored.
       security: [{}, {account: []}, {session: []}, {admin: []}]
       parameters:
         - name: key
           in: path
           required: true
           schema: {type: string, maxLength: 255}
-          description: "1 to 255 printable ASCII characters without blanks; slashes may stand as they are."
+          description: "The key of the setting: 1 to 255 printable ASCII characters without spaces. Slashes need no escaping."
         - name: If-None-Match
           in: header
           schema: {type: string}
-          description: "An ETag: 304 if it is still that; on PUT `*`: only if there is none."
+          description: "On GET, an ETag: the response is 304 if it still matches. On PUT, `*`: the write succeeds only if the setting does not exist."
         - name: Herald-Clock
           in: header
           schema: {type: string}
-          description: "EPOCH.CLOCK of an answer: wait until this server has reached it."
+          description: "A database revision (EPOCH.CLOCK) from an earlier response. The server waits until it has reached this revision."
         - name: Herald-Consistency
           in: header
           schema: {enum: [local, causal, linearizable]}
-          description: "How fresh what is read must be."
+          description: "The consistency level for reads."
       responses:
         "200":
-          description: Done.
+          description: OK.
           content:
             application/octet-stream:
               schema: {type: string}
+              example: dark
         "304":
-          description: Done.
+          description: Not Modified.
         "404":
           $ref: '#/components/responses/Problem'
         "400":
@@ -1472,47 +1529,49 @@ paths:
     put:
       operationId: putSetting
       tags: [settings]
+      summary: Create or replace a setting
       description: >-
-        Makes (201) or replaces (200) a setting. With `If-Match` only that version, with `If-None-Match: *` only when there is none.
+        Creates (201) or replaces (200) a setting. With `If-Match`, the write succeeds only if the setting has that version. With `If-None-Match: *`, it succeeds only if the setting does not exist.
       security: [{account: []}, {session: []}, {admin: []}]
       parameters:
         - name: key
           in: path
           required: true
           schema: {type: string, maxLength: 255}
-          description: "1 to 255 printable ASCII characters without blanks; slashes may stand as they are."
+          description: "The key of the setting: 1 to 255 printable ASCII characters without spaces. Slashes need no escaping."
         - name: If-Match
           in: header
           schema: {type: string}
-          description: "An ETag, or a list of them: only if it is still that version (else 412)."
+          description: "One or more ETags. The request fails with 412 unless the current version matches."
         - name: If-None-Match
           in: header
           schema: {type: string}
-          description: "An ETag: 304 if it is still that; on PUT `*`: only if there is none."
+          description: "On GET, an ETag: the response is 304 if it still matches. On PUT, `*`: the write succeeds only if the setting does not exist."
         - name: Idempotency-Key
           in: header
           schema: {type: string, minLength: 1, maxLength: 255}
-          description: "The same request with the same key is done once, and answered the same again for a day."
+          description: "Makes retries safe. For one day, repeating the request with the same key returns the original response and does not apply the change again."
         - name: Herald-Clock
           in: header
           schema: {type: string}
-          description: "EPOCH.CLOCK of an answer: wait until this server has reached it."
+          description: "A database revision (EPOCH.CLOCK) from an earlier response. The server waits until it has reached this revision."
         - name: Herald-Consistency
           in: header
           schema: {enum: [local, causal, linearizable]}
-          description: "How fresh what is read must be."
+          description: "The consistency level for reads."
         - name: Herald-Write-Concern
           in: header
           schema: {type: string, default: majority}
-          description: "`majority`, `all` that are there, or how many members shall have it on disk before it is answered."
+          description: "How many nodes must have the write on disk before the response: `majority`, `all` (every online node) or a number."
       requestBody:
         required: true
         content:
           application/octet-stream:
             schema: {type: string}
+            example: dark
       responses:
         "200":
-          description: Done.
+          description: OK.
           headers:
             Idempotency-Replayed: {$ref: '#/components/headers/Replayed'}
             Herald-Copies: {$ref: '#/components/headers/Copies'}
@@ -1520,8 +1579,9 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Setting'}
+              example: {key: app/theme, version: 1, size: 4, modified_at: '2026-01-31T09:30:00.000Z'}
         "201":
-          description: Done.
+          description: Created.
           headers:
             Idempotency-Replayed: {$ref: '#/components/headers/Replayed'}
             Herald-Copies: {$ref: '#/components/headers/Copies'}
@@ -1529,6 +1589,7 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Setting'}
+              example: {key: app/theme, version: 1, size: 4, modified_at: '2026-01-31T09:30:00.000Z'}
         "412":
           $ref: '#/components/responses/Problem'
         "400":
@@ -1550,38 +1611,39 @@ paths:
     delete:
       operationId: deleteSetting
       tags: [settings]
+      summary: Delete a setting
       description: >-
-        Deletes a setting.
+        Deletes the setting and its value.
       security: [{account: []}, {session: []}, {admin: []}]
       parameters:
         - name: key
           in: path
           required: true
           schema: {type: string, maxLength: 255}
-          description: "1 to 255 printable ASCII characters without blanks; slashes may stand as they are."
+          description: "The key of the setting: 1 to 255 printable ASCII characters without spaces. Slashes need no escaping."
         - name: If-Match
           in: header
           schema: {type: string}
-          description: "An ETag, or a list of them: only if it is still that version (else 412)."
+          description: "One or more ETags. The request fails with 412 unless the current version matches."
         - name: Idempotency-Key
           in: header
           schema: {type: string, minLength: 1, maxLength: 255}
-          description: "The same request with the same key is done once, and answered the same again for a day."
+          description: "Makes retries safe. For one day, repeating the request with the same key returns the original response and does not apply the change again."
         - name: Herald-Clock
           in: header
           schema: {type: string}
-          description: "EPOCH.CLOCK of an answer: wait until this server has reached it."
+          description: "A database revision (EPOCH.CLOCK) from an earlier response. The server waits until it has reached this revision."
         - name: Herald-Consistency
           in: header
           schema: {enum: [local, causal, linearizable]}
-          description: "How fresh what is read must be."
+          description: "The consistency level for reads."
         - name: Herald-Write-Concern
           in: header
           schema: {type: string, default: majority}
-          description: "`majority`, `all` that are there, or how many members shall have it on disk before it is answered."
+          description: "How many nodes must have the write on disk before the response: `majority`, `all` (every online node) or a number."
       responses:
         "204":
-          description: Done.
+          description: No Content.
           headers:
             Idempotency-Replayed: {$ref: '#/components/headers/Replayed'}
             Herald-Copies: {$ref: '#/components/headers/Copies'}
@@ -1606,36 +1668,38 @@ paths:
     get:
       operationId: followChanges
       tags: [changes]
+      summary: Follow the change feed (SSE)
       description: >-
-        The change log as Server-Sent Events, from the clock `since` (or `Last-Event-ID`) on, without secrets and values; without either, what changes from now on. A comment comes every 15 s when nothing else does.
+        Streams database changes as Server-Sent Events, starting after the revision in `since` or `Last-Event-ID`. Without either, only new changes are sent. Events contain no passwords or setting values. An idle stream gets a comment line every 15 seconds.
       security: [{}, {account: []}, {session: []}, {admin: []}]
       parameters:
         - name: since
           in: query
           schema: {type: string}
-          description: "The `id` of the last event that came, or the time of the last step: what came after it."
+          description: "Return only data after this position: the `id` of the last event received or, for the load history, the time of the last step."
         - name: lastEventId
           in: query
           schema: {type: string}
-          description: "As the header, of scripts that cannot send it."
+          description: "The same as the `Last-Event-ID` header, for scripts that cannot set headers."
         - name: Last-Event-ID
           in: header
           schema: {type: string}
-          description: "As `since`, and before it; browsers send it."
+          description: "The same as `since`, and takes precedence over it. Browsers send it when they reconnect."
         - name: Herald-Clock
           in: header
           schema: {type: string}
-          description: "EPOCH.CLOCK of an answer: wait until this server has reached it."
+          description: "A database revision (EPOCH.CLOCK) from an earlier response. The server waits until it has reached this revision."
         - name: Herald-Consistency
           in: header
           schema: {enum: [local, causal, linearizable]}
-          description: "How fresh what is read must be."
+          description: "The consistency level for reads."
       responses:
         "200":
-          description: Done.
+          description: OK.
           content:
             text/event-stream:
               schema: {type: string}
+              example: "id: 1.42\nevent: setting_put\ndata: {\"clock\":\"1.42\",\"kind\":\"setting_put\",\"at\":\"2026-01-31T09:30:00.000Z\",\"key\":\"app/theme\"}\n\n"
         "410":
           $ref: '#/components/responses/Problem'
         "400":
@@ -1652,25 +1716,26 @@ paths:
     get:
       operationId: getBackup
       tags: [backup]
+      summary: Download a backup
       description: >-
-        The whole roll at one moment, passwords as their hashes, as a file that `herald restore` makes a data directory of. It begins when the copy is made, which may take a while.
+        Returns a consistent snapshot of the account database, including password hashes. `herald restore` creates a data directory from the file. The response starts only when the snapshot is complete, which can take some time.
       security: [{account: []}, {session: []}, {admin: []}]
       parameters:
         - name: with
           in: query
           schema: {enum: [key]}
-          description: "`key`: with the TLS key and certificate that the server has made itself."
+          description: "`key` includes the TLS key and certificate that the server generated."
         - name: Herald-Clock
           in: header
           schema: {type: string}
-          description: "EPOCH.CLOCK of an answer: wait until this server has reached it."
+          description: "A database revision (EPOCH.CLOCK) from an earlier response. The server waits until it has reached this revision."
         - name: Herald-Consistency
           in: header
           schema: {enum: [local, causal, linearizable]}
-          description: "How fresh what is read must be."
+          description: "The consistency level for reads."
       responses:
         "200":
-          description: Done.
+          description: OK.
           content:
             application/vnd.sqlite3:
               schema: {type: string}
@@ -1688,52 +1753,58 @@ paths:
     get:
       operationId: document
       tags: [health]
+      summary: Get the OpenAPI document
       description: >-
-        This document.
+        Returns this document.
       security: []
       responses:
         "200":
-          description: Done.
+          description: OK.
           content:
             application/yaml:
               schema: {type: string}
+              example: "openapi: 3.1.0\ninfo:\n  title: Herald\n"
   /v1/about:
     get:
       operationId: about
       tags: [health]
+      summary: Get public server information
       description: >-
-        What anybody may know of the server, before they sign in.
+        Returns the server's name, version and public options. No authentication is required.
       security: []
       responses:
         "200":
-          description: Done.
+          description: OK.
           content:
             application/json:
               schema: {$ref: '#/components/schemas/About'}
+              example: {name: chat, version: 0.1.0, registration: open, anonymous: accept, max_message: 65536, has_admin: true}
         "503":
           $ref: '#/components/responses/Problem'
   /v1/servers:
     get:
       operationId: listServers
       tags: [cluster]
+      summary: List linked servers
       description: >-
-        The servers of the tree as this one knows them, itself first, and the members of its cluster that are away.
+        Returns this server, followed by the other servers that it knows in its federation tree and the offline nodes of its cluster.
       security: [{account: []}, {session: []}, {admin: []}]
       parameters:
         - name: Herald-Clock
           in: header
           schema: {type: string}
-          description: "EPOCH.CLOCK of an answer: wait until this server has reached it."
+          description: "A database revision (EPOCH.CLOCK) from an earlier response. The server waits until it has reached this revision."
         - name: Herald-Consistency
           in: header
           schema: {enum: [local, causal, linearizable]}
-          description: "How fresh what is read must be."
+          description: "The consistency level for reads."
       responses:
         "200":
-          description: Done.
+          description: OK.
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Servers'}
+              example: {servers: [{id: SERVER_ID, parent: '', name: chat, state: linked, address: '192.0.2.1:3780', clients: 12, version: 0.1.0}]}
         "400":
           $ref: '#/components/responses/Problem'
         "401":
@@ -1748,28 +1819,30 @@ paths:
     get:
       operationId: getLoad
       tags: [health]
+      summary: Get the load history
       description: >-
-        The last hour of the server that is asked, in steps of ten seconds.
+        Returns this server's load during the last hour, with one sample (a step) every ten seconds.
       security: [{account: []}, {session: []}, {admin: []}]
       parameters:
         - name: since
           in: query
           schema: {type: string}
-          description: "The `id` of the last event that came, or the time of the last step: what came after it."
+          description: "Return only data after this position: the `id` of the last event received or, for the load history, the time of the last step."
         - name: Herald-Clock
           in: header
           schema: {type: string}
-          description: "EPOCH.CLOCK of an answer: wait until this server has reached it."
+          description: "A database revision (EPOCH.CLOCK) from an earlier response. The server waits until it has reached this revision."
         - name: Herald-Consistency
           in: header
           schema: {enum: [local, causal, linearizable]}
-          description: "How fresh what is read must be."
+          description: "The consistency level for reads."
       responses:
         "200":
-          description: Done.
+          description: OK.
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Load'}
+              example: {cores: 4, numbers: [at, activities, sign_ins, wrong, cpu_ms, listeners, connections, sent_us, disk_free, away], steps: [[1769851800000, 25, 2, 0, 40, 12, 14, 250, 52000000000, 0]]}
         "400":
           $ref: '#/components/responses/Problem'
         "401":
@@ -1784,24 +1857,26 @@ paths:
     get:
       operationId: getCluster
       tags: [cluster]
+      summary: Get the cluster status
       description: >-
-        The members of the cluster, in the order of their admission, as this one sees them.
+        Returns the nodes of the cluster in the order in which they joined, as this node sees them.
       security: [{}, {account: []}, {session: []}, {admin: []}]
       parameters:
         - name: Herald-Clock
           in: header
           schema: {type: string}
-          description: "EPOCH.CLOCK of an answer: wait until this server has reached it."
+          description: "A database revision (EPOCH.CLOCK) from an earlier response. The server waits until it has reached this revision."
         - name: Herald-Consistency
           in: header
           schema: {enum: [local, causal, linearizable]}
-          description: "How fresh what is read must be."
+          description: "The consistency level for reads."
       responses:
         "200":
-          description: Done.
+          description: OK.
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Cluster'}
+              example: {id: CLUSTER_ID, epoch: 1, clock: 42, majority: true, election: stable, coordinator: node1, members: [{name: node1, rank: 1, role: voter, state: coordinator, clock: 42, lag_ms: 0, address: '192.0.2.1:3782', http: '192.0.2.1:3781', stream: '192.0.2.1:3780', version: 0.1.0}]}
         "404":
           $ref: '#/components/responses/Problem'
         "400":
@@ -1818,24 +1893,26 @@ paths:
     post:
       operationId: makeJoinToken
       tags: [cluster]
+      summary: Create a join token
       description: >-
-        Makes a token that lets one machine join, within an hour.
+        Creates a token with which one new node can join the cluster. The token expires after an hour.
       security: [{account: []}, {session: []}, {admin: []}]
       parameters:
         - name: Herald-Clock
           in: header
           schema: {type: string}
-          description: "EPOCH.CLOCK of an answer: wait until this server has reached it."
+          description: "A database revision (EPOCH.CLOCK) from an earlier response. The server waits until it has reached this revision."
         - name: Herald-Consistency
           in: header
           schema: {enum: [local, causal, linearizable]}
-          description: "How fresh what is read must be."
+          description: "The consistency level for reads."
       responses:
         "201":
-          description: Done.
+          description: Created.
           content:
             application/json:
               schema: {$ref: '#/components/schemas/JoinToken'}
+              example: {token: TOKEN}
         "404":
           $ref: '#/components/responses/Problem'
         "400":
@@ -1852,21 +1929,22 @@ paths:
     delete:
       operationId: removeMember
       tags: [cluster]
+      summary: Remove a cluster node
       description: >-
-        Takes a member out; `self`: the one that is asked. Its copy of the roll stays where it is.
+        Removes a node from the cluster. The name `self` means the node that receives the request. The removed node keeps its copy of the database.
       security: [{account: []}, {session: []}, {admin: []}]
       parameters:
         - name: Herald-Clock
           in: header
           schema: {type: string}
-          description: "EPOCH.CLOCK of an answer: wait until this server has reached it."
+          description: "A database revision (EPOCH.CLOCK) from an earlier response. The server waits until it has reached this revision."
         - name: Herald-Consistency
           in: header
           schema: {enum: [local, causal, linearizable]}
-          description: "How fresh what is read must be."
+          description: "The consistency level for reads."
       responses:
         "202":
-          description: Done.
+          description: Accepted.
         "404":
           $ref: '#/components/responses/Problem'
         "409":
@@ -1885,52 +1963,58 @@ paths:
     get:
       operationId: live
       tags: [health]
+      summary: Check liveness
       description: >-
-        This process answers.
+        Returns 200 as long as the process responds.
       security: []
       responses:
         "200":
-          description: Done.
+          description: OK.
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Health'}
+              example: {status: live}
   /health/ready:
     get:
       operationId: ready
       tags: [health]
+      summary: Check readiness
       description: >-
-        This server can be given work: it reads its store and is not stopping.
+        Returns 200 if the server can read its database, accepts writes and is not stopping.
       security: []
       responses:
         "200":
-          description: Done.
+          description: OK.
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Health'}
+              example: {status: ready}
         "503":
           $ref: '#/components/responses/Problem'
   /metrics:
     get:
       operationId: metrics
       tags: [health]
+      summary: Get Prometheus metrics
       description: >-
-        Metrics in the text format of Prometheus. The option `metrics` decides who may read them.
+        Returns metrics in the Prometheus text format. The option `metrics` controls access to them.
       security: [{}, {account: []}, {session: []}, {admin: []}]
       parameters:
         - name: Herald-Clock
           in: header
           schema: {type: string}
-          description: "EPOCH.CLOCK of an answer: wait until this server has reached it."
+          description: "A database revision (EPOCH.CLOCK) from an earlier response. The server waits until it has reached this revision."
         - name: Herald-Consistency
           in: header
           schema: {enum: [local, causal, linearizable]}
-          description: "How fresh what is read must be."
+          description: "The consistency level for reads."
       responses:
         "200":
-          description: Done.
+          description: OK.
           content:
             text/plain:
               schema: {type: string}
+              example: "# TYPE herald_accounts gauge\nherald_accounts 42\n"
         "400":
           $ref: '#/components/responses/Problem'
         "401":
@@ -1945,25 +2029,28 @@ components:
   headers:
     Replayed:
       description: >-
-        The request was done before, under its Idempotency-Key; this is the answer that it got then.
+        A request with this Idempotency-Key was already processed, and this is its original response.
       schema: {const: "true"}
     Copies:
       description: >-
-        How many members of the cluster have the change on their disks; told when Herald-Write-Concern asked for more than a majority.
+        The number of nodes that have the write on disk. Sent when Herald-Write-Concern requested more than a majority.
       schema: {type: integer, minimum: 1}
     Away:
-      description: Beside Herald-Copies, the members that are not there.
+      description: The offline nodes. Sent together with Herald-Copies.
       schema: {type: string}
   responses:
     Problem:
-      description: What is wrong, and what to do.
+      description: An error, with its cause and remedy.
       content:
         application/problem+json:
           schema: {$ref: '#/components/schemas/Problem'}
+          example: {type: 'urn:herald:problem:login_taken', status: 409,
+            title: Login already taken, code: login_taken, field: login,
+            detail: another account has this login; choose another login}
   securitySchemes:
-    account: {type: http, scheme: basic, description: An account's login and password.}
-    admin: {type: http, scheme: bearer, description: "An admin token; an admin's own login and password do, too."}
-    session: {type: apiKey, in: cookie, name: herald_3781, description: "Of `signIn`; named after the port that is asked."}
+    account: {type: http, scheme: basic, description: "A user's login and password."}
+    admin: {type: http, scheme: bearer, description: "An admin token. An admin's login and password are also accepted."}
+    session: {type: apiKey, in: cookie, name: herald_3781, description: "The cookie that `signIn` sets. Its name ends with the port of the request."}
   schemas:
     Uuid: {type: string, pattern: '^[0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12}$'}
     Time: {type: string, pattern: '^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{3}Z$'}
@@ -1971,8 +2058,8 @@ components:
       type: string
       minLength: 1
       description: >-
-        1 to 64 characters without white space, control or invisible characters; kept as NFC, unique without
-        regard to case. "anonymous" is nobody's.
+        1 to 64 characters without white space, control or invisible characters; stored as NFC.
+        Unique, ignoring case. "anonymous" is reserved.
     Identity:
       type: object
       additionalProperties: false
@@ -1980,25 +2067,25 @@ components:
       properties:
         uuid: {$ref: '#/components/schemas/Uuid'}
         login: {$ref: '#/components/schemas/Login'}
-        name: {type: string, description: The real name; may be empty.}
+        name: {type: string, description: "The full name. May be empty."}
         created_at: {$ref: '#/components/schemas/Time'}
         modified_at: {$ref: '#/components/schemas/Time'}
-        created_from: {type: string, description: The address of the client that made it.}
-        email: {type: string, description: "Told to the account itself and to admins, as the next three; absent: none."}
-        email_verified: {const: true, description: "It is theirs, an admin says; nobody else may have it so."}
-        disabled: {const: true, description: They are let in nowhere.}
+        created_from: {type: string, description: "The IP address of the client that created the account."}
+        email: {type: string, description: "Absent if not set. Only the user and admins see `email`, `email_verified`, `disabled` and `admin`."}
+        email_verified: {const: true, description: "An admin has verified the address. Only one account can have a given address verified."}
+        disabled: {const: true, description: "The user cannot authenticate."}
         admin: {const: true}
-        groups: {type: array, items: {type: string}, description: "Names, where `groups` asks for them."}
+        groups: {type: array, items: {type: string}, description: "The names of the user's groups. Present if the `groups` parameter is true."}
         password_hash:
           type: [string, 'null']
-          description: Only where `secrets` asks for it; null where there is no password.
+          description: "Present if the `secrets` parameter is true. Null if the user has no password."
     IdentityPage:
       type: object
       additionalProperties: false
       required: [identities, next]
       properties:
         identities: {type: array, items: {$ref: '#/components/schemas/Identity'}}
-        next: {type: [string, 'null'], description: "Send it as `after`; null: this was the last page."}
+        next: {type: [string, 'null'], description: "Pass this as `after` to get the next page. Null on the last page."}
     IdentityOrPage:
       oneOf:
         - $ref: '#/components/schemas/Identity'
@@ -2010,15 +2097,15 @@ components:
       properties:
         login: {$ref: '#/components/schemas/Login'}
         name: {type: [string, 'null'], description: "At most 256 bytes, no control characters."}
-        password: {type: [string, 'null'], description: "1 to 1024 bytes; null: none."}
+        password: {type: [string, 'null'], description: "1 to 1024 bytes, or null for no password."}
         password_hash: {$ref: '#/components/schemas/PasswordHash'}
         email: {type: [string, 'null'], description: "At most 254 bytes."}
-        email_verified: {type: boolean, description: "From admins only, as the next two."}
+        email_verified: {type: boolean, description: "Only admins can set `email_verified`, `disabled` and `admin`."}
         disabled: {type: boolean}
-        admin: {type: boolean, description: "From admins who are people."}
+        admin: {type: boolean, description: "Only an admin account can set this field. An admin token cannot."}
         uuid:
           type: string
-          description: Of an account that comes from another roll. From admin tokens only, as those below.
+          description: "The UUID of an account migrated from another server. Setting `uuid`, `created_at`, `modified_at` or `created_from` requires an admin token."
         created_at: {$ref: '#/components/schemas/Time'}
         modified_at: {$ref: '#/components/schemas/Time'}
         created_from: {type: string, description: At most 64 printable ASCII characters.}
@@ -2027,25 +2114,25 @@ components:
       additionalProperties: false
       required: [columns, first, made, present, refused, no_password, lines, next]
       properties:
-        separator: {type: string, description: Of CSV.}
+        separator: {type: string, description: "The field separator detected in a CSV file."}
         columns:
           type: array
           items:
             type: object
             additionalProperties: false
             required: [name]
-            properties: {name: {type: string}, is: {type: string, description: "Absent: not used."}}
+            properties: {name: {type: string}, is: {type: string, description: "The field that the column maps to. Absent if the column is ignored."}}
         first: {type: array, maxItems: 5, items: {$ref: '#/components/schemas/Listed'}}
-        made: {type: integer, description: "This and the next three: since `after`."}
-        present: {type: integer, description: "Who is here already, by the same name."}
+        made: {type: integer, description: "The number of users created. All counts cover this request only."}
+        present: {type: integer, description: "The number of users that already exist with the same name."}
         refused: {type: integer}
-        no_password: {type: integer, description: Of those who are made.}
+        no_password: {type: integer, description: "The number of created users that have no password."}
         disabled: {type: integer, description: The number of created accounts that are disabled.}
         joined: {type: integer, description: The number of existing accounts that get a new group.}
         notes:
           type: array
           maxItems: 1000
-          description: Existing accounts that get a new group, or that keep another status than the file has.
+          description: "Existing accounts that get a new group, or whose status differs from the file and is kept."
           items:
             type: object
             additionalProperties: false
@@ -2054,14 +2141,14 @@ components:
         lines:
           type: array
           maxItems: 1000
-          description: Those that were refused.
+          description: "The rejected lines, each with the reason."
           items:
             type: object
             additionalProperties: false
             required: [line, login, why]
             properties: {line: {type: integer}, login: {type: string}, why: {type: string}}
-        next: {type: [string, 'null'], description: "Send it as `after`; null: this was all."}
-        trouble: {type: string, description: Why nothing was read behind what it tells of.}
+        next: {type: [string, 'null'], description: "Pass this as `after` to continue the import. Null when it is complete."}
+        trouble: {type: string, description: "The error that stopped the import before the end of the file."}
     Listed:
       type: object
       additionalProperties: false
@@ -2071,13 +2158,13 @@ components:
         name: {type: string}
         email: {type: string}
         groups: {type: array, items: {type: string}}
-        password: {type: boolean, description: Whether there is one.}
+        password: {type: boolean, description: "Whether the file has a password for the user."}
         disabled: {type: boolean, description: Present if the file marks the user as disabled.}
     PasswordHash:
       type: string
       description: >-
-        Instead of a password: what another product has kept of it. From admin tokens only. docs/http.md lists the
-        kinds.
+        A password hash from another product, sent instead of `password`. Requires an admin token.
+        docs/accounts.md lists the supported formats.
     IdentityPatch:
       type: object
       additionalProperties: false
@@ -2085,10 +2172,10 @@ components:
       properties:
         login: {$ref: '#/components/schemas/Login'}
         name: {type: [string, 'null']}
-        password: {type: [string, 'null'], description: "null takes it away."}
+        password: {type: [string, 'null'], description: "Null removes the password."}
         password_hash: {$ref: '#/components/schemas/PasswordHash'}
         email: {type: [string, 'null']}
-        email_verified: {type: boolean, description: "With the `email` that is meant."}
+        email_verified: {type: boolean, description: "Setting this to true requires `email` in the same request."}
         disabled: {type: boolean}
         admin: {type: boolean}
     SignIn:
@@ -2098,9 +2185,9 @@ components:
       oneOf: [{required: [login]}, {required: [link]}]
       properties:
         login: {$ref: '#/components/schemas/Login'}
-        link: {type: string, description: "What stands behind `#link=` in the address of `makeLink`: sets the password."}
+        link: {type: string, description: "The text after `#link=` in a password reset link. The request then sets the password."}
         password: {type: string}
-        keep: {type: boolean, default: false, description: "For 30 days, also when the browser is closed; else for 12 hours at most."}
+        keep: {type: boolean, default: false, description: "If true, the session lasts 30 days and survives closing the browser. Otherwise it lasts at most 12 hours."}
     Session:
       type: object
       additionalProperties: false
@@ -2115,7 +2202,7 @@ components:
       additionalProperties: false
       required: [address, until]
       properties:
-        address: {type: string, description: Holds a secret.}
+        address: {type: string, description: "The URL of the link. It contains a secret token."}
         until: {$ref: '#/components/schemas/Time'}
     Sessions:
       type: object
@@ -2130,21 +2217,21 @@ components:
             required: [id, client, address, since, until, self]
             properties:
               id: {$ref: '#/components/schemas/Uuid'}
-              client: {type: string, description: "Browser and system, such as Firefox, Windows; may be empty."}
-              address: {type: string, description: Where they signed in.}
+              client: {type: string, description: "The browser and operating system, such as `Firefox, Windows`. May be empty."}
+              address: {type: string, description: "The IP address from which the user signed in."}
               since: {$ref: '#/components/schemas/Time'}
               until: {$ref: '#/components/schemas/Time'}
-              self: {type: boolean, description: It is the one that asks.}
+              self: {type: boolean, description: "Whether this session sent the request."}
     Group:
       type: object
       additionalProperties: false
       required: [uuid, name, members, created_at, modified_at]
       properties:
         uuid: {$ref: '#/components/schemas/Uuid'}
-        name: {type: string, description: 1 to 64 characters; unique without regard to case.}
-        members: {type: integer, minimum: 0, description: How many.}
-        speakers: {type: string, description: "Of the members, only those of this group may speak; absent: all."}
-        muted: {const: true, description: In the list of an account's groups; it may not speak there.}
+        name: {type: string, description: "1 to 64 characters. Unique, ignoring case."}
+        members: {type: integer, minimum: 0, description: "The number of members."}
+        speakers: {type: string, description: "The UUID of a group. Only members who are also in that group can post. If absent, all members can post."}
+        muted: {const: true, description: "The user cannot post in this group. Present only in the list of a user's groups."}
         created_at: {$ref: '#/components/schemas/Time'}
         modified_at: {$ref: '#/components/schemas/Time'}
     GroupPage:
@@ -2164,7 +2251,7 @@ components:
       required: [name]
       properties:
         name: {type: string}
-        speakers: {type: [string, 'null'], description: The uuid of a group; null for all members.}
+        speakers: {type: [string, 'null'], description: "The UUID of the group whose members can post, or null to let all members post."}
     GroupPatch:
       type: object
       additionalProperties: false
@@ -2175,7 +2262,7 @@ components:
     Membership:
       type: object
       additionalProperties: false
-      properties: {muted: {type: boolean, description: Left out it stays as it is.}}
+      properties: {muted: {type: boolean, description: "Whether the member is barred from posting. Unchanged if omitted."}}
     MemberPage:
       type: object
       additionalProperties: false
@@ -2209,7 +2296,7 @@ components:
       properties:
         settings: {type: array, items: {$ref: '#/components/schemas/Setting'}}
         next: {type: [string, 'null']}
-    Activity: {type: object, description: "Any object; `authenticated_user` is replaced."}
+    Activity: {type: object, description: "A message, which is any JSON object. The server overwrites `authenticated_user`."}
     Accepted:
       type: object
       additionalProperties: false
@@ -2221,7 +2308,7 @@ components:
       required: [status]
       properties:
         status: {enum: [live, ready]}
-        trouble: {type: string, description: "Of a server that is ready all the same: what is wrong, and what to do."}
+        trouble: {type: string, description: "A problem that does not affect readiness, and its remedy."}
     About:
       type: object
       additionalProperties: false
@@ -2231,9 +2318,9 @@ components:
         stream_port: {type: integer, description: The TCP port of the stream protocol.}
         stream_tls: {type: boolean, description: Whether that port accepts TLS.}
         version: {type: string}
-        registration: {enum: [open, admin], description: "This and the next two: as the options of these names say."}
+        registration: {enum: [open, admin], description: "The value of the option `registration`."}
         anonymous: {enum: [accept, refuse]}
-        max_message: {type: integer, description: Bytes.}
+        max_message: {type: integer, description: "The maximum message size in bytes."}
         has_admin: {type: boolean, description: Whether an enabled admin has a password.}
         accounts: {type: integer, description: The number of users. Only with `metrics = public`.}
         connections: {type: integer, description: Open connections. Only with `metrics = public`.}
@@ -2242,30 +2329,30 @@ components:
       additionalProperties: false
       required: [id, epoch, clock, majority, election, coordinator, members]
       properties:
-        id: {type: string, description: The same for all members.}
+        id: {type: string, description: "The cluster ID, which is the same on all nodes."}
         epoch: {type: integer}
-        clock: {type: integer, description: Of the member that answers.}
-        majority: {type: boolean, description: Whether enough members answer for something to be changed.}
-        election: {enum: [stable, bully, random, rank, chain], description: By which rule one coordinates.}
-        coordinator: {type: string, description: Its name; empty when nobody coordinates.}
+        clock: {type: integer, description: "The database revision of the responding node."}
+        majority: {type: boolean, description: "Whether the cluster has quorum and can accept writes."}
+        election: {enum: [stable, bully, random, rank, chain], description: "The algorithm that elects the coordinator."}
+        coordinator: {type: string, description: "The name of the coordinator. Empty if there is none."}
         members: {type: array, items: {$ref: '#/components/schemas/Member'}}
-        trouble: {type: string, description: "What is wrong with the cluster, and what to do; absent: nothing."}
+        trouble: {type: string, description: "A cluster problem and its remedy. Absent if there is none."}
     Member:
       type: object
       additionalProperties: false
       required: [name, rank, role, state, clock, lag_ms, address, http, stream, version]
       properties:
         name: {type: string}
-        rank: {type: integer, description: "The lowest that was free when it was admitted."}
-        role: {enum: [voter, standby], description: Whether it decides with others what is changed.}
+        rank: {type: integer, description: "The node number, which is the lowest that was unused when the node joined."}
+        role: {enum: [voter, standby], description: "Voters count towards quorum. Standbys do not."}
         state: {enum: [coordinator, follower, joining, away]}
         clock: {type: integer}
-        lag_ms: {type: integer, description: How long it has lacked what the one that answers has.}
-        address: {type: string, description: "For members, HOST:PORT."}
-        http: {type: string, description: "HOST:PORT; empty: it has no HTTP API."}
-        stream: {type: string, description: "HOST:PORT"}
+        lag_ms: {type: integer, description: "The replication lag behind the responding node, in milliseconds."}
+        address: {type: string, description: "The HOST:PORT for traffic between nodes."}
+        http: {type: string, description: "The HOST:PORT of the HTTP API. Empty if it is disabled."}
+        stream: {type: string, description: "The HOST:PORT of the stream protocol."}
         version: {type: string}
-        trouble: {type: string, description: "What is wrong with this member, and what to do; absent: nothing."}
+        trouble: {type: string, description: "A problem with this node and its remedy. Absent if there is none."}
     Servers:
       type: object
       additionalProperties: false
@@ -2278,38 +2365,40 @@ components:
             additionalProperties: false
             required: [id, parent, name, state, address, clients, version]
             properties:
-              id: {type: string, description: Among servers.}
-              parent: {type: string, description: "The `id` of the next one above it, or, of servers that are no neighbours, of the neighbour by which they are heard; empty: none."}
-              name: {type: string, description: "Of members and of the one that answers; of others the address."}
-              state: {enum: [coordinator, follower, joining, away, linked], description: "`linked`: it has accounts of its own."}
-              address: {type: string, description: "HOST:PORT for clients; may be empty."}
-              clients: {type: integer, description: That are logged in.}
-              version: {type: string, description: "Of members and of the one that answers; else empty."}
+              id: {type: string, description: "The server ID in the server protocol."}
+              parent: {type: string, description: "The `id` of the parent server. For a server that is not directly linked, the `id` of the neighbour through which it is reached. Empty if there is none."}
+              name: {type: string, description: "The name of a cluster node or of the responding server. For other servers, the address."}
+              state: {enum: [coordinator, follower, joining, away, linked], description: "`linked` means a server that has its own account database."}
+              address: {type: string, description: "The HOST:PORT for clients. May be empty."}
+              clients: {type: integer, description: "The number of logged-in clients."}
+              version: {type: string, description: "The version of a cluster node or of the responding server. Empty for other servers."}
     Load:
       type: object
       additionalProperties: false
       required: [cores, numbers, steps]
       properties:
-        cores: {type: integer, description: Processors of the machine.}
+        cores: {type: integer, description: "The number of CPU cores."}
         numbers:
           type: array
-          description: What the numbers of a step are; there may be more at the end one day.
+          description: "The names of the values in each step. Later versions may append more."
           prefixItems: [{const: at}, {const: activities}, {const: sign_ins}, {const: wrong}, {const: cpu_ms}, {const: listeners}, {const: connections}, {const: sent_us}, {const: disk_free}, {const: away}]
         steps:
           type: array
           maxItems: 360
           description: >-
-            Oldest first. `at`: when it ended, in ms since 1970. In it: activities, logins that were right and `wrong`, processor time. At
-            its end: who listens, all connections, within how many microseconds 99 of 100 activities were sent to all, bytes free on the disk,
-            members of the cluster that are away.
+            Samples, oldest first. `at` is the end of the interval in Unix milliseconds.
+            Totals for the interval: `activities` (messages), `sign_ins` (successful logins),
+            `wrong` (failed logins) and `cpu_ms` (CPU time). Values at its end: `listeners`
+            (subscribers), `connections`, `sent_us` (p99 fan-out latency in microseconds),
+            `disk_free` (bytes) and `away` (offline cluster nodes).
           items: {type: array, items: {type: integer}}
     JoinToken:
       type: object
       additionalProperties: false
       required: [token]
-      properties: {token: {type: string, description: A secret.}}
+      properties: {token: {type: string, description: "The join token. Keep it secret."}}
     Change:
-      description: The data of one event of the change log.
+      description: "The data of one event in the change feed."
       type: object
       additionalProperties: false
       required: [clock, kind, at]
@@ -2327,7 +2416,7 @@ components:
         member: {$ref: '#/components/schemas/Uuid'}
         sets: {type: array, items: {enum: [login, name, password, email, disabled, admin]}}
     Problem:
-      description: What is wrong, and what to do (RFC 9457).
+      description: "An error with its cause and remedy (RFC 9457)."
       type: object
       additionalProperties: false
       required: [type, title, status, code]
@@ -2336,7 +2425,7 @@ components:
         title: {type: string}
         status: {type: integer}
         detail: {type: string}
-        field: {type: string, description: "The member, parameter or header that it is about."}
+        field: {type: string, description: "The body field, parameter or header that caused the error."}
         code:
           enum:
             - bad_request

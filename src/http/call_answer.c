@@ -111,9 +111,8 @@ void call_problem(struct call *call, enum problem problem, const char *detail, c
 }
 
 void call_broken(struct call *call, const struct err *err) {
-    log_error(L_MSG("a request could not be served"), L_STR("operation", call->route->operation),
-              L_STR("why", err->text));
-    call_problem(call, PROBLEM_STORAGE, "the server cannot do this just now; try again later", NULL);
+    log_error(L_MSG("request failed"), L_STR("operation", call->route->operation), L_STR("why", err->text));
+    call_problem(call, PROBLEM_STORAGE, "the server cannot access its database; try again later", NULL);
 }
 
 void call_again(struct call *call) {
@@ -198,7 +197,8 @@ static void answer_group(struct call *call, const struct answer *answer) {
         if (found < 0)
             call_broken(call, &err);
         else
-            call_problem(call, PROBLEM_NO_GROUP, "it was deleted meanwhile", NULL);
+            call_problem(call, PROBLEM_NO_GROUP,
+                         "the group was deleted while the request was being processed", NULL);
         return;
     }
     begin_answer(call, answer);
@@ -231,13 +231,14 @@ static void answer_version(struct call *call, const struct answer *answer) {
     char detail[160];
     if (none)
         (void)snprintf(detail, sizeof detail,
-                       "it is there, in version \"%" PRIu64 "\"; send that as If-Match to replace it",
+                       "the setting exists with version \"%" PRIu64 "\"; send that as If-Match to replace it",
                        answer->version);
     else if (answer->version == 0)
-        (void)snprintf(detail, sizeof detail, "there is no such setting; send If-None-Match: * to make one");
+        (void)snprintf(detail, sizeof detail,
+                       "the setting does not exist; send If-None-Match: * to create it");
     else
         (void)snprintf(detail, sizeof detail,
-                       "its version is \"%" PRIu64 "\" now; look it up again and decide anew",
+                       "the current version is \"%" PRIu64 "\"; fetch the resource again before you retry",
                        answer->version);
     call_problem(call, PROBLEM_VERSION, detail, none ? "If-None-Match" : "If-Match");
 }
@@ -248,7 +249,7 @@ static void answer_failed(struct call *call) {
     char lost[ROSTER_TROUBLE], detail[ROSTER_TROUBLE + 64];
     if (call->edit->proposal.err.code == ERR_VERSION) trouble = call->edit->proposal.err.text;
     if (trouble == NULL && member != NULL && member_say_trouble(member, lost)) trouble = lost;
-    (void)snprintf(detail, sizeof detail, "%s%snothing was changed; send the same again later",
+    (void)snprintf(detail, sizeof detail, "%s%snothing was changed; retry the request later",
                    trouble != NULL ? trouble : "", trouble != NULL ? ": " : "");
     call_problem(call, PROBLEM_STORAGE, detail, NULL);
 }
@@ -257,11 +258,13 @@ static void answer_failed(struct call *call) {
 static void answer_taken(struct call *call, const struct answer *answer) {
     const struct change *change = &call->edit->proposal.change;
     if (answer->email) {
-        call_problem(call, PROBLEM_EMAIL, "it is verified to be theirs", "email");
+        call_problem(call, PROBLEM_EMAIL, "another account has already verified this e-mail address",
+                     "email");
         return;
     }
     if (change_is_of_group(change->kind)) {
-        call_problem(call, PROBLEM_GROUP_TAKEN, "choose another one", "name");
+        call_problem(call, PROBLEM_GROUP_TAKEN, "a group with this name already exists; choose another name",
+                     "name");
         return;
     }
     struct account account;
@@ -269,14 +272,14 @@ static void answer_taken(struct call *call, const struct answer *answer) {
     if (change->moved &&
         store_find_uuid(worker_store(call->worker), &change->uuid, &account, NULL, NULL) == 1 &&
         login_parse(str_of(account.login), &login, NULL) == 0 && strcmp(login.fold, change->login.fold) != 0)
-        call_problem(call, PROBLEM_UUID, "an identity with another login has it; it may have been renamed",
-                     "uuid");
+        call_problem(call, PROBLEM_UUID,
+                     "an account with another login has this uuid; it may have been renamed", "uuid");
     else
         call_problem(call, PROBLEM_TAKEN,
-                     answer->reserved ? "this login is being registered just now; choose another one"
+                     answer->reserved ? "another client is registering this login; choose another login"
                      : strchr(change->login.fold, '@')
-                         ? "another account has this login or e-mail address; choose another one"
-                         : "another account has this login; choose another one",
+                         ? "another account has this login or e-mail address; choose another login"
+                         : "another account has this login; choose another login",
                      "login");
 }
 
@@ -297,35 +300,41 @@ void call_changed(struct call *call, const struct answer *answer) {
     case OUTCOME_REPEATED: answer_done(call, answer); break;
     case OUTCOME_TAKEN: answer_taken(call, answer); break;
     case OUTCOME_ABSENT:
-        call_problem(call, absent(call, answer->kind), "it may have been deleted", NULL);
+        call_problem(call, absent(call, answer->kind),
+                     "the resource does not exist; it may have been deleted", NULL);
         break;
     case OUTCOME_VERSION: answer_version(call, answer); break;
     case OUTCOME_CREDENTIAL:
         call_problem(call, PROBLEM_CREDENTIALS_WRONG,
-                     call->asker == ASKER_ADMIN ? "the admin token was revoked meanwhile; use another one"
-                                                : "the password was changed meanwhile; send the new one",
+                     call->asker == ASKER_ADMIN
+                         ? "the admin token was revoked during the request; use another token"
+                         : "the password was changed during the request; send the new password",
                      "Authorization");
         break;
     case OUTCOME_FORBIDDEN:
         call_problem(call, PROBLEM_FORBIDDEN,
-                     "an admin is changed by an admin who is a person, not by a token", NULL);
+                     "an admin token cannot create or change admin accounts; sign in as an admin", NULL);
         break;
     case OUTCOME_LAST_ADMIN:
         call_problem(call, PROBLEM_LAST_ADMIN,
-                     "nobody else is an admin and has a password; make another one first", NULL);
+                     "no other admin has a password; make another user an admin first", NULL);
         break;
     case OUTCOME_FULL:
-        call_problem(call, PROBLEM_FULL,
-                     "a server has 100000 groups, a group 100000 members, an account 1000 groups", NULL);
+        call_problem(
+            call, PROBLEM_FULL,
+            "the limits are 100000 groups per server, 100000 members per group and 1000 groups per account",
+            NULL);
         break;
     case OUTCOME_KEY_REUSED:
-        call_problem(call, PROBLEM_KEY_REUSED, "a new request needs a new key", "Idempotency-Key");
+        call_problem(call, PROBLEM_KEY_REUSED, "use a new Idempotency-Key for each distinct request",
+                     "Idempotency-Key");
         break;
     case OUTCOME_FAILED: answer_failed(call); break;
     case OUTCOME_UNKNOWN:
         call_problem(
             call, PROBLEM_UNKNOWN,
-            "send the same again, under the same Idempotency-Key: it is done once, and then you know", NULL);
+            "retry with the same Idempotency-Key to get the result; the change is applied at most once",
+            NULL);
         break;
     }
 }

@@ -16,7 +16,7 @@ bool call_header(struct call *call, const char *name, bool *found, struct str *v
     int count = http_header(call->request, name, value);
     *found = count != 0;
     if (count >= 0) return true;
-    call_problem(call, PROBLEM_HEADER, "it stands there more than once; send it once", name);
+    call_problem(call, PROBLEM_HEADER, "the header appears more than once; send it once", name);
     return false;
 }
 
@@ -30,7 +30,7 @@ bool call_parameter(struct call *call, const char *name, bool *found, struct str
     while (http_parameter(&query, &at, &encoded)) {
         if (!str_equal_text(at, name)) continue;
         if (*found) {
-            call_problem(call, PROBLEM_PARAMETER, "it stands there more than once; give it once", name);
+            call_problem(call, PROBLEM_PARAMETER, "the parameter appears more than once; send it once", name);
             return false;
         }
         *found = true;
@@ -49,7 +49,7 @@ bool call_switch(struct call *call, const char *name, bool *on) {
     if (!call_parameter(call, name, &found, &value)) return false;
     *on = found && str_equal_text(value, "true");
     if (!found || *on || str_equal_text(value, "false")) return true;
-    call_problem(call, PROBLEM_PARAMETER, "permitted: true and false", name);
+    call_problem(call, PROBLEM_PARAMETER, "the value must be true or false", name);
     return false;
 }
 
@@ -60,7 +60,7 @@ bool call_limit(struct call *call, unsigned *limit) {
     if (!call_parameter(call, "limit", &found, &value)) return false;
     if (found &&
         (value.len == 0 || !text_parse_u64(value, &number) || number < 1 || number > CALL_PAGE_MAX)) {
-        call_problem(call, PROBLEM_PARAMETER, "permitted: a whole number from 1 to 1000", "limit");
+        call_problem(call, PROBLEM_PARAMETER, "limit must be an integer from 1 to 1000", "limit");
         return false;
     }
     *limit = (unsigned)number;
@@ -117,13 +117,14 @@ bool call_if_match(struct call *call, struct change *change) {
         return false;
     bool any = found && str_equal_text(value, "*");
     if (found && !any && !read_latest(value, &change->expected)) {
-        call_problem(call, PROBLEM_HEADER, "send the ETag as an answer had it, with its quotes, or *",
-                     "If-Match");
+        call_problem(call, PROBLEM_HEADER,
+                     "If-Match must be * or an ETag from a response, including its quotes", "If-Match");
         return false;
     }
     if (refuses && (!makes || found || !str_equal_text(none, "*"))) {
         call_problem(call, PROBLEM_HEADER,
-                     makes ? "permitted: * without If-Match" : "a change has If-Match only; leave this out",
+                     makes ? "If-None-Match must be * and cannot be combined with If-Match"
+                           : "this request supports only If-Match; omit If-None-Match",
                      "If-None-Match");
         return false;
     }
@@ -158,7 +159,7 @@ static bool check_target(struct call *call) {
             return true;
         problem = session ? PROBLEM_NO_SESSION : PROBLEM_NO_IDENTITY;
     }
-    call_problem(call, problem, "what stands in the path is no UUID", NULL);
+    call_problem(call, problem, "the ID in the path is not a valid UUID", NULL);
     return false;
 }
 
@@ -173,7 +174,7 @@ static void refuse_parameter(struct call *call, struct str encoded) {
     if (encoded.len == 0 || http_decode(encoded, &call->worker->text, NULL) != 0 ||
         !str_copy(buf_str(&call->worker->text), name, sizeof name))
         str_copy(STR("query"), name, sizeof name);
-    (void)snprintf(detail, sizeof detail, "this resource knows no such parameter; it knows %s%s",
+    (void)snprintf(detail, sizeof detail, "unknown query parameter; this route accepts %s%s",
                    known != NULL ? "these: " : "none", known != NULL ? known : "");
     call_problem(call, PROBLEM_PARAMETER, detail, name);
 }
@@ -194,7 +195,8 @@ static bool check_concern(struct call *call) {
     if (!call_header(call, "Herald-Consistency", &found, &value)) return false;
     if (found && !str_equal_text(value, "local") && !str_equal_text(value, "causal") &&
         !str_equal_text(value, "linearizable")) {
-        call_problem(call, PROBLEM_HEADER, "permitted: local, causal or linearizable", "Herald-Consistency");
+        call_problem(call, PROBLEM_HEADER, "Herald-Consistency must be local, causal or linearizable",
+                     "Herald-Consistency");
         return false;
     }
     call->linearizable = found && str_equal_text(value, "linearizable");
@@ -206,7 +208,9 @@ static bool check_part(struct call *call) {
     struct str value;
     if (call->route->takes == TAKES_NOTHING || http_header(call->request, "Content-Range", &value) == 0)
         return true;
-    call_problem(call, PROBLEM_HEADER, "a part cannot be changed by itself; send the whole", "Content-Range");
+    call_problem(call, PROBLEM_HEADER,
+                 "partial updates are not supported; send the whole value without Content-Range",
+                 "Content-Range");
     return false;
 }
 
@@ -235,7 +239,8 @@ bool call_read_clock(struct call *call) {
     if (!call_header(call, "Herald-Clock", &found, &value)) return false;
     if (!found) return true;
     if (!call_parse_clock(value, &epoch, &call->clock)) {
-        call_problem(call, PROBLEM_HEADER, "send what an answer had: EPOCH.CLOCK, such as 1.42",
+        call_problem(call, PROBLEM_HEADER,
+                     "Herald-Clock must be a value from a response: EPOCH.CLOCK, such as 1.42",
                      "Herald-Clock");
         return false;
     }
@@ -244,8 +249,10 @@ bool call_read_clock(struct call *call) {
         call->clock = 0;
         return true;
     }
-    call_problem(call, PROBLEM_CLOCK,
-                 "that Herald-Clock is of another history, and does not come; leave it away", "Herald-Clock");
+    call_problem(
+        call, PROBLEM_CLOCK,
+        "this Herald-Clock is from another database epoch and will never be reached; omit the header",
+        "Herald-Clock");
     return false;
 }
 
@@ -286,10 +293,12 @@ bool call_read_concern(struct call *call) {
     bool read = read_count(call, value, view);
     free(view);
     if (!read)
-        call_problem(call, PROBLEM_HEADER,
-                     member != NULL ? "permitted: majority, all, or at most the number of members"
-                                    : "permitted: majority, all, or at most the number of members (1)",
-                     "Herald-Write-Concern");
+        call_problem(
+            call, PROBLEM_HEADER,
+            member != NULL
+                ? "the write concern must be majority, all, or a number up to the number of nodes"
+                : "the write concern must be majority, all, or a number up to the number of nodes (1)",
+            "Herald-Write-Concern");
     return read;
 }
 
@@ -302,17 +311,18 @@ static struct field *find(struct field *fields, size_t count, struct str name) {
 }
 
 static const char *fault_of(const struct field *field, const struct value *value) {
-    if (field->value != NULL) return "it stands there twice; send it once";
+    if (field->value != NULL) return "the field appears twice; send it once";
     if (value_kind(value) == VALUE_NULL && field->nullable) return NULL;
-    if (field->is_bool) return value_kind(value) == VALUE_BOOL ? NULL : "send true or false";
-    return value_kind(value) == VALUE_TEXT ? NULL : "send a string";
+    if (field->is_bool) return value_kind(value) == VALUE_BOOL ? NULL : "the field must be true or false";
+    return value_kind(value) == VALUE_TEXT ? NULL : "the field must be a string";
 }
 
 bool fields_read(struct call *call, struct field *fields, size_t count) {
     struct err err;
     const struct value *body = value_read(call->worker->parser, call->request->body, &err), *value;
     if (body == NULL || value_kind(body) != VALUE_OBJECT) {
-        call_problem(call, PROBLEM_JSON, body == NULL ? err.text : "send one JSON object", NULL);
+        call_problem(call, PROBLEM_JSON, body == NULL ? err.text : "the body must be a single JSON object",
+                     NULL);
         return false;
     }
     struct value_walk walk = value_walk(body);
@@ -331,7 +341,7 @@ bool fields_read(struct call *call, struct field *fields, size_t count) {
     }
     for (size_t i = 0; i < count; i++) {
         if (!fields[i].required || fields[i].value != NULL) continue;
-        call_problem(call, PROBLEM_FIELD, "it is missing", fields[i].name);
+        call_problem(call, PROBLEM_FIELD, "a required field is missing", fields[i].name);
         return false;
     }
     return true;

@@ -43,6 +43,7 @@ struct route {
     const char *query;                   // parameters it knows, blank between
     const char *headers;                 // that it looks at beyond those all look at
     const char *operation, *tag, *about; // for the document; tag NULL: it is not in it
+    const char *summary;                 // title of the operation in the OpenAPI document
     const char *body;                    // schema of what it takes
     const char *gives;                   // "200 Identity,304,404": status and schema of answers
 };

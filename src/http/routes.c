@@ -23,196 +23,220 @@
 
 static const struct route routes[] = {
     {METHOD_GET, "/", WHO_ANYONE, TAKES_NOTHING, JSON_MAX, .handle = web_get, .operation = "page",
-     .about = "The page for people.", .gives = "200,304,404"},
+     .about = "Serves the web UI.", .gives = "200,304,404"},
     {METHOD_GET, "/web/{file}", WHO_ANYONE, TAKES_NOTHING, JSON_MAX, .handle = web_get,
-     .operation = "pageFile", .about = "What it asks for.", .gives = "200,304,404"},
+     .operation = "pageFile", .about = "Serves a static file of the web UI.", .gives = "200,304,404"},
 
     {METHOD_POST, IDENTITIES, WHO_CREATOR, TAKES_JSON, JSON_MAX, .prepare = identities_create,
      .headers = "Idempotency-Key", .operation = "createIdentity", .tag = "identities",
-     .about = "Makes an account. Without a password only an admin can change it later.",
+     .summary = "Create a user",
+     .about = "Creates a user account. If the account has no password, only an admin can change it later.",
      .body = "NewIdentity", .gives = "201 Identity,409,422"},
     {METHOD_GET, IDENTITIES, WHO_READER, TAKES_NOTHING, JSON_MAX, .handle = identities_list,
      .query = "begins email groups login limit after secrets", .headers = "If-None-Match",
-     .operation = "listIdentities", .tag = "identities",
-     .about = "With `login` the one account of that login; else a page of all, in the order of their "
-              "creation; with "
-              "`begins` or `email` of those that it finds.",
+     .operation = "listIdentities", .tag = "identities", .summary = "List or search users",
+     .about = "Returns a page of users in order of creation, optionally filtered by `begins` or `email`. "
+              "With `login`, returns that one user instead of a page.",
      .gives = "200 IdentityOrPage,304,404"},
     {METHOD_POST, "/v1/import", WHO_ADMIN, TAKES_BYTES, LIST_MOST, .prepare = import_next, .many = true,
      .query = "file columns encoding preview after", .operation = "importPeople", .tag = "identities",
-     .about = "Reads a list of people as it is, of any kind that `herald import` reads, and makes those who "
-              "are not here, with their groups. Who is here stays as they are. It answers after a second or "
-              "so: send the same again with `after` until `next` is null.",
+     .summary = "Import users from a file",
+     .about = "Creates users and their groups from a file in any format that `herald import` reads. Existing "
+              "users keep their password and status, but are added to the groups that the file lists. Each "
+              "request works for about a second. Send the same file again with `after` until `next` is null.",
      .body = "Value", .gives = "200 Import"},
 
     {METHOD_GET, IDENTITY, WHO_READER, TAKES_NOTHING, JSON_MAX, .handle = identities_get, .query = "groups",
-     .headers = "If-None-Match", .operation = "getIdentity", .tag = "identities", .about = "One account.",
-     .gives = "200 Identity,304,404"},
+     .headers = "If-None-Match", .operation = "getIdentity", .tag = "identities", .summary = "Get a user",
+     .about = "Returns one user account.", .gives = "200 Identity,304,404"},
     {METHOD_PATCH, IDENTITY, WHO_OWNER, TAKES_PATCH, JSON_MAX, .prepare = identities_modify,
      .headers = "If-Match Idempotency-Key", .operation = "modifyIdentity", .tag = "identities",
-     .about = "Changes what the body has. A new login or password, or being disabled, ends the open sessions "
-              "of the "
-              "account.",
+     .summary = "Update a user",
+     .about = "Updates the fields that the body contains. Changing the login or password, or disabling the "
+              "account, ends the user's open sessions.",
      .body = "IdentityPatch", .gives = "200 Identity,404,409,412,422"},
     {METHOD_DELETE, IDENTITY, WHO_OWNER, TAKES_NOTHING, JSON_MAX, .prepare = identities_delete,
      .headers = "If-Match Idempotency-Key", .operation = "deleteIdentity", .tag = "identities",
-     .about = "Deletes an account. Its open sessions end; its login is free.", .gives = "204,404,412"},
+     .summary = "Delete a user",
+     .about = "Deletes the account and ends its open sessions. The login becomes available again.",
+     .gives = "204,404,412"},
 
     {METHOD_GET, IDENTITY "/groups", WHO_OWNER, TAKES_NOTHING, JSON_MAX, .handle = groups_of,
-     .query = "limit after", .operation = "listGroupsOf", .tag = "groups",
-     .about = "The groups that the account is in, in the order of their creation.",
+     .query = "limit after", .operation = "listGroupsOf", .tag = "groups", .summary = "List a user's groups",
+     .about = "Returns a page of the groups that the user belongs to, in order of group creation.",
      .gives = "200 GroupPage,404"},
 
     {METHOD_POST, SESSIONS, WHO_SIGNS_IN, TAKES_JSON, JSON_MAX, .prepare = sessions_create,
-     .operation = "signIn", .tag = "sessions",
-     .about = "Signs in from a web page: sets the cookie that other requests are then let in by.",
+     .operation = "signIn", .tag = "sessions", .summary = "Sign in",
+     .about = "Signs in from a browser and sets the session cookie that authenticates later requests.",
      .body = "SignIn", .gives = "201 Session"},
     {METHOD_GET, SESSIONS "/self", WHO_SESSION, TAKES_NOTHING, JSON_MAX, .handle = sessions_self,
-     .operation = "getSession", .tag = "sessions", .about = "Who is signed in by the cookie.",
-     .gives = "200 Session"},
+     .operation = "getSession", .tag = "sessions", .summary = "Get the current session",
+     .about = "Returns the user that the session cookie belongs to.", .gives = "200 Session"},
     {METHOD_DELETE, SESSIONS "/self", WHO_SESSION, TAKES_NOTHING, JSON_MAX, .prepare = sessions_leave,
-     .operation = "signOut", .tag = "sessions", .about = "Signs out.", .gives = "204"},
+     .operation = "signOut", .tag = "sessions", .summary = "Sign out",
+     .about = "Ends the session that the cookie belongs to.", .gives = "204"},
 
     {METHOD_POST, IDENTITY "/links", WHO_ADMIN, TAKES_NOTHING, JSON_MAX, .prepare = sessions_link,
-     .operation = "makeLink", .tag = "sessions",
-     .about = "Makes an address at which the account's owner sets a password, once, within 7 days.",
+     .operation = "makeLink", .tag = "sessions", .summary = "Create a password reset link",
+     .about =
+         "Creates a URL at which the user can set a password. The link works once and expires after 7 days.",
      .gives = "201 Link,404"},
     {METHOD_GET, IDENTITY "/sessions", WHO_OWNER, TAKES_NOTHING, JSON_MAX, .handle = sessions_list,
-     .operation = "listSessions", .tag = "sessions",
-     .about = "Browsers that the account is signed in with, 20 at most.", .gives = "200 Sessions"},
+     .operation = "listSessions", .tag = "sessions", .summary = "List a user's sessions",
+     .about = "Returns the user's browser sessions. A user has at most 20 sessions.",
+     .gives = "200 Sessions"},
     {METHOD_DELETE, IDENTITY "/sessions", WHO_OWNER, TAKES_NOTHING, JSON_MAX, .prepare = sessions_end_others,
-     .operation = "endSessions", .tag = "sessions", .about = "Ends all of them but the one that asks.",
-     .gives = "204"},
+     .operation = "endSessions", .tag = "sessions", .summary = "End a user's other sessions",
+     .about = "Ends all sessions of the user, except the session that sends this request.", .gives = "204"},
     {METHOD_DELETE, IDENTITY "/sessions/{session}", WHO_OWNER, TAKES_NOTHING, JSON_MAX,
-     .prepare = sessions_end_one, .operation = "endSession", .tag = "sessions", .about = "Ends one of them.",
-     .gives = "204,404"},
+     .prepare = sessions_end_one, .operation = "endSession", .tag = "sessions", .summary = "End a session",
+     .about = "Ends one session of the user.", .gives = "204,404"},
 
     {METHOD_POST, GROUPS, WHO_ADMIN, TAKES_JSON, JSON_MAX, .prepare = groups_create,
-     .headers = "Idempotency-Key", .operation = "createGroup", .tag = "groups", .about = "Makes a group.",
-     .body = "NewGroup", .gives = "201 Group,409,422"},
+     .headers = "Idempotency-Key", .operation = "createGroup", .tag = "groups", .summary = "Create a group",
+     .about = "Creates a group, which is also a room for messages.", .body = "NewGroup",
+     .gives = "201 Group,409,422"},
     {METHOD_GET, GROUPS, WHO_KNOWN, TAKES_NOTHING, JSON_MAX, .handle = groups_list,
-     .query = "name limit after", .operation = "listGroups", .tag = "groups",
-     .about = "With `name` the one group of that name; else a page: for an admin of all, for others of those "
-              "that they "
-              "are in.",
+     .query = "name limit after", .operation = "listGroups", .tag = "groups", .summary = "List groups",
+     .about = "Returns a page of groups. Admins see all groups, and other users see the groups that they "
+              "belong to. With `name`, returns that one group instead of a page.",
      .gives = "200 GroupOrPage,404"},
     {METHOD_GET, GROUP, WHO_KNOWN, TAKES_NOTHING, JSON_MAX, .handle = groups_get, .operation = "getGroup",
-     .tag = "groups", .about = "One group, for its members and for admins.", .gives = "200 Group,404"},
+     .tag = "groups", .summary = "Get a group",
+     .about = "Returns one group. Only its members and admins can read it.", .gives = "200 Group,404"},
     {METHOD_PATCH, GROUP, WHO_ADMIN, TAKES_PATCH, JSON_MAX, .prepare = groups_modify,
      .headers = "If-Match Idempotency-Key", .operation = "modifyGroup", .tag = "groups",
-     .about = "Changes what the body has.", .body = "GroupPatch", .gives = "200 Group,404,409,412,422"},
+     .summary = "Update a group", .about = "Updates the fields that the body contains.", .body = "GroupPatch",
+     .gives = "200 Group,404,409,412,422"},
     {METHOD_DELETE, GROUP, WHO_ADMIN, TAKES_NOTHING, JSON_MAX, .prepare = groups_delete,
      .headers = "If-Match Idempotency-Key", .operation = "deleteGroup", .tag = "groups",
-     .about = "Deletes a group. Its members stay as they are.", .gives = "204,404,412"},
+     .summary = "Delete a group", .about = "Deletes the group. The accounts of its members are not deleted.",
+     .gives = "204,404,412"},
     {METHOD_GET, GROUP "/members", WHO_KNOWN, TAKES_NOTHING, JSON_MAX, .handle = groups_members,
-     .query = "limit after", .operation = "listMembers", .tag = "groups",
-     .about = "Who is in a group, for its members and for admins, in the order in which they joined.",
+     .query = "limit after", .operation = "listMembers", .tag = "groups", .summary = "List group members",
+     .about = "Returns a page of members in the order in which they joined. Only members and admins can read "
+              "the list.",
      .gives = "200 MemberPage,404"},
     {METHOD_PUT, MEMBER, WHO_ADMIN, TAKES_JSON, JSON_MAX, .prepare = groups_put_member,
      .headers = "Idempotency-Key", .operation = "putMember", .tag = "groups",
-     .about = "Takes an account into a group, or changes whether it is muted there.", .body = "Membership",
+     .summary = "Add or mute a group member",
+     .about = "Adds a user to the group, or mutes or unmutes an existing member.", .body = "Membership",
      .gives = "204,404,409"},
     {METHOD_DELETE, MEMBER, WHO_ADMIN, TAKES_NOTHING, JSON_MAX, .prepare = groups_drop_member,
      .headers = "Idempotency-Key", .operation = "deleteMember", .tag = "groups",
-     .about = "Takes an account out of a group.", .gives = "204,404"},
+     .summary = "Remove a group member", .about = "Removes a user from the group.", .gives = "204,404"},
 
     {METHOD_POST, "/v1/activities", WHO_ACCOUNT, TAKES_ACTIVITY, 0, .handle = activities_post, .query = "to",
-     .operation = "postActivity", .tag = "activities",
-     .about = "Publishes an activity to everyone who listens now, or `to` a group that the account is in, "
-              "stamped with its login like any other.",
+     .operation = "postActivity", .tag = "activities", .summary = "Publish a message",
+     .about = "Publishes a message (an activity) to the public stream or, with `to`, to the room of a group "
+              "that the user belongs to. The server sets `authenticated_user` to the sender's login.",
      .body = "Activity", .gives = "202 Accepted,403,404"},
 
     {METHOD_GET, "/v1/activities", WHO_LISTENER, TAKES_NOTHING, JSON_MAX, .handle = activities_hear,
      .query = "since last rooms heartbeat lastEventId", .headers = "Last-Event-ID",
-     .operation = "hearActivities", .tag = "activities",
-     .about =
-         "Activities as Server-Sent Events. Whoever comes again with the `id` of the last event, at any "
-         "server of the tree, hears what came meanwhile, or how much of it is gone. `since` may also say "
-         "how long ago, such as `5m`. A comment comes every 15 s when nothing else does.",
+     .operation = "hearActivities", .tag = "activities", .summary = "Subscribe to messages (SSE)",
+     .about = "Streams messages as Server-Sent Events. To resume, reconnect to any server of the federation "
+              "tree with the `id` of the last event. The server then sends the missed messages and reports "
+              "those that it no longer has. `since` also accepts a duration, such as `5m`. An idle stream "
+              "gets a comment line every 15 seconds.",
      .gives = "200 Events"},
 
     {METHOD_DELETE, "/v1/activities/{origin}/{number}", WHO_KNOWN, TAKES_NOTHING, JSON_MAX,
      .handle = activities_delete, .operation = "deleteActivity", .tag = "activities",
-     .about = "Takes an activity back, by the `name` that listeners are told: for the account that has said "
-              "it, and for admins, at the server where it was said, or at any member of its cluster. Who "
-              "heard it is told, who comes later is spared it.",
+     .summary = "Delete a message",
+     .about = "Deletes a message by its ID, which subscribers receive as `name`. The sender or an admin can "
+              "delete it, on the server where it was published or on any node of that server's cluster. "
+              "Subscribers that received the message are notified, and later subscribers do not receive it.",
      .gives = "204,404"},
 
     {METHOD_GET, "/v1/stream", WHO_LISTENER, TAKES_NOTHING, JSON_MAX, .handle = websocket_open,
      .query = "since last rooms heartbeat lastEventId", .headers = "Last-Event-ID", .operation = "openStream",
-     .tag = "activities",
-     .about = "A WebSocket. Its text messages are lines of the stream's protocol: what is said is heard as "
-              "by a client that goes on by cursors, and `ACTIVITY_MESSAGE` needs no secret.",
+     .tag = "activities", .summary = "Open a WebSocket",
+     .about = "Opens a WebSocket on which each text message is one line of the client protocol. The client "
+              "receives messages with cursors for resuming, and can publish with `ACTIVITY_MESSAGE` without "
+              "a `secret` field.",
      .gives = "101,426"},
 
     {METHOD_GET, SETTINGS, WHO_READER, TAKES_NOTHING, JSON_MAX, .handle = settings_list,
      .query = "prefix limit after", .operation = "listSettings", .tag = "settings",
-     .about = "A page of the settings whose keys begin with `prefix`, in the order of their bytes, without "
-              "their values.",
+     .summary = "List settings",
+     .about = "Returns a page of the settings whose keys start with `prefix`, sorted bytewise by key. Values "
+              "are not included.",
      .gives = "200 SettingPage"},
     {METHOD_GET, SETTING, WHO_READER, TAKES_NOTHING, JSON_MAX, .handle = settings_get,
-     .headers = "If-None-Match", .operation = "getSetting", .tag = "settings",
-     .about = "The value of a setting, as it was put.", .gives = "200 Value,304,404"},
+     .headers = "If-None-Match", .operation = "getSetting", .tag = "settings", .summary = "Get a setting",
+     .about = "Returns the value of the setting exactly as it was stored.", .gives = "200 Value,304,404"},
     {METHOD_PUT, SETTING, WHO_ADMIN, TAKES_BYTES, CHANGE_VALUE_MAX, .prepare = settings_put,
      .headers = "If-Match If-None-Match Idempotency-Key", .operation = "putSetting", .tag = "settings",
-     .about = "Makes (201) or replaces (200) a setting. With `If-Match` only that version, with "
-              "`If-None-Match: *` only when "
-              "there is none.",
+     .summary = "Create or replace a setting",
+     .about =
+         "Creates (201) or replaces (200) a setting. With `If-Match`, the write succeeds only if the setting "
+         "has that version. With `If-None-Match: *`, it succeeds only if the setting does not exist.",
      .body = "Value", .gives = "200 Setting,201 Setting,412"},
     {METHOD_DELETE, SETTING, WHO_ADMIN, TAKES_NOTHING, JSON_MAX, .prepare = settings_delete,
      .headers = "If-Match Idempotency-Key", .operation = "deleteSetting", .tag = "settings",
-     .about = "Deletes a setting.", .gives = "204,404,412"},
+     .summary = "Delete a setting", .about = "Deletes the setting and its value.", .gives = "204,404,412"},
 
     {METHOD_GET, "/v1/changes", WHO_READER, TAKES_NOTHING, JSON_MAX, .handle = changes_follow,
      .query = "since lastEventId", .headers = "Last-Event-ID", .operation = "followChanges", .tag = "changes",
-     .about = "The change log as Server-Sent Events, from the clock `since` (or `Last-Event-ID`) on, without "
-              "secrets and values; without either, what changes from now on. A comment comes every 15 s when "
-              "nothing else does.",
+     .summary = "Follow the change feed (SSE)",
+     .about = "Streams database changes as Server-Sent Events, starting after the revision in `since` or "
+              "`Last-Event-ID`. Without either, only new changes are sent. Events contain no passwords or "
+              "setting values. An idle stream gets a comment line every 15 seconds.",
      .gives = "200 Events,410"},
 
     {METHOD_GET, "/v1/backup", WHO_ADMIN, TAKES_NOTHING, JSON_MAX, .handle = backup_get, .query = "with",
-     .operation = "getBackup", .tag = "backup",
-     .about =
-         "The whole roll at one moment, passwords as their hashes, as a file that `herald restore` makes a "
-         "data directory of. It begins when the copy is made, which may take a while.",
+     .operation = "getBackup", .tag = "backup", .summary = "Download a backup",
+     .about = "Returns a consistent snapshot of the account database, including password hashes. `herald "
+              "restore` creates a data directory from the file. The response starts only when the snapshot "
+              "is complete, which can take some time.",
      .gives = "200 Backup"},
 
     {METHOD_GET, "/openapi.yaml", WHO_ANYONE, TAKES_NOTHING, JSON_MAX, .handle = openapi_get,
-     .operation = "document", .tag = "health", .about = "This document.", .gives = "200 Document"},
+     .operation = "document", .tag = "health", .summary = "Get the OpenAPI document",
+     .about = "Returns this document.", .gives = "200 Document"},
 
     {METHOD_GET, "/v1/about", WHO_ANYONE, TAKES_NOTHING, JSON_MAX, .handle = about_get, .operation = "about",
-     .tag = "health", .about = "What anybody may know of the server, before they sign in.",
+     .tag = "health", .summary = "Get public server information",
+     .about = "Returns the server's name, version and public options. No authentication is required.",
      .gives = "200 About,503"},
 
     {METHOD_GET, "/v1/servers", WHO_ADMIN, TAKES_NOTHING, JSON_MAX, .handle = servers_get,
-     .operation = "listServers", .tag = "cluster",
-     .about = "The servers of the tree as this one knows them, itself first, and the members of its cluster "
-              "that are away.",
+     .operation = "listServers", .tag = "cluster", .summary = "List linked servers",
+     .about = "Returns this server, followed by the other servers that it knows in its federation tree and "
+              "the offline nodes of its cluster.",
      .gives = "200 Servers"},
     {METHOD_GET, "/v1/load", WHO_ADMIN, TAKES_NOTHING, JSON_MAX, .handle = load_get, .query = "since",
-     .operation = "getLoad", .tag = "health",
-     .about = "The last hour of the server that is asked, in steps of ten seconds.", .gives = "200 Load"},
+     .operation = "getLoad", .tag = "health", .summary = "Get the load history",
+     .about = "Returns this server's load during the last hour, with one sample (a step) every ten seconds.",
+     .gives = "200 Load"},
     {METHOD_GET, "/v1/cluster", WHO_READER, TAKES_NOTHING, JSON_MAX, .handle = cluster_get,
-     .operation = "getCluster", .tag = "cluster",
-     .about = "The members of the cluster, in the order of their admission, as this one sees them.",
+     .operation = "getCluster", .tag = "cluster", .summary = "Get the cluster status",
+     .about = "Returns the nodes of the cluster in the order in which they joined, as this node sees them.",
      .gives = "200 Cluster,404"},
     {METHOD_POST, "/v1/cluster/tokens", WHO_ADMIN, TAKES_NOTHING, JSON_MAX, .handle = cluster_token,
-     .operation = "makeJoinToken", .tag = "cluster",
-     .about = "Makes a token that lets one machine join, within an hour.", .gives = "201 JoinToken,404"},
+     .operation = "makeJoinToken", .tag = "cluster", .summary = "Create a join token",
+     .about =
+         "Creates a token with which one new node can join the cluster. The token expires after an hour.",
+     .gives = "201 JoinToken,404"},
     {METHOD_DELETE, "/v1/cluster/members/{name}", WHO_ADMIN, TAKES_NOTHING, JSON_MAX,
      .handle = cluster_remove, .operation = "removeMember", .tag = "cluster",
-     .about = "Takes a member out; `self`: the one that is asked. Its copy of the roll stays where it is.",
+     .summary = "Remove a cluster node",
+     .about = "Removes a node from the cluster. The name `self` means the node that receives the request. "
+              "The removed node keeps its copy of the database.",
      .gives = "202,404,409"},
 
     {METHOD_GET, "/health/live", WHO_ANYONE, TAKES_NOTHING, JSON_MAX, .handle = health_live,
-     .operation = "live", .tag = "health", .about = "This process answers.", .gives = "200 Health"},
+     .operation = "live", .tag = "health", .summary = "Check liveness",
+     .about = "Returns 200 as long as the process responds.", .gives = "200 Health"},
     {METHOD_GET, "/health/ready", WHO_ANYONE, TAKES_NOTHING, JSON_MAX, .handle = health_ready,
-     .operation = "ready", .tag = "health",
-     .about = "This server can be given work: it reads its store and is not stopping.",
+     .operation = "ready", .tag = "health", .summary = "Check readiness",
+     .about = "Returns 200 if the server can read its database, accepts writes and is not stopping.",
      .gives = "200 Health,503"},
     {METHOD_GET, "/metrics", WHO_MONITOR, TAKES_NOTHING, JSON_MAX, .handle = metrics_get,
-     .operation = "metrics", .tag = "health",
-     .about = "Metrics in the text format of Prometheus. The option `metrics` decides who may read them.",
+     .operation = "metrics", .tag = "health", .summary = "Get Prometheus metrics",
+     .about = "Returns metrics in the Prometheus text format. The option `metrics` controls access to them.",
      .gives = "200 Metrics"},
 };
 #define ROUTES (sizeof routes / sizeof *routes)
@@ -308,7 +332,7 @@ static void refuse_method(struct conn *conn, unsigned allowed) {
         conn_reply(conn, &reply);
         return;
     }
-    conn_problem(conn, PROBLEM_METHOD, "see the header Allow for what it knows", NULL, buf_str(header));
+    conn_problem(conn, PROBLEM_METHOD, "the Allow header lists the supported methods", NULL, buf_str(header));
 }
 
 // "application/json; charset=utf-8": the type without its parameters.
@@ -352,6 +376,6 @@ bool head_take(struct conn *conn, size_t *body_max) {
     if (allowed != 0)
         refuse_method(conn, allowed);
     else
-        conn_problem(conn, PROBLEM_NO_ROUTE, "GET /openapi.yaml lists what there is", NULL, (struct str){0});
+        conn_problem(conn, PROBLEM_NO_ROUTE, "GET /openapi.yaml lists all routes", NULL, (struct str){0});
     return false;
 }

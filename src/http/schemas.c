@@ -1,14 +1,14 @@
-// What is sent and answered, as docs/openapi.yaml has it; openapi.c writes the rest, and the codes of problems behind it.
+// The security schemes and body schemas of docs/openapi.yaml, one line of YAML per string. openapi.c writes the
+// rest of the document and appends the error codes to the final `enum`.
 #include "http/routes.h"
 
 const char *const openapi_schemas[] = {
     "  securitySchemes:",
-    "    account: {type: http, scheme: basic, description: An account's login and password.}",
-    ("    admin: {type: http, scheme: bearer, description: \"An admin token; an admin's own login and "
-     "password do, too.\"}"),
-    ("    session: {type: apiKey, in: cookie, name: herald_3781, description: \"Of `signIn`; named after the "
-     "port that is "
-     "asked.\"}"),
+    "    account: {type: http, scheme: basic, description: \"A user's login and password.\"}",
+    ("    admin: {type: http, scheme: bearer, description: \"An admin token. An admin's login and password "
+     "are also accepted.\"}"),
+    ("    session: {type: apiKey, in: cookie, name: herald_3781, description: \"The cookie that `signIn` "
+     "sets. Its name ends with the port of the request.\"}"),
     "  schemas:",
     "    Uuid: {type: string, pattern: '^[0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12}$'}",
     "    Time: {type: string, pattern: '^\\d{4}-\\d\\d-\\d\\dT\\d\\d:\\d\\d:\\d\\d\\.\\d{3}Z$'}",
@@ -16,9 +16,8 @@ const char *const openapi_schemas[] = {
     "      type: string",
     "      minLength: 1",
     "      description: >-",
-    ("        1 to 64 characters without white space, control or invisible characters; kept as NFC, unique "
-     "without"),
-    "        regard to case. \"anonymous\" is nobody's.",
+    "        1 to 64 characters without white space, control or invisible characters; stored as NFC.",
+    "        Unique, ignoring case. \"anonymous\" is reserved.",
     "    Identity:",
     "      type: object",
     "      additionalProperties: false",
@@ -26,30 +25,31 @@ const char *const openapi_schemas[] = {
     "      properties:",
     "        uuid: {$ref: '#/components/schemas/Uuid'}",
     "        login: {$ref: '#/components/schemas/Login'}",
-    "        name: {type: string, description: The real name; may be empty.}",
+    "        name: {type: string, description: \"The full name. May be empty.\"}",
     "        created_at: {$ref: '#/components/schemas/Time'}",
     "        modified_at: {$ref: '#/components/schemas/Time'}",
-    "        created_from: {type: string, description: The address of the client that made it.}",
-    ("        email: {type: string, description: \"Told to the account itself and to admins, as the next "
-     "three; absent: "
-     "none.\"}"),
-    ("        email_verified: {const: true, description: \"It is theirs, an admin says; nobody else may have "
-     "it so.\"}"),
-    "        disabled: {const: true, description: They are let in nowhere.}",
+    ("        created_from: {type: string, description: \"The IP address of the client that created the "
+     "account.\"}"),
+    ("        email: {type: string, description: \"Absent if not set. Only the user and admins see `email`, "
+     "`email_verified`, `disabled` and `admin`.\"}"),
+    ("        email_verified: {const: true, description: \"An admin has verified the address. Only one "
+     "account can have a given address verified.\"}"),
+    "        disabled: {const: true, description: \"The user cannot authenticate.\"}",
     "        admin: {const: true}",
-    ("        groups: {type: array, items: {type: string}, description: \"Names, where `groups` asks for "
-     "them.\"}"),
+    ("        groups: {type: array, items: {type: string}, description: \"The names of the user's groups. "
+     "Present if the `groups` parameter is true.\"}"),
     "        password_hash:",
     "          type: [string, 'null']",
-    "          description: Only where `secrets` asks for it; null where there is no password.",
+    ("          description: \"Present if the `secrets` parameter is true. Null if the user has no "
+     "password.\""),
     "    IdentityPage:",
     "      type: object",
     "      additionalProperties: false",
     "      required: [identities, next]",
     "      properties:",
     "        identities: {type: array, items: {$ref: '#/components/schemas/Identity'}}",
-    ("        next: {type: [string, 'null'], description: \"Send it as `after`; null: this was the last "
-     "page.\"}"),
+    ("        next: {type: [string, 'null'], description: \"Pass this as `after` to get the next page. Null "
+     "on the last page.\"}"),
     "    IdentityOrPage:",
     "      oneOf:",
     "        - $ref: '#/components/schemas/Identity'",
@@ -61,16 +61,18 @@ const char *const openapi_schemas[] = {
     "      properties:",
     "        login: {$ref: '#/components/schemas/Login'}",
     "        name: {type: [string, 'null'], description: \"At most 256 bytes, no control characters.\"}",
-    "        password: {type: [string, 'null'], description: \"1 to 1024 bytes; null: none.\"}",
+    "        password: {type: [string, 'null'], description: \"1 to 1024 bytes, or null for no password.\"}",
     "        password_hash: {$ref: '#/components/schemas/PasswordHash'}",
     "        email: {type: [string, 'null'], description: \"At most 254 bytes.\"}",
-    "        email_verified: {type: boolean, description: \"From admins only, as the next two.\"}",
+    ("        email_verified: {type: boolean, description: \"Only admins can set `email_verified`, "
+     "`disabled` and `admin`.\"}"),
     "        disabled: {type: boolean}",
-    "        admin: {type: boolean, description: \"From admins who are people.\"}",
+    ("        admin: {type: boolean, description: \"Only an admin account can set this field. An admin token "
+     "cannot.\"}"),
     "        uuid:",
     "          type: string",
-    ("          description: Of an account that comes from another roll. From admin tokens only, as those "
-     "below."),
+    ("          description: \"The UUID of an account migrated from another server. Setting `uuid`, "
+     "`created_at`, `modified_at` or `created_from` requires an admin token.\""),
     "        created_at: {$ref: '#/components/schemas/Time'}",
     "        modified_at: {$ref: '#/components/schemas/Time'}",
     "        created_from: {type: string, description: At most 64 printable ASCII characters.}",
@@ -79,26 +81,30 @@ const char *const openapi_schemas[] = {
     "      additionalProperties: false",
     "      required: [columns, first, made, present, refused, no_password, lines, next]",
     "      properties:",
-    "        separator: {type: string, description: Of CSV.}",
+    "        separator: {type: string, description: \"The field separator detected in a CSV file.\"}",
     "        columns:",
     "          type: array",
     "          items:",
     "            type: object",
     "            additionalProperties: false",
     "            required: [name]",
-    "            properties: {name: {type: string}, is: {type: string, description: \"Absent: not used.\"}}",
+    ("            properties: {name: {type: string}, is: {type: string, description: \"The field that the "
+     "column maps to. Absent if the column is ignored.\"}}"),
     "        first: {type: array, maxItems: 5, items: {$ref: '#/components/schemas/Listed'}}",
-    "        made: {type: integer, description: \"This and the next three: since `after`.\"}",
-    "        present: {type: integer, description: \"Who is here already, by the same name.\"}",
+    ("        made: {type: integer, description: \"The number of users created. All counts cover this "
+     "request only.\"}"),
+    ("        present: {type: integer, description: \"The number of users that already exist with the same "
+     "name.\"}"),
     "        refused: {type: integer}",
-    "        no_password: {type: integer, description: Of those who are made.}",
+    ("        no_password: {type: integer, description: \"The number of created users that have no "
+     "password.\"}"),
     "        disabled: {type: integer, description: The number of created accounts that are disabled.}",
     "        joined: {type: integer, description: The number of existing accounts that get a new group.}",
     "        notes:",
     "          type: array",
     "          maxItems: 1000",
-    "          description: Existing accounts that get a new group, or that keep another status than the "
-    "file has.",
+    ("          description: \"Existing accounts that get a new group, or whose status differs from the file "
+     "and is kept.\""),
     "          items:",
     "            type: object",
     "            additionalProperties: false",
@@ -107,14 +113,16 @@ const char *const openapi_schemas[] = {
     "        lines:",
     "          type: array",
     "          maxItems: 1000",
-    "          description: Those that were refused.",
+    "          description: \"The rejected lines, each with the reason.\"",
     "          items:",
     "            type: object",
     "            additionalProperties: false",
     "            required: [line, login, why]",
     "            properties: {line: {type: integer}, login: {type: string}, why: {type: string}}",
-    "        next: {type: [string, 'null'], description: \"Send it as `after`; null: this was all.\"}",
-    "        trouble: {type: string, description: Why nothing was read behind what it tells of.}",
+    ("        next: {type: [string, 'null'], description: \"Pass this as `after` to continue the import. "
+     "Null when it is complete.\"}"),
+    ("        trouble: {type: string, description: \"The error that stopped the import before the end of the "
+     "file.\"}"),
     "    Listed:",
     "      type: object",
     "      additionalProperties: false",
@@ -124,15 +132,13 @@ const char *const openapi_schemas[] = {
     "        name: {type: string}",
     "        email: {type: string}",
     "        groups: {type: array, items: {type: string}}",
-    "        password: {type: boolean, description: Whether there is one.}",
+    "        password: {type: boolean, description: \"Whether the file has a password for the user.\"}",
     "        disabled: {type: boolean, description: Present if the file marks the user as disabled.}",
     "    PasswordHash:",
     "      type: string",
     "      description: >-",
-    ("        Instead of a password: what another product has kept of it. From admin tokens only. "
-     "docs/http.md "
-     "lists the"),
-    "        kinds.",
+    "        A password hash from another product, sent instead of `password`. Requires an admin token.",
+    "        docs/accounts.md lists the supported formats.",
     "    IdentityPatch:",
     "      type: object",
     "      additionalProperties: false",
@@ -140,10 +146,11 @@ const char *const openapi_schemas[] = {
     "      properties:",
     "        login: {$ref: '#/components/schemas/Login'}",
     "        name: {type: [string, 'null']}",
-    "        password: {type: [string, 'null'], description: \"null takes it away.\"}",
+    "        password: {type: [string, 'null'], description: \"Null removes the password.\"}",
     "        password_hash: {$ref: '#/components/schemas/PasswordHash'}",
     "        email: {type: [string, 'null']}",
-    "        email_verified: {type: boolean, description: \"With the `email` that is meant.\"}",
+    ("        email_verified: {type: boolean, description: \"Setting this to true requires `email` in the "
+     "same request.\"}"),
     "        disabled: {type: boolean}",
     "        admin: {type: boolean}",
     "    SignIn:",
@@ -153,12 +160,11 @@ const char *const openapi_schemas[] = {
     "      oneOf: [{required: [login]}, {required: [link]}]",
     "      properties:",
     "        login: {$ref: '#/components/schemas/Login'}",
-    ("        link: {type: string, description: \"What stands behind `#link=` in the address of `makeLink`: "
-     "sets the password.\"}"),
+    ("        link: {type: string, description: \"The text after `#link=` in a password reset link. The "
+     "request then sets the password.\"}"),
     "        password: {type: string}",
-    ("        keep: {type: boolean, default: false, description: \"For 30 days, also when the browser is "
-     "closed; else for "
-     "12 hours at most.\"}"),
+    ("        keep: {type: boolean, default: false, description: \"If true, the session lasts 30 days and "
+     "survives closing the browser. Otherwise it lasts at most 12 hours.\"}"),
     "    Session:",
     "      type: object",
     "      additionalProperties: false",
@@ -173,7 +179,7 @@ const char *const openapi_schemas[] = {
     "      additionalProperties: false",
     "      required: [address, until]",
     "      properties:",
-    "        address: {type: string, description: Holds a secret.}",
+    "        address: {type: string, description: \"The URL of the link. It contains a secret token.\"}",
     "        until: {$ref: '#/components/schemas/Time'}",
     "    Sessions:",
     "      type: object",
@@ -188,23 +194,24 @@ const char *const openapi_schemas[] = {
     "            required: [id, client, address, since, until, self]",
     "            properties:",
     "              id: {$ref: '#/components/schemas/Uuid'}",
-    ("              client: {type: string, description: \"Browser and system, such as Firefox, Windows; may "
-     "be empty.\"}"),
-    "              address: {type: string, description: Where they signed in.}",
+    ("              client: {type: string, description: \"The browser and operating system, such as "
+     "`Firefox, Windows`. May be empty.\"}"),
+    "              address: {type: string, description: \"The IP address from which the user signed in.\"}",
     "              since: {$ref: '#/components/schemas/Time'}",
     "              until: {$ref: '#/components/schemas/Time'}",
-    "              self: {type: boolean, description: It is the one that asks.}",
+    "              self: {type: boolean, description: \"Whether this session sent the request.\"}",
     "    Group:",
     "      type: object",
     "      additionalProperties: false",
     "      required: [uuid, name, members, created_at, modified_at]",
     "      properties:",
     "        uuid: {$ref: '#/components/schemas/Uuid'}",
-    "        name: {type: string, description: 1 to 64 characters; unique without regard to case.}",
-    "        members: {type: integer, minimum: 0, description: How many.}",
-    ("        speakers: {type: string, description: \"Of the members, only those of this group may speak; "
-     "absent: all.\"}"),
-    "        muted: {const: true, description: In the list of an account's groups; it may not speak there.}",
+    "        name: {type: string, description: \"1 to 64 characters. Unique, ignoring case.\"}",
+    "        members: {type: integer, minimum: 0, description: \"The number of members.\"}",
+    ("        speakers: {type: string, description: \"The UUID of a group. Only members who are also in that "
+     "group can post. If absent, all members can post.\"}"),
+    ("        muted: {const: true, description: \"The user cannot post in this group. Present only in the "
+     "list of a user's groups.\"}"),
     "        created_at: {$ref: '#/components/schemas/Time'}",
     "        modified_at: {$ref: '#/components/schemas/Time'}",
     "    GroupPage:",
@@ -224,7 +231,8 @@ const char *const openapi_schemas[] = {
     "      required: [name]",
     "      properties:",
     "        name: {type: string}",
-    "        speakers: {type: [string, 'null'], description: The uuid of a group; null for all members.}",
+    ("        speakers: {type: [string, 'null'], description: \"The UUID of the group whose members can "
+     "post, or null to let all members post.\"}"),
     "    GroupPatch:",
     "      type: object",
     "      additionalProperties: false",
@@ -235,7 +243,8 @@ const char *const openapi_schemas[] = {
     "    Membership:",
     "      type: object",
     "      additionalProperties: false",
-    "      properties: {muted: {type: boolean, description: Left out it stays as it is.}}",
+    ("      properties: {muted: {type: boolean, description: \"Whether the member is barred from posting. "
+     "Unchanged if omitted.\"}}"),
     "    MemberPage:",
     "      type: object",
     "      additionalProperties: false",
@@ -269,7 +278,8 @@ const char *const openapi_schemas[] = {
     "      properties:",
     "        settings: {type: array, items: {$ref: '#/components/schemas/Setting'}}",
     "        next: {type: [string, 'null']}",
-    "    Activity: {type: object, description: \"Any object; `authenticated_user` is replaced.\"}",
+    ("    Activity: {type: object, description: \"A message, which is any JSON object. The server overwrites "
+     "`authenticated_user`.\"}"),
     "    Accepted:",
     "      type: object",
     "      additionalProperties: false",
@@ -281,9 +291,8 @@ const char *const openapi_schemas[] = {
     "      required: [status]",
     "      properties:",
     "        status: {enum: [live, ready]}",
-    ("        trouble: {type: string, description: \"Of a server that is ready all the same: what is wrong, "
-     "and what "
-     "to do.\"}"),
+    ("        trouble: {type: string, description: \"A problem that does not affect readiness, and its "
+     "remedy.\"}"),
     "    About:",
     "      type: object",
     "      additionalProperties: false",
@@ -293,11 +302,9 @@ const char *const openapi_schemas[] = {
     "        stream_port: {type: integer, description: The TCP port of the stream protocol.}",
     "        stream_tls: {type: boolean, description: Whether that port accepts TLS.}",
     "        version: {type: string}",
-    ("        registration: {enum: [open, admin], description: \"This and the next two: as the options of "
-     "these names "
-     "say.\"}"),
+    "        registration: {enum: [open, admin], description: \"The value of the option `registration`.\"}",
     "        anonymous: {enum: [accept, refuse]}",
-    "        max_message: {type: integer, description: Bytes.}",
+    "        max_message: {type: integer, description: \"The maximum message size in bytes.\"}",
     "        has_admin: {type: boolean, description: Whether an enabled admin has a password.}",
     "        accounts: {type: integer, description: The number of users. Only with `metrics = public`.}",
     "        connections: {type: integer, description: Open connections. Only with `metrics = public`.}",
@@ -306,34 +313,37 @@ const char *const openapi_schemas[] = {
     "      additionalProperties: false",
     "      required: [id, epoch, clock, majority, election, coordinator, members]",
     "      properties:",
-    "        id: {type: string, description: The same for all members.}",
+    "        id: {type: string, description: \"The cluster ID, which is the same on all nodes.\"}",
     "        epoch: {type: integer}",
-    "        clock: {type: integer, description: Of the member that answers.}",
-    ("        majority: {type: boolean, description: Whether enough members answer for something to be "
-     "changed.}"),
-    ("        election: {enum: [stable, bully, random, rank, chain], description: By which rule one "
-     "coordinates.}"),
-    "        coordinator: {type: string, description: Its name; empty when nobody coordinates.}",
+    "        clock: {type: integer, description: \"The database revision of the responding node.\"}",
+    ("        majority: {type: boolean, description: \"Whether the cluster has quorum and can accept "
+     "writes.\"}"),
+    ("        election: {enum: [stable, bully, random, rank, chain], description: \"The algorithm that "
+     "elects the coordinator.\"}"),
+    ("        coordinator: {type: string, description: \"The name of the coordinator. Empty if there is "
+     "none.\"}"),
     "        members: {type: array, items: {$ref: '#/components/schemas/Member'}}",
-    ("        trouble: {type: string, description: \"What is wrong with the cluster, and what to do; absent: "
-     "nothing.\"}"),
+    ("        trouble: {type: string, description: \"A cluster problem and its remedy. Absent if there is "
+     "none.\"}"),
     "    Member:",
     "      type: object",
     "      additionalProperties: false",
     "      required: [name, rank, role, state, clock, lag_ms, address, http, stream, version]",
     "      properties:",
     "        name: {type: string}",
-    "        rank: {type: integer, description: \"The lowest that was free when it was admitted.\"}",
-    "        role: {enum: [voter, standby], description: Whether it decides with others what is changed.}",
+    ("        rank: {type: integer, description: \"The node number, which is the lowest that was unused when "
+     "the node joined.\"}"),
+    "        role: {enum: [voter, standby], description: \"Voters count towards quorum. Standbys do not.\"}",
     "        state: {enum: [coordinator, follower, joining, away]}",
     "        clock: {type: integer}",
-    "        lag_ms: {type: integer, description: How long it has lacked what the one that answers has.}",
-    "        address: {type: string, description: \"For members, HOST:PORT.\"}",
-    "        http: {type: string, description: \"HOST:PORT; empty: it has no HTTP API.\"}",
-    "        stream: {type: string, description: \"HOST:PORT\"}",
+    ("        lag_ms: {type: integer, description: \"The replication lag behind the responding node, in "
+     "milliseconds.\"}"),
+    "        address: {type: string, description: \"The HOST:PORT for traffic between nodes.\"}",
+    "        http: {type: string, description: \"The HOST:PORT of the HTTP API. Empty if it is disabled.\"}",
+    "        stream: {type: string, description: \"The HOST:PORT of the stream protocol.\"}",
     "        version: {type: string}",
-    ("        trouble: {type: string, description: \"What is wrong with this member, and what to do; absent: "
-     "nothing.\"}"),
+    ("        trouble: {type: string, description: \"A problem with this node and its remedy. Absent if "
+     "there is none.\"}"),
     "    Servers:",
     "      type: object",
     "      additionalProperties: false",
@@ -346,52 +356,47 @@ const char *const openapi_schemas[] = {
     "            additionalProperties: false",
     "            required: [id, parent, name, state, address, clients, version]",
     "            properties:",
-    "              id: {type: string, description: Among servers.}",
-    ("              parent: {type: string, description: \"The `id` of the next one above it, or, of servers "
-     "that are no neighbours, of "
-     "the neighbour by which they are heard; empty: none.\"}"),
-    ("              name: {type: string, description: \"Of members and of the one that answers; of others "
-     "the "
-     "address.\"}"),
-    ("              state: {enum: [coordinator, follower, joining, away, linked], description: \"`linked`: "
-     "it "
-     "has accounts of its "
-     "own.\"}"),
-    "              address: {type: string, description: \"HOST:PORT for clients; may be empty.\"}",
-    "              clients: {type: integer, description: That are logged in.}",
-    ("              version: {type: string, description: \"Of members and of the one that answers; else "
-     "empty.\"}"),
+    "              id: {type: string, description: \"The server ID in the server protocol.\"}",
+    ("              parent: {type: string, description: \"The `id` of the parent server. For a server that "
+     "is not directly linked, the `id` of the neighbour through which it is reached. Empty if there is "
+     "none.\"}"),
+    ("              name: {type: string, description: \"The name of a cluster node or of the responding "
+     "server. For other servers, the address.\"}"),
+    ("              state: {enum: [coordinator, follower, joining, away, linked], description: \"`linked` "
+     "means a server that has its own account database.\"}"),
+    "              address: {type: string, description: \"The HOST:PORT for clients. May be empty.\"}",
+    "              clients: {type: integer, description: \"The number of logged-in clients.\"}",
+    ("              version: {type: string, description: \"The version of a cluster node or of the "
+     "responding server. Empty for other servers.\"}"),
     "    Load:",
     "      type: object",
     "      additionalProperties: false",
     "      required: [cores, numbers, steps]",
     "      properties:",
-    "        cores: {type: integer, description: Processors of the machine.}",
+    "        cores: {type: integer, description: \"The number of CPU cores.\"}",
     "        numbers:",
     "          type: array",
-    "          description: What the numbers of a step are; there may be more at the end one day.",
+    "          description: \"The names of the values in each step. Later versions may append more.\"",
     ("          prefixItems: [{const: at}, {const: activities}, {const: sign_ins}, {const: wrong}, {const: "
-     "cpu_ms}, {const: listeners}, "
-     "{const: connections}, {const: sent_us}, {const: disk_free}, {const: away}]"),
+     "cpu_ms}, {const: listeners}, {const: connections}, {const: sent_us}, {const: disk_free}, {const: "
+     "away}]"),
     "        steps:",
     "          type: array",
     "          maxItems: 360",
     "          description: >-",
-    ("            Oldest first. `at`: when it ended, in ms since 1970. In it: activities, logins that were "
-     "right and `wrong`, processor "
-     "time. At"),
-    ("            its end: who listens, all connections, within how many microseconds 99 of 100 activities "
-     "were sent to all, bytes free on "
-     "the disk,"),
-    "            members of the cluster that are away.",
+    "            Samples, oldest first. `at` is the end of the interval in Unix milliseconds.",
+    "            Totals for the interval: `activities` (messages), `sign_ins` (successful logins),",
+    "            `wrong` (failed logins) and `cpu_ms` (CPU time). Values at its end: `listeners`",
+    "            (subscribers), `connections`, `sent_us` (p99 fan-out latency in microseconds),",
+    "            `disk_free` (bytes) and `away` (offline cluster nodes).",
     "          items: {type: array, items: {type: integer}}",
     "    JoinToken:",
     "      type: object",
     "      additionalProperties: false",
     "      required: [token]",
-    "      properties: {token: {type: string, description: A secret.}}",
+    "      properties: {token: {type: string, description: \"The join token. Keep it secret.\"}}",
     "    Change:",
-    "      description: The data of one event of the change log.",
+    "      description: \"The data of one event in the change feed.\"",
     "      type: object",
     "      additionalProperties: false",
     "      required: [clock, kind, at]",
@@ -410,7 +415,7 @@ const char *const openapi_schemas[] = {
     "        member: {$ref: '#/components/schemas/Uuid'}",
     "        sets: {type: array, items: {enum: [login, name, password, email, disabled, admin]}}",
     "    Problem:",
-    "      description: What is wrong, and what to do (RFC 9457).",
+    "      description: \"An error with its cause and remedy (RFC 9457).\"",
     "      type: object",
     "      additionalProperties: false",
     "      required: [type, title, status, code]",
@@ -419,7 +424,8 @@ const char *const openapi_schemas[] = {
     "        title: {type: string}",
     "        status: {type: integer}",
     "        detail: {type: string}",
-    "        field: {type: string, description: \"The member, parameter or header that it is about.\"}",
+    ("        field: {type: string, description: \"The body field, parameter or header that caused the "
+     "error.\"}"),
     "        code:",
     "          enum:",
     NULL,

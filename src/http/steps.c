@@ -120,7 +120,9 @@ static enum went step_request(struct call *call) {
 static bool is_stopping(struct call *call) {
     if (!call->worker->draining) return false;
     call_problem(call, PROBLEM_STOPPING,
-                 call->edit != NULL ? "nothing was changed; ask another server" : "ask another server", NULL);
+                 call->edit != NULL ? "nothing was changed; use another server, or try again later"
+                                    : "use another server, or try again later",
+                 NULL);
     return true;
 }
 
@@ -147,7 +149,7 @@ static enum went take_mark(struct call *call) {
     char lost[ROSTER_TROUBLE] = "";
     struct member *member = call->worker->server->member;
     bool known = member != NULL && member_say_trouble(member, lost);
-    call_problem(call, PROBLEM_STORAGE, known ? lost : "the other members do not answer; try again later",
+    call_problem(call, PROBLEM_STORAGE, known ? lost : "the other nodes do not respond; try again later",
                  NULL);
     return STEP_OVER;
 }
@@ -205,8 +207,7 @@ static enum went step_clock(struct call *call) {
     if (!call_reaches(call, call->clock)) return STEP_WAITING;
     if (proposer_clock(call->worker->proposer) >= call->clock) return STEP_DONE;
     call_problem(call, PROBLEM_CLOCK,
-                 "the changes of that Herald-Clock have not arrived here; try again, or another server",
-                 NULL);
+                 "this node has not reached that Herald-Clock yet; try again, or use another node", NULL);
     return STEP_OVER;
 }
 
@@ -381,7 +382,7 @@ static enum went step_who(struct call *call) {
         call->account = call->told->account;
         call->as_of = call->told->as_of;
     }
-    return take_verdict(call, "too many failed logins from your address; wait as Retry-After says");
+    return take_verdict(call, "too many failed logins from your address; wait for the time in Retry-After");
 }
 
 // Applies the option self_service. Returns false after it has sent a refusal.
@@ -404,8 +405,8 @@ static enum went step_may(struct call *call) {
 
 static enum went step_allowance(struct call *call) {
     if (call->told != NULL)
-        return take_verdict(call, "too many new accounts from your address (registers_per_minute); wait as "
-                                  "Retry-After says");
+        return take_verdict(call, "too many new accounts from your address (registers_per_minute); wait for "
+                                  "the time in Retry-After");
     if (call->edit->proposal.change.kind != CHANGE_CREATE || call_is_admins(call) ||
         !call->worker->settings.counts_registrations)
         return STEP_DONE;
@@ -436,8 +437,8 @@ static enum went step_hash(struct call *call) {
         edit->job = (struct job){.home = call->worker->mailbox, .work = hash_work, .mail.deliver = on_hashed};
         call->asked_us = timing_now_us();
         if (desk_hash(call->worker->server->on.desk, &edit->job)) return STEP_WAITING;
-        call_problem(call, PROBLEM_BUSY, "too many passwords wait to be hashed (hash_queue); try again",
-                     NULL);
+        call_problem(call, PROBLEM_BUSY,
+                     "too many passwords are waiting to be hashed (hash_queue); try again", NULL);
         return STEP_OVER;
     }
     metrics_time(&call->worker->metrics, METRICS_HASH, timing_now_us() - call->asked_us);

@@ -196,7 +196,7 @@ struct order {
 static void give_order(struct http_worker *worker, struct order order) {
     struct order *mailed = malloc(sizeof *mailed);
     if (mailed == NULL) {
-        log_error(L_MSG("out of memory: a worker is not told of an order"));
+        log_error(L_MSG("out of memory: cannot send a reload or drain command to a worker thread"));
         if (order.drained != NULL) mailbox_post(worker->server->mailbox, order.drained);
         return;
     }

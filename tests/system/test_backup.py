@@ -179,7 +179,7 @@ def test_a_backup_leaves_room_for_those_who_write(start, tmp_path):
         assert http.post("/v1/identities", {"login": new_name()}).status == 201
         assert http.get("/health/ready").status == 200
     assert not list(disk.inside(server).glob("backup*"))
-    server.wait_log(msg="a backup could not be made")
+    server.wait_log(msg="backup failed")
 
 
 # --- after it was restored --------------------------------------------------------------------------------------

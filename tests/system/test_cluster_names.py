@@ -30,7 +30,7 @@ def create(server, login):
     return status, answer.get("detail") if status != 201 else None
 
 
-PENDING = (409, "this login is being registered just now; choose another one")
+PENDING = (409, "another client is registering this login; choose another login")
 
 
 def registering(server, peer):

@@ -376,7 +376,7 @@ def test_a_revoked_token_changes_nothing_more(start):
         answers = [connection.answer("PATCH") for connection in asked]
         assert {answer.status for answer in answers} <= {200, 401}
         done = sum(answer.status == 200 for answer in answers)
-        assert any("meanwhile" in answer.json["detail"] for answer in answers if answer.status == 401)
+        assert any("during the request" in answer.json["detail"] for answer in answers if answer.status == 401)
         with Http(server) as follower:
             assert follower.follow(since=0).status == 200
             kinds = [follower.event()["event"] for _ in range(1 + 60 + done + 1)]

@@ -237,7 +237,7 @@ def test_herald_makes_a_link_for_who_is_new(http, shared, home):
     told = herald_run(home, "link", user[0], "--json", HERALD_SERVERS=url(shared), HERALD_TOKEN=admin(shared))
     assert use_link(http, json.loads(told.stdout)["address"], new_secret()).status == 201
     refused = herald_run(home, "link", new_name(), HERALD_SERVERS=url(shared), HERALD_TOKEN=admin(shared))
-    assert refused.returncode == REFUSED and "no such identity" in refused.stderr
+    assert refused.returncode == REFUSED and "User not found" in refused.stderr
     refused = herald_run(home, "link", user[0], "--user", user[0], "-p", "wrong", HERALD_SERVERS=url(shared))
     assert refused.returncode == REFUSED
 
@@ -263,7 +263,7 @@ def test_the_first_admin_and_one_who_is_locked_out_get_a_link_on_the_machine(sta
     assert herald_run(home, "admin", "link", "a b", "--data", server.directory).returncode == REFUSED
     with_none = start(http="off")
     refused = herald_run(home, "admin", "link", "--data", with_none.directory)
-    assert refused.returncode == REFUSED and "has no page" in refused.stderr
+    assert refused.returncode == REFUSED and "has no web UI" in refused.stderr
     assert herald_run(home, "admin", "token", "add", "x", "--data", with_none.directory).returncode == DONE
 
 

@@ -324,13 +324,13 @@ def test_every_refusal_says_what_to_do_next(run, shared):
         (["create", name], "taken", "herald lookup"),
         (["create", "no blanks"], "login", "white space"),
         (["create", "anonymous"], "login", "another"),
-        (["lookup", new_name()], "no such identity", "herald list"),
-        (["reverse-lookup", "7c9e6679-7425-40de-944b-e07fc1f90ae7"], "no such identity", "herald list"),
+        (["lookup", new_name()], "User not found", "herald list"),
+        (["reverse-lookup", "7c9e6679-7425-40de-944b-e07fc1f90ae7"], "User not found", "herald list"),
         (["modify", name, "--login", other, "-p", secret], "taken", "choose another"),
         (["modify", name, "--name", "x", "-p", new_secret()], "wrong", "administrator"),
         (["delete", other, "-p", new_secret()], "wrong", "administrator"),
         (["settings", "set", "k", "v"], "credentials", "herald admin token add"),
-        (["settings", "get", "no-such-key"], "no such setting", "herald settings list"),
+        (["settings", "get", "no-such-key"], "Setting not found", "herald settings list"),
     ]
     for words, why, cure in refusals:
         done = run(*words)

@@ -330,7 +330,7 @@ def test_what_is_unknown_of_one_roll_is_not_mistaken_for_another(at, start):
     assert done.returncode == DONE, done.stderr
     assert users(at, first) == users(at, second) == []
     done = at([second], "delete", name, HERALD_TOKEN=admin(second))
-    assert done.returncode == REFUSED and "no such identity" in done.stderr
+    assert done.returncode == REFUSED and "User not found" in done.stderr
 
 
 def cut_answers(at, server, words, **more):
@@ -415,4 +415,4 @@ def test_a_key_with_dots_is_not_taken_for_a_way_through_folders(at, start):
     token = admin(server)
     for key in ("..", "."):
         done = at([server], "settings", "set", key, "v", HERALD_TOKEN=token)
-        assert done.returncode == REFUSED and "between slashes" in done.stderr, done.stderr
+        assert done.returncode == REFUSED and "as a path segment" in done.stderr, done.stderr

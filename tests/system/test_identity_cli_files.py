@@ -501,7 +501,7 @@ def test_an_import_ends_when_nothing_can_be_stored_for_as_long_as_it_waits(start
     command, more = import_under_way(start, server, home, path, "--timeout", "6s")
     refuse_to_store(server)
     command.expect_exit(REFUSED, seconds=30)
-    assert any(line.startswith("herald: refused: The storage refuses just now") for line in command.err), command.err
+    assert any(line.startswith("herald: refused: Storage unavailable") for line in command.err), command.err
     assert any("the same command goes on there" in line for line in command.err), command.err
     assert 0 < refused(server) <= 6 * 256  # 256 at a time, after 0, 1, 2, 4 and 6 s
     refuse_to_store(server, False)
@@ -610,7 +610,7 @@ def test_who_was_renamed_since_an_export_is_not_made_twice(run, shared, tmp_path
     path.write_text(run("lookup", login, "--json").stdout)
     assert run("modify", login, "--login", new).returncode == DONE
     done = run("import", path)
-    assert done.returncode == REFUSED and "an identity with another login has it; it may have been renamed" in done.stderr, done
+    assert done.returncode == REFUSED and "an account with another login has this uuid; it may have been renamed" in done.stderr, done
     run("delete", new)
     assert run("import", path).returncode == DONE
     assert json.loads(run("lookup", login, "--json").stdout) == json.loads(path.read_text())

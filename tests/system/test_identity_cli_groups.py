@@ -46,7 +46,7 @@ def test_a_group_is_made_filled_renamed_and_deleted(run):
 def test_of_several_members_those_that_are_there_are_taken(run):
     group, (carla, _) = new_name("class"), person(run)
     done = run("group", "add", group, "nobody-at-all", carla)
-    assert done.returncode == REFUSED and "no such identity" in done.stderr
+    assert done.returncode == REFUSED and "User not found" in done.stderr
     assert run("group", "list", group).stdout == f"{carla}\n"
 
 
@@ -71,7 +71,7 @@ def test_who_is_disabled_is_refused_until_enabled(run):
 def test_an_admin_is_made_on_the_machine_and_makes_others(run, shared):
     (first, password), (second, _) = person(run), person(run)
     refused = run("modify", second, "--admin", "yes")
-    assert refused.returncode == REFUSED and "a person" in refused.stderr
+    assert refused.returncode == REFUSED and "sign in as an admin" in refused.stderr
     assert run("admin", "add", first, "--data", str(shared.directory)).stdout == f"{first} is an admin\n"
     mine = ("--user", first, "--password", password)
     assert run("modify", second, "--admin", "yes", *mine).returncode == DONE

@@ -132,12 +132,12 @@ def test_only_admins_say_what_an_account_was_elsewhere(shared):
 
 
 @pytest.mark.parametrize("more, why", [
-    ({"password_hash": HASHES["Unix"], "password": "Fir-1"}, "send one of them"),
-    ({"password_hash": HASHES["Unix"], "password": None}, "send one of them"),
+    ({"password_hash": HASHES["Unix"], "password": "Fir-1"}, "password_hash, not both"),
+    ({"password_hash": HASHES["Unix"], "password": None}, "password_hash, not both"),
     ({"password_hash": "5f4dcc3b5aa765d61d8327deb882cf99"}, "no hash of a kind that is known here"),
     ({"password_hash": HASHES["Unix"][:-1]}, "cut short"),
     ({"password_hash": HASHES["bcrypt"].replace("$10$", "$31$")}, "its cost may be 14 at most"),
-    ({"password_hash": None}, "send a string"),
+    ({"password_hash": None}, "must be a string"),
     ({"password_hash": ""}, "no hash of a kind"),
 ])
 def test_a_hash_that_cannot_be_verified_is_refused_at_once(shared, more, why):
@@ -206,7 +206,7 @@ def test_a_school_moves_house(start, home, tmp_path):
         return herald_run(home, *words, **{"HERALD_SERVERS": url(server), "HERALD_TOKEN": tokens[server], **more})
 
     refused = herald(old, "export", "--with-secrets", HERALD_TOKEN=None)
-    assert refused.returncode == REFUSED and "only admins see them" in refused.stderr and not refused.stdout
+    assert refused.returncode == REFUSED and "only admins may use this parameter" in refused.stderr and not refused.stdout
     assert "password_hash" not in herald(old, "export").stdout + herald(old, "export", "--format", "csv").stdout
     everything = herald(old, "export", "--with-secrets").stdout
     assert [PASSWORD in everything, everything.count("$herald$"), everything.count("{SSHA}")] == [False, 1, 1]

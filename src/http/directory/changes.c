@@ -156,7 +156,7 @@ static bool take_since(struct call *call, uint64_t *clock, const char **field) {
     if (*field == NULL) return true;
     if (!call_parse_clock(since, &epoch, clock)) {
         call_problem(call, strcmp(*field, "Last-Event-ID") == 0 ? PROBLEM_HEADER : PROBLEM_PARAMETER,
-                     "send EPOCH.CLOCK, such as 1.42, or a clock", *field);
+                     "the position must be EPOCH.CLOCK, such as 1.42, or a plain CLOCK number", *field);
         return false;
     }
     bool others = call->worker->server->member != NULL; // who may be in a later epoch already
@@ -164,9 +164,13 @@ static bool take_since(struct call *call, uint64_t *clock, const char **field) {
     if (epoch > ours && others && !call_reaches(call, UINT64_MAX)) return false;
     if (epoch == ours && *clock <= proposer_clock(call->worker->proposer)) return true;
     if (epoch >= ours && (others || call->worker->draining))
-        follow_later(call, "not as far yet"); // this member; another one is, and that may last
+        follow_later(
+            call,
+            "this node has not reached that revision yet"); // this member; another one is, and that may last
     else
-        call_problem(call, PROBLEM_GONE, "that clock is of another history; begin anew with the lists",
+        call_problem(call, PROBLEM_GONE,
+                     "that revision is from another database epoch; fetch the lists again and follow from "
+                     "their Herald-Clock",
                      *field);
     return false;
 }
@@ -186,8 +190,8 @@ void changes_follow(struct call *call) {
     if (!take_since(call, &clock, &field) || !credentials_hold(call)) return;
     int rc = store_changes(worker_store(worker), clock, 1, none, NULL, &err);
     if (rc == STORE_CHANGES_GONE) {
-        call_problem(call, PROBLEM_GONE, "begin anew with the lists, and follow from their Herald-Clock on",
-                     field);
+        call_problem(call, PROBLEM_GONE,
+                     "fetch the lists again, then follow the change feed from their Herald-Clock", field);
         return;
     }
     if (rc < 0) {

@@ -13,7 +13,8 @@
 // --- reading --------------------------------------------------------------------------------------------
 
 static void refuse(struct call *call) {
-    if (call_saw_all(call)) call_problem(call, PROBLEM_NO_GROUP, "it may have been renamed or deleted", NULL);
+    if (call_saw_all(call))
+        call_problem(call, PROBLEM_NO_GROUP, "the group may have been renamed or deleted", NULL);
 }
 
 // Is it there, for who asks? False: has answered.
@@ -73,7 +74,8 @@ static bool begin_page(struct call *call, const char *name, struct page *page, u
     bool resumes;
     if (!call_limit(call, limit) || !call_parameter(call, "after", &resumes, &after)) return false;
     if (resumes && !cursor_parse(after, &page->last)) {
-        call_problem(call, PROBLEM_PARAMETER, "send what the page before had as \"next\"", "after");
+        call_problem(call, PROBLEM_PARAMETER, "after must be the \"next\" value of the previous page",
+                     "after");
         return false;
     }
     (void)worker_store(call->worker);
@@ -130,7 +132,7 @@ void groups_of(struct call *call) {
     else if (found == 1)
         give_groups_of(call, &call->target);
     else if (call_saw_all(call))
-        call_problem(call, PROBLEM_NO_IDENTITY, "look at the spelling; it may have been deleted", NULL);
+        call_problem(call, PROBLEM_NO_IDENTITY, "check the UUID; the account may have been deleted", NULL);
 }
 
 void groups_list(struct call *call) {
@@ -201,7 +203,8 @@ static bool take_fields(struct call *call, bool whole, unsigned *sets) {
     *sets |= CHANGE_SETS_SPEAKERS;
     if (value_kind(speakers) == VALUE_NULL || uuid_parse(value_text(speakers), &change->speakers))
         return true;
-    call_problem(call, PROBLEM_FIELD, "permitted: the uuid of a group, or null for all members", "speakers");
+    call_problem(call, PROBLEM_FIELD, "speakers must be the UUID of a group, or null to let all members post",
+                 "speakers");
     return false;
 }
 
@@ -218,7 +221,7 @@ bool groups_modify(struct call *call) {
     if (!edit_new(call, CHANGE_GROUP_MODIFY) || !take_fields(call, false, &sets)) return false;
     struct change *change = &call->edit->proposal.change;
     if (sets == 0) {
-        call_problem(call, PROBLEM_FIELD, "nothing is to be changed; send name or speakers", "name");
+        call_problem(call, PROBLEM_FIELD, "the body has no field to change; send name or speakers", "name");
         return false;
     }
     change->uuid = call->target;

@@ -47,7 +47,7 @@ static int put_groups(struct store *store, const struct uuid *account, struct bu
 static bool permit_question(struct call *call, const char *name) {
     if (call_is_admins(call)) return true;
     call_problem(call, call->asker == ASKER_NOBODY ? PROBLEM_CREDENTIALS_MISSING : PROBLEM_FORBIDDEN,
-                 "only admins see them: leave it out, or send an admin token (Bearer)", name);
+                 "only admins may use this parameter; omit it, or send an admin token (Bearer)", name);
     return false;
 }
 
@@ -84,8 +84,8 @@ static void give_found(struct call *call, int found, const struct account *accou
         call_saw(call, account->version);
         give(call, account);
     } else if (call_saw_all(call)) {
-        call_problem(call, PROBLEM_NO_IDENTITY, "look at the spelling; it may have been renamed or deleted",
-                     NULL);
+        call_problem(call, PROBLEM_NO_IDENTITY,
+                     "check the spelling; the account may have been renamed or deleted", NULL);
     }
 }
 
@@ -170,7 +170,8 @@ void identities_list(struct call *call) {
         return;
     call->secret = page.secrets;
     if (by_login && page.secrets) {
-        call_problem(call, PROBLEM_PARAMETER, "pages have them; leave out login", "secrets");
+        call_problem(call, PROBLEM_PARAMETER,
+                     "secrets cannot be combined with login; omit login to list password hashes", "secrets");
         return;
     }
     if (by_login) {
@@ -179,7 +180,8 @@ void identities_list(struct call *call) {
     }
     if (!call_limit(call, &limit) || !call_parameter(call, "after", &resumes, &after)) return;
     if (resumes && !cursor_parse(after, &from)) {
-        call_problem(call, PROBLEM_PARAMETER, "send what the page before had as \"next\"", "after");
+        call_problem(call, PROBLEM_PARAMETER, "after must be the \"next\" value of the previous page",
+                     "after");
         return;
     }
     (void)worker_store(worker);
@@ -234,7 +236,7 @@ static bool take_login(struct call *call, const struct value *value, struct chan
         return false;
     }
     if (!login_is_anonymous(&change->login)) return true;
-    call_problem(call, PROBLEM_FIELD, "\"anonymous\" is nobody's; choose another one", "login");
+    call_problem(call, PROBLEM_FIELD, "the login \"anonymous\" is reserved; choose another login", "login");
     return false;
 }
 
@@ -244,14 +246,15 @@ static bool take_name(struct call *call, const struct value *value, struct chang
     bool fits = str_copy(name, change->name, sizeof change->name);
     for (size_t i = 0; i < name.len; i++) fits &= (unsigned char)name.ptr[i] >= 0x20 && name.ptr[i] != 0x7f;
     if (!fits)
-        call_problem(call, PROBLEM_FIELD, "permitted: at most 256 bytes of UTF-8 without control characters",
-                     "name");
+        call_problem(call, PROBLEM_FIELD,
+                     "the name must be at most 256 bytes of UTF-8 without control characters", "name");
     return fits;
 }
 
 bool edit_password(struct call *call, struct str secret) {
     if (secret.len == 0 || secret.len > SECRET_MAX) {
-        call_problem(call, PROBLEM_FIELD, "permitted: 1 to 1024 bytes, or null for none", "password");
+        call_problem(call, PROBLEM_FIELD,
+                     "the password must be 1 to 1024 bytes long, or null for no password", "password");
         return false;
     }
     struct err err;
@@ -288,7 +291,8 @@ static bool take_own(struct call *call, const struct field fields[FIELDS_OF_CHAN
     }
     change->verified = value_is_true(fields[FIELD_VERIFIED].value);
     if (change->verified && !change->email.text[0]) {
-        call_problem(call, PROBLEM_FIELD, "send the email that is verified, too", "email_verified");
+        call_problem(call, PROBLEM_FIELD, "email_verified requires the email field in the same request",
+                     "email_verified");
         return false;
     }
     change->disabled = value_is_true(fields[FIELD_DISABLED].value);
@@ -320,11 +324,12 @@ static bool take_past(struct call *call, const struct field fields[FIELDS]) {
         edit->of_admins = fields[at].name;
         change->moved = true;
         if (at == FIELD_UUID && (!uuid_parse(text, &change->uuid) || uuid_is_nil(&change->uuid)))
-            fault = "permitted: a uuid that is not all zeros";
+            fault = "uuid must be a valid UUID that is not all zeros";
         if ((at == FIELD_CREATED && !clock_parse(text, &change->created_ms)) ||
             (at == FIELD_MODIFIED && !clock_parse(text, &change->modified_ms)))
-            fault = "permitted: a time as 2026-01-31T23:59:59.123Z";
-        if (at == FIELD_FROM && !is_address(text)) fault = "permitted: at most 64 printable ASCII characters";
+            fault = "the time must have the format 2026-01-31T23:59:59.123Z";
+        if (at == FIELD_FROM && !is_address(text))
+            fault = "created_from must be at most 64 printable ASCII characters";
         if (at == FIELD_FROM && fault == NULL)
             str_copy(text, change->created_from, sizeof change->created_from);
     }
@@ -378,7 +383,8 @@ static bool take_fields(struct call *call, struct field *fields, size_t count, u
     }
     if (fields[FIELD_HASH].value != NULL) {
         if (*sets & CHANGE_SETS_SECRET) {
-            call_problem(call, PROBLEM_FIELD, "there is a password, too; send one of them", "password_hash");
+            call_problem(call, PROBLEM_FIELD, "send either password or password_hash, not both",
+                         "password_hash");
             return false;
         }
         *sets |= CHANGE_SETS_SECRET;
@@ -424,7 +430,9 @@ bool identities_modify(struct call *call) {
     if (!edit_new(call, CHANGE_MODIFY) || !take_fields(call, fields, FIELDS_OF_CHANGE, &sets)) return false;
     struct change *change = &call->edit->proposal.change;
     if (sets == 0) {
-        call_problem(call, PROBLEM_FIELD, "nothing is to be changed; send login, name or password", "login");
+        call_problem(call, PROBLEM_FIELD,
+                     "the body has no field to change; send a field such as login, name or password",
+                     "login");
         return false;
     }
     change->uuid = call->target;
@@ -457,7 +465,7 @@ bool edit_new(struct call *call, enum change_kind kind) {
     bool found;
     if (!call_header(call, "Idempotency-Key", &found, &key)) return false;
     if (found && !is_key(key)) {
-        call_problem(call, PROBLEM_HEADER, "permitted: 1 to 255 printable ASCII characters",
+        call_problem(call, PROBLEM_HEADER, "Idempotency-Key must be 1 to 255 printable ASCII characters",
                      "Idempotency-Key");
         return false;
     }

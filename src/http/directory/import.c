@@ -64,7 +64,7 @@ static bool take_text(struct call *call, const char *name, char text[TEXT_SIZE])
     bool found;
     if (!call_parameter(call, name, &found, &value)) return false;
     if (str_copy(value, text, TEXT_SIZE)) return true;
-    call_problem(call, PROBLEM_PARAMETER, "permitted: at most 1023 bytes", name);
+    call_problem(call, PROBLEM_PARAMETER, "the parameter must be at most 1023 bytes long", name);
     return false;
 }
 
@@ -74,7 +74,8 @@ static bool take_place(struct call *call, struct import *import) {
     if (!call_switch(call, "preview", &import->preview)) return false;
     if (!call_parameter(call, "after", &found, &value)) return false;
     if (!found || cursor_parse(value, &import->after)) return true;
-    call_problem(call, PROBLEM_PARAMETER, "send what the answer before had as \"next\"", "after");
+    call_problem(call, PROBLEM_PARAMETER, "after must be the \"next\" value of the previous response",
+                 "after");
     return false;
 }
 
@@ -324,8 +325,8 @@ static void meet(struct call *call, const struct account *account) {
         join(import, &account->uuid);
         return;
     }
-    (void)snprintf(why, sizeof why, "that login is taken, by %s",
-                   account->name[0] ? account->name : "somebody without a real name");
+    (void)snprintf(why, sizeof why, "the login is already taken by %s",
+                   account->name[0] ? account->name : "a user without a full name");
     refuse(import, str_of(why));
 }
 
@@ -371,7 +372,8 @@ static bool take_person(struct call *call) {
     struct account account;
     struct err err;
     if (import->record.setting) {
-        refuse(import, STR("this line holds a setting, not a user; the command herald import reads it"));
+        refuse(import,
+               STR("this line holds a setting, not a user; use the command herald import for settings"));
         return false;
     }
     show(import);

@@ -19,11 +19,10 @@ static bool take_key(struct call *call, char key[CHANGE_SETTING_MAX + 1]) {
     if (http_decode(call->conn->params[0], text, &err) == 0 && setting_key_valid(buf_str(text)) &&
         str_copy(buf_str(text), key, CHANGE_SETTING_MAX + 1))
         return true;
-    call_problem(
-        call, PROBLEM_PARAMETER,
-        "permitted: 1 to 255 printable ASCII characters without blanks, and neither . nor .. between "
-        "slashes",
-        "key");
+    call_problem(call, PROBLEM_PARAMETER,
+                 "the key must be 1 to 255 printable ASCII characters, without spaces and without . or .. as "
+                 "a path segment",
+                 "key");
     return false;
 }
 
@@ -44,8 +43,8 @@ void settings_get(struct call *call) {
     }
     if (found == 0) {
         if (call_saw_all(call))
-            call_problem(call, PROBLEM_NO_SETTING, "look at the spelling; GET /v1/settings lists them",
-                         "key");
+            call_problem(call, PROBLEM_NO_SETTING,
+                         "check the spelling of the key; GET /v1/settings lists all keys", "key");
         return;
     }
     call_saw(call, setting.version);
@@ -86,12 +85,13 @@ void settings_list(struct call *call) {
     struct err err;
     if (!call_parameter(call, "prefix", &found, &value)) return;
     if (found && !str_copy(value, prefix, sizeof prefix)) {
-        call_problem(call, PROBLEM_PARAMETER, "no key is as long", "prefix");
+        call_problem(call, PROBLEM_PARAMETER, "the prefix is longer than the longest possible key", "prefix");
         return;
     }
     if (!call_limit(call, &limit) || !call_parameter(call, "after", &found, &value)) return;
     if (found && !cursor_parse_key(value, from, sizeof from)) {
-        call_problem(call, PROBLEM_PARAMETER, "send what the page before had as \"next\"", "after");
+        call_problem(call, PROBLEM_PARAMETER, "after must be the \"next\" value of the previous page",
+                     "after");
         return;
     }
     struct store *store = worker_store(worker);

@@ -168,18 +168,18 @@ static void on_proposed(struct proposal *proposal, void *context) {
                wish->proposal.change.kind == CHANGE_MODIFY ? "there is no such account"
                                                            : "there is no such token");
     else if (proposal->answer.outcome == OUTCOME_LAST_ADMIN)
-        refuse(talk, "last_admin", "nobody else is an admin and has a password; make another one first");
+        refuse(talk, "last_admin", "no other admin has a password; make another user an admin first");
     else if (proposal->answer.outcome == OUTCOME_TAKEN)
-        refuse(talk, "taken", "this login is being registered just now");
+        refuse(talk, "taken", "another client is registering this login; try again");
     else if (proposal->answer.outcome == OUTCOME_CREDENTIAL)
-        refuse(talk, "disabled", "the account is disabled: herald modify LOGIN --disabled no");
+        refuse(talk, "disabled", "the account is disabled; enable it with herald modify LOGIN --disabled no");
     else if (proposal->err.code == ERR_VERSION)
         refuse(talk, "storage", proposal->err.text);
     else if (proposal->answer.outcome == OUTCOME_UNKNOWN)
         refuse(talk, "storage",
-               "the other members do not answer, and it may be done or not; see the list of tokens");
+               "the other nodes do not respond, so the outcome is unknown; check herald admin token list");
     else
-        refuse(talk, "storage", "the storage refuses just now; nothing was changed");
+        refuse(talk, "storage", "the database is unavailable; nothing was changed");
     secret_wipe(wish, sizeof *wish);
     free(wish);
     talk_flush(talk);
@@ -201,7 +201,7 @@ static struct wish *wish_new(struct talk *talk, enum change_kind kind) {
 static void token_add(struct talk *talk, const struct value *line) {
     struct str label = value_member_text(line, "label");
     if (label.len == 0 || label.len > CHANGE_LABEL_MAX) {
-        refuse(talk, "invalid", "the label must have 1 to 128 bytes");
+        refuse(talk, "invalid", "the label must be 1 to 128 bytes long");
         return;
     }
     struct wish *wish = wish_new(talk, CHANGE_TOKEN_ADD);
@@ -217,7 +217,7 @@ static void token_add(struct talk *talk, const struct value *line) {
 static void token_revoke(struct talk *talk, const struct value *line) {
     struct uuid id;
     if (!uuid_parse(value_member_text(line, "id"), &id)) {
-        refuse(talk, "invalid", "the id is not one of the list");
+        refuse(talk, "invalid", "invalid token ID; use an ID from herald admin token list");
         return;
     }
     struct wish *wish = wish_new(talk, CHANGE_TOKEN_REVOKE);
@@ -235,7 +235,7 @@ static int find_account(struct talk *talk, const struct value *line, struct logi
         return -1;
     }
     int found = store_find(talk->control->store, login->fold, account, NULL, &err);
-    if (found < 0) refuse(talk, "storage", "the accounts cannot be read just now");
+    if (found < 0) refuse(talk, "storage", "cannot read the accounts from the database; try again later");
     return found;
 }
 
@@ -265,7 +265,7 @@ static void admin_link(struct talk *talk, const struct value *line) {
     struct login login;
     struct account account;
     if (talk->control->server->listener == NULL) {
-        refuse(talk, "refused", "this server has no page: say in herald.conf where its HTTP API is (http)");
+        refuse(talk, "refused", "this server has no web UI; set the option http in herald.conf");
         return;
     }
     int found = find_account(talk, line, &login, &account);
@@ -323,7 +323,7 @@ static void token_list(struct talk *talk, const struct value *line) {
     list.rc |= buf_append_text(&talk->out, "]}\n");
     if (count >= 0 && list.rc == 0) return;
     buf_truncate(&talk->out, start);
-    refuse(talk, "storage", "the tokens cannot be read just now");
+    refuse(talk, "storage", "cannot read the admin tokens from the database; try again later");
 }
 
 // --- clusters -------------------------------------------------------------------------------------------
@@ -340,7 +340,7 @@ static void token_list(struct talk *talk, const struct value *line) {
 
 static bool is_member(struct talk *talk) {
     if (talk->control->member != NULL) return true;
-    refuse(talk, "alone", "this server is by itself: there is no cluster to speak of");
+    refuse(talk, "alone", "this server is not part of a cluster");
     return false;
 }
 
@@ -476,7 +476,7 @@ static void talk_line(struct talk *talk, struct str line) {
         commands[i].run(talk, value);
         return;
     }
-    refuse(talk, "invalid", value == NULL ? err.text : "the command is not known here");
+    refuse(talk, "invalid", value == NULL ? err.text : "unknown control command");
 }
 
 static void talk_read(struct talk *talk) {
@@ -530,18 +530,18 @@ static int listen_at(struct control *control, const char *directory, struct err 
     int len = snprintf(control->path, sizeof control->path, "%s/" CONTROL_FILE, directory);
     if (len < 0 || (size_t)len >= sizeof control->path) {
         control->path[0] = '\0';
-        log_warn(L_MSG("no control socket"),
-                 L_STR("why", "the path of the data directory is too long for one"));
+        log_warn(L_MSG("cannot create the control socket"),
+                 L_STR("why", "the path of the data directory is too long for a Unix socket"));
         return -1;
     }
     memcpy(address.sun_path, control->path, (size_t)len + 1);
     int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
-    if (fd < 0) return err_system(err, errno, "cannot make %s", control->path);
+    if (fd < 0) return err_system(err, errno, "cannot create %s", control->path);
     (void)unlink(control->path);
     if (bind(fd, (const struct sockaddr *)&address, sizeof address) == 0 && chmod(control->path, 0600) == 0 &&
         listen(fd, (int)TALKS_MAX) == 0)
         return fd;
-    err_system(err, errno, "cannot make %s", control->path);
+    err_system(err, errno, "cannot create %s", control->path);
     close(fd);
     return -1;
 }

@@ -1,5 +1,5 @@
 // The control socket: DATA/control.sock, for who may be this server's administrator because they already are:
-// the same user, or root. One line of JSON asks, one answers (docs/http.md). On the core thread.
+// the same user, or root. One line of JSON asks, one answers. On the core thread.
 #pragma once
 
 #include "cluster/propose.h"

@@ -32,7 +32,7 @@ static bool on_head(struct conn *conn, size_t *body_max) {
     bool reads = str_equal_text(request->path, IMAGE) || str_equal_text(request->path, STANDING);
     *body_max = join ? JOIN_MOST : 0;
     if ((join && request->method == METHOD_POST) || (reads && request->method == METHOD_GET)) return true;
-    refuse(conn, PROBLEM_NO_ROUTE, "this port is for members of the cluster, of this version or a newer one");
+    refuse(conn, PROBLEM_NO_ROUTE, "this port only serves cluster nodes of this version or newer");
     return false;
 }
 
@@ -54,7 +54,7 @@ static void join(struct conn *conn, const struct tls_visitor *visitor) {
     (void)text_parse_u64(value_member_text(body, "epoch"), &comer.epoch);
     (void)text_parse_u64(value_member_text(body, "clock"), &comer.clock);
     if (visitor->token[0] == '\0' && !member_may_come(worker->server->member, generation, comer.journal)) {
-        refuse(conn, PROBLEM_FORBIDDEN, "who asks is, or was, a member of this generation already");
+        refuse(conn, PROBLEM_FORBIDDEN, "this node is or was already part of the current cluster generation");
         return;
     }
     int rc = member_host_join(worker->server->member, &comer, &answer, &err);
@@ -121,7 +121,7 @@ static void on_request(struct conn *conn) {
     else if (visitor.member[0] != '\0')
         image(conn);
     else
-        refuse(conn, PROBLEM_FORBIDDEN, "this is for members; join first");
+        refuse(conn, PROBLEM_FORBIDDEN, "only cluster nodes may send this request; join the cluster first");
 }
 
 // The first word of another member's server on the stream. What it was sent so far is not all of it: the pipe goes on.

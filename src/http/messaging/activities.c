@@ -50,15 +50,18 @@ static void answer_said(struct call *call, enum said said, uint64_t wait_ms) {
     case SAID_LONG: break; // the caller's
     case SAID_ENDED:
         call_problem(call, PROBLEM_CREDENTIALS_WRONG,
-                     "the account has just changed; send its new credentials", "Authorization");
+                     "the account was changed during the request; send its new credentials", "Authorization");
         break;
     case SAID_BUSY:
         if (wait_ms > 1)
-            call_problem_wait(call, PROBLEM_WAIT, "you say more than your share (publish_limit)", wait_ms);
+            call_problem_wait(call, PROBLEM_WAIT,
+                              "rate limit exceeded (publish_limit); wait for the time in Retry-After",
+                              wait_ms);
         else if (call->tries++ < TRIES_MAX && !worker->draining)
             call_again(call);
         else
-            call_problem(call, PROBLEM_BUSY, "the stream is busy; nothing has happened, try again", NULL);
+            call_problem(call, PROBLEM_BUSY, "the server is busy and did not publish the message; try again",
+                         NULL);
         break;
     case SAID_NO_ROOM: call_problem(call, PROBLEM_NO_GROUP, said_why(said), "to"); break;
     case SAID_NO_SPEAKER: call_problem(call, PROBLEM_NO_SPEAKER, said_why(said), NULL); break;
@@ -82,7 +85,7 @@ void activities_post(struct call *call) {
     if (!call_parameter(call, "to", &has_to, &to)) return;
     if (http_header(call->request, "idempotency-key", &key) != 0) {
         call_problem(call, PROBLEM_HEADER,
-                     "activities are not kept, so a repeat cannot be known; send it without this header",
+                     "publishing does not support Idempotency-Key; send the request without this header",
                      "Idempotency-Key");
         return;
     }
@@ -93,7 +96,7 @@ void activities_post(struct call *call) {
     case SAID_INVALID: call_problem(call, PROBLEM_JSON, err.text, NULL); break;
     case SAID_LONG:
         call_problem(call, PROBLEM_TOO_LARGE,
-                     "with what is put around it, it is longer than max_message; send a shorter one", NULL);
+                     "the message and its envelope exceed max_message; send a shorter message", NULL);
         break;
     default: answer_said(call, said, wait_ms);
     }
@@ -120,8 +123,10 @@ void activities_delete(struct call *call) {
     if (said == SAID_HEARD)
         call_reply(call, 204, NULL);
     else if (said == SAID_INVALID)
-        call_problem(call, PROBLEM_NO_ACTIVITY,
-                     "you have not said it here, or it was taken back, or it is too long ago", NULL);
+        call_problem(
+            call, PROBLEM_NO_ACTIVITY,
+            "the message is not yours, was published on another server, was already deleted or is too old",
+            NULL);
     else
         answer_said(call, said, wait_ms);
 }
@@ -213,7 +218,7 @@ static bool take_last(struct call *call, uint64_t *last) {
     *last = 0;
     if (!call_parameter(call, "last", &found, &value)) return false;
     if (!found || (value.len > 0 && text_parse_u64(value, last))) return true;
-    call_problem(call, PROBLEM_PARAMETER, "permitted: a whole number, such as 50", "last");
+    call_problem(call, PROBLEM_PARAMETER, "last must be a non-negative integer, such as 50", "last");
     return false;
 }
 
@@ -226,7 +231,8 @@ static bool take_heartbeat(struct call *call, uint64_t *seconds) {
     if (!found ||
         (value.len > 0 && text_parse_u64(value, seconds) && *seconds >= 1 && *seconds <= HEARTBEAT_MAX_S))
         return true;
-    call_problem(call, PROBLEM_PARAMETER, "give the interval in whole seconds, from 1 to 60", "heartbeat");
+    call_problem(call, PROBLEM_PARAMETER, "heartbeat must be a whole number of seconds from 1 to 60",
+                 "heartbeat");
     return false;
 }
 

@@ -69,7 +69,7 @@ bool follow_answer(struct call *call) {
 
 void follow_later(struct call *call, const char *why) {
     call_fresh(call);
-    if (buf_printf(&call->worker->body, "retry: 1000\n: %s; ask again\n\n", why) != 0)
+    if (buf_printf(&call->worker->body, "retry: 1000\n: %s; reconnect\n\n", why) != 0)
         call->conn->doomed = true;
     call_reply(call, 200, "text/event-stream");
 }

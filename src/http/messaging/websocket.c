@@ -377,11 +377,12 @@ void websocket_open(struct call *call) {
     struct buf *header = &call->worker->header;
     struct str key;
     if (!is_upgrade(call->request, &key)) {
-        call_problem(call, PROBLEM_UPGRADE, "connect to it with a WebSocket, of version 13", "Upgrade");
+        call_problem(call, PROBLEM_UPGRADE, "this route requires a WebSocket handshake (version 13)",
+                     "Upgrade");
         return;
     }
     if (call->worker->draining) {
-        call_problem(call, PROBLEM_STOPPING, "ask another server", NULL);
+        call_problem(call, PROBLEM_STOPPING, "use another server, or try again later", NULL);
         return;
     }
     if (!guard_page(call)) return;

@@ -64,7 +64,7 @@ struct backup *backups_begin(struct backups *backups, struct call *call, bool pa
     for (size_t i = 0; i < BACKUPS_MOST && !backup; i++)
         if (!atomic_exchange(&backups->each[i].taken, true)) backup = &backups->each[i];
     if (!backup) {
-        (void)err_set(err, ERR_BUSY, "%d backups are being made or fetched already; try again later",
+        (void)err_set(err, ERR_BUSY, "%d backups are already being created or downloaded; try again later",
                       BACKUPS_MOST);
         return NULL;
     }
@@ -77,7 +77,7 @@ struct backup *backups_begin(struct backups *backups, struct call *call, bool pa
         backup->threaded = true;
         return backup;
     }
-    (void)err_system(err, errnum, "cannot make a backup");
+    (void)err_system(err, errnum, "cannot create a backup");
     atomic_store(&backup->taken, false);
     return NULL;
 }
@@ -116,7 +116,7 @@ static bool wants_papers(struct call *call, bool *papers) {
     struct str with;
     if (!call_parameter(call, "with", papers, &with)) return false;
     if (!*papers || str_equal_text(with, "key")) return true;
-    call_problem(call, PROBLEM_PARAMETER, "permitted: key", "with");
+    call_problem(call, PROBLEM_PARAMETER, "the only valid value is key", "with");
     return false;
 }
 
@@ -125,7 +125,7 @@ static void begin(struct call *call) {
     struct err err;
     if (!wants_papers(call, &papers)) return;
     if (call->worker->draining) {
-        call_problem(call, PROBLEM_STOPPING, "ask another server", NULL);
+        call_problem(call, PROBLEM_STOPPING, "use another server, or try again later", NULL);
         return;
     }
     call->backup = backups_begin(&call->worker->server->backups, call, papers, &err);
@@ -134,11 +134,11 @@ static void begin(struct call *call) {
 
 static void refuse(struct call *call, const struct err *err) {
     if (call->worker->draining) {
-        call_problem(call, PROBLEM_STOPPING, "ask another server", NULL);
+        call_problem(call, PROBLEM_STOPPING, "use another server, or try again later", NULL);
     } else if (err->code == ERR_ABSENT) {
         call_problem(call, PROBLEM_PARAMETER, err->text, "with");
     } else {
-        log_error(L_MSG("a backup could not be made"), L_STR("why", err->text));
+        log_error(L_MSG("backup failed"), L_STR("why", err->text));
         call_problem(call, PROBLEM_STORAGE, err->text, NULL);
     }
 }

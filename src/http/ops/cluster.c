@@ -13,7 +13,7 @@
 // False: has answered.
 static bool is_member(struct call *call) {
     if (call->worker->server->member != NULL) return true;
-    call_problem(call, PROBLEM_ALONE, "heraldd --cluster makes it the first member of one", NULL);
+    call_problem(call, PROBLEM_ALONE, "to create a cluster, start this server with heraldd --cluster", NULL);
     return false;
 }
 

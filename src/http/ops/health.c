@@ -79,20 +79,19 @@ static enum problem trouble_of(struct http_worker *worker, char detail[DETAIL_SI
     const char *trouble = store_trouble(store);
     *err = (struct err){0};
     detail[0] = '\0';
-    if (worker->draining) return tell(detail, PROBLEM_STOPPING, "ask another server", "");
+    if (worker->draining) return tell(detail, PROBLEM_STOPPING, "use another server, or try again later", "");
     if (store_meta(store, &meta, err) != 0) return PROBLEM_STORAGE;
     if (trouble != NULL)
-        return tell(detail, PROBLEM_STORAGE, trouble,
-                    ": what is there can be read, but nothing can be changed");
+        return tell(detail, PROBLEM_STORAGE, trouble, ": reads work, but writes are rejected");
     // A member tries again by itself, so its trouble is today's; the log has it, for it may name files.
     if (worker->server->member != NULL && member_say_trouble(worker->server->member, detail))
         return PROBLEM_STORAGE;
     if (worker->server->member != NULL) proposer_trouble(worker->proposer, why, sizeof why);
     if (why[0])
-        return tell(detail, PROBLEM_STORAGE, "nothing can be changed just now; the server's log says why",
-                    "");
+        return tell(detail, PROBLEM_STORAGE,
+                    "writes are currently rejected; see the server log for the cause", "");
     if (!proposer_is_current(worker->proposer))
-        return tell(detail, PROBLEM_STORAGE, "it is catching up with the others", "");
+        return tell(detail, PROBLEM_STORAGE, "this node is catching up with the cluster", "");
     return PROBLEM_COUNT;
 }
 

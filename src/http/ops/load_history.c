@@ -172,8 +172,8 @@ void load_get(struct call *call) {
     uint64_t since = 0;
     if (!call_parameter(call, "since", &found, &value)) return;
     if (found && (!text_parse_u64(value, &since) || since > INT64_MAX)) {
-        call_problem(call, PROBLEM_PARAMETER, "send the first number of the last step that you have",
-                     "since");
+        call_problem(call, PROBLEM_PARAMETER,
+                     "since must be a time in milliseconds, such as the first number of a step", "since");
         return;
     }
     call_fresh(call);

@@ -63,7 +63,7 @@ static int write_histogram(const struct http_server *server, unsigned which, str
 
 static int write_requests(const struct http_server *server, struct buf *out) {
     const char *name = "herald_http_requests_total";
-    int rc = head(out, name, "counter", "Requests answered, by operation and status");
+    int rc = head(out, name, "counter", "HTTP requests served, by operation and status");
     for (unsigned route = 0; route <= METRICS_ROUTES; route++) {
         for (unsigned index = 0; http_status_at(index) != 0; index++) {
             uint64_t count = 0;
@@ -80,16 +80,15 @@ static int write_requests(const struct http_server *server, struct buf *out) {
 static int write_visitors(const struct http_server *server, struct buf *out) {
     struct desk_gauges gauges;
     desk_gauges(server->on.desk, &gauges);
-    int rc = one(out, "herald_connections", "gauge", "Connections of all kinds",
+    int rc = one(out, "herald_connections", "gauge", "Open connections of all protocols",
                  conn_limits_now(server->on.visitors));
     rc |= one(out, "herald_logins_succeeded_total", "counter",
-              "Logins with a right name and password, over the stream and over HTTP", gauges.succeeded);
+              "Successful logins over the stream protocol and HTTP", gauges.succeeded);
     rc |= one(out, "herald_logins_failed_total", "counter",
-              "Logins with a wrong name or password, over the stream and over HTTP", gauges.failed);
+              "Logins with a wrong username or password, over the stream protocol and HTTP", gauges.failed);
     rc |= one(out, "herald_logins_delayed_total", "counter",
-              "Logins that were held back, or told to wait, after others from there had failed",
-              gauges.delayed);
-    rc |= one(out, "herald_hash_waiting", "gauge", "Passwords that wait to be hashed or verified",
+              "Logins delayed or rate limited after earlier failures from the same address", gauges.delayed);
+    rc |= one(out, "herald_hash_waiting", "gauge", "Passwords waiting to be hashed or verified",
               gauges.hash_waiting);
     return rc;
 }
@@ -97,22 +96,22 @@ static int write_visitors(const struct http_server *server, struct buf *out) {
 static int write_stream(const struct http_server *server, struct buf *out) {
     struct stream_gauges gauges;
     stream_gauges(server->stream, &gauges);
-    int rc = one(out, "herald_stream_listeners", "gauge", "Clients that hear the stream", gauges.listeners);
-    rc |= one(out, "herald_stream_links", "gauge", "Servers linked to this one", gauges.links);
-    rc |= one(out, "herald_stream_activities_total", "counter", "Activities accepted", gauges.activities);
-    rc |= one(out, "herald_stream_deliveries_total", "counter", "Activities handed to a client's socket",
+    int rc = one(out, "herald_stream_listeners", "gauge", "Clients subscribed to the message stream",
+                 gauges.listeners);
+    rc |= one(out, "herald_stream_links", "gauge", "Servers linked to this server", gauges.links);
+    rc |= one(out, "herald_stream_activities_total", "counter", "Messages accepted", gauges.activities);
+    rc |= one(out, "herald_stream_deliveries_total", "counter", "Messages written to client sockets",
               gauges.deliveries);
-    rc |= one(out, "herald_stream_behind", "gauge", "Clients whose sockets take nothing just now",
+    rc |= one(out, "herald_stream_behind", "gauge", "Slow subscribers whose socket send buffer is full",
               gauges.behind);
-    rc |= one(out, "herald_stream_behind_bytes", "gauge", "What the slowest of them has not had yet",
+    rc |= one(out, "herald_stream_behind_bytes", "gauge", "Bytes not yet sent to the slowest subscriber",
               gauges.behind_bytes);
-    rc |= one(out, "herald_stream_behind_limit_bytes", "gauge", "Who is further behind is closed, about",
-              gauges.behind_limit);
-    rc |=
-        write_timing(out, "herald_stream_fanout_seconds",
-                     "From an activity's being accepted to its having been sent to all clients that take it",
-                     &gauges.fanout);
-    rc |= head(out, "herald_stream_closed_total", "counter", "Client connections that ended, by reason");
+    rc |= one(out, "herald_stream_behind_limit_bytes", "gauge",
+              "Approximate backlog in bytes at which a slow subscriber is disconnected", gauges.behind_limit);
+    rc |= write_timing(out, "herald_stream_fanout_seconds",
+                       "Time from accepting a message to sending it to all subscribers that keep up",
+                       &gauges.fanout);
+    rc |= head(out, "herald_stream_closed_total", "counter", "Client connections closed, by reason");
     static const char *const reasons[CLOSE_COUNT] = {
 #define CLOSE_NAME(name, words) [CLOSE_##name] = #name,
         CLOSE_REASONS(CLOSE_NAME)
@@ -135,19 +134,19 @@ static int write_roll(const struct http_server *server, struct http_worker *work
     struct proposer_counts counts;
     int rc = 0;
     if (store_meta(worker_store(worker), &meta, NULL) == 0) {
-        rc |= one(out, "herald_accounts", "gauge", "Accounts in the roll", meta.accounts);
-        rc |= one(out, "herald_settings", "gauge", "Settings", meta.settings);
+        rc |= one(out, "herald_accounts", "gauge", "Accounts in the database", meta.accounts);
+        rc |= one(out, "herald_settings", "gauge", "Settings in the database", meta.settings);
         rc |= one(out, "herald_admin_tokens", "gauge", "Admin tokens that are not revoked", meta.tokens);
     }
     proposer_counts(server->on.proposer, &counts);
-    rc |= one(out, "herald_clock", "gauge", "The event clock: changes applied",
+    rc |= one(out, "herald_clock", "gauge", "Database revision: the number of changes applied",
               proposer_clock(server->on.proposer));
-    rc |= one(out, "herald_epoch", "gauge", "The epoch of the event clock",
+    rc |= one(out, "herald_epoch", "gauge", "Database epoch, which increases after a restore or recovery",
               proposer_epoch(server->on.proposer));
-    rc |= one(out, "herald_proposals_waiting", "gauge", "Changes that wait for the storage thread",
+    rc |= one(out, "herald_proposals_waiting", "gauge", "Writes waiting for the storage thread",
               counts.waiting);
-    rc |= one(out, "herald_batches_total", "counter", "Batches of changes committed", counts.batches);
-    rc |= head(out, "herald_proposals_total", "counter", "Changes proposed, by what became of them");
+    rc |= one(out, "herald_batches_total", "counter", "Batches of writes committed", counts.batches);
+    rc |= head(out, "herald_proposals_total", "counter", "Writes submitted, by outcome");
     for (int i = 0; i <= OUTCOME_UNKNOWN; i++)
         rc |= buf_printf(out, "herald_proposals_total{outcome=\"%s\"} %" PRIu64 "\n",
                          outcome_name((enum outcome)i), counts.outcomes[i]);
@@ -166,20 +165,21 @@ static int write_cluster(const struct http_server *server, struct buf *out) {
     }
     free(view);
     return one(out, "herald_cluster_troubles", "gauge",
-               "What is wrong in the cluster: herald cluster status says it in words", troubles);
+               "Number of current cluster problems; herald cluster status describes them", troubles);
 }
 
 static int write_cache(const struct http_server *server, struct buf *out) {
     struct cache_counts counts = {0};
     struct cache *cache = proposer_cache(server->on.proposer);
     if (cache != NULL) cache_counts(cache, &counts);
-    return one(out, "herald_cached_accounts", "gauge", "Accounts in memory (account_cache)",
+    return one(out, "herald_cached_accounts", "gauge", "Accounts in the memory cache (account_cache)",
                counts.accounts) |
-           one(out, "herald_cached_bytes", "gauge", "What they take there, about", counts.bytes) |
-           one(out, "herald_cache_hits_total", "counter", "Accounts looked up by login and found in memory",
-               counts.hits) |
+           one(out, "herald_cached_bytes", "gauge", "Approximate size of the account cache in bytes",
+               counts.bytes) |
+           one(out, "herald_cache_hits_total", "counter",
+               "Account lookups by login that were served from the cache", counts.hits) |
            one(out, "herald_cache_misses_total", "counter",
-               "Accounts looked up by login and not in memory: looked for in the database", counts.misses);
+               "Account lookups by login that missed the cache and read the database", counts.misses);
 }
 
 // --- this process, as the kernel counts it --------------------------------------------------------------------
@@ -243,43 +243,53 @@ static void process_look(struct process *process) {
 static int write_process(const struct http_server *server, struct buf *out) {
     struct process process;
     process_look(&process);
-    int rc = head(out, "process_cpu_seconds_total", "counter", "Processor time, user and system");
+    int rc = head(out, "process_cpu_seconds_total", "counter", "User and system CPU time in seconds");
     rc |= buf_printf(out, "process_cpu_seconds_total %.3f\n", process.cpu_s);
-    rc |= head(out, "process_start_time_seconds", "gauge", "When it was started, in seconds since 1970");
+    rc |= head(out, "process_start_time_seconds", "gauge",
+               "Start time of the process in seconds since the Unix epoch");
     rc |= buf_printf(out, "process_start_time_seconds %.3f\n", (double)server->started_ms / 1e3);
-    return rc | one(out, "process_threads", "gauge", "Threads", process.threads) |
+    return rc | one(out, "process_threads", "gauge", "Number of threads", process.threads) |
            one(out, "process_open_fds", "gauge", "Open file descriptors", process.descriptors) |
-           one(out, "process_max_fds", "gauge", "The most that may be open", process.descriptors_most) |
-           one(out, "process_virtual_memory_bytes", "gauge", "Virtual memory", process.virtual_bytes) |
-           one(out, "process_resident_memory_bytes", "gauge", "Resident memory", process.resident_bytes) |
-           one(out, "herald_resident_memory_bytes", "gauge", "The same, by an older name",
+           one(out, "process_max_fds", "gauge", "Maximum number of open file descriptors",
+               process.descriptors_most) |
+           one(out, "process_virtual_memory_bytes", "gauge", "Virtual memory size in bytes",
+               process.virtual_bytes) |
+           one(out, "process_resident_memory_bytes", "gauge", "Resident memory size in bytes",
+               process.resident_bytes) |
+           one(out, "herald_resident_memory_bytes", "gauge", "Older name of process_resident_memory_bytes",
                process.resident_bytes);
 }
 
 static int write_disk(struct http_worker *worker, struct buf *out) {
     struct store_disk disk;
     store_disk(worker_store(worker), &disk);
-    return one(out, "herald_roll_bytes", "gauge", "The roll on the disk, its log included", disk.roll) |
-           one(out, "herald_disk_free_bytes", "gauge", "Room on the disk of the data directory", disk.free) |
-           one(out, "herald_disk_bytes", "gauge", "Size of that disk", disk.all);
+    return one(out, "herald_roll_bytes", "gauge",
+               "Size of the account database on disk, including its write-ahead log", disk.roll) |
+           one(out, "herald_disk_free_bytes", "gauge", "Free space on the file system of the data directory",
+               disk.free) |
+           one(out, "herald_disk_bytes", "gauge", "Total size of the file system of the data directory",
+               disk.all);
 }
 
 int metrics_write(struct http_server *server, struct http_worker *worker, struct buf *out) {
     uint64_t followers = 0;
-    int rc = head(out, "herald_build_info", "gauge", "The version that runs");
+    int rc = head(out, "herald_build_info", "gauge", "Version of the running server");
     rc |= buf_printf(out, "herald_build_info{version=\"%s\"} 1\n", HERALD_VERSION);
-    rc |= one(out, "herald_start_time_seconds", "gauge", "When it was started, in seconds since 1970",
-              (uint64_t)server->started_ms / 1000);
-    rc |= one(out, "herald_ready", "gauge", "1 when /health/ready says so, else 0", health_is_ready(worker));
+    rc |=
+        one(out, "herald_start_time_seconds", "gauge",
+            "Start time of the process in seconds since the Unix epoch", (uint64_t)server->started_ms / 1000);
+    rc |= one(out, "herald_ready", "gauge",
+              "1 if /health/ready reports that the server is ready, otherwise 0", health_is_ready(worker));
     rc |= write_process(server, out) | write_disk(worker, out);
-    rc |= one(out, "herald_log_lines_dropped_total", "counter", "Log lines that standard error did not take",
-              log_lost());
+    rc |= one(out, "herald_log_lines_dropped_total", "counter",
+              "Log lines dropped because they could not be written to standard error", log_lost());
     rc |= write_roll(server, worker, out) | write_cluster(server, out) | write_cache(server, out) |
           write_visitors(server, out) | write_stream(server, out) | write_requests(server, out);
     for (unsigned i = 0; i < METRICS_HISTOGRAM_COUNT; i++) rc |= write_histogram(server, i, out);
     for (unsigned i = 0; i < server->worker_count; i++)
         followers += read_counter(&server->workers[i].metrics.followers);
-    return rc | one(out, "herald_change_followers", "gauge", "Followers of the change log", followers);
+    return rc |
+           one(out, "herald_change_followers", "gauge", "Clients subscribed to the change feed", followers);
 }
 
 void metrics_get(struct call *call) {

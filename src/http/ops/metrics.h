@@ -9,10 +9,10 @@
 
 // name, name of the metric, help
 #define METRICS_HISTOGRAMS(X)                                                                                \
-    X(REQUEST, "herald_http_request_seconds", "From a whole request to its answer")                          \
-    X(QUEUE, "herald_apply_wait_seconds", "What a change waited for its batch")                              \
-    X(APPLY, "herald_apply_seconds", "Applying and committing a batch, its fsync included")                  \
-    X(HASH, "herald_hash_seconds", "From asking for a password to be hashed or verified to the answer")
+    X(REQUEST, "herald_http_request_seconds", "Time from receiving a complete request to its response")      \
+    X(QUEUE, "herald_apply_wait_seconds", "Time that a write waited for its batch to start")                 \
+    X(APPLY, "herald_apply_seconds", "Time to apply and commit a batch, including fsync")                    \
+    X(HASH, "herald_hash_seconds", "Time to hash or verify a password, including queueing")
 
 enum metrics_histogram {
 #define METRICS_ENUM(name, metric, help) METRICS_##name,

@@ -30,8 +30,9 @@ void web_get(struct call *call) {
     call_fresh(call);
     if (file == NULL || call->worker->settings.web == WEB_NO) {
         conn_problem(conn, PROBLEM_NO_ROUTE,
-                     file == NULL ? "GET / is the page" : "this server has no page (web = no)", NULL,
-                     (struct str){0});
+                     file == NULL ? "no such file; the web UI is at /"
+                                  : "the web UI is disabled on this server (web = no)",
+                     NULL, (struct str){0});
         return;
     }
     if (buf_printf(header, "Cache-Control: no-cache\r\nETag: %s\r\n%s", file->tag, POLICY) != 0)

@@ -312,7 +312,8 @@ static void conn_take_sealed(struct conn *conn, struct str cipher) {
 static void conn_take_input(struct conn *conn, struct str input) {
     if (!conn->unveiled && !conn_unveil(conn, input))
         conn_write_problem(conn, true, PROBLEM_BAD_REQUEST,
-                           "this server speaks TLS to other machines; use https://", NULL, (struct str){0});
+                           "this server requires TLS for remote clients; use https://", NULL,
+                           (struct str){0});
     else if (conn->tls != NULL)
         conn_take_sealed(conn, input);
     else if (!conn->doomed)

@@ -98,19 +98,20 @@ static enum http_event next_head(struct http *http, struct str *input) {
     size_t room = HTTP_HEAD_MAX - work->head.len, len = 0;
     struct str piece = {.ptr = input->ptr, .len = input->len < room ? input->len : room};
     if (work->head.len == 0 && !begins_like_a_request((unsigned char)piece.ptr[0]))
-        return http_broken(http, 400, "this is not HTTP/1.1; speak plain HTTP here");
+        return http_broken(http, 400,
+                           "the data is not an HTTP/1.1 request; use plain HTTP on this connection");
     enum gather found = gather(work, piece, &len);
     if (buf_append_str(&work->head, advance(input, len)) != 0)
         return http_broken(http, 503, "the server is out of memory; try again");
     switch (found) {
     case GATHER_BARE:
-        return http_broken(http, 400, "a line of the head ends without CR LF; end every line with both");
+        return http_broken(http, 400, "the request line and every header line must end with CR LF");
     case GATHER_END: return http_parse_head(http);
     case GATHER_MORE: break;
     }
     if (work->head.len < HTTP_HEAD_MAX) return HTTP_MORE;
-    if (!work->begun) return http_broken(http, 414, "the request line is too long; shorten the target");
-    return http_broken(http, 431, "the headers are too long; send fewer or shorter ones");
+    if (!work->begun) return http_broken(http, 414, "the request line is too long; shorten the URL");
+    return http_broken(http, 431, "the headers are too long; send fewer or shorter headers");
 }
 
 // --- the body -------------------------------------------------------------------------------------------
@@ -141,7 +142,7 @@ static enum http_event whole(struct http *http) {
 }
 
 static enum http_event too_large(struct http *http) {
-    return http_broken(http, 413, "the body is larger than this resource takes");
+    return http_broken(http, 413, "the body exceeds the size limit of this route");
 }
 
 static enum http_event next_length(struct http *http, struct str *input) {
@@ -170,7 +171,7 @@ static enum http_event next_chunks(struct http *http, struct str *input) {
     if (result != HPE_OK) {
         if (work->memory) return http_broken(http, 503, "the server is out of memory; try again");
         if (work->too_large) return too_large(http);
-        return http_broken(http, 400, "the body's chunks are malformed");
+        return http_broken(http, 400, "the chunked encoding of the body is malformed");
     }
     return work->raw == CHUNKS_RAW_MAX(work->limit) ? too_large(http) : HTTP_MORE;
 }
@@ -211,14 +212,14 @@ int http_decode(struct str encoded, struct buf *out, struct err *err) {
             int high = encoded.len - i > 2 ? digit_of(encoded.ptr[i + 1]) : -1;
             int low = encoded.len - i > 2 ? digit_of(encoded.ptr[i + 2]) : -1;
             if (high < 0 || low < 0)
-                return err_set(err, ERR_INVALID, "a %% is not followed by two hexadecimal digits");
+                return err_set(err, ERR_INVALID, "a %% in the URL is not followed by two hexadecimal digits");
             c = (unsigned char)(high * 16 + low);
             i += 2;
         }
-        if (c < 0x20 || c == 0x7f) return err_set(err, ERR_INVALID, "it holds a control character");
+        if (c < 0x20 || c == 0x7f) return err_set(err, ERR_INVALID, "the URL contains a control character");
         out->data[out->len++] = (char)c;
     }
-    if (!text_is_utf8(buf_str(out))) return err_set(err, ERR_INVALID, "it is not UTF-8");
+    if (!text_is_utf8(buf_str(out))) return err_set(err, ERR_INVALID, "the URL is not valid UTF-8");
     return 0;
 }
 

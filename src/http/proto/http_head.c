@@ -99,15 +99,16 @@ static const llhttp_settings_t events = {
 static enum http_event refuse_syntax(struct http *http, enum llhttp_errno result) {
     switch (result) {
     case HPE_INVALID_METHOD:
-        return http_broken(http, 501,
-                           "no resource here knows this method; use GET, POST, PUT, PATCH or DELETE");
-    case HPE_INVALID_VERSION: return http_broken(http, 505, "this server speaks HTTP/1.1 and HTTP/1.0");
+        return http_broken(http, 501, "unsupported method; use GET, POST, PUT, PATCH or DELETE");
+    case HPE_INVALID_VERSION:
+        return http_broken(http, 505, "this server supports only HTTP/1.1 and HTTP/1.0");
     case HPE_INVALID_URL: return http_broken(http, 400, "the request target is malformed");
     case HPE_UNEXPECTED_CONTENT_LENGTH:
     case HPE_INVALID_CONTENT_LENGTH:
     case HPE_INVALID_TRANSFER_ENCODING:
-        return http_broken(http, 400, "the length of the body is told wrongly or twice; tell it once");
-    default: return http_broken(http, 400, "the head of the request is malformed");
+        return http_broken(
+            http, 400, "Content-Length or Transfer-Encoding is invalid or repeated; send one of them, once");
+    default: return http_broken(http, 400, "the request line or a header is malformed");
     }
 }
 
@@ -186,11 +187,12 @@ static enum http_event check_length(struct http *http) {
     int codings = http_header(&http->request, "transfer-encoding", &coding);
     int lengths = http_header(&http->request, "content-length", &length);
     if (codings < 0 || lengths < 0 || (codings > 0 && lengths > 0))
-        return http_broken(http, 400, "the length of the body is told twice; tell it once");
+        return http_broken(
+            http, 400, "the body length is given twice; send one Content-Length or one Transfer-Encoding");
     if (codings > 0 && http->request.minor == 0)
-        return http_broken(http, 400, "HTTP/1.0 has no Transfer-Encoding; send Content-Length");
+        return http_broken(http, 400, "HTTP/1.0 does not support Transfer-Encoding; send Content-Length");
     if (codings > 0 && !http_is_token(coding, "chunked"))
-        return http_broken(http, 501, "the only Transfer-Encoding here is chunked");
+        return http_broken(http, 501, "the only supported Transfer-Encoding is chunked");
     if (lengths > 0 && !text_parse_u64(length, &work->length))
         return http_broken(http, 400, "Content-Length is not a whole number");
     work->chunked = codings > 0;
@@ -203,7 +205,7 @@ static enum http_event check_expectation(struct http *http) {
     int found = http_header(&http->request, "expect", &expect);
     if (found == 0) return HTTP_BEGUN;
     if (found < 0 || !http_is_token(expect, "100-continue"))
-        return http_broken(http, 417, "the only expectation met here is 100-continue");
+        return http_broken(http, 417, "the only supported Expect value is 100-continue");
     http->request.expect_continue = http->request.minor > 0;
     return HTTP_BEGUN;
 }

@@ -67,7 +67,7 @@ bool credentials_read(struct call *call) {
         return true;
     }
     call_problem(call, PROBLEM_CREDENTIALS_WRONG,
-                 "permitted: Basic with base64 of LOGIN:PASSWORD, or Bearer with an admin token",
+                 "Authorization must be Basic with base64 of LOGIN:PASSWORD, or Bearer with an admin token",
                  "Authorization");
     return false;
 }
@@ -129,7 +129,7 @@ bool credentials_admin(struct call *call) {
     }
     if (found == 0) {
         audit_from(AUDIT_token_refused, &call->conn->from, (struct audit){0});
-        call_problem(call, PROBLEM_CREDENTIALS_WRONG, "this admin token is not known here, or was revoked",
+        call_problem(call, PROBLEM_CREDENTIALS_WRONG, "the admin token is unknown or was revoked",
                      "Authorization");
         return false;
     }
@@ -158,7 +158,8 @@ bool credentials_hold(struct call *call) {
                 strcmp(now.login, call->account.login) == 0;
     if (found == 0) {
         call_problem(call, PROBLEM_CREDENTIALS_WRONG,
-                     "they have just been changed or revoked; send the new ones", "Authorization");
+                     "the credentials were changed or revoked during the request; send the new credentials",
+                     "Authorization");
         return false;
     }
     call->as_of = call->worker->held_clock;
@@ -232,19 +233,19 @@ static const char *cure(const struct call *call) {
         [WHO_ANYONE] = "",
         [WHO_READER] = "log in with an account's login and password (Basic), or an admin token (Bearer)",
         [WHO_LISTENER] = "log in with an account's login and password (Basic), or an admin token (Bearer)",
-        [WHO_CREATOR] = "accounts are made by admins here: send an admin token (Bearer)",
+        [WHO_CREATOR] = "only admins can create accounts on this server; send an admin token (Bearer)",
         [WHO_OWNER] = "send the account's own login and password (Basic), or an admin token (Bearer)",
         [WHO_ACCOUNT] = "send an account's login and password (Basic)",
         [WHO_KNOWN] = "log in with an account's login and password (Basic), or an admin token (Bearer)",
         [WHO_SIGNS_IN] = "",
         [WHO_MONITOR] = "the option `metrics` restricts this route; send an admin token (Bearer)",
-        [WHO_SESSION] = "sign in: POST /v1/sessions",
+        [WHO_SESSION] = "this route requires a session cookie; sign in with POST /v1/sessions",
         [WHO_ADMIN] =
-            "send an admin token (Bearer); heraldd's machine makes one: herald admin token add LABEL",
+            "send an admin token (Bearer); to create one, run on the server: herald admin token add LABEL",
     };
-    if (call->lapsed) return "you are signed in no more; sign in again";
+    if (call->lapsed) return "your session has ended; sign in again";
     if (call->route->who == WHO_READER && call->worker->settings.directory == DIRECTORY_ADMIN)
-        return "accounts look up only themselves here: send an admin token (Bearer)";
+        return "users can look up only their own account on this server; send an admin token (Bearer)";
     return cures[call->route->who];
 }
 
@@ -301,14 +302,14 @@ bool permit_call(struct call *call) {
     if (call_is_admins(call)) return true;
     if (call->edit != NULL && login_deceives(&call->edit->proposal.change.login)) {
         call_problem(call, PROBLEM_FIELD,
-                     "its letters are of several scripts, so that it looks like another login: only admins "
-                     "give such ones",
+                     "the login mixes letters of several scripts and could imitate another login; only "
+                     "admins can assign it",
                      "login");
         return false;
     }
     if (member == NULL) return true;
-    call_problem(call, problem,
-                 "only admins may send this member: leave it out, or send an admin token (Bearer)", member);
+    call_problem(call, problem, "only admins may send this field; omit it, or send an admin token (Bearer)",
+                 member);
     return false;
 }
 

@@ -105,9 +105,10 @@ bool guard_cookie(struct call *call) {
     else
         ours = is_of_host(call, origin) || (signs_in && origin.len == 0); // no browser
     if (ours) return true;
-    call_problem(call, PROBLEM_FORBIDDEN,
-                 "a cookie counts only with requests of this server's own pages; others send Authorization",
-                 site.len > 0 ? "Sec-Fetch-Site" : "Origin");
+    call_problem(
+        call, PROBLEM_FORBIDDEN,
+        "the session cookie is accepted only from this server's own origin; send Authorization instead",
+        site.len > 0 ? "Sec-Fetch-Site" : "Origin");
     return false;
 }
 
@@ -134,7 +135,8 @@ bool guard_page(struct call *call) {
                  cors_allows(call->worker->settings.allow_origin, origin)))
         return true;
     call_problem(call, PROBLEM_FORBIDDEN,
-                 "only this server's own pages may open it, and without its cookie those of allow_origin",
+                 "a WebSocket may be opened only from this server's own origin or, without the session "
+                 "cookie, from an origin in allow_origin",
                  "Origin");
     return false;
 }
@@ -231,7 +233,8 @@ bool sessions_create(struct call *call) {
     call->edit->keeps = value_is_true(fields[KEEP].value);
     if ((login == NULL) == (link == NULL)) {
         call_problem(call, PROBLEM_FIELD,
-                     login != NULL ? "there is a link, too; send one of them" : "it is missing", "login");
+                     login != NULL ? "send either login or link, not both" : "a required field is missing",
+                     "login");
         return false;
     }
     if (link != NULL) return take_link(call, value_text(link), password);
@@ -280,7 +283,7 @@ int link_write(struct buf *out, const char *address, const char *secret) {
 
 void sessions_refuse_link(struct call *call) {
     call_problem(call, PROBLEM_CREDENTIALS_WRONG,
-                 "this link has been used, has expired or was revoked; ask for a new one", "link");
+                 "this link has been used, has expired or was revoked; ask an admin for a new link", "link");
 }
 
 bool sessions_link(struct call *call) {
@@ -464,7 +467,7 @@ bool sessions_changed(struct call *call, enum outcome outcome) {
         bool disabled = outcome == OUTCOME_CREDENTIAL && is_disabled(call);
         if (outcome != OUTCOME_DONE && !disabled) return false;
         if (disabled)
-            call_problem(call, PROBLEM_FORBIDDEN, "the account is disabled; let it in again first", NULL);
+            call_problem(call, PROBLEM_FORBIDDEN, "the account is disabled; enable it first", NULL);
         else
             give_link(call);
         return true;

@@ -62,7 +62,7 @@ static void a_problem_names_the_field_and_the_cure(void **state) {
     struct buf out = {0};
     assert_int_equal(problem_write(&out, PROBLEM_TAKEN, "choose \"another\"", "login"), 0);
     assert_true(str_equal_text(
-        buf_str(&out), "{\"type\":\"urn:herald:problem:login_taken\",\"title\":\"The login is taken\","
+        buf_str(&out), "{\"type\":\"urn:herald:problem:login_taken\",\"title\":\"Login already taken\","
                        "\"status\":409,\"code\":\"login_taken\",\"detail\":\"choose \\\"another\\\"\","
                        "\"field\":\"login\"}\n"));
     assert_int_equal(problem_of_status(431), PROBLEM_HEADERS_TOO_LARGE);
