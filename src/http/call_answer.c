@@ -1,4 +1,4 @@
-// Answers: every one that a call gets is written here.
+// Writes all responses to HTTP calls, and the JSON forms of database records and errors.
 #include "http/call_answer.h"
 #include "base/clock.h"
 #include "base/hash_text.h"
@@ -20,7 +20,7 @@ void call_fresh(struct call *call) {
     buf_truncate(&call->worker->header, 0);
 }
 
-// What every answer about the roll carries.
+// Every response of a non-public route carries the database revision in Herald-Clock.
 void call_put_clock(struct call *call) {
     struct http_worker *worker = call->worker;
     if (call->route->who == WHO_ANYONE) return;
@@ -32,7 +32,8 @@ void call_put_clock(struct call *call) {
         call->conn->doomed = true;
 }
 
-// So does a read that it may be kept, if this server is asked each time whether it is still the same; or must not.
+// Appends Herald-Clock and, for a read, Cache-Control. Caches must revalidate every response, and must not
+// store a response that contains secrets.
 static void put_about(struct call *call) {
     call_put_clock(call);
     if (call->route->who != WHO_ANYONE && call->route->method == METHOD_GET &&
@@ -41,14 +42,16 @@ static void put_about(struct call *call) {
         call->conn->doomed = true;
 }
 
-// One thing is as it was at the clock that is held, or newer: then its version says when it became so.
+// The object is at least as new as the snapshot's revision. If it is newer, its version is the revision at
+// which it changed.
 void call_saw(struct call *call, uint64_t version) {
     uint64_t held = call->worker->held_clock;
     call->saw = true;
     call->seen = version > held ? version : held;
 }
 
-// The view may be newer than the clock that was durable when it was begun. It tells.
+// The snapshot may be newer than the revision that was durable when it was opened, so read the revision from
+// the snapshot itself.
 bool call_saw_all(struct call *call) {
     struct store_meta meta;
     struct err err;
@@ -74,7 +77,8 @@ void call_json(struct call *call, unsigned status) {
     call_reply(call, status, "application/json");
 }
 
-// A browser that is offered Basic asks for a password in a window of its own, above the page whose script has asked.
+// Detects a request from a script in a browser. Such a request gets no Basic challenge, because the browser
+// would show its own password dialog over the page.
 static bool is_script(const struct call *call) {
     struct str agent, accept;
     return http_header(call->request, "user-agent", &agent) == 1 && agent.len > 8 &&
@@ -126,9 +130,9 @@ void call_put_tag(struct call *call, uint64_t version) {
         call->conn->doomed = true;
 }
 
-// --- what became of a change ----------------------------------------------------------------------------
+// --- results of writes ------------------------------------------------------------------------------------
 
-// Who has it, when somebody wanted to know (Herald-Write-Concern).
+// Appends Herald-Away, the list of offline nodes, for a client that sent Herald-Write-Concern.
 static int put_away(const struct member_view *view, struct buf *out) {
     const char *before = "Herald-Away: ";
     int rc = 0;
@@ -151,7 +155,8 @@ static void put_copies(struct call *call) {
     free(view);
 }
 
-// Of an answer that was given before it says so: nothing was done for it now.
+// Starts the response to a write. A response that is replayed for an idempotency key gets
+// Idempotency-Replayed.
 static void begin_answer(struct call *call, const struct answer *answer) {
     call_fresh(call);
     if (answer->outcome == OUTCOME_REPEATED)
@@ -169,7 +174,7 @@ static void answer_account(struct call *call, const struct answer *answer) {
         (void)buf_printf(&worker->header, "Location: %s/v1/identities/%s\r\n",
                          reverse_proxy_prefix(worker->settings.address, call->request), uuid);
     }
-    // Whoever makes or changes an account is it, or an admin.
+    // Include the private fields, because only the user or an admin can create or change an account.
     if (identity_write(&worker->body, &answer->account,
                        &(struct identity_more){.address = true, .own = true}) != 0)
         call->conn->doomed = true;
@@ -187,7 +192,8 @@ static void answer_setting(struct call *call, const struct answer *answer) {
     call_json(call, answer->made ? 201 : 200);
 }
 
-// As it is now: of a repeat that may be another one than it was.
+// Responds with the current state of the group. For a replayed request, that may differ from the original
+// response.
 static void answer_group(struct call *call, const struct answer *answer) {
     struct group group;
     struct err err;
@@ -254,7 +260,8 @@ static void answer_failed(struct call *call) {
     call_problem(call, PROBLEM_STORAGE, detail, NULL);
 }
 
-// An account that comes from another roll brings its uuid along: then it may be that which is taken.
+// Responds with a conflict. An account migrated from another server brings its own UUID, so the conflict may
+// be about the UUID and not the login.
 static void answer_taken(struct call *call, const struct answer *answer) {
     const struct change *change = &call->edit->proposal.change;
     if (answer->email) {
@@ -379,7 +386,8 @@ int identity_write(struct buf *out, const struct account *account, const struct 
     rc |= value_write_text(out, str_of(account->name));
     clock_rfc3339(account->created_ms, time);
     rc |= put_time(out, "created_at", time);
-    if (account->modified_ms != account->created_ms) clock_rfc3339(account->modified_ms, time); // few are
+    // Most accounts are unmodified, so the formatted time can be reused.
+    if (account->modified_ms != account->created_ms) clock_rfc3339(account->modified_ms, time);
     rc |= put_time(out, "modified_at", time);
     rc |= buf_append_text(out, ",\"created_from\":") |
           value_write_text(out, str_of(more->address ? account->created_from : ""));
@@ -409,7 +417,7 @@ int setting_write(struct buf *out, const struct setting *setting) {
     return rc | time_write(out, "modified_at", setting->modified_ms) | buf_append_text(out, "}");
 }
 
-// --- problems: the list of problem.h, and one of them in JSON ----------------------------------------------
+// --- error responses: the table from problem.h and its JSON form ------------------------------------------
 
 static const struct {
     const char *code;

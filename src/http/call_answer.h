@@ -3,26 +3,33 @@
 
 #include "http/call.h"
 
-// --- answering (call_answer.c): all of these answer, after which the call is gone
+// --- sending a response. Each of these functions frees the call -------------------------------------------
 void call_problem(struct call *call, enum problem problem, const char *detail, const char *field);
 void call_problem_wait(struct call *call, enum problem problem, const char *detail, uint64_t wait_ms);
-void call_broken(struct call *call, const struct err *err); // the store or memory failed: 503
-// With worker->body as JSON, worker->header and Herald-Clock.
+// Logs a database or memory failure and responds with 503.
+void call_broken(struct call *call, const struct err *err);
+// Sends worker->body as JSON, with the headers in worker->header and Herald-Clock.
 void call_json(struct call *call, unsigned status);
-void call_reply(struct call *call, unsigned status, const char *type); // type NULL: no body
-void call_changed(struct call *call, const struct answer *answer);     // what became of its change
+// `type` is NULL for a response without a body.
+void call_reply(struct call *call, unsigned status, const char *type);
+// Responds with the result of the request's write.
+void call_changed(struct call *call, const struct answer *answer);
 
-// --- what an answer is made of
-// Makes worker->header and worker->body empty, to be filled.
+// --- building a response ----------------------------------------------------------------------------------
+// Clears worker->header and worker->body for a new response.
 void call_fresh(struct call *call);
-void call_put_clock(struct call *call);                 // the header Herald-Clock
-void call_put_tag(struct call *call, uint64_t version); // the header ETag
-// What a read was given out of the view of worker_store, before it answers: one thing of this version; or
-// anything else. Herald-Clock is that of what was seen: whoever follows the change log from there on misses
-// nothing, and whoever sends it elsewhere sees nothing older.
+// Appends the Herald-Clock header (database revision).
+void call_put_clock(struct call *call);
+void call_put_tag(struct call *call, uint64_t version); // Appends the ETag header.
+// A read handler calls one of these two functions before it responds, so that Herald-Clock is the revision of
+// the data that it read through worker_store. call_saw is for a single object of the given version, and
+// call_saw_all is for anything else. A client that follows the change feed from that revision misses nothing,
+// and a client that sends the revision to another node never sees older data.
 void call_saw(struct call *call, uint64_t version);
-bool call_saw_all(struct call *call); // false: has answered
-// Nothing could be done yet: route->handle once more, in the next turn of the loop.
+// Returns false after it has sent an error response.
+bool call_saw_all(struct call *call);
+// Runs route->handle again in the next event loop iteration. For handlers that cannot respond yet.
 void call_again(struct call *call);
-// Whether this server has come as far, or has been waited for. False: route->handle once more, then (steps.c).
+// Returns true if this server has reached revision `clock`, or if the wait for it is over. Otherwise it
+// suspends the call and returns false, and steps.c runs route->handle again later.
 bool call_reaches(struct call *call, uint64_t clock);

@@ -5,7 +5,7 @@
 #include "auth/audit.h"
 #include "http/call.h"
 
-// `what` has the target and the details.
+// Logs `event`. The caller puts the target and the details in `what`.
 void call_audit(const struct call *call, enum audit_event event, struct audit what);
 // Logs the change of call->edit if it was applied just now. A repeated request is not logged again.
 void call_audit_change(struct call *call);

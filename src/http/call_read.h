@@ -3,19 +3,27 @@
 
 #include "http/call.h"
 
-// --- reading the request (call_read.c). False: has answered
-// What can be said of any request: its parameters and headers are known and well-formed. Fills call->target.
+// Unless stated otherwise, these functions return false after they have sent an error response.
+
+// Checks that all query parameters are known and the common headers are well-formed. Fills call->target.
 bool call_check(struct call *call);
-bool call_read_clock(struct call *call); // Herald-Clock, into call->clock
-// Parameter `name`, decoded into worker->text, which the next one reuses. *found: is it there?
+// Parses the Herald-Clock header into call->clock.
+bool call_read_clock(struct call *call);
+// Decodes the query parameter `name` into worker->text, which the next call overwrites. Sets *found to
+// whether the parameter is present.
 bool call_parameter(struct call *call, const char *name, bool *found, struct str *value);
-bool call_switch(struct call *call, const char *name, bool *on); // one that is true or false
+// Parses a true/false query parameter.
+bool call_switch(struct call *call, const char *name, bool *on);
 bool call_header(struct call *call, const char *name, bool *found, struct str *value);
-bool call_limit(struct call *call, unsigned *limit);                     // parameter `limit`
-bool call_if_match(struct call *call, struct change *change);            // and If-None-Match
-bool call_not_modified(struct call *call, uint64_t version, bool *same); // If-None-Match
-// "EPOCH.CLOCK" or "CLOCK" (then *epoch is left alone).
+// Parses the page size parameter `limit`.
+bool call_limit(struct call *call, unsigned *limit);
+// Parses If-Match and If-None-Match for a write.
+bool call_if_match(struct call *call, struct change *change);
+// Sets *same if If-None-Match matches `version`.
+bool call_not_modified(struct call *call, uint64_t version, bool *same);
+// Parses "EPOCH.CLOCK", or "CLOCK", which leaves *epoch unchanged. Returns false for invalid text, and never
+// sends a response.
 bool call_parse_clock(struct str text, uint64_t *epoch, uint64_t *clock);
 
-// --- who has it
-bool call_read_concern(struct call *call); // Herald-Write-Concern, into call->copies. False: has answered
+// Parses the Herald-Write-Concern header into call->copies.
+bool call_read_concern(struct call *call);

@@ -1,4 +1,4 @@
-// What the options say of the server.
+// The configuration options of the HTTP server.
 #pragma once
 
 #include "http/proto/cors.h"
@@ -17,24 +17,25 @@ enum web { WEB_NO, WEB_YES };
 
 struct http_settings {
     struct address listen;
-    struct networks proxy_from;              // the stream's
-    struct networks forwarded_from;          // reverse proxies whose X-Forwarded-For is trusted
-    enum registration registration;          // who may create accounts
-    enum directory directory;                // who may look up
-    enum addresses addresses;                // who sees where accounts were made from
-    enum directory metrics;                  // the clients that may read /metrics
-    enum self_service self_service;          // what users may change in their own account
-    unsigned password_min;                   // characters in a new password
-    enum web web;                            // whether the page is served
-    char allow_origin[CORS_ORIGINS_MAX + 1]; // web pages that may ask; empty: none
-    char address[256]; // where people find the server, such as https://herald.example.org; empty: not said
-    uint64_t request_timeout_ms; // until a request is here
-    uint64_t idle_timeout_ms;    // between requests, and for a client that does not read
+    struct networks proxy_from;     // peers that send a PROXY protocol header; shared with the stream
+    struct networks forwarded_from; // reverse proxies whose X-Forwarded-For is trusted
+    enum registration registration; // who may create accounts
+    enum directory directory;       // permission to look up users
+    enum addresses addresses;       // permission to see the IP address that created an account
+    enum directory metrics;         // the clients that may read /metrics
+    enum self_service self_service; // what users may change in their own account
+    unsigned password_min;          // minimum characters in a new password
+    enum web web;                   // whether the web UI is served
+    char allow_origin[CORS_ORIGINS_MAX + 1]; // origins allowed by CORS; empty for none
+    char address[256];           // public URL, such as https://herald.example.org; empty if not configured
+    uint64_t request_timeout_ms; // time limit for receiving a complete request
+    uint64_t idle_timeout_ms;    // time limit between requests, and for a client that does not read
     uint64_t drain_ms;
-    struct tls_context *tls;   // for those who begin with a ClientHello; NULL: TLS is not spoken. Not owned
-    bool plaintext;            // clients on other machines may do without TLS
-    size_t max_message;        // the stream's
-    bool anonymous;            // likewise: who has no account may post and hear
-    char name[65];             // of the server
-    bool counts_registrations; // there is a limit for new accounts from one address
+    // Used for clients that start with a TLS ClientHello. NULL if TLS is disabled. Not owned.
+    struct tls_context *tls;
+    bool plaintext;            // whether remote clients may connect without TLS
+    size_t max_message;        // message size limit; shared with the stream
+    bool anonymous;            // whether unauthenticated clients may subscribe, and publish over a WebSocket
+    char name[65];             // the server's name
+    bool counts_registrations; // whether new accounts are rate limited per client address
 };

@@ -1,19 +1,19 @@
-// What the roll holds, as it is written in JSON (call_answer.c): one way for answers, events and the control socket.
-// All return -1 when memory is out.
+// Writes database records as JSON, in one format for responses, events and the control socket. The functions
+// are implemented in call_answer.c, and all return -1 when out of memory.
 #pragma once
 
 #include "store/directory.h"
 
-// What is told of an account besides what its readers see.
+// Selects the restricted fields that are written in addition to the public fields of an account.
 struct identity_more {
-    bool address;                        // where it was made from; else that is left empty
-    bool own;                            // what only they and admins are told: e-mail, disabled, admin
-    const struct credential *credential; // what is kept of the password; NULL: nothing
-    struct str groups;                   // their names, as a JSON array; empty: nothing
+    bool address; // whether to fill in created_from, which is otherwise empty
+    bool own;     // whether to include e-mail, disabled and admin (for the user and admins)
+    const struct credential *credential; // the password hash to include, or NULL
+    struct str groups;                   // a JSON array of group names to include, or empty
 };
 int identity_write(struct buf *out, const struct account *account, const struct identity_more *more);
 int group_write(struct buf *out, const struct group *group);
-int setting_write(struct buf *out, const struct setting *setting); // without its value
-// As the change log has it. `own`: for admins and for whose it is, who are told more.
+int setting_write(struct buf *out, const struct setting *setting); // Omits the value.
+// Writes one event of the change feed. `own` adds the details that only admins and the affected user may see.
 int change_write(struct buf *out, uint64_t epoch, const struct logged *logged, bool own);
-int time_write(struct buf *out, const char *name, int64_t wall_ms); // ,"name":"2026-..."
+int time_write(struct buf *out, const char *name, int64_t wall_ms); // Appends ,"name":"2026-..."

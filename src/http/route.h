@@ -1,24 +1,25 @@
-// A route: who may ask what, where, and what it takes and gives. The table of them is routes.c.
+// The description of one HTTP route: its path, permissions, request body and responses. routes.c has the
+// table of all routes.
 #pragma once
 
 #include "http/proto/http.h"
 
 #include <stdbool.h>
 
-#define ROUTE_PARAMS 2u // in a path, at most
+#define ROUTE_PARAMS 2u // maximum number of parameters in a path
 
 struct call;
 
 enum who {
-    WHO_ANYONE,   // and no credentials are looked at
-    WHO_READER,   // as `directory` says
-    WHO_LISTENER, // as `anonymous` says
-    WHO_CREATOR,  // as `registration` says
-    WHO_OWNER,    // the account itself, or an admin
-    WHO_ACCOUNT,  // any account
-    WHO_KNOWN,    // any account, or an admin
-    WHO_SIGNS_IN, // the account that the body names
-    WHO_SESSION,  // any account, by its session
+    WHO_ANYONE,   // public; credentials are ignored
+    WHO_READER,   // depends on the option `directory`
+    WHO_LISTENER, // depends on the option `anonymous`
+    WHO_CREATOR,  // depends on the option `registration`
+    WHO_OWNER,    // the user named in the path, or an admin
+    WHO_ACCOUNT,  // any user, but not an admin token
+    WHO_KNOWN,    // any user or admin token
+    WHO_SIGNS_IN, // the user whose credentials are in the body
+    WHO_SESSION,  // any user with a session cookie
     WHO_ADMIN,
     WHO_MONITOR, // depends on the option `metrics`; like WHO_ANYONE while that is `public`
 };
@@ -26,24 +27,26 @@ enum who {
 enum takes {
     TAKES_NOTHING,
     TAKES_JSON,
-    TAKES_PATCH,    // JSON, also as a merge patch
-    TAKES_ACTIVITY, // JSON, also as Activity Streams name it
-    TAKES_BYTES,    // anything
+    TAKES_PATCH,    // JSON or JSON Merge Patch
+    TAKES_ACTIVITY, // JSON, including the Activity Streams media types
+    TAKES_BYTES,    // any media type
 };
 
 struct route {
     enum http_method method;
-    const char *path; // "{uuid}", "{member}" or "{session}" stands for one segment, "{key}" for the rest
+    const char *path; // "{key}" matches the rest of the path. Any other "{...}" matches one segment.
     enum who who;
     enum takes takes;
-    size_t limit;                        // of the body; 0: what the stream takes (max_message)
-    void (*handle)(struct call *call);   // of what reads: answers
-    bool (*prepare)(struct call *call);  // of what changes: fills call->edit; false: has answered
-    bool many;                           // `prepare` is asked again after each change, until it has answered
-    const char *query;                   // parameters it knows, blank between
-    const char *headers;                 // that it looks at beyond those all look at
-    const char *operation, *tag, *about; // for the document; tag NULL: it is not in it
-    const char *summary;                 // title of the operation in the OpenAPI document
-    const char *body;                    // schema of what it takes
-    const char *gives;                   // "200 Identity,304,404": status and schema of answers
+    size_t limit;                      // maximum body size, or 0 for max_message
+    void (*handle)(struct call *call); // For routes that do not write to the database: sends the response.
+    // For database writes: fills call->edit. Returns false if it has sent a response instead.
+    bool (*prepare)(struct call *call);
+    bool many;           // If true, `prepare` runs again after each write until a response has been sent.
+    const char *query;   // accepted query parameters, separated by spaces
+    const char *headers; // route-specific request headers, separated by spaces
+    // The OpenAPI operation ID, tag and description. A route without a tag is left out of the document.
+    const char *operation, *tag, *about;
+    const char *summary; // title of the operation in the OpenAPI document
+    const char *body;    // schema name of the request body
+    const char *gives;   // response statuses and schemas, such as "200 Identity,304,404"
 };

@@ -1,4 +1,4 @@
-// The HTTP server: its listeners, its workers, start and end.
+// The HTTP server: listeners, worker setup, startup and shutdown.
 #include "http/server.h"
 
 #include "auth/signed_in.h"
@@ -29,13 +29,13 @@ static void turn_away(struct http_server *server, int fd, const struct address *
     if (problem_write(&body, PROBLEM_BUSY, why, NULL) == 0) {
         reply.body = buf_str(&body);
         if (http_write(&out, NULL, &reply, date) == 0)
-            (void)!send(fd, out.data, out.len, MSG_NOSIGNAL | MSG_DONTWAIT); // a courtesy
+            (void)!send(fd, out.data, out.len, MSG_NOSIGNAL | MSG_DONTWAIT); // best effort
     }
     buf_free(&body);
     buf_free(&out);
     close(fd);
     address_format(from, text);
-    // In a storm one line in a thousand is enough.
+    // Log only one refusal in a thousand, so that a connection flood does not fill the log.
     if (server->turned_away++ % 1000 == 0)
         log_warn(L_MSG("HTTP connection refused"), L_STR("client", text), L_STR("why", why));
 }
@@ -67,7 +67,7 @@ static void on_member(void *context, int fd, const struct address *from) {
     mailbox_post(conn->worker->mailbox, &conn->mail);
 }
 
-// --- start ----------------------------------------------------------------------------------------------
+// --- startup ----------------------------------------------------------------------------------------------
 
 static int start(struct http_server *server, struct err *err) {
     const struct serving *on = &server->on;
@@ -138,7 +138,7 @@ void http_server_home(const struct http_server *server, char text[HTTP_HOME_SIZE
     address_format(&at, host);
     if (address_is_wildcard(&at))
         (void)snprintf(text, HTTP_HOME_SIZE, "http://127.0.0.1:%u", address_port(&at));
-    else // on this machine TLS is not asked for
+    else // Loopback clients do not need TLS.
         (void)snprintf(text, HTTP_HOME_SIZE, "%s://%s",
                        server->settings.tls && !address_is_loopback(&at) ? "https" : "http", host);
 }
@@ -150,10 +150,10 @@ void http_server_reload(struct http_server *server, const struct http_settings *
     for (unsigned i = 0; i < server->workers_open; i++) worker_reload(&server->workers[i], &server->settings);
 }
 
-// --- end ------------------------------------------------------------------------------------------------
+// --- shutdown ---------------------------------------------------------------------------------------------
 
 static void on_gate_drained(struct mail *mail, void *context) {
-    (void)mail; // one of drain_mails
+    (void)mail; // It is an element of drain_mails, which is freed as a whole.
     struct http_server *server = context;
     if (--server->workers_draining > 0) return;
     server->drained(server->drained_context);

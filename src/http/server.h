@@ -1,6 +1,7 @@
-// HTTP: accounts, settings, the change log, activities, health and metrics. All of this on the core thread.
+// The HTTP server for accounts, settings, the change feed, messages, health checks and metrics. Call these
+// functions on the main thread.
 //
-//   listener (core thread) ──► a worker ──► conn ──► call ──► answer
+//   listener (main thread) ──► worker thread ──► connection ──► call (one request) ──► response
 #pragma once
 
 #include "auth/serving.h"
@@ -10,29 +11,36 @@ struct http_server;
 struct member;
 struct stream;
 struct tls_context;
-// Lives on all workers, whose threads do not run yet. What is said goes to `stream`, which outlives it. `member`: of a cluster;
-// NULL: alone. On error NULL: nothing was left behind.
+// Sets up the server on all workers, before their threads start. Published messages go to `stream`, which
+// must outlive the server. `member` is this cluster node, or NULL for a single server. On failure it frees
+// everything and returns NULL.
 struct http_server *http_server_open(const struct serving *on, const struct http_settings *settings,
                                      struct stream *stream, struct member *member, struct err *err);
-int http_server_listen(struct http_server *server, struct err *err); // -1: it goes on without
-// In a cluster: the port for the other members, who have something to show (net/tls_mutual.h). The context is the caller's
-// still.
+// Returns -1 on failure. The server can keep running without the listener.
+int http_server_listen(struct http_server *server, struct err *err);
+// Opens the port for other cluster nodes, which authenticate with mutual TLS (net/tls_mutual.h). The caller
+// keeps ownership of `mutual`.
 int http_server_listen_members(struct http_server *server, const struct address *address,
                                struct tls_context *mutual, struct err *err);
-void http_server_address(const struct http_server *server, struct address *address); // where it listens
+// Gets the listening address.
+void http_server_address(const struct http_server *server, struct address *address);
 
-// Where people find it: the option `address`, else as this machine does. It listens.
+// http_server_home writes the server's public URL: the option `address` if it is set, otherwise a URL that
+// works on this machine. The server must be listening.
 #define HTTP_HOME_SIZE 300
 void http_server_home(const struct http_server *server, char text[HTTP_HOME_SIZE]);
 
-// Takes over all but `listen`.
+// Applies new settings, except `listen`.
 void http_server_reload(struct http_server *server, const struct http_settings *settings);
 
-// Stops accepting; answers what is asked already (at most drain_ms), then `drained` on the core thread.
+// Stops accepting connections and finishes the requests in progress, for at most drain_ms. Then calls
+// `drained` on the main thread.
 void http_server_drain(struct http_server *server, void (*drained)(void *context), void *context);
-// When the workers' threads have ended, before the proposer is closed: stops watching it. NULL is fine.
+// Stops watching for database changes. Call it after the worker threads have ended and before the proposer is
+// closed. Accepts NULL.
 void http_server_stop(struct http_server *server);
-void http_server_close(struct http_server *server); // before the desk is; NULL is fine
+// Call it before closing the authenticator (desk). Accepts NULL.
+void http_server_close(struct http_server *server);
 
-// docs/openapi.yaml, from the table of routes. -1: memory is out.
+// Generates docs/openapi.yaml from the route table. Returns -1 when out of memory.
 int http_server_openapi(struct buf *out);

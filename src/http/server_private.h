@@ -1,4 +1,5 @@
-// The server as its files see it. On the core thread, but for what is said of a worker.
+// The state of the HTTP server, private to src/http. The main thread owns it, except for the state of each
+// worker.
 #pragma once
 
 #include "auth/serving.h"
@@ -12,11 +13,11 @@ struct http_server {
     struct http_settings settings;
     struct serving on;
     struct stream *stream;
-    struct mailbox *mailbox; // connections on their way out
+    struct mailbox *mailbox; // receives closed connections from the workers
     struct listener *listener;
-    struct member *member;      // of a cluster; NULL: alone
-    struct listener *members;   // their port; NULL: there is none
-    struct tls_context *mutual; // theirs; not owned
+    struct member *member;      // this cluster node, or NULL for a single server
+    struct listener *members;   // the port for other nodes, or NULL
+    struct tls_context *mutual; // the mutual TLS context of that port; not owned
     struct conn_ops node_port_ops;
     struct control *control;
     struct signed_in *signed_in;
@@ -27,10 +28,11 @@ struct http_server {
     unsigned next_gate;
     uint64_t turned_away;
     int64_t started_ms;
-    struct buf document;                        // docs/openapi.yaml
-    const char *operations[METRICS_ROUTES + 1]; // of the routes, for metrics; the last: none
+    struct buf document; // docs/openapi.yaml
+    // Operation names by route index, for metric labels. The last entry is for requests that match no route.
+    const char *operations[METRICS_ROUTES + 1];
 
-    // draining
+    // Graceful shutdown.
     unsigned workers_draining;
     struct mail *drain_mails;
     void (*drained)(void *context);

@@ -1,6 +1,7 @@
-// A whole request to its answer, one step after the other.
+// Processes a complete HTTP request as a sequence of steps that ends with the response.
 //
-// What a step waits for comes by mail from another thread: then the same step is taken again, and finds it.
+// A step that needs a result from another thread returns STEP_WAITING. When the result arrives in the
+// worker's mailbox, the same step runs again and picks it up.
 #include "http/steps.h"
 
 #include "auth/desk.h"
@@ -22,34 +23,34 @@
 #include <stdlib.h>
 #include <utlist.h>
 
-#define CLOCK_WAIT_MS 5000u // for a clock that this server has not reached
+#define CLOCK_WAIT_MS 5000u // maximum wait for a revision that this server has not reached
 
 static step step_request, step_started, step_clock, step_session, step_change, step_repeat, step_who,
     step_may, step_allowance, step_hash, step_propose, step_copies, step_tell, step_look;
 
 static step *const changes[] = {
-    step_request,   // are its parameters and headers well-formed?
-    step_started,   // can this node check credentials yet?
-    step_clock,     // has this server come as far as its Herald-Clock?
-    step_session,   // who is signed in by this cookie?
-    step_change,    // what is to be changed?
-    step_repeat,    // was it done before, under its Idempotency-Key?
-    step_who,       // whose credentials are these?
-    step_may,       // may they?
-    step_allowance, // of an address that makes accounts
-    step_hash,      // argon2id, of a new password
-    step_propose,   // until it is durable
-    step_copies,    // until so many members have it, if that was asked for
-    step_tell,      // what became of it
+    step_request,   // Validate the parameters and headers.
+    step_started,   // Wait until a starting node can check credentials.
+    step_clock,     // Wait for the revision in Herald-Clock.
+    step_session,   // Look up the session cookie.
+    step_change,    // Build the write from the request.
+    step_repeat,    // Look for an earlier result under the same Idempotency-Key.
+    step_who,       // Authenticate the client.
+    step_may,       // Check permissions.
+    step_allowance, // Apply the per-address rate limit for new accounts.
+    step_hash,      // Hash a new password with argon2id.
+    step_propose,   // Submit the write and wait until it is durable.
+    step_copies,    // Wait for the number of nodes in Herald-Write-Concern.
+    step_tell,      // Send the result.
 };
 static step *const imports[] = {step_request, step_started, step_clock, step_session, step_who, step_may,
-                                step_change, // the next one
+                                step_change, // Repeated from here for each write.
                                 step_hash,    step_propose, step_tell};
 static step *const reads[] = {step_request, step_started, step_clock, step_session,
                               step_who,     step_may,     step_look};
-static step *const anyones[] = {step_look}; // health and metrics: no credentials, no clock
+static step *const anyones[] = {step_look}; // Public routes skip authentication and Herald-Clock.
 
-// The last step never says that it is done.
+// Runs steps until one waits or responds. The last step of a list never returns STEP_DONE.
 static void take_steps(struct call *call) {
     while ((*call->step)(call) == STEP_DONE) call->step++;
 }
@@ -110,7 +111,7 @@ static enum went done_if(bool well) {
     return well ? STEP_DONE : STEP_OVER;
 }
 
-// --- the request ----------------------------------------------------------------------------------------
+// --- validation, consistency and sessions -----------------------------------------------------------------
 
 static enum went step_request(struct call *call) {
     return done_if(call_check(call) && call_read_concern(call) && credentials_read(call) &&
@@ -127,7 +128,7 @@ static bool is_stopping(struct call *call) {
 }
 
 struct mark {
-    struct proposal proposal; // first: without a change
+    struct proposal proposal; // A barrier: a proposal without a write. Must be the first field.
     struct call *call;
 };
 
@@ -140,7 +141,7 @@ static bool end_mark(struct call *call) {
     call->certain = call->mark->answer.outcome == OUTCOME_DONE;
     free(call->mark);
     call->mark = NULL;
-    worker_let_go(call->worker); // the view that is held may be older
+    worker_let_go(call->worker); // The open snapshot may predate the barrier.
     return call->certain;
 }
 
@@ -154,7 +155,8 @@ static enum went take_mark(struct call *call) {
     return STEP_OVER;
 }
 
-// A place in the order, with what is proposed at the same moment. False: memory is out.
+// Submits a barrier, which takes a position in the replicated log together with any concurrent writes.
+// Returns false when out of memory.
 static bool take_place(struct call *call, unsigned copies) {
     struct mark *mark = calloc(1, sizeof *mark);
     if (mark == NULL) return false;
@@ -165,7 +167,7 @@ static bool take_place(struct call *call, unsigned copies) {
     return true;
 }
 
-// Waits until this server has all that was ordered before now.
+// Waits until this node has applied everything that is already in the replicated log.
 static enum went be_certain(struct call *call) {
     if (call->mark != NULL) return take_mark(call);
     if (is_stopping(call)) return STEP_OVER;
@@ -174,8 +176,8 @@ static enum went be_certain(struct call *call) {
     return STEP_OVER;
 }
 
-// A node that is starting does not know which credentials were revoked while it was down. A request with credentials
-// therefore waits for a place in the replicated log, which takes at most REPLICA_FATE_MS.
+// A node that is starting does not know which credentials were revoked while it was down. A request with
+// credentials therefore waits for a barrier in the replicated log, which takes at most REPLICA_FATE_MS.
 static enum went step_started(struct call *call) {
     bool authenticates = call->credentials.kind != CREDENTIALS_NONE || call->route->who == WHO_SIGNS_IN;
     bool waited = call->mark != NULL;
@@ -222,7 +224,8 @@ void steps_clock(struct http_worker *worker) {
     }
 }
 
-// The other members are known to be away. Then nobody waits for them who only wants to sign in.
+// Returns whether this node is known to be unable to write to the cluster. Signing in then does not wait for
+// the other nodes.
 static bool is_cut_off(struct call *call) {
     struct member *member = call->worker->server->member;
     char lost[ROSTER_TROUBLE];
@@ -231,13 +234,14 @@ static bool is_cut_off(struct call *call) {
     return lost[0] != '\0';
 }
 
-// Whose secret is it? It may have been made at another member just now.
+// Looks up a session or reset link by its token. Another node may have just created it, so an unknown token
+// is looked up once more after a barrier. Sets *is if a session of the given kind was found.
 static enum went find_session(struct call *call, enum session_kind kind, bool *is) {
     struct http_worker *worker = call->worker;
     bool looked = call->mark != NULL;
     struct err err;
     if (looked) (void)end_mark(call);
-    worker_let_go(worker); // no clock tells of sessions
+    worker_let_go(worker); // Session changes do not advance the revision, so take a new snapshot.
     int found = signed_in_find(worker->server->signed_in, worker_store(worker), &call->credentials.token,
                                clock_wall_ms(), &call->session, &call->account, &err);
     if (found < 0) {
@@ -253,7 +257,8 @@ static enum went find_session(struct call *call, enum session_kind kind, bool *i
     return STEP_DONE;
 }
 
-// Where the other members cannot be asked, who has signed in there does so once more, here.
+// Authenticates by session cookie. If the other nodes are unreachable, a user whose session has not been
+// replicated to this node must sign in again here.
 static enum went step_session(struct call *call) {
     struct credentials *credentials = &call->credentials;
     bool is;
@@ -265,7 +270,7 @@ static enum went step_session(struct call *call) {
     return STEP_DONE;
 }
 
-// --- what changes ---------------------------------------------------------------------------------------
+// --- preparing a write ------------------------------------------------------------------------------------
 
 static enum went step_change(struct call *call) {
     return done_if(call->route->prepare(call));
@@ -284,11 +289,11 @@ static enum went step_repeat(struct call *call) {
         return STEP_OVER;
     }
     call->edit->proposal.answer = answer;
-    while (call->step[1] != step_copies) call->step++; // the next one is
+    while (call->step[1] != step_copies) call->step++; // Skip ahead to step_copies.
     return STEP_DONE;
 }
 
-// --- the desk -------------------------------------------------------------------------------------------
+// --- authentication and permissions -----------------------------------------------------------------------
 
 static void on_told(struct request *request) {
     struct call *call = request->asker;
@@ -309,7 +314,7 @@ static enum went ask(struct call *call, enum request_kind kind, struct str login
     return STEP_WAITING;
 }
 
-// `wait`: why, when it says that they have to.
+// Handles the result from the authenticator (desk). `wait` is the error detail for a rate-limited client.
 static enum went take_verdict(struct call *call, const char *wait) {
     struct request *told = call->told;
     call->told = NULL;
@@ -327,7 +332,8 @@ static enum went take_verdict(struct call *call, const char *wait) {
     return went;
 }
 
-// Then its key is looked for once more before it is refused.
+// Returns whether a request with wrong credentials could be a retry of a write that already succeeded, such
+// as a password change. Its idempotency key is then looked up again before the request is rejected.
 static bool may_be_done(const struct call *call) {
     return call->told->verdict == VERDICT_WRONG && call->edit != NULL &&
            repeat_may_be_done(&call->edit->proposal.change.request, call->worker->server->member != NULL,
@@ -339,11 +345,12 @@ static enum went look_again(struct call *call) {
     if (went != STEP_DONE) return went;
     call->looks = false;
     call->step = changes;
-    while (call->step[1] != step_repeat) call->step++; // the next one is
+    while (call->step[1] != step_repeat) call->step++; // Go back to step_repeat.
     return STEP_DONE;
 }
 
-// An admin token may have been made at another member just now.
+// Verifies an admin token. Another node may have just created the token, so an unknown token is checked again
+// after a barrier.
 static enum went step_admin(struct call *call) {
     if (call->mark != NULL ||
         (call->worker->server->member != NULL && !call->certain && !credentials_is_admin(call))) {
@@ -413,7 +420,7 @@ static enum went step_allowance(struct call *call) {
     return ask(call, REQUEST_ALLOWANCE, (struct str){0}, (struct str){0});
 }
 
-// --- the change -----------------------------------------------------------------------------------------
+// --- executing a write ------------------------------------------------------------------------------------
 
 static struct edit *edit_of(struct job *job) {
     return (struct edit *)((char *)job - offsetof(struct edit, job));
@@ -453,7 +460,8 @@ static void on_proposed(struct proposal *proposal, void *context) {
     go_on(((struct edit *)((char *)proposal - offsetof(struct edit, proposal)))->call);
 }
 
-// Other servers of the tree are not told: clients of this account are not sent to them.
+// Marks an account with new credentials as local. Other servers of the federation tree do not learn these
+// credentials, so its clients must not be redirected to them.
 static void keep_here(const struct call *call) {
     const struct change *change = &call->edit->proposal.change;
     const struct answer *answer = &call->edit->proposal.answer;
@@ -464,8 +472,9 @@ static void keep_here(const struct call *call) {
         desk_alone(call->worker->server->on.desk, answer->account.created);
 }
 
-// Some requests are more than one change, one after the other. And "whatever version there is" is said as the one that there
-// was when the last try was refused.
+// Returns true if the request needs another write, and prepares that write. Ending all sessions and using a
+// reset link take several writes. `If-Match: *` is retried with the version that the rejected attempt
+// reported.
 static bool goes_on(struct edit *edit) {
     const struct answer *answer = &edit->proposal.answer;
     bool done = answer->outcome == OUTCOME_DONE;
@@ -481,7 +490,7 @@ static bool goes_on(struct edit *edit) {
     return true;
 }
 
-// Whose credentials allow it: when it is applied, they are looked at once more.
+// Records in the write which credentials authorized it, so that they are checked again when it is applied.
 static void allow(const struct call *call, struct change *change) {
     const struct account *account = &call->account;
     if (call->asker == ASKER_ADMIN) change->admin = call->admin;
@@ -521,7 +530,8 @@ static enum went step_propose(struct call *call) {
     return STEP_WAITING;
 }
 
-// It is done, however many have it in the end: what is told is how many.
+// Waits for the write concern. The write has already succeeded, so the response only reports how many nodes
+// have it.
 static enum went step_copies(struct call *call) {
     enum outcome outcome = call->edit->proposal.answer.outcome;
     bool done = outcome == OUTCOME_DONE || outcome == OUTCOME_REPEATED;
@@ -537,16 +547,16 @@ static enum went step_tell(struct call *call) {
     call_audit_change(call);
     if (call->route->many && import_took(call)) {
         do call->step--;
-        while (call->step[1] != step_change); // the next one is
+        while (call->step[1] != step_change); // Go back to step_change.
         return STEP_DONE;
     }
     call_changed(call, &call->edit->proposal.answer);
     return STEP_OVER;
 }
 
-// --- what only reads ------------------------------------------------------------------------------------
+// --- reads ------------------------------------------------------------------------------------------------
 
 static enum went step_look(struct call *call) {
     call->route->handle(call);
-    return STEP_OVER; // or it comes again (call_again)
+    return STEP_OVER; // A handler that has not responded runs again through call_again.
 }

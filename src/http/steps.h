@@ -1,12 +1,13 @@
-// Takes a request to its answer, step by step; steps.c begins with the list of them. On its
-// worker's thread.
+// Processes an HTTP request as a sequence of steps, which are listed at the top of steps.c. Runs on the
+// connection's worker thread.
 #pragma once
 
 #include "http/proto/conn.h"
 
-// What a connection asks of whom it serves (struct conn_ops).
+// Connection callbacks (struct conn_ops). steps_request starts processing a complete request.
 void steps_request(struct conn *conn);
-void steps_answered(struct conn *conn, unsigned status); // counts and frees; also when there was no call
+// Records metrics for the response, and frees the call if there is one.
+void steps_answered(struct conn *conn, unsigned status);
 
-// The clock has gone on, or time has: those who wait for it.
+// Resumes the requests that wait for a database revision, if it has been reached or their wait has timed out.
 void steps_clock(struct http_worker *worker);

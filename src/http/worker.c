@@ -1,4 +1,4 @@
-// The server's part on one worker thread. See worker.h.
+// The HTTP state of one worker thread. See worker.h.
 #include "http/worker.h"
 
 #include "base/clock.h"
@@ -14,7 +14,7 @@
 #include <stdlib.h>
 #include <utlist.h>
 
-#define WORKER_DEPTH 8u // of the JSON of accounts
+#define WORKER_DEPTH 8u // maximum JSON nesting depth in a request body
 
 int worker_init(struct http_worker *worker, const char *directory, struct err *err) {
     worker->date_s = -1;
@@ -58,14 +58,15 @@ const char *worker_date(struct http_worker *worker) {
     return worker->date;
 }
 
-// --- the roll -------------------------------------------------------------------------------------------
+// --- database snapshots -----------------------------------------------------------------------------------
 
 void worker_let_go(struct http_worker *worker) {
     if (worker->holds) store_release(worker->store);
     worker->holds = false;
 }
 
-// The clock is read first: what was durable by then is in what is seen from then on (proposer_clock).
+// Read the revision before opening the snapshot. The snapshot then contains every write that was durable at
+// that revision (see proposer_clock).
 struct store *worker_store(struct http_worker *worker) {
     struct err err;
     uint64_t clock = proposer_clock(worker->proposer);
@@ -76,7 +77,7 @@ struct store *worker_store(struct http_worker *worker) {
     return worker->store;
 }
 
-// --- time -----------------------------------------------------------------------------------------------
+// --- timers and change notifications ----------------------------------------------------------------------
 
 static void on_tick(void *context) {
     struct http_worker *worker = context;
@@ -105,14 +106,14 @@ static void on_told(uint64_t clock, const struct ended *ended, void *context) {
     if (worker->followers != NULL) follow_told(worker, ended);
 }
 
-// --- who leaves -----------------------------------------------------------------------------------------
+// --- closed connections -----------------------------------------------------------------------------------
 
-// On the core thread.
+// Frees a closed connection. Runs on the main thread.
 static void on_gone(struct mail *mail, void *context) {
     struct http_server *server = context;
     struct conn *conn = (struct conn *)mail;
     conn_limits_leave(server->on.visitors, &conn->peer);
-    if (server->listener != NULL) listener_retry(server->listener); // a descriptor is free
+    if (server->listener != NULL) listener_retry(server->listener); // A file descriptor is available again.
     conn_free(conn);
 }
 
@@ -138,7 +139,7 @@ static const struct conn_ops conn_ops = {.head = head_take,
                                          .part = websocket_part,
                                          .gone = conn_gone};
 
-// --- life -----------------------------------------------------------------------------------------------
+// --- opening and closing ----------------------------------------------------------------------------------
 
 int worker_open(struct http_worker *worker, struct http_server *server, unsigned index, struct err *err) {
     const struct serving *on = &server->on;
@@ -160,7 +161,7 @@ int worker_open(struct http_worker *worker, struct http_server *server, unsigned
         worker_close(worker);
         return -1;
     }
-    worker->told = proposer_clock(worker->proposer); // there are no followers yet
+    worker->told = proposer_clock(worker->proposer); // No subscribers exist yet.
     workers_on_turn(on->workers, index, on_turned, worker);
     return 0;
 }
@@ -168,13 +169,13 @@ int worker_open(struct http_worker *worker, struct http_server *server, unsigned
 void worker_stop(struct http_worker *worker) {
     if (worker->watch != NULL) proposer_unwatch(worker->proposer, worker->watch);
     worker->watch = NULL;
-    worker->draining = true; // whoever goes on from here on is refused
+    worker->draining = true; // Requests that resume after this point are rejected.
     follow_stop(worker);
 }
 
 void worker_close(struct http_worker *worker) {
     struct conn *conn, *next;
-    if (worker->mailbox != NULL) mailbox_drain(worker->mailbox); // arrivals, and answers on their way
+    if (worker->mailbox != NULL) mailbox_drain(worker->mailbox); // Deliver pending connections and results.
     DL_FOREACH_SAFE2(worker->all, conn, next, all_next) {
         if (conn->call != NULL) steps_answered(conn, 503);
         conn_close(conn);
@@ -184,7 +185,7 @@ void worker_close(struct http_worker *worker) {
     worker_fini(worker);
 }
 
-// --- from the core --------------------------------------------------------------------------------------
+// --- commands from the main thread ------------------------------------------------------------------------
 
 struct order {
     struct mail mail;

@@ -1,5 +1,6 @@
-// The server's part on one worker thread (serve/workers.h), and what its connections share: looks at their deadlines, tells them
-// that the roll has changed, lets them go. What is not said to be the core thread's belongs to that thread.
+// The HTTP state of one worker thread (serve/workers.h), shared by its connections. The worker checks their
+// deadlines, notifies them of database changes and closes them. Everything here belongs to the worker thread
+// unless it is marked for the main thread.
 #pragma once
 
 #include "auth/desk.h"
@@ -14,9 +15,10 @@
 #include "wire/message.h"
 
 #define WORKER_INPUT   (64u * 1024) // bytes read from one connection at a time
-#define WORKER_TICK_MS 250u         // how often deadlines are looked at
+#define WORKER_TICK_MS 250u         // interval between deadline checks
 
-// What a connection's deadline is for; each has its list, and one length of wait.
+// The kinds of connection timeout: idle, receiving a request, blocked on sending, and lingering before close.
+// Each kind has its own list and a fixed duration.
 enum conn_wait {
     CONN_IDLES,
     CONN_ARRIVES,
@@ -34,31 +36,33 @@ struct follow;
 
 struct http_worker {
     struct http_server *server;
-    const struct conn_ops *ops; // of its connections
-    unsigned index;             // of the worker
+    const struct conn_ops *ops; // callbacks for the worker's connections
+    unsigned index;             // the worker's number
     struct loop *loop;
     struct mailbox *mailbox;
     struct stream *stream;
     struct proposer *proposer;
-    struct http_settings settings; // a copy; the worker's own
-    struct store *store;           // a reader: worker_store
-    uint64_t held_clock;           // durable when what it holds was begun
-    bool holds;                    // one view for the whole turn
+    struct http_settings settings; // the worker's own copy
+    struct store *store;           // read-only database connection; use worker_store
+    uint64_t held_clock;           // the durable revision when the read snapshot was opened
+    bool holds;                    // whether a read snapshot is open in this loop iteration
     struct parser *parser;
     struct timer *timer;
     bool ticking;
     struct watch *watch;
-    uint64_t told;           // all up to that clock, and who had to go for it, has
+    // Subscribers have been notified of all changes up to this revision, and those that lost access have been
+    // disconnected.
+    uint64_t told;
     char *input;             // WORKER_INPUT bytes
-    struct buf plain;        // what was read under TLS
-    struct buf scratch;      // what is being answered to the connection that is served just now
-    struct buf body, header; // of the reply that is being made
-    struct buf text;         // decoded parameters; at the end, headers that every answer has
+    struct buf plain;        // decrypted TLS input
+    struct buf scratch;      // output for the connection that is currently being served
+    struct buf body, header; // the response that is being built
+    struct buf text;         // decoded parameters; later, the headers common to all responses
     char date[HTTP_DATE_SIZE];
-    int64_t date_s; // the second that `date` says
+    int64_t date_s; // the Unix time that `date` represents
     struct conn *all;
-    struct conn *waits[CONN_WAITS]; // by what for; soonest first
-    struct call *parked;            // calls that wait for the clock
+    struct conn *waits[CONN_WAITS]; // one list per kind of timeout, earliest deadline first
+    struct call *parked;            // calls that wait for a database revision
     struct follow *followers;
     bool draining;
     uint64_t drain_until_ms;
@@ -66,23 +70,27 @@ struct http_worker {
     struct metrics metrics;
 };
 
-// Takes what it needs to read with: buffers, a reader of the store in `directory`. -1: worker_fini all the same.
+// Allocates the buffers and opens the database in `directory` for reading. Returns -1 on failure, and the
+// caller must still call worker_fini.
 int worker_init(struct http_worker *worker, const char *directory, struct err *err);
-void worker_fini(struct http_worker *worker); // wipes
+void worker_fini(struct http_worker *worker); // Wipes and frees the buffers.
 
-void worker_tick_soon(
-    struct http_worker *worker); // there is a connection: deadlines are looked at from now on
+// Starts the periodic deadline checks. Call it when the worker gets a connection.
+void worker_tick_soon(struct http_worker *worker);
 const char *worker_date(struct http_worker *worker);
-// The roll as of now, or later: whoever was answered before this sees what was answered. Until the turn ends
-// (worker_let_go), or something changes, all who look see the same.
+// Returns a database snapshot that includes every write acknowledged so far. All callers share the snapshot
+// until the loop iteration ends (worker_let_go) or the database changes.
 struct store *worker_store(struct http_worker *worker);
 void worker_let_go(struct http_worker *worker);
 
-// --- on the core thread -------------------------------------------------------------------------------------
-// On that worker (serve/workers.h), whose thread does not run yet. -1: nothing was left behind.
+// --- called on the main thread ----------------------------------------------------------------------------
+// Attaches to worker `index` (serve/workers.h) before its thread starts. On failure it frees everything and
+// returns -1.
 int worker_open(struct http_worker *worker, struct http_server *server, unsigned index, struct err *err);
 void worker_reload(struct http_worker *worker, const struct http_settings *settings);
-void worker_drain(struct http_worker *worker,
-                  struct mail *drained);       // posted to the server's mailbox when done
-void worker_stop(struct http_worker *worker);  // when the thread has ended: watches the proposer no more
-void worker_close(struct http_worker *worker); // after it, when the desk has answered all
+// Starts a graceful shutdown. `drained` is posted to the server's mailbox when no connection is left.
+void worker_drain(struct http_worker *worker, struct mail *drained);
+// Stops watching for database changes. Call it after the worker thread has ended.
+void worker_stop(struct http_worker *worker);
+// Call it after worker_stop, once the authenticator (desk) has answered all requests.
+void worker_close(struct http_worker *worker);

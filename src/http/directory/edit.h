@@ -3,11 +3,16 @@
 
 #include "http/call.h"
 
-// --- a change (identities.c)
-bool edit_new(struct call *call, enum change_kind kind); // call->edit, with its key. False: has answered
-// What is asked, without secrets, for its key: `has` tells which members there are.
+// These functions are implemented in identities.c.
+
+// Allocates call->edit and reads the Idempotency-Key. Returns false after it has sent an error response.
+bool edit_new(struct call *call, enum change_kind kind);
+// Stores a digest of the request, without its password, to detect an idempotency key that is reused for a
+// different request. `has` is a bit mask of the fields in the body.
 void edit_fingerprint(struct call *call, unsigned has);
-// To hash the password; its digest's key is made.
+// Digests the password `secret` under a new random key, and marks the edit as needing an argon2id hash.
 void edit_secret(struct edit *edit, struct str secret);
-bool edit_password(struct call *call, struct str secret); // as `password` of a body. False: has answered
+// Validates the `password` field of a body and calls edit_secret. Returns false after it has sent an error
+// response.
+bool edit_password(struct call *call, struct str secret);
 void edit_free(struct edit *edit);

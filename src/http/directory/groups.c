@@ -1,4 +1,5 @@
-// Groups over HTTP: told to their members and to admins. To others there is no such group.
+// The routes for groups. Only members and admins can see a group. Other users get 404, as if it did not
+// exist.
 #include "base/clock.h"
 #include "http/call_answer.h"
 #include "http/call_read.h"
@@ -17,7 +18,7 @@ static void refuse(struct call *call) {
         call_problem(call, PROBLEM_NO_GROUP, "the group may have been renamed or deleted", NULL);
 }
 
-// Is it there, for who asks? False: has answered.
+// Returns true if the group exists and the client may see it. Otherwise it sends an error response.
 static bool see(struct call *call, int found, const struct group *group, struct err *err) {
     struct membership membership;
     bool admin = call_is_admins(call);
@@ -59,7 +60,7 @@ static void give_named(struct call *call, struct str text) {
     give(call, found, &group, &err);
 }
 
-// --- pages ----------------------------------------------------------------------------------------------
+// --- pagination -------------------------------------------------------------------------------------------
 
 struct page {
     struct buf *out;
@@ -68,7 +69,7 @@ struct page {
     int rc;
 };
 
-// False: has answered.
+// Parses `limit` and `after` and starts the page. Returns false after it has sent an error response.
 static bool begin_page(struct call *call, const char *name, struct page *page, unsigned *limit) {
     struct str after;
     bool resumes;
@@ -109,7 +110,7 @@ static bool add_group(const struct group *group, void *context) {
 static bool add_group_of(const struct group *group, const struct membership *membership, void *context) {
     struct page *page = context;
     if (!add_group(group, page) || !membership->muted) return page->rc == 0;
-    buf_truncate(page->out, buf_str(page->out).len - 1); // its brace
+    buf_truncate(page->out, buf_str(page->out).len - 1); // Remove the closing brace.
     page->rc |= buf_append_text(page->out, ",\"muted\":true}");
     return page->rc == 0;
 }
@@ -180,7 +181,7 @@ void groups_members(struct call *call) {
     end_page(call, &page, count, limit, &err);
 }
 
-// --- changing -------------------------------------------------------------------------------------------
+// --- writing ----------------------------------------------------------------------------------------------
 
 enum { FIELD_NAME, FIELD_SPEAKERS, FIELDS };
 

@@ -1,4 +1,4 @@
-// Serving other members. See node_port.h.
+// Serves requests from other cluster nodes. See node_port.h.
 #include "http/internal/node_port.h"
 
 #include "base/secret.h"
@@ -66,7 +66,7 @@ static void join(struct conn *conn, const struct tls_visitor *visitor) {
     buf_wipe(&answer);
 }
 
-// --- image --------------------------------------------------------------------------------------------------
+// --- database snapshot ------------------------------------------------------------------------------------
 
 static void image(struct conn *conn) {
     struct http_worker *worker = conn->worker;
@@ -93,7 +93,7 @@ static void image(struct conn *conn) {
     buf_wipe(&piece);
 }
 
-// --- standing -----------------------------------------------------------------------------------------------
+// --- quorum and membership status -------------------------------------------------------------------------
 
 static void standing(struct conn *conn, const struct tls_visitor *visitor) {
     struct buf answer = {0};
@@ -124,7 +124,9 @@ static void on_request(struct conn *conn) {
         refuse(conn, PROBLEM_FORBIDDEN, "only cluster nodes may send this request; join the cluster first");
 }
 
-// The first word of another member's server on the stream. What it was sent so far is not all of it: the pipe goes on.
+// Handles the first decrypted bytes of a connection. If they start with '{', the peer speaks the server
+// protocol: the TLS connection of a cluster node is handed to the stream together with its unsent output, and
+// any other peer is disconnected. Returns false for HTTP.
 static bool on_words(struct conn *conn, struct str plain) {
     struct tls_visitor visitor;
     if (plain.ptr[0] != '{') return false;

@@ -1,16 +1,20 @@
-// The port between members of a cluster: HTTP that only they, and who has a join token, get through to.
+// The HTTP port for traffic between cluster nodes. Only nodes and holders of a join token can connect.
 //
-//   POST /cluster/1/join   {"address":"HOST:PORT"}   ──► 202: ask again; 200: what a member must know
-//   GET  /cluster/1/standing?at=HOST:PORT,...        ──► 200: has it a majority; is who asks one of its members? `at`:
-//                                                        where who asks is, and whom it has found
-//   GET  /cluster/1/image?from=N&of=IMAGE            ──► 202: ask again, from the beginning; 206: a piece of the roll;
-//                                                        200: the last one. `of`: the image of the pieces before, as
-//                                                        Herald-Image has named it
+//   POST /cluster/1/join   {"address":"HOST:PORT"}
+//       Joins the cluster. 202 means retry. 200 returns the configuration that the new node needs.
+//   GET  /cluster/1/standing?at=HOST:PORT,...
+//       200 reports whether this node has quorum and whether the caller is in its cluster. `at` lists the
+//       caller's own address and the nodes that the caller has found.
+//   GET  /cluster/1/image?from=N&of=IMAGE
+//       Downloads a snapshot of the account database. 202 means retry from the start, 206 returns a chunk,
+//       and 200 returns the last chunk. `of` is the Herald-Image header of the earlier chunks.
 //
-// 1 is the version: what changes its meaning is another number, and older ones are served as long as they are about.
+// The 1 in the path is the protocol version. An incompatible change gets a new number, and older versions
+// are served as long as nodes may still use them.
 #pragma once
 
 #include "http/proto/conn.h"
 
-// What connections of that port are served with; `others`: those of the worker's own, whose ends are the same.
+// Returns the connection callbacks for this port. They are a copy of `others`, the worker's normal callbacks,
+// with the request handling replaced.
 struct conn_ops node_port_ops(const struct conn_ops *others);

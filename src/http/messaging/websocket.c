@@ -1,9 +1,10 @@
-// GET /v1/stream: the lines of the stream over a WebSocket (RFC 6455), for who was let in by HTTP. The door to libwslay.
+// GET /v1/stream: the client protocol over a WebSocket (RFC 6455), for clients that HTTP has authenticated.
+// This is the only file that uses libwslay.
 //
-//   messages ──► wslay ──► `said` ──line──► stream_say_line ──► the reel
-//   frames   ◄── subscriber_more ◄── write_frame: a line in a frame, made once for all who stand there
-//            ◄── wslay: pings and pongs
-//            ◄── send_close: the close frame, after the messages that were received before it have been published
+//   incoming messages ──► wslay ──► `said` buffer ──► stream_say_line, per line ──► ring buffer
+//   outgoing frames   ◄── subscriber_more ◄── write_frame: built once for all subscribers at the same position
+//                     ◄── wslay: pings and pongs
+//                     ◄── send_close: the close frame, after all messages received before it are published
 #include "http/messaging/websocket.h"
 
 #include "base/base64.h"
@@ -20,18 +21,18 @@
 #include <sys/types.h>
 #include <wslay/wslay.h>
 
-#define HEAD_MOST   10u  // bytes before what is in a frame
-#define KEY_LEN     24u  // of 16 bytes, in base 64
+#define HEAD_MOST   10u  // maximum size of a frame header
+#define KEY_LEN     24u  // length of Sec-WebSocket-Key: 16 bytes in base64
 #define CONTROL_MAX 125u // The payload of a control frame has at most this many bytes.
 
 struct websocket {
     struct conn *conn;
     wslay_event_context_ptr frames;
-    struct str *input; // that is being taken
-    struct buf said;   // lines, `whole` bytes of them; then the message that is arriving
+    struct str *input; // the received bytes that are being parsed
+    struct buf said;   // `whole` bytes of complete lines, followed by the partly received message
     size_t whole;
-    uint64_t count;         // of lines that were taken or refused
-    bool text;              // so is the frame that is arriving
+    uint64_t count;         // number of lines accepted or rejected so far
+    bool text;              // whether the current frame is a data frame, not a control frame
     uint16_t code;          // The server is closing the connection with this code, or it is 0.
     const char *reason;     // This static string goes into the close frame.
     struct buf control;     // wslay writes its frames here during a flush.
@@ -40,12 +41,13 @@ struct websocket {
     char user[LOGIN_MAX_BYTES + 1];
 };
 
-// --- what is heard --------------------------------------------------------------------------------------
+// --- sending to the client --------------------------------------------------------------------------------
 
-// The line that begins at `at` becomes a frame. wslay makes frames for one connection only.
+// Wraps the line that starts at offset `at` in a text frame. wslay is not used, because its frames cannot be
+// shared between connections.
 static int put_in_frame(struct buf *out, size_t at) {
     size_t len = out->len - at;
-    unsigned wide = len < 126 ? 0 : len <= UINT16_MAX ? 2 : 8; // bytes of its length
+    unsigned wide = len < 126 ? 0 : len <= UINT16_MAX ? 2 : 8; // size of the extended length field
     unsigned char head[HEAD_MOST] = {0x80 | WSLAY_TEXT_FRAME};
     head[1] = (unsigned char)(wide == 0 ? len : wide == 2 ? 126 : 127);
     for (unsigned i = 0; i < wide; i++) head[2 + i] = (unsigned char)(len >> (8 * (wide - 1 - i)));
@@ -56,15 +58,15 @@ static int put_in_frame(struct buf *out, size_t at) {
     return 0;
 }
 
-// subscriber_write
+// The subscriber_write callback: appends one stream event as a frame.
 static int write_frame(struct buf *out, const struct subscriber_thing *thing) {
-    const struct conn *conn = thing->context; // of a PLACE
+    const struct conn *conn = thing->context; // set for SUBSCRIBER_PLACE events
     size_t at = out->len;
     int rc = stream_write_line(conn != NULL ? conn->worker->stream : NULL, out, thing);
     return rc == 0 ? put_in_frame(out, at) : -1;
 }
 
-// --- what is said ---------------------------------------------------------------------------------------
+// --- publishing -------------------------------------------------------------------------------------------
 
 // Stops reading. flush sends the close frame.
 static void end(struct websocket *socket, uint16_t code, const char *reason) {
@@ -73,7 +75,7 @@ static void end(struct websocket *socket, uint16_t code, const char *reason) {
     wslay_event_shutdown_read(socket->frames);
 }
 
-// As on the stream: the reason is the last word.
+// Sends an error message and then closes the connection, as the TCP protocol does.
 static void refuse(struct websocket *socket, enum command command, const char *info) {
     struct buf line = {0};
     if (message_write_info(&line, command, info) != 0 || put_in_frame(&line, 0) != 0)
@@ -85,7 +87,8 @@ static void refuse(struct websocket *socket, enum command command, const char *i
                                            : "you may not publish; see the preceding AUTHENTICATION_FAIL");
 }
 
-// Who has asked for rooms knows refusals that end nothing.
+// Rejects one message. A client that subscribed to rooms understands non-fatal refusals and stays connected.
+// Any other client is disconnected, and the function returns false.
 static bool decline(struct websocket *socket, enum said said) {
     struct buf line = {0};
     if (!socket->conn->follow->rooms) {
@@ -99,12 +102,12 @@ static bool decline(struct websocket *socket, enum said said) {
     return true;
 }
 
-// False: it has to wait, or was the last one.
+// Publishes one line. Returns false if the line must be retried later or the connection is closing.
 static bool say_line(struct websocket *socket, struct str line) {
     struct conn *conn = socket->conn;
     struct http_worker *worker = conn->worker;
     const struct follow *follow = conn->follow;
-    struct speaker speaker = {.as_of = worker->told, // or follow_told had ended it
+    struct speaker speaker = {.as_of = worker->told, // follow_told has applied revocations up to here.
                               .user = str_of(socket->user),
                               .paid_us = &conn->paid_us,
                               .listen = follow->listen};
@@ -112,7 +115,9 @@ static bool say_line(struct websocket *socket, struct str line) {
     struct err err;
     enum said said = SAID_BUSY;
     if (follow->asker == ASKER_ACCOUNT) speaker.uuid = follow->who;
-    if (!subscriber_is_ahead(follow->listen)) // it may answer what is not here yet
+    // Wait if the client has seen messages elsewhere that have not arrived here, because this line may be a
+    // reply to them.
+    if (!subscriber_is_ahead(follow->listen))
         said = stream_say_line(worker->stream, worker->index, &speaker, line, &wait_ms, &err);
     switch (said) {
     case SAID_HEARD: socket->count++; return true;
@@ -143,17 +148,17 @@ static void say_lines(struct websocket *socket) {
     }
     socket->whole -= at;
     buf_consume(&socket->said, at);
-    if (socket->said.len == 0) buf_free(&socket->said); // idle ones hold nothing
+    if (socket->said.len == 0) buf_free(&socket->said); // Idle connections keep no buffer.
 }
 
-// --- frames that come -----------------------------------------------------------------------------------
+// --- receiving frames -------------------------------------------------------------------------------------
 
 static ssize_t on_input(wslay_event_context_ptr frames, uint8_t *data, size_t len, int flags, void *context) {
     struct websocket *socket = context;
     struct str *input = socket->input;
     (void)flags;
     if (len > input->len) len = input->len;
-    if (len == 0 || socket->whole > 0) { // what was said is dealt with first
+    if (len == 0 || socket->whole > 0) { // Publish the complete lines before reading more.
         wslay_event_set_error(frames, WSLAY_ERR_WOULDBLOCK);
         return -1;
     }
@@ -323,7 +328,7 @@ void websocket_dismiss(struct conn *conn, const char *reason) {
     close_now(conn->follow->socket, WSLAY_CODE_POLICY_VIOLATION, reason);
 }
 
-// --- life -----------------------------------------------------------------------------------------------
+// --- opening and closing ----------------------------------------------------------------------------------
 
 static struct websocket *websocket_new(struct call *call) {
     static const struct wslay_event_callbacks callbacks = {.recv_callback = on_input,
@@ -341,7 +346,8 @@ static struct websocket *websocket_new(struct call *call) {
         free(socket);
         return NULL;
     }
-    wslay_event_config_set_no_buffering(socket->frames, 1); // a message of many pieces costs what it is long
+    // Without wslay's buffering, memory use depends on the message length and not on the number of fragments.
+    wslay_event_config_set_no_buffering(socket->frames, 1);
     return socket;
 }
 
@@ -361,7 +367,7 @@ static bool is_upgrade(const struct http_request *request, struct str *key) {
            http_header(request, "sec-websocket-key", key) == 1 && key->len == KEY_LEN;
 }
 
-// It shows that the other side has read the request.
+// Appends the handshake headers. Sec-WebSocket-Accept proves to the client that the server read its key.
 static int put_accept(struct buf *header, struct str key) {
     char text[KEY_LEN + 37];
     unsigned char digest[20];

@@ -1,4 +1,4 @@
-// Making backups for those who ask. See backups.h.
+// Creates backups for GET /v1/backup. See backups.h.
 #include "http/ops/backups.h"
 
 #include "http/call_answer.h"
@@ -54,7 +54,7 @@ static void *make(void *context) {
     backup->rc =
         store_backup_make(all->directory, path, backup->papers, &all->stop, &backup->clock, &backup->err);
     if (backup->rc == 0) backup->rc = open_made(backup, path);
-    (void)unlink(path); // it lives as long as it is open
+    (void)unlink(path); // The open descriptor keeps the data available.
     call_again(backup->call);
     return NULL;
 }
@@ -88,7 +88,7 @@ static void join(struct backup *backup) {
 }
 
 void backups_end(struct backup *backup) {
-    join(backup); // its last word was that it is made
+    join(backup); // The thread is about to exit: reporting completion was its last action.
     if (backup->file.fd >= 0) close(backup->file.fd);
     backup->file.fd = -1;
     atomic_store(&backup->taken, false);
@@ -111,7 +111,8 @@ static void on_sent(struct body_file *file) {
     backups_end((struct backup *)file);
 }
 
-// False: has answered.
+// Sets *papers if `with=key` requests the TLS key and certificate. Returns false after it has sent an error
+// response.
 static bool wants_papers(struct call *call, bool *papers) {
     struct str with;
     if (!call_parameter(call, "with", papers, &with)) return false;
@@ -166,14 +167,14 @@ void backup_get(struct call *call) {
         struct err err = backup->err;
         backups_end(backup);
         refuse(call, &err);
-    } else if (!credentials_hold(call)) { // it took a while
+    } else if (!credentials_hold(call)) { // The credentials may have been revoked during the backup.
         backups_end(backup);
     } else {
         give(call);
     }
 }
 
-// --- a piece of a file -------------------------------------------------------------------------------------
+// --- sending a file in chunks -----------------------------------------------------------------------------
 
 int body_file_next(struct body_file *file, struct buf *out) {
     uint64_t left = file->size - file->at;

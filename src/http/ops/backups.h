@@ -1,10 +1,10 @@
-// Backups that are being made and sent: few at a time, each made on a thread of its own, so that neither the storage nor a
-// worker waits for it.
+// Creates backups and sends them to clients. Only a few run at a time, each on its own thread, so that they
+// block neither the storage thread nor a worker.
 //
-//   backups_begin ──► a thread: store_backup_make ──► call_again ──► the worker: conn_reply_file ──► backups_end
+//   backups_begin ──► new thread: store_backup_make ──► call_again ──► worker: conn_reply_file ──► backups_end
 //
-// The file has a name in the data directory only while it is made. What a server that was killed has left of it goes at the
-// next start.
+// The backup file has a name in the data directory only while it is being written. If the server is killed
+// during that time, the next start deletes the file.
 #pragma once
 
 #include "base/buf.h"
@@ -15,32 +15,32 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-// --- a file on its way to a client, a piece a turn, so that others on the loop have theirs -----------------
+// --- sending a file, one chunk per loop iteration so that other connections are not starved ---------------
 
 #define BODY_FILE_PIECE (64u * 1024)
 
 struct body_file {
     int fd;
     uint64_t at, size;
-    void (*done)(struct body_file *file); // all was sent, or nobody takes it any more
+    void (*done)(struct body_file *file); // Called when the file has been sent or the client has gone.
 };
 
-// Appends the next piece. -1: it cannot be read, or memory is out.
+// Appends the next chunk. Returns -1 if the file cannot be read or memory runs out.
 int body_file_next(struct body_file *file, struct buf *out);
 
 // --- backups ----------------------------------------------------------------------------------------------
 
-#define BACKUPS_MOST 2 // at a time
+#define BACKUPS_MOST 2 // maximum number of concurrent backups
 
 struct call;
 
 struct backup {
-    struct body_file file; // what is sent; first
-    uint64_t clock;        // the event clock of what it holds
-    int rc;                // of making it; `err`
+    struct body_file file; // the file to send; must be the first field
+    uint64_t clock;        // the database revision of the backup
+    int rc;                // the result of creating the backup; `err` describes a failure
     struct err err;
 
-    // backups.c's.
+    // Private to backups.c.
     struct backups *all;
     struct call *call;
     bool papers, threaded;
@@ -56,11 +56,14 @@ struct backups {
 
 int backups_init(struct backups *backups, const char *directory, struct err *err);
 
-// Makes one, then call_again. NULL: `err`; ERR_BUSY: there are enough. Any worker's thread.
+// Starts a backup, and calls call_again(call) when it is complete. `papers` includes the TLS key and
+// certificate. Returns NULL and sets `err` on failure, with ERR_BUSY if BACKUPS_MOST are in progress. Any
+// worker thread may call it.
 struct backup *backups_begin(struct backups *backups, struct call *call, bool papers, struct err *err);
-void backups_end(struct backup *backup); // once it was made, and is no longer needed. On its worker's thread
+// Releases a completed backup. Call it on the worker thread that started the backup.
+void backups_end(struct backup *backup);
 
-// Those that are being made end soon, and no more are begun. Any thread.
+// Aborts the running backups and refuses new backups. Any thread may call it.
 void backups_stop(struct backups *backups);
-void backups_fini(
-    struct backups *backups); // when the workers' threads have ended; waits for these. Zeroed is fine
+// Waits for the backup threads. Call it after the worker threads have ended. Accepts a zeroed struct.
+void backups_fini(struct backups *backups);

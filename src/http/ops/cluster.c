@@ -1,4 +1,4 @@
-// The cluster as people see it: who is in it, who comes and who goes.
+// The routes that show the cluster status, create join tokens and remove nodes.
 #include "cluster/member.h"
 #include "http/call_answer.h"
 #include "http/call_audit.h"
@@ -10,7 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-// False: has answered.
+// Returns true if this server is a cluster node. Otherwise it sends an error response.
 static bool is_member(struct call *call) {
     if (call->worker->server->member != NULL) return true;
     call_problem(call, PROBLEM_ALONE, "to create a cluster, start this server with heraldd --cluster", NULL);
@@ -24,7 +24,7 @@ static void refuse(struct call *call, const struct err *err) {
     call_problem(call, problem, err->text, NULL);
 }
 
-// --- looking ------------------------------------------------------------------------------------------------
+// --- status -----------------------------------------------------------------------------------------------
 
 const char *member_state(const struct member_view *view, size_t i) {
     const struct roster_member *member = &view->roster.members[i];
@@ -74,7 +74,7 @@ void cluster_get(struct call *call) {
     call_json(call, 200);
 }
 
-// --- coming and going ---------------------------------------------------------------------------------------
+// --- adding and removing nodes ----------------------------------------------------------------------------
 
 void cluster_token(struct call *call) {
     struct http_worker *worker = call->worker;

@@ -1,4 +1,5 @@
-// The last hour of this server, for people: a ring of steps, each with what happened in it, or how it stood at its end.
+// The load history of the last hour, for the web UI. It is a ring buffer of samples (steps). Each value is
+// either a total for the interval or a gauge at its end.
 #include "http/ops/load_history.h"
 
 #include "auth/desk.h"
@@ -21,7 +22,7 @@
 #define STEP_MS 10000u
 #define STEPS   360u
 
-// name, whether it is counted since the start, so that a step has the difference
+// Each entry has a name and whether it is a cumulative counter. For a counter, a sample stores the increase.
 #define LOAD_NUMBERS(X)                                                                                      \
     X(activities, true)                                                                                      \
     X(sign_ins, true)                                                                                        \
@@ -43,18 +44,18 @@ enum {
 struct load {
     struct http_server *server;
     struct timer *timer;
-    pthread_mutex_t lock; // of the ring
+    pthread_mutex_t lock; // protects the ring buffer
     struct load_step {
         int64_t at_ms;
         uint64_t numbers[LOAD_COUNT];
     } steps[STEPS];
-    uint64_t count;              // that there were; the latest is the one before
-    uint64_t before[LOAD_COUNT]; // what was counted up to the last step
-    struct timing sent;          // the same of how long it took to send
-    struct member_view *view;    // NULL: no member
+    uint64_t count;              // number of samples taken; the latest is number count - 1
+    uint64_t before[LOAD_COUNT]; // counter values at the previous sample
+    struct timing sent;          // the fan-out latency histogram at the previous sample
+    struct member_view *view;    // NULL unless this server is a cluster node
 };
 
-// Within how long 99 of 100 were sent, of those since the last time. 0: there were none.
+// Returns the p99 fan-out latency in microseconds since the previous sample, or 0 if no message was sent.
 static uint64_t sent_within(struct load *load, const struct timing *now) {
     uint64_t counts[TIMING_BOUNDS + 1], all = 0, passed = 0;
     for (unsigned i = 0; i <= TIMING_BOUNDS; i++) {

@@ -1,9 +1,11 @@
-// The last hour of this server in steps of ten seconds, 30 KiB of it (GET /v1/load). On the core thread; any may read.
+// Records this server's load for GET /v1/load: one sample every ten seconds for the last hour, in 30 KiB. The
+// main thread takes the samples, and any thread may read them.
 #pragma once
 
 #include "base/err.h"
 
 struct load;
 struct http_server;
-struct load *load_open(struct http_server *server, struct err *err); // NULL: `err`
-void load_close(struct load *load);                                  // NULL is fine
+// Returns NULL and sets `err` on failure.
+struct load *load_open(struct http_server *server, struct err *err);
+void load_close(struct load *load); // Accepts NULL.

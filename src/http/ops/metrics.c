@@ -182,17 +182,18 @@ static int write_cache(const struct http_server *server, struct buf *out) {
                "Account lookups by login that missed the cache and read the database", counts.misses);
 }
 
-// --- this process, as the kernel counts it --------------------------------------------------------------------
+// --- process statistics from the kernel -------------------------------------------------------------------
 
 struct process {
-    double cpu_s; // of all threads, since the start
+    double cpu_s; // total for all threads since the process started
     uint64_t threads, virtual_bytes, resident_bytes;
-    uint64_t descriptors, descriptors_most; // the limit that is in force
+    uint64_t descriptors, descriptors_most; // open file descriptors and their soft limit
 };
 
 #define FOLDER "/proc/self/fd"
 
-// Kernels from 6.2 on tell it as the folder's size; with many connections, reading it takes long.
+// Counts the open file descriptors. Linux 6.2 and later report the count as the size of /proc/self/fd, which
+// avoids a slow directory scan when there are many connections.
 static uint64_t count_descriptors(void) {
     struct stat stat_of;
     uint64_t count = 0;
@@ -202,7 +203,7 @@ static uint64_t count_descriptors(void) {
     for (const struct dirent *entry = readdir(folder); entry; entry = readdir(folder))
         if (entry->d_name[0] != '.') count++;
     closedir(folder);
-    return count > 0 ? count - 1 : 0; // without the folder's own
+    return count > 0 ? count - 1 : 0; // Exclude the descriptor of the directory itself.
 }
 
 static void read_stat(struct process *process) {
@@ -211,7 +212,7 @@ static void read_stat(struct process *process) {
     FILE *file = fopen("/proc/self/stat", "re");
     if (!file) return;
     const char *rest =
-        fgets(line, sizeof line, file) ? strrchr(line, ')') : NULL; // the name may hold anything
+        fgets(line, sizeof line, file) ? strrchr(line, ')') : NULL; // The process name may contain ')'.
     // proc_pid_stat(5): state is field 3, num_threads 20, vsize 23, rss 24.
     if (rest &&
         sscanf(rest,
@@ -228,7 +229,7 @@ static double seconds(struct timeval time) {
     return (double)time.tv_sec + (double)time.tv_usec / 1e6;
 }
 
-// What cannot be read is 0.
+// Reads the process statistics. A value that cannot be read is 0.
 static void process_look(struct process *process) {
     struct rusage usage;
     struct rlimit limit;
@@ -239,7 +240,7 @@ static void process_look(struct process *process) {
     if (getrlimit(RLIMIT_NOFILE, &limit) == 0) process->descriptors_most = limit.rlim_cur;
 }
 
-// By the names that all exporters have, so that dashboards for any process show this one.
+// Uses the standard Prometheus process_* names, so that generic dashboards work.
 static int write_process(const struct http_server *server, struct buf *out) {
     struct process process;
     process_look(&process);
@@ -304,7 +305,7 @@ void metrics_get(struct call *call) {
 
 // --- counting ----------------------------------------------------------------------------------------------
 
-// One thread writes: no bus has to be locked.
+// Each counter has a single writer thread, so an atomic read-modify-write is not needed.
 static void add(_Atomic uint64_t *counter, uint64_t more) {
     uint64_t value = atomic_load_explicit(counter, memory_order_relaxed);
     atomic_store_explicit(counter, value + more, memory_order_relaxed);

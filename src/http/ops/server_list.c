@@ -1,4 +1,4 @@
-// The tree of servers as people see it: what the stream's thread knows of it, with what the cluster knows of its members.
+// GET /v1/servers: combines the stream's view of the federation tree with the cluster's list of nodes.
 #include "cluster/member.h"
 #include "http/call_answer.h"
 #include "http/handlers.h"
@@ -11,7 +11,7 @@
 #include <string.h>
 
 struct asked_servers {
-    struct stream_servers all; // first
+    struct stream_servers all; // must be the first field
     struct call *call;
 };
 
@@ -39,7 +39,7 @@ static int put_server(struct buf *out, const struct stream_server *one, const ch
            put_text(out, "address", address) | put_text(out, "version", version) | buf_append_text(out, "}");
 }
 
-// `seen`: of the members, those that the stream knows.
+// Writes the servers that the stream knows, and marks in `seen` the cluster nodes among them.
 static int put_known(struct http_worker *worker, const struct stream_servers *all,
                      const struct member_view *view, bool seen[ROSTER_MEMBERS]) {
     int rc = 0;

@@ -1,4 +1,4 @@
-// The page for people: GET / and what it asks for. src/web has its files.
+// Serves the web UI: GET / and its static files, which come from src/web.
 #include "http/ops/web.h"
 
 #include "http/call_answer.h"
@@ -7,7 +7,8 @@
 
 #include <string.h>
 
-// Nothing from elsewhere, no script but ours, and text cannot become markup.
+// Security headers: no resources or scripts from other origins, no inline scripts, and no conversion of
+// strings to HTML (Trusted Types).
 #define POLICY                                                                                               \
     "Content-Security-Policy: default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; "     \
     "connect-src 'self'; form-action 'self'; base-uri 'none'; frame-ancestors 'none'; "                      \
@@ -16,7 +17,7 @@
     "Referrer-Policy: no-referrer\r\n"
 
 static const struct web_file *find(struct str name) {
-    if (name.len == 0) return web_files; // the page itself
+    if (name.len == 0) return web_files; // The first entry is the HTML page.
     for (const struct web_file *file = web_files; file->name != NULL; file++)
         if (str_equal_text(name, file->name)) return file;
     return NULL;

@@ -1,11 +1,12 @@
-// The files of the page, as the build packs them into the program (src/web/pack.py).
+// The files of the web UI, which the build embeds in the program (src/web/pack.py).
 #pragma once
 
 #include "base/text.h"
 
 struct web_file {
-    const char *name, *type, *tag; // tag: its ETag, with quotes
+    const char *name, *type, *tag; // `tag` is the ETag, including its quotes.
     struct str bytes;
 };
 
-extern const struct web_file web_files[]; // the last one has no name
+// The last entry has a NULL name.
+extern const struct web_file web_files[];

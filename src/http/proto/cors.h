@@ -1,16 +1,19 @@
-// Web pages of other origins (CORS): which may ask, as the option allow_origin says (http.c). Browsers keep to it.
+// Cross-origin resource sharing (CORS), implemented in http.c. The option allow_origin lists the origins
+// whose web pages may call the API. Browsers enforce the result.
 #pragma once
 
 #include "http/proto/http.h"
 
 #define CORS_ORIGINS_MAX 1000 // bytes
 
-// Is it "*", or origins with commas between: a scheme, a host, perhaps a port, and nothing behind?
+// Returns whether `allowed` is "*" or a comma-separated list of origins. An origin is a scheme, a host and an
+// optional port, without a path.
 bool cors_valid(struct str allowed);
 
-// Does `allowed` have that origin?
+// Returns whether the list `allowed` permits `origin`.
 bool cors_allows(const char *allowed, struct str origin);
 
-// Appends the headers with which an answer to `request` tells whether the page that asked may see it, and, of
-// OPTIONS, what pages may send. -1: memory is out.
+// Appends the CORS headers for the response to `request`. They tell the browser whether the calling page may
+// read the response and, for a preflight request, which methods and headers it may send. Returns -1 when out
+// of memory.
 int cors_write(const char *allowed, const struct http_request *request, struct buf *out);

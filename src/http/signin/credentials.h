@@ -3,20 +3,30 @@
 
 #include "http/call.h"
 
-// --- who asks (credentials.c). False: has answered
+// --- authentication ---------------------------------------------------------------------------------------
+// Unless stated otherwise, these functions return false after they have sent an error response.
 bool credentials_read(struct call *call);
-bool credentials_admin(struct call *call);    // BEARER: whose token it is
-bool credentials_is_admin(struct call *call); // whether that is known here; answers nothing
-// Are they still who they were at call->as_of? Then it becomes the clock of now.
+// Verifies a Bearer token and records it in the call.
+bool credentials_admin(struct call *call);
+// Returns false if the Bearer token is not in this node's database. Never sends a response.
+bool credentials_is_admin(struct call *call);
+// Checks that the credentials verified at revision call->as_of are still valid, and advances call->as_of to
+// the current revision.
 bool credentials_hold(struct call *call);
-// Digests of who asks, as they say, for idempotency keys.
+// Computes the scope of the request's idempotency key: a digest of the claimed login, the token or, without
+// credentials, the client address.
 void credentials_scope(const struct call *call, struct secret_digest *scope);
 
-// --- who may (credentials.c)
-bool permit_address(const struct call *call, const struct account *account); // may they see created_from?
-bool permit_call(struct call *call);                                         // false: has answered
-bool permit_readers(const struct http_settings *settings, enum asker asker, bool admin); // may they look up?
-bool permit_listeners(const struct http_settings *settings, enum asker asker);           // may they hear?
-bool call_is_admins(const struct call *call); // by a token, or a person
-// May they see what is told to the account itself and to admins?
+// --- authorization ----------------------------------------------------------------------------------------
+// Returns whether the client may see the account's created_from address.
+bool permit_address(const struct call *call, const struct account *account);
+// Checks that the client may use the route. Returns false after it has sent an error response.
+bool permit_call(struct call *call);
+// Returns whether this kind of client may look up users (option `directory`).
+bool permit_readers(const struct http_settings *settings, enum asker asker, bool admin);
+// Returns whether this kind of client may subscribe to messages (option `anonymous`).
+bool permit_listeners(const struct http_settings *settings, enum asker asker);
+// Returns whether the request comes from an admin token or an admin account.
+bool call_is_admins(const struct call *call);
+// Returns whether the client may see the private fields of `account`, which only that user and admins may.
 bool permit_private(const struct call *call, const struct uuid *account);

@@ -1,10 +1,11 @@
-// Signing in from a web page.
+// Browser sign-in, session cookies and password reset links.
 //
-//   POST /v1/sessions {"login","password"} ──► the desk ──► SESSION_ADD ──► Set-Cookie: herald_3781=SECRET; HttpOnly; SameSite=Lax
-//   any request with that cookie           ──► guard_cookie ──► signed_in_find ──► its account asks
+//   POST /v1/sessions ──► verify password ──► SESSION_ADD ──► Set-Cookie: herald_3781=SECRET; HttpOnly; SameSite=Lax
+//   later request with the cookie ──► guard_cookie ──► signed_in_find ──► authenticated as that user
 //
-// Browsers send a cookie along whoever has made the request: it counts only if they say that it was a page of this server. They
-// send it to all ports of a host, too, so its name has the port.
+// Browsers attach a cookie no matter which page made the request. To prevent CSRF, the cookie is accepted only
+// if the browser's headers show that the page belongs to this server. Browsers also send a cookie to every port
+// of a host, so the cookie name includes the port.
 #include "http/signin/sessions.h"
 #include "auth/signed_in.h"
 #include "base/clock.h"
@@ -63,13 +64,13 @@ bool call_cookie(struct call *call, struct str *value) {
     return true;
 }
 
-// A proxy may speak it for this server: the page knows.
+// Returns whether the client uses HTTPS. Behind a TLS proxy, this is inferred from the Origin header.
 static bool is_under_tls(const struct call *call) {
     struct str origin = header_of(call, "origin");
     return call->conn->tls != NULL || (origin.len > 8 && memcmp(origin.ptr, "https://", 8) == 0);
 }
 
-// `secret` NULL: it is to be forgotten.
+// Appends Set-Cookie. A NULL `secret` deletes the cookie.
 static void set_cookie(struct call *call, const char *secret, uint32_t keep_ms) {
     char name[COOKIE_NAME_SIZE];
     name_cookie(call, name);
@@ -82,11 +83,11 @@ static void set_cookie(struct call *call, const char *secret, uint32_t keep_ms) 
         call->conn->doomed = true;
 }
 
-// --- the guard ------------------------------------------------------------------------------------------
+// --- origin checks ----------------------------------------------------------------------------------------
 
 static bool is_of_host(const struct call *call, struct str origin) {
     struct str host = header_of(call, "host");
-    const char *address = call->worker->settings.address; // a proxy may have changed Host
+    const char *address = call->worker->settings.address; // A reverse proxy may have rewritten Host.
     if (reverse_proxy_is_origin(address, origin)) return true;
     const char *scheme = memmem(origin.ptr, origin.len, "://", 3);
     if (scheme == NULL || host.len == 0) return false;
@@ -94,7 +95,7 @@ static bool is_of_host(const struct call *call, struct str origin) {
            strncasecmp(scheme + 3, host.ptr, host.len) == 0;
 }
 
-// Over plain HTTP from other machines browsers say nothing of a GET, and Origin of all else.
+// Over plain HTTP to a remote host, browsers omit Sec-Fetch-Site. They still send Origin, except with a GET.
 bool guard_cookie(struct call *call) {
     struct str site = header_of(call, "sec-fetch-site"), origin = header_of(call, "origin");
     bool reads = call->route->method == METHOD_GET, signs_in = call->route->who == WHO_SIGNS_IN, ours;
@@ -103,7 +104,8 @@ bool guard_cookie(struct call *call) {
     else if (site.len > 0)
         ours = str_equal_text(site, "same-origin") || str_equal_text(site, "none");
     else
-        ours = is_of_host(call, origin) || (signs_in && origin.len == 0); // no browser
+        // A sign-in without Origin does not come from a browser.
+        ours = is_of_host(call, origin) || (signs_in && origin.len == 0);
     if (ours) return true;
     call_problem(
         call, PROBLEM_FORBIDDEN,
@@ -126,11 +128,11 @@ bool cookie_is_foreign(const struct call *call) {
     return site.len > 0 || !is_of_host(call, origin);
 }
 
-// Browsers let any page open a WebSocket, and leave it to the server whose pages may.
+// Browsers do not apply CORS to WebSockets, so the server must check the origin itself. A request without
+// Origin does not come from a browser.
 bool guard_page(struct call *call) {
     struct str site = header_of(call, "sec-fetch-site"), origin = header_of(call, "origin");
-    bool ours =
-        origin.len == 0 || str_equal_text(site, "same-origin") || is_of_host(call, origin); // or no browser
+    bool ours = origin.len == 0 || str_equal_text(site, "same-origin") || is_of_host(call, origin);
     if (ours || (call->credentials.kind != CREDENTIALS_COOKIE &&
                  cors_allows(call->worker->settings.allow_origin, origin)))
         return true;
@@ -143,7 +145,7 @@ bool guard_page(struct call *call) {
 
 // --- signing in -----------------------------------------------------------------------------------------
 
-// "Firefox, Windows": so that people know it again in a list.
+// Derives a label such as "Firefox, Windows" from User-Agent, so that users can recognize their sessions.
 static void name_client(struct str agent, char client[CHANGE_LABEL_MAX + 1]) {
     static const char *const browsers[][2] = {
         {"Edg", "Edge"},       {"OPR/", "Opera"},    {"Firefox/", "Firefox"}, {"FxiOS/", "Firefox"},
@@ -160,7 +162,8 @@ static void name_client(struct str agent, char client[CHANGE_LABEL_MAX + 1]) {
                    system);
 }
 
-// What came in the body is verified as what comes in Authorization.
+// Stores the login and password from the body as Basic credentials, so that they are verified in the same
+// way.
 static bool take_login(struct call *call, struct str login, struct str password) {
     struct credentials *credentials = &call->credentials;
     struct buf *text = &credentials->text;
@@ -177,7 +180,7 @@ static bool take_login(struct call *call, struct str login, struct str password)
     return true;
 }
 
-// Fills the change: a browser is let in from now on.
+// Fills in the write that creates a browser session.
 static void enter(struct call *call) {
     struct edit *edit = call->edit;
     struct change *change = &edit->proposal.change;
@@ -207,7 +210,7 @@ void sessions_note_link(const struct call *call, struct change *change) {
         uuid_format(call->asker == ASKER_ADMIN ? &call->admin : &call->account.uuid, change->label);
 }
 
-// A new password for whose link it is; then they are signed in with it.
+// Prepares the write that sets a new password for the link's user. The user is signed in afterwards.
 static bool take_link(struct call *call, struct str link, struct str password) {
     struct change *change = &call->edit->proposal.change;
     if (!edit_password(call, password)) return false;
@@ -228,7 +231,7 @@ bool sessions_create(struct call *call) {
     if (!edit_new(call, CHANGE_SESSION_ADD) || !fields_read(call, fields, FIELDS)) return false;
     const struct value *login = fields[LOGIN].value, *link = fields[LINK].value;
     struct str password = value_text(fields[PASSWORD].value);
-    // The secret is kept nowhere, so a repeat could not be answered the same.
+    // Ignore Idempotency-Key. The session token is not stored, so the response could not be replayed.
     call->edit->proposal.change.request.key[0] = '\0';
     call->edit->keeps = value_is_true(fields[KEEP].value);
     if ((login == NULL) == (link == NULL)) {
@@ -263,7 +266,7 @@ void sessions_self(struct call *call) {
 
 static bool ends(struct call *call, const struct uuid *id) {
     if (!edit_new(call, CHANGE_SESSION_END)) return false;
-    call->edit->proposal.change.request.key[0] = '\0'; // to end it twice does no harm
+    call->edit->proposal.change.request.key[0] = '\0'; // Ending a session is already idempotent.
     call->edit->proposal.change.uuid = *id;
     return true;
 }
@@ -272,7 +275,7 @@ bool sessions_leave(struct call *call) {
     return ends(call, &call->session.id);
 }
 
-// --- links by which somebody sets a password --------------------------------------------------------------
+// --- password reset links ---------------------------------------------------------------------------------
 
 int link_write(struct buf *out, const char *address, const char *secret) {
     struct buf text = {0};
@@ -305,7 +308,7 @@ void link_make(struct change *change, const struct uuid *account, char secret[TO
     token_digest(str_of(secret), &change->token);
 }
 
-// Without the option, where this server was asked.
+// Responds with the reset link. Without the option `address`, the URL is built from the Host header.
 static void give_link(struct call *call) {
     const struct http_settings *settings = &call->worker->settings;
     const struct change *change = &call->edit->proposal.change;
@@ -329,20 +332,20 @@ static bool is_disabled(struct call *call) {
            account.disabled;
 }
 
-// --- those of an account --------------------------------------------------------------------------------
+// --- listing and ending a user's sessions -----------------------------------------------------------------
 
 static bool is_same(const struct uuid *a, const struct uuid *b) {
     return memcmp(a, b, sizeof *a) == 0;
 }
 
-// Of whoever asks. False where nobody is signed in.
+// Returns whether `id` is the session of this request. It never is if the request has no session cookie.
 static bool is_own(const struct call *call, const struct uuid *id) {
     return call->credentials.kind == CREDENTIALS_COOKIE && is_same(id, &call->session.id);
 }
 
 struct listed {
     struct call *call;
-    const struct uuid *wanted; // NULL: any but the one that asks
+    const struct uuid *wanted; // NULL matches any session except that of the request
     bool begun, found;
 };
 
@@ -367,7 +370,7 @@ void sessions_list(struct call *call) {
     struct buf *out = &call->worker->body;
     struct err err;
     call_fresh(call);
-    worker_let_go(call->worker); // no clock tells of them
+    worker_let_go(call->worker); // Session changes do not advance the revision, so take a new snapshot.
     int rc = buf_append_text(out, "{\"sessions\":[");
     if (signed_in_each(call->worker->server->signed_in, worker_store(call->worker), &call->target,
                        clock_wall_ms(), write_session, &listed, &err) != 0) {
@@ -389,7 +392,8 @@ static bool look_for(const struct stored_session *session, void *context) {
     return !listed->found;
 }
 
-// Of the roll. What is not found ends nothing.
+// Finds the session to end among the target user's sessions in the database. If there is none, it returns
+// false and leaves the write unchanged.
 static bool choose(struct call *call, const struct uuid *wanted) {
     struct listed listed = {.call = call, .wanted = wanted};
     worker_let_go(call->worker);
@@ -408,14 +412,15 @@ bool sessions_end_others(struct call *call) {
     return true;
 }
 
-// Whose id it is not ends nothing of others.
+// Looks up the session ID among the target user's sessions only, so that it cannot end another user's
+// session.
 bool sessions_end_one(struct call *call) {
     if (!ends(call, &(struct uuid){0})) return false;
     (void)choose(call, &call->member);
     return true;
 }
 
-// --- what became of it ----------------------------------------------------------------------------------
+// --- results of session writes ----------------------------------------------------------------------------
 
 static bool is_unwritten(enum outcome outcome) {
     return outcome == OUTCOME_FAILED || outcome == OUTCOME_UNKNOWN;
@@ -425,9 +430,9 @@ bool session_lasts(struct http_worker *worker, const struct secret_digest *secre
     struct stored_session session;
     struct account account;
     struct err err;
-    worker_let_go(worker); // no clock tells of them
+    worker_let_go(worker); // Session changes do not advance the revision, so take a new snapshot.
     return signed_in_find(worker->server->signed_in, worker_store(worker), secret, clock_wall_ms(), &session,
-                          &account, &err) != 0; // when in doubt
+                          &account, &err) != 0; // A database error does not end the session.
 }
 
 bool sessions_may_be_held(const struct call *call) {
@@ -453,7 +458,8 @@ static bool has_ended(struct call *call, enum outcome outcome) {
     return held || outcome == OUTCOME_DONE;
 }
 
-// The page is needed most when the roll cannot be written: then this server alone knows who has come and gone.
+// Admins need the web UI most when the database is not writable. In that case, sign-ins and sign-outs are
+// recorded only on this server.
 bool sessions_changed(struct call *call, enum outcome outcome) {
     struct signed_in *signed_in = call->worker->server->signed_in;
     const struct edit *edit = call->edit;

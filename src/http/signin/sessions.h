@@ -3,22 +3,28 @@
 
 #include "http/call.h"
 
-// --- signed in by a web page (sessions.c)
-// The cookie that is named after the port that was asked; empty: there is none. False: has answered.
+// Gets the session cookie, whose name includes the port of the request. *value is empty if there is no such
+// cookie. Returns false after it has sent an error response.
 bool call_cookie(struct call *call, struct str *value);
-// Does the browser say that it was a page of this server? False: has answered.
+// CSRF check: returns true if the browser's headers show that the request comes from this server's own
+// origin. Otherwise it sends 403 and returns false.
 bool guard_cookie(struct call *call);
 // Whether the cookie of a GET must be ignored, because a page of another origin made the request.
 bool cookie_is_foreign(const struct call *call);
-bool guard_page(struct call *call); // likewise of a WebSocket, whoever it lets in
-// Is it still one? Nobody tells when a session ends: what stays open by one asks every SESSION_LOOK_MS.
+// Checks the Origin of a WebSocket handshake, whatever its credentials. Returns false after it has sent 403.
+bool guard_page(struct call *call);
+// session_lasts returns whether a session is still valid. There is no notification when a session ends, so a
+// stream that was opened with a session cookie checks every SESSION_LOOK_MS.
 #define SESSION_LOOK_MS 5000u
 bool session_lasts(struct http_worker *worker, const struct secret_digest *secret);
-// Does this server do it alone where the roll cannot be written: signing in, and out?
+// Returns whether the request signs in or out, which this server can handle locally while the database is not
+// writable.
 bool sessions_may_be_held(const struct call *call);
-// Answers what became of a change of sessions. False: it is another one, or it was refused.
+// Sends the response to a session write. Returns false without responding if the write does not concern a
+// session or was rejected.
 bool sessions_changed(struct call *call, enum outcome outcome);
-// Of edit->all: the change becomes the end of another one. False: there are no more.
+// For a request that ends all sessions (edit->all): points the write at the next session. Returns false if no
+// session is left.
 bool sessions_next(struct call *call);
-// A password was set by a link: the change becomes that its owner signs in.
+// After a reset link has set a password: turns the write into a sign-in of that user.
 void sessions_enter(struct call *call);
