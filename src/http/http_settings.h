@@ -19,7 +19,7 @@ struct http_settings {
     struct address listen;
     struct networks proxy_from;     // peers that send a PROXY protocol header; shared with the stream
     struct networks forwarded_from; // reverse proxies whose X-Forwarded-For is trusted
-    enum registration registration; // who may create accounts
+    enum registration registration; // permission to create accounts
     enum directory directory;       // permission to look up users
     enum addresses addresses;       // permission to see the IP address that created an account
     enum directory metrics;         // the clients that may read /metrics
