@@ -1,6 +1,7 @@
-// The audit log: failed logins and privileged actions, each with its actor, its target and what changed. Programs select
-// lines by `event`. The address comes before every field that a client can choose, so a pattern that is anchored at the
-// start of the line (examples/fail2ban/herald.conf) cannot be misled by a login.
+// The audit log: failed logins and privileged actions, each with its actor, its target and what changed.
+// Programs select lines by `event`. The address comes before every field that a client can choose, so a
+// pattern that is anchored at the start of the line (examples/fail2ban/herald.conf) cannot be misled by a
+// login.
 //
 //   ... level=info msg="login failed" event=login_failed address=192.0.2.7 login=alice
 //   ... event=account_changed address=192.0.2.7 login=bob uuid=... by=alice by_uuid=... changed=password
@@ -64,6 +65,7 @@ struct audit {
 void audit(enum audit_event event, const struct audit *what);
 void audit_from(enum audit_event event, const struct address *from,
                 struct audit what); // Fills in the address.
-// Logs a change that was applied. `what` has the address and the actor, and for a password link also the login. Kinds of
-// change that are not privileged, such as signing in, are not logged. Passwords and values of settings never are.
+// Logs a change that was applied. `what` has the address and the actor, and for a password link also the
+// login. Kinds of change that are not privileged, such as signing in, are not logged. Passwords and values of
+// settings never are.
 void audit_change(const struct change *change, const struct answer *answer, struct audit what);

@@ -16,8 +16,9 @@
 #define SEARCH_WORDS   4 // words of `begins` that are used; the rest are ignored
 int store_search(struct store *store, struct str begins, uint64_t after, unsigned limit,
                  bool (*each)(const struct account *account, void *context), void *context, struct err *err);
-// Like store_search, but also finds accounts whose e-mail address contains `begins`, if that has at least SEARCH_EMAIL_LEAST
-// bytes. Only for admins: addresses are private, and the search reads the index of all addresses.
+// Like store_search, but also finds accounts whose e-mail address contains `begins`, if that has at least
+// SEARCH_EMAIL_LEAST bytes. Only for admins: addresses are private, and the search reads the index of all
+// addresses.
 #define SEARCH_EMAIL_LEAST 3
 int store_search_with_email(struct store *store, struct str begins, uint64_t after, unsigned limit,
                             bool (*each)(const struct account *account, void *context), void *context,

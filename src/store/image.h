@@ -34,8 +34,8 @@ unsigned store_moment_schema(void); // Digests are comparable only if this versi
 int store_moment_digest(struct store *moment, const atomic_bool *stop, struct secret_digest *digest,
                         struct err *err);
 
-// Checks the structure of every page of the database. Returns 0, or -1 with ERR_STORAGE if a page is damaged, or with ERR_BUSY
-// soon after *stop (which may be NULL) becomes true.
+// Checks the structure of every page of the database. Returns 0, or -1 with ERR_STORAGE if a page is damaged,
+// or with ERR_BUSY soon after *stop (which may be NULL) becomes true.
 int store_check_pages(struct store *store, const atomic_bool *stop, struct err *err);
 
 // Atomically replaces the database's contents with the snapshot at `path`, and clears the account cache. The

@@ -39,7 +39,8 @@ int links_follow(struct store *store, const struct change *change, const struct 
     return before->admin && revoked ? links_revoke(store, &before->uuid, err) : 0;
 }
 
-// This check covers revocations without the `strict` flag, which a cluster applies while it has an older or a joining node.
+// This check covers revocations without the `strict` flag, which a cluster applies while it has an older or a
+// joining node.
 int link_issuer_holds(struct store *store, const struct stored_session *link, const struct account *account,
                       struct err *err) {
     struct uuid issuer;

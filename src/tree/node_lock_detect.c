@@ -43,9 +43,9 @@ void node_kind_heard(struct node_link *link, const struct message *message) {
 
 // --- one answer per server, or one per link ----------------------------------------------------------------
 
-// Decides whether the parent is a server that announces its port as a string. An announcement does not reveal whether it is
-// the parent's own or was forwarded. The dialled port is only a hint, because it may be a forwarded port, and because
-// servers on different hosts may use the same port.
+// Decides whether the parent is a server that announces its port as a string. An announcement does not reveal
+// whether it is the parent's own or was forwarded. The dialled port is only a hint, because it may be a
+// forwarded port, and because servers on different hosts may use the same port.
 static bool parent_port_is_text(const struct node *node, const struct node_link *link) {
     struct str host, port;
     uint64_t dialled = 0;

@@ -2,13 +2,14 @@
 //
 //   link is up for NODE_KIND_MS ──► LOCK_REQUEST ──► first LOCK_ALLOWED ──register_timeout / 4──► count the answers
 //
-// A probe shows whether the server puts `server` into LOCK_ALLOWED (see node_lock_detect.c). It also shows whether the server
-// forwards the answers of the servers behind it or sends one answer for all of them. A server whose answer does not arrive is
-// marked as represented. Once the other servers on that link have allowed a name, Herald adds the answers of the represented
-// servers. Registrations then complete here, and also on every other server that waits for those answers.
+// A probe shows whether the server puts `server` into LOCK_ALLOWED (see node_lock_detect.c). It also shows
+// whether the server forwards the answers of the servers behind it or sends one answer for all of them. A
+// server whose answer does not arrive is marked as represented. Once the other servers on that link have
+// allowed a name, Herald adds the answers of the represented servers. Registrations then complete here, and
+// also on every other server that waits for those answers.
 //
-// The third-party server keeps the probed name, because some servers stop reading after the LOCK_DENIED that would release it.
-// The name is therefore too long to be a login, so that no Herald server stores it.
+// The third-party server keeps the probed name, because some servers stop reading after the LOCK_DENIED that
+// would release it. The name is therefore too long to be a login, so that no Herald server stores it.
 #include "tree/node_private.h"
 
 #include "base/log.h"
