@@ -20,7 +20,7 @@ int atomic_file_read(const char *path, bool secret, struct buf *bytes, struct er
     struct stat status;
     int rc = -1, fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK); // a FIFO must not make us wait
     if (fd < 0)
-        return errno == ENOENT ? err_set(err, ERR_ABSENT, "there is no file %s", path)
+        return errno == ENOENT ? err_set(err, ERR_ABSENT, "file %s does not exist", path)
                                : err_system(err, errno, "cannot open %s", path);
     if (fstat(fd, &status) != 0) {
         err_system(err, errno, "cannot read %s", path);
@@ -29,7 +29,7 @@ int atomic_file_read(const char *path, bool secret, struct buf *bytes, struct er
     } else if (status.st_size > (off_t)ATOMIC_FILE_MAX) {
         err_set(err, ERR_LIMIT, "%s is longer than %u bytes", path, ATOMIC_FILE_MAX);
     } else if (secret && !is_private(&status)) {
-        err_set(err, ERR_INVALID, "others may read the key in %s: chmod 600 %s", path, path);
+        err_set(err, ERR_INVALID, "other users can read the key in %s: chmod 600 %s", path, path);
     } else if (buf_reserve(bytes, (size_t)status.st_size + 1) != 0) {
         err_set(err, ERR_MEMORY, "out of memory");
     } else {
@@ -70,7 +70,8 @@ int atomic_file_begin(struct atomic_file *whole, const char *path, const char *f
     whole->fd = fresh ? open(fresh, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC | O_NOFOLLOW, 0600)
                       : mkostemp(whole->fresh, O_CLOEXEC);
     if (whole->fd >= 0) return 0;
-    (void)err_system(err, errno, fresh ? "cannot write %s" : "cannot write beside %s", fresh ? fresh : path);
+    (void)err_system(err, errno, fresh ? "cannot write %s" : "cannot create a temporary file for %s",
+                     fresh ? fresh : path);
     return -1;
 }
 
@@ -134,7 +135,7 @@ int atomic_file_write(const char *path, unsigned mode, struct str bytes, struct 
 
 int atomic_file_directory(const char *path, struct err *err) {
     if (mkdir(path, 0700) != 0)
-        return errno == EEXIST ? 0 : err_system(err, errno, "cannot make the directory %s", path);
+        return errno == EEXIST ? 0 : err_system(err, errno, "cannot create the directory %s", path);
     int parent = -1, rc = -1;
     int made = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     if (made >= 0) parent = openat(made, "..", O_RDONLY | O_DIRECTORY | O_CLOEXEC);

@@ -22,7 +22,7 @@ static int read_key(struct str text, struct secret_key *key, struct err *err) {
     bool whole = base64_decode(text, &bytes) == 0 && bytes.len == sizeof key->bytes;
     if (whole) memcpy(key->bytes, bytes.data, sizeof key->bytes);
     buf_wipe(&bytes);
-    return whole ? 0 : err_set(err, ERR_INVALID, "the hash is cut short, or something else is in it");
+    return whole ? 0 : err_set(err, ERR_INVALID, "the password hash is truncated or malformed");
 }
 
 // Of the costs that ours have: others would tell by their time whose they are.

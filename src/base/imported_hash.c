@@ -15,12 +15,11 @@ static const char digits[] = IMPORTED_HASH_DIGITS;
 // --- pieces -------------------------------------------------------------------------------------------------
 
 static int cut(struct err *err) {
-    return err_set(err, ERR_INVALID,
-                   "the hash is cut short, or has something in it that no hash of its kind has");
+    return err_set(err, ERR_INVALID, "the password hash is truncated or malformed for its algorithm");
 }
 
 static int dear(struct err *err, const char *what, uint64_t most) {
-    return err_set(err, ERR_LIMIT, "the hash costs too much: its %s may be %llu at most", what,
+    return err_set(err, ERR_LIMIT, "the password hash is too expensive: its %s must be at most %llu", what,
                    (unsigned long long)most);
 }
 
@@ -112,7 +111,7 @@ static int check_memory(uint64_t kib, uint64_t passes, struct err *err) {
 static int check_argon2(struct str text, struct err *err) {
     uint64_t memory, passes, lanes;
     if (!str_equal_text(part(&text), "v=19"))
-        return err_set(err, ERR_INVALID, "the hash is of another version of argon2 than 1.3 (v=19)");
+        return err_set(err, ERR_INVALID, "unsupported argon2 version: the hash must be version 1.3 (v=19)");
     struct str costs = part(&text), salt = part(&text);
     struct str pieces[3] = {{0}};
     for (size_t i = 0; i < 3; i++) {
@@ -299,7 +298,8 @@ int imported_hash_read(struct str text, char hash[SECRET_HASH_SIZE], struct err 
         if (text.len < len || strncasecmp(text.ptr, kinds[i].prefix, len) != 0) continue;
         if (kinds[i].prefix[0] == '$' && !begins(text, kinds[i].prefix)) continue;
         if (text.len > SECRET_HASH_SIZE - 2)
-            return err_set(err, ERR_LIMIT, "the hash is longer than %d characters", SECRET_HASH_SIZE - 2);
+            return err_set(err, ERR_LIMIT, "the password hash is longer than %d characters",
+                           SECRET_HASH_SIZE - 2);
         if (kinds[i].check(behind(text, len), err) != 0) return -1;
         memcpy(hash + 1, kinds[i].prefix, len);
         memcpy(hash + 1 + len, text.ptr + len, text.len - len);
@@ -307,9 +307,8 @@ int imported_hash_read(struct str text, char hash[SECRET_HASH_SIZE], struct err 
         return check_readable(hash + 1, err);
     }
     return err_set(err, ERR_INVALID,
-                   "no hash of a kind that is known here: bcrypt, crypt(3) ($1$, $5$, $6$, $7$, $y$, $gy$), "
-                   "argon2, PBKDF2, "
-                   "{SSHA}, {SSHA256}, {SSHA512}, {SHA}, $P$, $wp$, $apr1$");
+                   "unsupported password hash; use bcrypt, crypt(3) ($1$, $5$, $6$, $7$, $y$, $gy$), argon2, "
+                   "PBKDF2, {SSHA}, {SSHA256}, {SSHA512}, {SHA}, $P$, $wp$, $apr1$");
 }
 
 bool imported_hash_is(const char *hash) {

@@ -264,8 +264,10 @@ static bool write_line(enum log_level level, const struct log_field *fields) {
 // Whatever the level is: an error may have been among them.
 static bool tell_lost(void) {
     uint64_t count = atomic_load(&untold);
-    const struct log_field fields[] = {
-        L_MSG("log lines were dropped"), L_UINT("lines", count), L_STR("why", "nobody took them"), {0}};
+    const struct log_field fields[] = {L_MSG("log lines were dropped"),
+                                       L_UINT("lines", count),
+                                       L_STR("why", "the log output was blocked"),
+                                       {0}};
     if (count > 0 && !write_line(LOG_WARN, fields)) return false;
     atomic_store(&untold, 0);
     return true;
@@ -336,11 +338,10 @@ bool sink_renew(struct err *err) {
     if (stat(name, &there) == 0 && there.st_ino == ours.st_ino && there.st_dev == ours.st_dev) return false;
     int fd = open(name, O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC | O_NOFOLLOW, ours.st_mode & 0777);
     if (fd < 0) {
-        (void)err_system(
-            err, errno,
-            "the log file was moved away, and %s cannot be opened, so lines go on into the old one; let "
-            "logrotate use copytruncate",
-            name);
+        (void)err_system(err, errno,
+                         "cannot reopen the rotated log file %s, so logging continues in the old file; use "
+                         "copytruncate in logrotate",
+                         name);
         return false;
     }
     bool both = fstat(STDOUT_FILENO, &out) == 0 && out.st_ino == ours.st_ino && out.st_dev == ours.st_dev;

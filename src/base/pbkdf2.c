@@ -95,10 +95,9 @@ int pbkdf2_read(struct str text, char hash[SECRET_HASH_SIZE - 1], struct err *er
     // Only beside a long salt, less is kept than others write.
     size_t least = parts.salt_len > PBKDF2_HASH_MOST ? PBKDF2_HASH_LEAST : PBKDF2_HASH_MOST;
     if (!whole || parts.hash_len < least)
-        return err_set(err, ERR_INVALID,
-                       "the hash is cut short, or has something in it that no hash of its kind has");
+        return err_set(err, ERR_INVALID, "the password hash is truncated or malformed for its algorithm");
     if (parts.rounds > PBKDF2_ROUNDS_MOST)
-        return err_set(err, ERR_LIMIT, "the hash costs too much: its rounds may be %u at most",
+        return err_set(err, ERR_LIMIT, "the password hash is too expensive: its rounds must be at most %u",
                        PBKDF2_ROUNDS_MOST);
     encode(parts.salt, parts.salt_len, salt);
     int begun = snprintf(hash, SECRET_HASH_SIZE - 1, "$pbkdf2-sha%u$%llu$%s$", parts.sha,

@@ -21,7 +21,7 @@ static_assert(SECRET_DIGEST_SIZE >= crypto_generichash_BYTES_MIN, "digest");
 
 int secret_init(struct err *err) {
     if (sodium_init() < 0)
-        return err_set(err, ERR_SYSTEM, "the system has no randomness to give: check /dev/urandom");
+        return err_set(err, ERR_SYSTEM, "cannot get random numbers from the system: check /dev/urandom");
     return 0;
 }
 

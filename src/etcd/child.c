@@ -176,12 +176,12 @@ static int check(const struct child_settings *settings, struct err *err) {
     struct stat about;
     size_t most = ETCD_SOCKET_MAX - strlen("/etcd.sock");
     if (strlen(settings->directory) > most)
-        return err_set(err, ERR_INVALID, "%s is too long for a socket in it: at most %zu bytes",
+        return err_set(err, ERR_INVALID, "the path %s is too long for etcd's Unix socket: at most %zu bytes",
                        settings->directory, most);
     if (stat(settings->directory, &about) != 0)
         return err_system(err, errno, "cannot use %s", settings->directory);
     if (!S_ISDIR(about.st_mode) || (about.st_mode & 077) != 0)
-        return err_set(err, ERR_INVALID, "others may enter %s, and would reach etcd there: chmod 700",
+        return err_set(err, ERR_INVALID, "other users can access %s and the etcd socket in it: chmod 700",
                        settings->directory);
     return 0;
 }
@@ -297,23 +297,22 @@ static const struct {
     {"simple token is not cryptographically signed", NULL},
     {"Running http and grpc server on single port", NULL},
     // One other server is away, told in five ways: the one with its address is enough.
-    {"failed to reach the peer URL", "the etcd of another server does not answer"},
+    {"failed to reach the peer URL", "etcd on another node does not respond"},
     {"prober detected unhealthy status", NULL},
     {"TCP streaming connection", NULL},
     {"peer became inactive", NULL},
     {"failed to get version", NULL},
     {"failed to find remote peer in cluster", NULL},
     {"failed to process Raft message", NULL},
-    {"quorum is not active",
-     "too few etcds are left to change anything; it goes on when the others are back"},
+    {"quorum is not active", "etcd has lost quorum; writes resume when enough nodes are back"},
     // It cannot keep up.
-    {"failed to send out heartbeat on time", "etcd is slow: the disk or the processor has too much to do"},
-    {"slow fdatasync", "etcd is slow: the disk takes long to write"},
-    {"apply request took too long", "etcd is slow: the disk or the processor has too much to do"},
-    {"prober found high clock drift", "the clock of another server differs from ours"},
+    {"failed to send out heartbeat on time", "etcd is slow: the disk or the CPU is overloaded"},
+    {"slow fdatasync", "etcd is slow: disk writes take too long"},
+    {"apply request took too long", "etcd is slow: the disk or the CPU is overloaded"},
+    {"prober found high clock drift", "the system clock of another node differs from this node's"},
     // Strangers.
-    {"rejected connection", "somebody without a certificate of this cluster has tried to connect to etcd"},
-    {"cluster ID mismatch", "a server of another cluster, or of an earlier one, tries to speak with etcd"},
+    {"rejected connection", "etcd rejected a connection without a certificate of this cluster"},
+    {"cluster ID mismatch", "a node of another cluster, or of an earlier generation, is contacting etcd"},
     {"alarm raised", "etcd has raised an alarm: its database is full or damaged"},
 };
 
@@ -322,16 +321,16 @@ static const struct {
     const char *part, *why;
     enum child_state state;
 } ends[] = {
-    {"permanently removed", "this server's etcd was taken out of the cluster", CHILD_REMOVED},
-    {"no space left on device", "the disk is full: etcd starts again when there is room", CHILD_WAITS},
-    {"address already in use", "another program has a port that etcd needs", CHILD_WAITS},
+    {"permanently removed", "this node's etcd was removed from the cluster", CHILD_REMOVED},
+    {"no space left on device", "the disk is full: etcd restarts when space is available", CHILD_WAITS},
+    {"address already in use", "another program is using a port that etcd needs", CHILD_WAITS},
     {"cannot assign requested address", "this machine does not have the address that etcd is to listen on",
      CHILD_WAITS},
     {"listener failed", "etcd cannot listen", CHILD_WAITS},
-    {"cannot fetch cluster info", "no other etcd of the cluster answers", CHILD_WAITS},
-    {"already been bootstrapped", "the folder of etcd has lost what the cluster knows of it", CHILD_DAMAGED},
-    {"crc mismatch", "the folder of etcd is damaged", CHILD_DAMAGED},
-    {"panic", "the folder of etcd is damaged", CHILD_DAMAGED},
+    {"cannot fetch cluster info", "etcd does not respond on any other node of the cluster", CHILD_WAITS},
+    {"already been bootstrapped", "etcd's data directory has lost its cluster state", CHILD_DAMAGED},
+    {"crc mismatch", "etcd's data directory is damaged", CHILD_DAMAGED},
+    {"panic", "etcd's data directory is damaged", CHILD_DAMAGED},
 };
 #define ENDS (sizeof ends / sizeof *ends)
 
@@ -451,7 +450,7 @@ enum child_state words_end(const struct words *words, int status, char *why, siz
     if (WIFSIGNALED(status))
         snprintf(why, capacity, "etcd was killed by signal %d", WTERMSIG(status));
     else
-        snprintf(why, capacity, "etcd ended with status %d%s%s", WEXITSTATUS(status), *detail ? ": " : "",
+        snprintf(why, capacity, "etcd exited with status %d%s%s", WEXITSTATUS(status), *detail ? ": " : "",
                  detail);
     return CHILD_RUNS;
 }

@@ -35,7 +35,7 @@ void etcd_patience(struct etcd *etcd, uint32_t ms) {
 }
 
 int etcd_malformed(struct err *err) {
-    return err_set(err, ERR_UNKNOWN, "what etcd answers cannot be read");
+    return err_set(err, ERR_UNKNOWN, "malformed response from etcd");
 }
 
 // --- a question ---------------------------------------------------------------------------------------------
@@ -91,7 +91,7 @@ int etcd_commit(struct etcd *etcd, const struct etcd_guard *guards, size_t guard
     struct txn_answer answer;
     struct str message;
     if (guard_count > OPERATIONS || write_count > OPERATIONS)
-        return err_set(err, ERR_INVALID, "more than %d keys at once", OPERATIONS);
+        return err_set(err, ERR_INVALID, "more than %d keys in one etcd transaction", OPERATIONS);
     for (size_t i = 0; i < guard_count; i++)
         txn_if_number(&question, TXN_MODIFIED, guards[i].key, guards[i].modified);
     for (size_t i = 0; i < write_count; i++) {

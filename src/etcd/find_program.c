@@ -30,10 +30,9 @@ int child_find(const char *program, char version[16], struct err *err) {
     struct buf said = {0};
     uint64_t end = clock_monotonic_ms() + PATIENCE_MS;
     if (process_find(program ? program : "etcd", path, sizeof path, NULL) != 0)
-        return err_set(
-            err, ERR_ABSENT,
-            "there is no etcd on this machine: install the package etcd-server, and stop the service that "
-            "comes with it (systemctl disable --now etcd)");
+        return err_set(err, ERR_ABSENT,
+                       "etcd is not installed: install the package etcd-server, and stop the service that "
+                       "comes with it (systemctl disable --now etcd)");
     if (process_start(&process, words, err) != 0) return -1;
     while (process.output >= 0 && said.len < 65536 && clock_monotonic_ms() < end) {
         process_wait(&process, 100);
@@ -42,7 +41,7 @@ int child_find(const char *program, char version[16], struct err *err) {
     process_kill(&process);
     bool told = read_version(buf_str(&said), version);
     buf_free(&said);
-    if (!told) return err_set(err, ERR_ABSENT, "%s does not say which version it is", path);
+    if (!told) return err_set(err, ERR_ABSENT, "%s did not report an etcd version", path);
     if (is_of(version, "3.5") || is_of(version, "3.6")) return 0; // 3.7 lacks options that we give
     return err_set(err, ERR_ABSENT, "%s is etcd %s, and Herald works with 3.5 and 3.6: install one of these",
                    path, version);
@@ -51,9 +50,8 @@ int child_find(const char *program, char version[16], struct err *err) {
 // A list of members that 3.5 wrote misleads 3.6, and the other way round neither reads anything.
 int child_check(const char *version, const char *series, struct err *err) {
     if (is_of(version, series)) return 0;
-    return err_set(
-        err, ERR_VERSION,
-        "this machine has etcd %s, and the cluster goes on with %s: install that one again; or the "
-        "other one on all machines, and then: herald cluster recover",
-        version, series);
+    return err_set(err, ERR_VERSION,
+                   "this machine has etcd %s, but the cluster uses %s: reinstall the cluster's version, or "
+                   "install the new version on all nodes and run: herald cluster recover",
+                   version, series);
 }

@@ -48,13 +48,13 @@ static bool take_event(struct etcd_journal *journal, struct str message) {
         if (more < 0) break;
     }
     if (more < 0) {
-        following->end = broken("what etcd says cannot be read");
+        following->end = broken("malformed watch response from etcd");
         return false;
     }
     // A slot is deleted when its member is gone. And etcd may send once more what is older than was asked for.
     if (deleted || pair.modified <= following->asked || pair.modified < following->last) return true;
     if (!read_key(pair.key, &event)) {
-        following->end = broken("a newer Herald writes to this journal: update this one");
+        following->end = broken("a newer Herald version writes to the replicated log: upgrade this node");
         return false;
     }
     following->last = event.revision = pair.modified;
@@ -83,13 +83,13 @@ bool following_take(struct etcd_journal *journal, struct str message) {
         if (more < 0) break;
     }
     if (more < 0)
-        following->end = broken("what etcd says cannot be read");
+        following->end = broken("malformed watch response from etcd");
     else if (forgotten > 0)
         following->end = (struct journal_event){.kind = JOURNAL_GONE};
     else if (canceled)
-        following->end = broken("etcd has ended it");
+        following->end = broken("etcd ended the watch on the replicated log");
     else if (head.cluster != following->cluster)
-        following->end = broken("another etcd answers than before");
+        following->end = broken("the etcd cluster ID has changed");
     else
         return true;
     return false;
@@ -103,7 +103,7 @@ static bool has_come(void *context) {
     journal->following.deadline = clock_monotonic_ms() + FOLLOW_SILENT;
     while ((more = rpc_next(&journal->following.rpc, &message)) > 0)
         if (!following_take(journal, message)) return false;
-    if (more < 0) journal->following.end = broken("what etcd says cannot be read");
+    if (more < 0) journal->following.end = broken("malformed watch response from etcd");
     return more == 0;
 }
 
@@ -178,11 +178,11 @@ static void check(struct etcd_journal *journal) {
     struct str message;
     if (rpc_next(&following->rpc, &message) != 1 ||
         txn_read(message, &answer, take_identity, identity) != 0) {
-        following_break(journal, "what etcd answers cannot be read");
+        following_break(journal, "malformed response from etcd");
     } else if (strcmp(identity, journal->identity) != 0) {
-        why = "this etcd has the journal of another cluster";
+        why = "this etcd holds the replicated log of another cluster";
     } else if (answer.revision < following->asked) {
-        why = "this etcd has an older state of the journal than this server";
+        why = "the replicated log in this etcd is older than this node's database";
     } else {
         following->cluster = answer.cluster;
         watch(journal);
@@ -208,7 +208,7 @@ void following_done(struct etcd_journal *journal, enum http_fault fault) {
     } else if (following->state == FOLLOW_CHECKS) {
         check(journal);
     } else {
-        following_break(journal, "etcd has ended it");
+        following_break(journal, "etcd ended the watch on the replicated log");
     }
 }
 
@@ -221,7 +221,7 @@ void following_look(struct etcd_journal *journal, uint64_t now) {
         http2_resume(&following->rpc.http);
     }
     if (!following->paused && now >= following->deadline)
-        following_break(journal, "etcd says nothing any more");
+        following_break(journal, "etcd has stopped responding");
 }
 
 // --- events between two threads ----------------------------------------------------------------------------

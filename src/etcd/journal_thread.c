@@ -37,7 +37,7 @@ static struct wishes take_wishes(struct etcd_journal *journal) {
 static void fulfil(struct etcd_journal *journal, const struct wishes *wishes) {
     if (journal->feed.ended) return; // ours to read: this thread has ended it
     if (wishes->moves) {
-        const char *why = "another etcd is asked from now on";
+        const char *why = "switched to another etcd endpoint";
         for (int i = 0; i < JOURNAL_SLOTS; i++)
             if (journal->slots[i].asks) slot_give_up(journal, &journal->slots[i], why);
         following_break(journal, why);
@@ -66,7 +66,7 @@ static int look_at_clock(struct etcd_journal *journal) {
         next = journal->following.deadline;
     for (int i = 0; i < JOURNAL_SLOTS; i++) {
         struct journal_slot *slot = &journal->slots[i];
-        if (slot->asks && now >= slot->deadline) slot_give_up(journal, slot, "etcd has not answered in time");
+        if (slot->asks && now >= slot->deadline) slot_give_up(journal, slot, "the request to etcd timed out");
         if (slot->asks && slot->deadline < next) next = slot->deadline;
     }
     return next > now ? (int)(next - now) : 0;
@@ -167,7 +167,7 @@ static int begin(struct etcd_journal *journal, struct err *err) {
     pthread_sigmask(SIG_BLOCK, &all, &before);
     int errnum = pthread_create(&journal->thread, NULL, journal_thread, journal);
     pthread_sigmask(SIG_SETMASK, &before, NULL);
-    if (errnum != 0) return err_system(err, errnum, "cannot start the thread for etcd's journal");
+    if (errnum != 0) return err_system(err, errnum, "cannot start the thread for the replicated log");
     (void)pthread_setname_np(journal->thread, "journal");
     return 0;
 }

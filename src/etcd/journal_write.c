@@ -58,11 +58,11 @@ static void read_answer(struct etcd_journal *journal, struct journal_slot *slot)
     struct txn_answer txn;
     struct str message;
     if (rpc_next(&slot->rpc, &message) != 1 || txn_read(message, &txn, look, &found) != 0) {
-        answer(journal, slot, JOURNAL_UNSURE, "what etcd answers cannot be read");
+        answer(journal, slot, JOURNAL_UNSURE, "malformed response from etcd");
     } else if (txn.done) {
         answer(journal, slot, JOURNAL_WRITTEN, "");
     } else if (!str_equal_text(found.identity, journal->identity)) {
-        const char *why = "this etcd has the journal of another cluster";
+        const char *why = "this etcd holds the replicated log of another cluster";
         slot->asks = false;
         if (journal_foreign(journal, why)) return;
         journal->write_url = rpc_next_url(&journal->place, journal->write_url);
@@ -90,5 +90,5 @@ void slot_give_up(struct etcd_journal *journal, struct journal_slot *slot, const
     http2_drop(journal->exchanges, &slot->rpc.http);
     journal->write_url = rpc_next_url(&journal->place, journal->write_url);
     answer(journal, slot, sent ? JOURNAL_UNSURE : JOURNAL_REFUSED,
-           sent ? why : "cannot connect to etcd in time");
+           sent ? why : "cannot connect to etcd: timed out");
 }

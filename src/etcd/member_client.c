@@ -30,15 +30,14 @@ static int say_failure(struct member_client *client, struct err *err) {
         return err_set(err, ERR_INVALID, "a certificate of this machine, or its key, cannot be used: %s",
                        request->words);
     case HTTP_NO_MEMORY: return err_set(err, ERR_MEMORY, "out of memory");
-    case HTTP_TOO_LONG:
-        return err_set(err, ERR_LIMIT, "%s answers with more than was expected", client->address);
-    case HTTP_NO_NAME: why = "its name is not known"; break;
-    case HTTP_NOBODY: why = "nobody listens there"; break;
-    case HTTP_LATE: why = "it does not answer"; break;
+    case HTTP_TOO_LONG: return err_set(err, ERR_LIMIT, "the response from %s is too long", client->address);
+    case HTTP_NO_NAME: why = "cannot resolve the host name"; break;
+    case HTTP_NOBODY: why = "nothing is listening at that address"; break;
+    case HTTP_LATE: why = "the node does not respond"; break;
     case HTTP_MISNAMED:
-    case HTTP_STRANGER: why = "it is not of this cluster"; break;
-    case HTTP_NO_TLS: why = "it is no member's port"; break;
-    case HTTP_UNWELCOME: why = "it does not let this machine in"; break;
+    case HTTP_STRANGER: why = "its certificate does not belong to this cluster"; break;
+    case HTTP_NO_TLS: why = "this is not the cluster port of a node"; break;
+    case HTTP_UNWELCOME: why = "the node rejected this machine's certificate"; break;
     default: break;
     }
     return err_set(err, ERR_BUSY, "%s: %s", client->address, why);
@@ -112,7 +111,7 @@ struct member_client *member_client_open(const char *address, const struct membe
     client->http = http_client_open(err);
     bool opened = client->http != NULL;
     if (opened && !str_copy(str_of(address), client->address, sizeof client->address))
-        opened = err_set(err, ERR_INVALID, "the address of a member is too long") == 0;
+        opened = err_set(err, ERR_INVALID, "the node address is too long") == 0;
     if (opened && papers->authority == NULL) opened = meet(client, papers->print, err) == 0;
     if (opened) return client;
     member_client_close(client);
@@ -138,7 +137,7 @@ int member_client_ask(struct member_client *client, const char *method, const ch
     struct client_request *request = &client->request;
     int len = snprintf(client->url, sizeof client->url, "https://%s%s", client->address, path);
     if (len < 0 || (size_t)len >= sizeof client->url || body.len > MEMBER_BODY_MAX)
-        return err_set(err, ERR_LIMIT, "the question for %s is too long", client->address);
+        return err_set(err, ERR_LIMIT, "the request for %s is too long", client->address);
     request->method = method;
     request->body = body.ptr == NULL && strcmp(method, "POST") == 0 ? STR("") : body;
     request->most = most;

@@ -21,7 +21,7 @@ int process_find(const char *name, char *path, size_t capacity, struct err *err)
     const char *places = getenv("PATH");
     if (strchr(name, '/')) {
         if (str_copy(str_of(name), path, capacity) && access(path, X_OK) == 0) return 0;
-        return err_set(err, ERR_ABSENT, "there is no program %s", name);
+        return err_set(err, ERR_ABSENT, "cannot find the program %s", name);
     }
     for (const char *at = places ? places : "/usr/bin:/bin"; *at;) {
         int len = (int)strcspn(at, ":");
@@ -29,7 +29,7 @@ int process_find(const char *name, char *path, size_t capacity, struct err *err)
         if (len > 0 && size < (int)capacity && access(path, X_OK) == 0) return 0;
         at += len + (at[len] == ':');
     }
-    return err_set(err, ERR_ABSENT, "there is no program %s", name);
+    return err_set(err, ERR_ABSENT, "cannot find the program %s", name);
 }
 
 // --- starting it --------------------------------------------------------------------------------------------
@@ -60,7 +60,7 @@ static int make_environment(char *environment[PASSED_ON + 1]) {
 
 // Between fork and exec, in a process that had threads: nothing but system calls.
 static _Noreturn void become(const char *const *words, char *const *environment, int output, pid_t parent) {
-    static const char failed[] = "cannot run it\n";
+    static const char failed[] = "cannot execute the program\n";
     sigset_t none;
     int null = open("/dev/null", O_RDONLY);
     sigemptyset(&none);

@@ -109,7 +109,8 @@ int rpc_begin(struct rpc *rpc, const struct proto *question, const char *method,
     rpc->words[0] = '\0';
     if (question->failed) return out_of_memory(err);
     size_t len = rpc->asked.len - FRAME_HEAD;
-    if (len > RPC_QUESTION_MAX) return err_set(err, ERR_INVALID, "more than 1.5 MiB for etcd at once");
+    if (len > RPC_QUESTION_MAX)
+        return err_set(err, ERR_INVALID, "the request to etcd is larger than 1.5 MiB");
     uint32_t bytes = htonl((uint32_t)len);
     memcpy(rpc->asked.data + 1, &bytes, sizeof bytes);
     snprintf(url, sizeof url, "%s/etcdserverpb.%s", rpc->base, method);
@@ -131,34 +132,35 @@ static const struct {
     int status;
     enum err_code code;
 } answers[] = {
-    {"no leader", "the etcds have no leader", 14, ERR_BUSY},
-    {"not supported for learner", "this etcd does not vote yet", 14, ERR_BUSY},
-    {"unhealthy cluster", "not all etcds have found each other yet", 14, ERR_BUSY},
+    {"no leader", "etcd has no leader", 14, ERR_BUSY},
+    {"not supported for learner", "this etcd member is not a voter yet", 14, ERR_BUSY},
+    {"unhealthy cluster", "not all etcd members are connected yet", 14, ERR_BUSY},
     {"not capable", "etcd is starting", 14, ERR_BUSY},
-    {"space exceeded", "the database of etcd is full", 8, ERR_LIMIT},
-    {"too many requests", "etcd cannot keep up", 8, ERR_BUSY},
-    {"in sync with leader", "it has not caught up yet", 9, ERR_BUSY},
-    {"can only promote a learner", "it votes already", 9, ERR_EXISTS},
-    {"too many learner", "another one is joining", 9, ERR_BUSY},
-    {"not enough started", "too few etcds run for that", 9, ERR_BUSY},
-    {"already exist", "there is one already", 9, ERR_EXISTS},
-    {"not leader", "this etcd does not lead", 9, ERR_INVALID},
-    {"corrupt cluster", "an alarm of etcd stops every change", 15, ERR_STORAGE},
-    {"", "there is no such thing", 5, ERR_ABSENT},
-    {"future revision", "etcd has not come as far as that", 11, ERR_INVALID},
-    {"has been compacted", "etcd no longer has it", 11, ERR_ABSENT},
-    {"", "etcd refuses it", 3, ERR_INVALID},
-    {"", "etcd refuses it", 9, ERR_INVALID},
-    {"", "this etcd does not know the question", 12, ERR_INVALID},
-    {"", "etcd lets nobody in without an account", 7, ERR_INVALID},
-    {"", "etcd lets nobody in without an account", 16, ERR_INVALID},
+    {"space exceeded", "etcd's database is full", 8, ERR_LIMIT},
+    {"too many requests", "etcd is overloaded", 8, ERR_BUSY},
+    {"in sync with leader", "the new etcd member has not caught up yet", 9, ERR_BUSY},
+    {"can only promote a learner", "the etcd member is already a voter", 9, ERR_EXISTS},
+    {"too many learner", "another etcd member is joining", 9, ERR_BUSY},
+    {"not enough started", "too few etcd members are running for this change", 9, ERR_BUSY},
+    {"already exist", "the etcd member or lease already exists", 9, ERR_EXISTS},
+    {"not leader", "this etcd member is not the leader", 9, ERR_INVALID},
+    {"corrupt cluster", "an etcd alarm blocks all writes", 15, ERR_STORAGE},
+    {"", "not found in etcd", 5, ERR_ABSENT},
+    {"future revision", "etcd has not reached that revision", 11, ERR_INVALID},
+    {"has been compacted", "etcd no longer has that revision", 11, ERR_ABSENT},
+    {"", "etcd rejected the request", 3, ERR_INVALID},
+    {"", "etcd rejected the request", 9, ERR_INVALID},
+    {"", "this etcd does not support the request", 12, ERR_INVALID},
+    {"", "etcd requires authentication", 7, ERR_INVALID},
+    {"", "etcd requires authentication", 16, ERR_INVALID},
 };
 
 static int say_status(const struct rpc *rpc, struct err *err) {
     for (size_t i = 0; i < sizeof answers / sizeof *answers; i++)
         if (answers[i].status == rpc->status && strstr(rpc->words, answers[i].part))
             return err_set(err, answers[i].code, "%s (%s)", answers[i].text, rpc->words);
-    return err_set(err, ERR_UNKNOWN, "etcd gave up: %s", rpc->words[0] ? rpc->words : "it did not say why");
+    return err_set(err, ERR_UNKNOWN, "the request to etcd failed: %s",
+                   rpc->words[0] ? rpc->words : "no reason given");
 }
 
 static int say_failure(struct rpc *rpc, enum http_fault fault, struct err *err) {
@@ -166,13 +168,14 @@ static int say_failure(struct rpc *rpc, enum http_fault fault, struct err *err) 
         return err_set(err, ERR_BUSY, "etcd has a certificate of another cluster, or for another address");
     if (fault == HTTP_BAD_PAPERS) return err_set(err, ERR_INVALID, "a certificate or its key cannot be read");
     if (rpc_was_sent(rpc))
-        return err_set(err, ERR_UNKNOWN, "%s", fault == HTTP_LATE ? "etcd does not answer" : "etcd is gone");
+        return err_set(err, ERR_UNKNOWN, "%s",
+                       fault == HTTP_LATE ? "etcd does not respond" : "the connection to etcd was lost");
     return err_set(err, ERR_BUSY, "cannot connect to etcd: %s", rpc->http.why);
 }
 
 int rpc_end(struct rpc *rpc, enum http_fault fault, struct err *err) {
     if (rpc->status > 0) return say_status(rpc, err);
     if (fault != HTTP_NONE) return say_failure(rpc, fault, err);
-    if (rpc->status < 0) return err_set(err, ERR_UNKNOWN, "what answers there is no etcd");
+    if (rpc->status < 0) return err_set(err, ERR_UNKNOWN, "the server at that address is not etcd");
     return 0;
 }

@@ -33,7 +33,7 @@ int etcd_members(struct etcd *etcd, struct etcd_member *members, size_t capacity
     while ((more = proto_next(&message, &field)) > 0) {
         if (field.field != 2) continue;
         if (*count == capacity)
-            return err_set(err, ERR_LIMIT, "more than %zu etcds in the cluster", capacity);
+            return err_set(err, ERR_LIMIT, "the cluster has more than %zu etcd members", capacity);
         if (read_member(field.bytes, &members[(*count)++]) != 0) return etcd_malformed(err);
     }
     return more < 0 ? etcd_malformed(err) : 0;
@@ -49,7 +49,7 @@ static int find_added(struct etcd *etcd, const char *peer_url, uint64_t *id, str
         *id = members[i].id;
         return 0;
     }
-    return err_set(err, ERR_EXISTS, "another etcd of the cluster has the address %s", peer_url);
+    return err_set(err, ERR_EXISTS, "another etcd member already has the address %s", peer_url);
 }
 
 int etcd_member_add(struct etcd *etcd, const char *peer_url, uint64_t *id, struct err *err) {

@@ -218,7 +218,7 @@ static int map_all(struct log *log, const char *directory, struct err *err) {
     if (count > 0) log->files = calloc(count, sizeof *log->files);
     if (!log->files)
         rc = count > 0 ? err_set(err, ERR_MEMORY, "out of memory")
-                       : err_set(err, ERR_ABSENT, "there is no log of etcd in %s", path);
+                       : err_set(err, ERR_ABSENT, "no etcd write-ahead log found in %s", path);
     for (size_t i = 0; i < count; i++) {
         if (log->files && rc == 0)
             rc = map_file(directory, names[i]->d_name, &log->files[log->file_count++], err);

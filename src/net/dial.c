@@ -147,12 +147,12 @@ static void connect_next(struct dial *dial) {
 static void on_timer(void *context) {
     struct dial *dial = context;
     if (dial->question != NULL) {
-        snprintf(dial->why, sizeof dial->why, "cannot resolve %s: no answer within %llu ms", dial->host,
+        snprintf(dial->why, sizeof dial->why, "cannot resolve %s: timed out after %llu ms", dial->host,
                  (unsigned long long)dial->timeout_ms);
         fail(dial);
         return;
     }
-    if (dial->sock != NULL) cannot_connect(dial, "no answer in time");
+    if (dial->sock != NULL) cannot_connect(dial, "timed out");
     connect_next(dial);
 }
 
@@ -189,7 +189,7 @@ static void on_answer(uv_getaddrinfo_t *request, int status, struct addrinfo *in
 
 static int ask_resolver(struct dial *dial, struct err *err) {
     struct question *question = calloc(1, sizeof *question);
-    if (question == NULL) return loop_error(err, UV_ENOMEM, "resolve a name");
+    if (question == NULL) return loop_error(err, UV_ENOMEM, "resolve a host name");
     struct addrinfo hints = {.ai_family = AF_UNSPEC, .ai_socktype = SOCK_STREAM};
     question->request.data = question;
     question->dial = dial;
@@ -217,7 +217,7 @@ struct dial *dial_open(struct loop *loop, const char *host, uint16_t port, uint6
     dial->done = done;
     dial->context = context;
     if (!str_copy(str_of(host), dial->host, sizeof dial->host)) {
-        err_set(err, ERR_INVALID, "a host name has at most %d characters", ADDRESS_HOST_MAX);
+        err_set(err, ERR_INVALID, "a host name must have at most %d characters", ADDRESS_HOST_MAX);
         goto out;
     }
     dial->timer = timer_open(loop, on_timer, dial, err);

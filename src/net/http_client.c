@@ -91,7 +91,7 @@ static size_t take_bytes(char *bytes, size_t size, size_t count, void *context) 
     }
     size_t most = request->most > 0 ? request->most : HTTP_BODY_MAX;
     if (piece.len > most - request->answer.len || buf_append_str(&request->answer, piece)) {
-        err_set(&request->err, ERR_LIMIT, "its answer is too long");
+        err_set(&request->err, ERR_LIMIT, "the response is too long");
         return CURL_WRITEFUNC_ERROR;
     }
     return piece.len;
@@ -288,25 +288,26 @@ static void say_failure(struct client_request *request, CURLcode code, bool aske
         enum err_code code;
         const char *text;
     } words[] = {
-        [HTTP_NO_NAME] = {ERR_ABSENT, "its name is not known"},
-        [HTTP_NOBODY] = {ERR_ABSENT, "cannot connect: nobody listens there"},
-        [HTTP_CLOSED] = {ERR_ABSENT, "has closed the connection without an answer"},
-        [HTTP_STRANGER] = {ERR_INVALID, "nobody that is trusted here vouches for it"},
-        [HTTP_MISNAMED] = {ERR_INVALID, "its certificate is vouched for, but has another name"},
-        [HTTP_OTHER_KEY] = {ERR_INVALID, "its key is another one than before"},
-        [HTTP_NO_TLS] = {ERR_INVALID, "does not speak TLS 1.3; write http:// if it has none"},
-        [HTTP_NO_HTTP] = {ERR_INVALID, "does not speak HTTP; its API has another port"},
+        [HTTP_NO_NAME] = {ERR_ABSENT, "cannot resolve the host name"},
+        [HTTP_NOBODY] = {ERR_ABSENT, "cannot connect: nothing is listening at that address"},
+        [HTTP_CLOSED] = {ERR_ABSENT, "the server closed the connection without a response"},
+        [HTTP_STRANGER] = {ERR_INVALID, "its certificate is not signed by a trusted CA"},
+        [HTTP_MISNAMED] = {ERR_INVALID, "its certificate is trusted, but is for another host name"},
+        [HTTP_OTHER_KEY] = {ERR_INVALID, "its public key does not match the expected fingerprint"},
+        [HTTP_NO_TLS] = {ERR_INVALID, "the server does not speak TLS 1.3; use http:// if it has no TLS"},
+        [HTTP_NO_HTTP] = {ERR_INVALID,
+                          "the server does not speak HTTP on this port; use the port of its API"},
         [HTTP_OTHER] = {ERR_SYSTEM, NULL},
     };
     struct err *err = &request->err;
     enum http_fault fault = request->fault;
     if (fault == HTTP_LATE)
         err_set(err, ERR_ABSENT, "%s",
-                !asked              ? "cannot connect in time"
-                : request->on_bytes ? "is silent; a proxy before it may hold back what it says"
-                                    : "has not answered in time");
+                !asked              ? "cannot connect: timed out"
+                : request->on_bytes ? "no data received; a reverse proxy may be buffering the response"
+                                    : "timed out waiting for the response");
     else if (code == CURLE_SSL_CACERT_BADFILE)
-        err_set(err, ERR_INVALID, "the file of --ca cannot be read");
+        err_set(err, ERR_INVALID, "cannot read the file given with --ca");
     else if (words[fault].text)
         err_set(err, words[fault].code, "%s", words[fault].text);
     else
@@ -431,5 +432,5 @@ int http_client_meet(const char *url, unsigned connect_ms, char key[HTTP_KEY_SIZ
     struct shown_key shown = {.key = key, .err = err, .status = 1};
     if (http_client_look(&request, take_key, &shown) != 0)
         return err_set(err, request.err.code, "%s", request.err.text);
-    return shown.status > 0 ? err_set(err, ERR_INVALID, "shows no certificate") : shown.status;
+    return shown.status > 0 ? err_set(err, ERR_INVALID, "the server presented no certificate") : shown.status;
 }

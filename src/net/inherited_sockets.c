@@ -45,10 +45,9 @@ void inherited_sockets_forget(void) {
     char text[ADDRESS_TEXT_SIZE];
     for (int fd = first; fd < end; fd++) {
         if (taken[fd - first]) continue;
-        log_warn(
-            L_MSG("a socket was handed over that no option names"),
-            L_STR("address", address_of(fd, text) ? text : "not TCP"),
-            L_STR("cure", "give its address to listen or http, or to the .socket unit that of one of these"));
+        log_warn(L_MSG("an inherited socket matches no configured address"),
+                 L_STR("address", address_of(fd, text) ? text : "not TCP"),
+                 L_STR("cure", "make the address in the .socket unit match the option listen or http"));
         close(fd);
     }
     first = end = 0;

@@ -44,7 +44,7 @@ static const char *pause_cure(int errnum) {
     case ENFILE: return "raise fs.file-max";
     case ENOBUFS:
     case ENOMEM: return "the system is short of memory for sockets";
-    default: return "new connections wait until it passes";
+    default: return "new connections wait until the error clears";
     }
 }
 
@@ -134,7 +134,7 @@ static void on_retry(void *context) {
 
 static const char *bind_cure(int errnum) {
     switch (errnum) {
-    case EADDRINUSE: return "; another server runs there, or choose another address or port";
+    case EADDRINUSE: return "; stop the program that uses it, or choose another address or port";
     case EADDRNOTAVAIL: return "; this machine does not have that address";
     case EACCES: return "; ports below 1024 are reserved, choose a higher one";
     case EAFNOSUPPORT: return "; this machine has no IPv6, choose an IPv4 address";
@@ -193,7 +193,7 @@ struct listener *listener_open(struct loop *loop, const struct address *address,
     if (fd < 0) goto fail;
     listener->address.len = sizeof listener->address.storage;
     if (getsockname(fd, &listener->address.storage.any, &listener->address.len) < 0) {
-        err_system(err, errno, "cannot tell the address that is listened on");
+        err_system(err, errno, "cannot get the address of the listening socket");
         goto fail;
     }
     listener->retry = timer_open(loop, on_retry, listener, err);

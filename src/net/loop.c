@@ -25,12 +25,12 @@ void loop_refresh(struct loop *loop) {
 struct loop *loop_open(struct err *err) {
     struct loop *loop = calloc(1, sizeof *loop);
     if (loop == NULL) {
-        loop_error(err, UV_ENOMEM, "make an event loop");
+        loop_error(err, UV_ENOMEM, "create an event loop");
         return NULL;
     }
     int status = uv_loop_init(&loop->uv);
     if (status < 0) {
-        loop_error(err, status, "make an event loop");
+        loop_error(err, status, "create an event loop");
         free(loop);
         return NULL;
     }
@@ -108,7 +108,7 @@ static void on_timer_closed(uv_handle_t *uv) {
 struct timer *timer_open(struct loop *loop, void (*fired)(void *context), void *context, struct err *err) {
     struct timer *timer = calloc(1, sizeof *timer);
     if (timer == NULL) {
-        loop_error(err, UV_ENOMEM, "make a timer");
+        loop_error(err, UV_ENOMEM, "create a timer");
         return NULL;
     }
     uv_timer_init(&loop->uv, &timer->uv); // cannot fail
@@ -161,12 +161,12 @@ static void on_wake_closed(uv_handle_t *async) {
 struct wake *wake_open(struct loop *loop, void (*woken)(void *context), void *context, struct err *err) {
     struct wake *wake = calloc(1, sizeof *wake);
     if (wake == NULL) {
-        loop_error(err, UV_ENOMEM, "make a wake");
+        loop_error(err, UV_ENOMEM, "create a thread wake-up handle");
         return NULL;
     }
     int status = uv_async_init(&loop->uv, &wake->async, on_wake);
     if (status < 0) {
-        loop_error(err, status, "make a wake");
+        loop_error(err, status, "create a thread wake-up handle");
         free(wake);
         return NULL;
     }
@@ -215,12 +215,12 @@ static void on_mailbox_closed(uv_handle_t *async) {
 struct mailbox *mailbox_open(struct loop *loop, void *context, struct err *err) {
     struct mailbox *mailbox = calloc(1, sizeof *mailbox);
     if (mailbox == NULL) {
-        loop_error(err, UV_ENOMEM, "make a mailbox");
+        loop_error(err, UV_ENOMEM, "create a message queue between threads");
         return NULL;
     }
     int status = uv_async_init(&loop->uv, &mailbox->async, on_mailbox);
     if (status < 0) {
-        loop_error(err, status, "make a mailbox");
+        loop_error(err, status, "create a message queue between threads");
         free(mailbox);
         return NULL;
     }

@@ -54,11 +54,11 @@ static int listen_in(int fd, struct in_addr at, uint16_t port) {
 
 int multicast_open(const struct address *at, uint16_t port, struct err *err) {
     if (at->storage.any.sa_family != AF_INET)
-        return err_set(err, ERR_INVALID, "members find each other by IPv4 only");
+        return err_set(err, ERR_INVALID, "node discovery supports only IPv4");
     int fd = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
     struct in_addr where = address_is_wildcard(at) ? first_interface() : at->storage.v4.sin_addr;
     if (fd >= 0 && listen_in(fd, where, port) == 0) return fd;
-    (void)err_system(err, errno, "cannot listen to what is said to all on this network");
+    (void)err_system(err, errno, "cannot listen for multicast discovery messages");
     if (fd >= 0) close(fd);
     return -1;
 }

@@ -117,7 +117,7 @@ struct pool *pool_open(unsigned threads, size_t max_waiting, struct err *err) {
     assert(threads > 0);
     struct pool *pool = calloc(1, sizeof *pool + threads * sizeof pool->threads[0]);
     if (pool == NULL) {
-        err_set(err, ERR_MEMORY, "no memory for worker threads");
+        err_set(err, ERR_MEMORY, "out of memory for worker threads");
         return NULL;
     }
     queue_init(&pool->waiting);

@@ -165,8 +165,9 @@ static void refuse(struct proxies *proxies, int fd, const struct address *proxy,
     close(fd);
     if (log_backoff_is(&proxies->news, why, host, loop_now(proxies->loop)))
         log_warn(
-            L_MSG("connection of a proxy refused"), L_STR("proxy", host), L_STR("why", why),
-            L_STR("cure", "let it send the PROXY protocol for TCP, or take its address out of proxy_from"));
+            L_MSG("refused a connection from a proxy"), L_STR("proxy", host), L_STR("why", why),
+            L_STR("cure",
+                  "enable the PROXY protocol (TCP) in the proxy, or remove its address from proxy_from"));
 }
 
 static void knock_refused(struct knock *knock, const char *why) {
@@ -176,8 +177,8 @@ static void knock_refused(struct knock *knock, const char *why) {
 }
 
 static const char *fault_of(enum proxy_result result) {
-    return result == PROXY_NONE ? "it does not begin with the PROXY protocol"
-                                : "its header of the PROXY protocol cannot be understood";
+    return result == PROXY_NONE ? "the connection does not begin with a PROXY protocol header"
+                                : "the PROXY protocol header is malformed";
 }
 
 // False: it is gone.
@@ -232,7 +233,7 @@ static void arm(struct proxies *proxies) {
 static void on_late(void *context) {
     struct proxies *proxies = context;
     while (proxies->knocks != NULL && proxies->knocks->due_ms <= loop_now(proxies->loop))
-        knock_refused(proxies->knocks, "it has sent no whole header in time");
+        knock_refused(proxies->knocks, "timed out waiting for a complete PROXY protocol header");
     arm(proxies);
 }
 
@@ -257,7 +258,7 @@ void proxies_take(struct proxies *proxies, int fd, const struct address *proxy) 
     if (knock != NULL) knock->sock = sock_open(proxies->loop, fd, SOCK_WANT_READ, on_ready, knock, NULL);
     if (knock == NULL || knock->sock == NULL) {
         free(knock);
-        refuse(proxies, fd, proxy, "too many of its connections have sent no header yet");
+        refuse(proxies, fd, proxy, "too many connections from the proxy have sent no header yet");
         return;
     }
     knock->proxies = proxies;

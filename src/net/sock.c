@@ -64,11 +64,11 @@ static void round_forget(struct loop *loop, const struct sock *sock) {
 
 int socks_init(struct loop *loop, struct err *err) {
     loop->socks_epoll = epoll_create1(EPOLL_CLOEXEC);
-    if (loop->socks_epoll < 0) return err_system(err, errno, "cannot make an event loop");
+    if (loop->socks_epoll < 0) return err_system(err, errno, "cannot create an event loop");
     int status = uv_poll_init(&loop->uv, &loop->socks, loop->socks_epoll);
     if (status < 0) {
         close(loop->socks_epoll);
-        return loop_error(err, status, "make an event loop");
+        return loop_error(err, status, "create an event loop");
     }
     loop->socks.data = loop;
     status = uv_poll_start(&loop->socks, UV_READABLE, on_socks);

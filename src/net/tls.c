@@ -72,7 +72,7 @@ static struct tls *tls_open(struct tls_context *context, struct err *err) {
     if (tls != NULL) tls->base = tls_base_current(context);
     if (tls == NULL || (tls->ssl = SSL_new(tls->base->made)) == NULL ||
         (bio = BIO_new(context->bytes)) == NULL) {
-        tls_error(err, "cannot begin TLS");
+        tls_error(err, "cannot set up TLS");
         tls_close(tls);
         return NULL;
     }
@@ -112,7 +112,7 @@ bool tls_ended(const struct tls *tls) {
 static const char *server_fault(const struct tls *tls) {
     long fault = SSL_get_verify_result(tls->ssl);
     if (tls->server || fault == X509_V_OK) return NULL;
-    return fault == X509_V_ERR_APPLICATION_VERIFICATION ? "its key is not the one that is known"
+    return fault == X509_V_ERR_APPLICATION_VERIFICATION ? "its key does not match the expected fingerprint"
                                                         : X509_verify_cert_error_string(fault);
 }
 
@@ -125,17 +125,17 @@ static int tls_break(struct tls *tls, struct err *err) {
     if (tls->no_memory)
         err_set(err, ERR_MEMORY, "out of memory");
     else if (reason > SSL_AD_REASON_OFFSET)
-        err_set(err, ERR_INVALID, "TLS: the other side refused: %s",
+        err_set(err, ERR_INVALID, "TLS: the peer refused the connection: %s",
                 SSL_alert_desc_string_long(reason - SSL_AD_REASON_OFFSET));
     else if (reason == SSL_R_CERTIFICATE_VERIFY_FAILED && fault != NULL)
         err_set(err, ERR_INVALID, "TLS: the certificate of %s was not accepted: %s", tls->wish.host, fault);
     else if (tls->server &&
              (reason == SSL_R_CERTIFICATE_VERIFY_FAILED || reason == SSL_R_PEER_DID_NOT_RETURN_A_CERTIFICATE))
-        err_set(err, ERR_INVALID, "TLS: neither a member of this cluster nor one with an open join token");
+        err_set(err, ERR_INVALID, "TLS: the peer is not a node of this cluster and has no valid join token");
     else if (reason == SSL_R_WRONG_VERSION_NUMBER && !tls->ready)
-        err_set(err, ERR_INVALID, "TLS: the other side does not speak it");
+        err_set(err, ERR_INVALID, "TLS: the peer does not speak TLS");
     else if (reason == SSL_R_UNSUPPORTED_PROTOCOL)
-        err_set(err, ERR_INVALID, "TLS: the other side does not speak version 1.3");
+        err_set(err, ERR_INVALID, "TLS: the peer does not support version 1.3");
     else
         tls_error(err, "TLS");
     ERR_clear_error();
@@ -163,7 +163,8 @@ static int check_hello(struct tls *tls, struct str cipher, struct buf *out, stru
     if (tls->hello_len < sizeof tls->hello) return 0;
     const uint8_t *claimed = tls->hello + RECORD_HEADER + 1;
     if (tls->hello[3] == 0 && tls->hello[4] < 4) // so that the length lies in it
-        return tls_alert(tls, SSL_AD_DECODE_ERROR, out, err, "the ClientHello comes in crumbs");
+        return tls_alert(tls, SSL_AD_DECODE_ERROR, out, err,
+                         "the first record of the ClientHello is too short");
     if ((claimed[0] << 16 | claimed[1] << 8 | claimed[2]) > (int)HELLO_MAX)
         return tls_alert(tls, SSL_AD_DECODE_ERROR, out, err, "the ClientHello is too long");
     return 0;
@@ -293,7 +294,7 @@ struct tls *tls_connect(struct tls_context *context, const struct tls_wish *wish
     tls->wish = *wish;
     SSL_set_connect_state(tls->ssl);
     if (expect_host(tls, wish->host) != 0 || name_protocol(tls, wish->protocol) != 0)
-        tls_error(err, "cannot begin TLS");
+        tls_error(err, "cannot set up TLS");
     else if (tls_receive(tls, (struct str){0}, out, out, err) == 0) // `out` as plain: there is none yet
         return tls;
     tls_close(tls);

@@ -41,7 +41,7 @@ static struct tls_certificate *authority(struct str secret, const char *info, st
     if (made->key != NULL)
         made->own = tls_sign(&(struct tls_draft){.subject = {{"CN", name}}, .key = made->key});
     if (made->own != NULL && tls_fingerprint(made->own, made->fingerprint) == 0) return made;
-    tls_error(err, "cannot make an authority");
+    tls_error(err, "cannot create a certificate authority");
     tls_certificate_close(made);
     return NULL;
 }
@@ -72,7 +72,7 @@ static struct tls_certificate *papers(const char *directory, struct tls_draft *d
     made->own = tls_sign(draft);
     if (made->own == NULL || tls_fingerprint(made->own, made->fingerprint) != 0 ||
         X509_up_ref(draft->by->own) != 1) {
-        tls_error(err, "cannot make a certificate");
+        tls_error(err, "cannot create a certificate");
         goto failed;
     }
     if (sk_X509_push(made->chain, draft->by->own) <= 0) {

@@ -87,7 +87,7 @@ static int parse_chain(struct tls_certificate *certificate, const char *path, st
     if (ERR_GET_REASON(ERR_peek_last_error()) == PEM_R_NO_START_LINE) rc = 0; // the end
 out:
     if (rc != 0)
-        err_set(err, ERR_INVALID, "%s holds %s: it must be PEM, -----BEGIN CERTIFICATE----- and so on", path,
+        err_set(err, ERR_INVALID, "%s contains %s: expected PEM format (-----BEGIN CERTIFICATE-----)", path,
                 certificate->own == NULL ? "no certificate" : "a certificate that cannot be read");
     if (rc != 0) X509_free(next);
     BIO_free(bio);
@@ -102,8 +102,9 @@ static int parse_key(struct tls_certificate *certificate, const char *path, stru
     ERR_clear_error();
     if (certificate->key != NULL) return 0;
     bool encrypted = memmem(pem.ptr, pem.len, "ENCRYPTED", 9) != NULL;
-    return err_set(err, ERR_INVALID, "%s holds %s: it must be PEM, -----BEGIN PRIVATE KEY----- and so on",
-                   path, encrypted ? "an encrypted key, and nobody is there to be asked" : "no private key");
+    return err_set(err, ERR_INVALID, "%s contains %s: expected PEM format (-----BEGIN PRIVATE KEY-----)",
+                   path,
+                   encrypted ? "an encrypted key, and passphrases are not supported" : "no private key");
 }
 
 static int load_chain(struct tls_certificate *certificate, const char *path, struct err *err) {
@@ -148,7 +149,7 @@ struct tls_certificate *tls_certificate_load(const char *chain_path, const char 
     if (load_chain(certificate, chain_path, err) != 0 || load_key(certificate, key_path, err) != 0) goto out;
     if (X509_check_private_key(certificate->own, certificate->key) != 1) {
         ERR_clear_error();
-        err_set(err, ERR_INVALID, "the key in %s is not that of the certificate in %s", key_path, chain_path);
+        err_set(err, ERR_INVALID, "the key in %s does not match the certificate in %s", key_path, chain_path);
         goto out;
     }
     if (check_time(certificate->own, chain_path, err) != 0) goto out;
@@ -176,7 +177,7 @@ int tls_certificate_key(struct tls_certificate *certificate, const char *path, s
     if (load_key(certificate, path, &why) == 0) return 0;
     if (why.code != ERR_ABSENT) return err_set(err, why.code, "%s", why.text);
     certificate->key = EVP_EC_gen("P-256");
-    if (certificate->key == NULL) return tls_error(err, "cannot make a key");
+    if (certificate->key == NULL) return tls_error(err, "cannot generate a key");
     return tls_write_key(path, certificate->key, err);
 }
 
@@ -210,7 +211,7 @@ struct tls_certificate *tls_certificate_own(const char *directory, const struct 
     if (certificate->own == NULL) {
         certificate->own = sign_own(certificate->key, names, count);
         if (certificate->own == NULL) {
-            tls_error(err, "cannot make a certificate");
+            tls_error(err, "cannot create a certificate");
             goto failed;
         }
         if (tls_write_chain(own.data, certificate, err) != 0) goto failed;

@@ -52,21 +52,21 @@ static SSL_CTX *client_with(const struct tls_authorities *authorities, struct er
     const struct tls_certificate *shown = authorities->shown;
     SSL_CTX *made = common(TLS_client_method());
     if (made == NULL) {
-        tls_error(err, "cannot begin TLS");
+        tls_error(err, "cannot set up TLS");
         return NULL;
     }
     SSL_CTX_set_verify(made, SSL_VERIFY_PEER, NULL);
     SSL_CTX_set_cert_verify_callback(made, tls_judge, NULL);
     ERR_clear_error();
     if (authorities->system && SSL_CTX_set_default_verify_paths(made) != 1) {
-        tls_error(err, "cannot read the authorities this machine trusts");
+        tls_error(err, "cannot read the system's trusted CA certificates");
     } else if (authorities->file != NULL && SSL_CTX_load_verify_file(made, authorities->file) != 1) {
         ERR_clear_error();
-        err_set(err, ERR_INVALID, "cannot read certificates from %s: it must be a readable file of PEM",
+        err_set(err, ERR_INVALID, "cannot read certificates from %s: it must be a readable PEM file",
                 authorities->file);
     } else if (shown != NULL &&
                SSL_CTX_use_cert_and_key(made, shown->own, shown->key, shown->chain, 1) != 1) {
-        tls_error(err, "the certificate cannot be shown");
+        tls_error(err, "the certificate cannot be used as a client certificate");
     } else {
         return made;
     }

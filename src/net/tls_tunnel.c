@@ -115,7 +115,7 @@ static void on_far(void *context, unsigned events) {
 int tls_tunnel_open(struct tls_tunnel **all, struct loop *loop, struct tls_tunnel_end *far, struct err *err) {
     int pair[2];
     if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0, pair) != 0)
-        return err_system(err, errno, "cannot make a pair of sockets");
+        return err_system(err, errno, "cannot create a socket pair");
     struct tls_tunnel *pipe = calloc(1, sizeof *pipe);
     if (pipe == NULL) {
         err_set(err, ERR_MEMORY, "out of memory");

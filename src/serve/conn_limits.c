@@ -38,10 +38,10 @@ static const char *count_in(struct conn_limits *visitors, const struct address *
     struct visitor *visitor = visitor_of(visitors, from, &key);
     const struct visitor_limits *limits = &visitors->limits;
     if (limits->most != 0 && visitors->now >= limits->most)
-        return "this server has as many connections as it may have (max_connections)";
+        return "the server has reached its connection limit (max_connections)";
     if (limits->per_address != 0 && visitor && visitor->connections >= limits->per_address &&
         !networks_hold(&limits->exempt, from))
-        return "your address has as many connections as it may have (connections_per_address)";
+        return "your address has reached its connection limit (connections_per_address)";
     if (!visitor) {
         visitor = calloc(1, sizeof *visitor);
         if (!visitor) return "the server is out of memory";

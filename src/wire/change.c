@@ -97,7 +97,7 @@ int group_name_parse(struct str raw, struct login *name, struct err *err) {
     buf_free(&folds);
     if (!fits)
         return err_set(err, ERR_INVALID,
-                       "a group's name has 1 to %d characters that are seen, and single blanks between words",
+                       "a group name must have 1 to %d visible characters, with single spaces between words",
                        LOGIN_MAX_CHARS);
     *name = parsed;
     return 0;

@@ -16,7 +16,8 @@ static bool is_visible(struct str text) {
 }
 
 static int refuse(struct err *err) {
-    return err_set(err, ERR_INVALID, "an e-mail address is like name@example.org, with at most %d bytes",
+    return err_set(err, ERR_INVALID,
+                   "an e-mail address must look like name@example.org and have at most %d bytes",
                    CHANGE_EMAIL_MAX);
 }
 

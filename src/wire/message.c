@@ -414,7 +414,7 @@ static int refuse_duplicates(struct parser *parser, yyjson_val *object, struct e
     for (i = 1; i < count; i++)
         for (size_t j = count > FEW ? i - 1 : 0; j < i; j++)
             if (by_text(&names[i], &names[j]) == 0)
-                return err_set(err, ERR_INVALID, "a member appears twice");
+                return err_set(err, ERR_INVALID, "a field appears twice in the message");
     return 0;
 }
 

@@ -107,7 +107,7 @@ def test_sockets_are_systemd_s_when_that_is_wished(machine):
     machine.run("systemctl", "enable", "--now", "herald.socket")
     assert status(machine)["ActiveState"] == "inactive"
     assert "Alice Liddell" in machine.run("herald", "lookup", "alice").stdout  # whoever connects wakes it
-    assert "handed over" not in machine.run("journalctl", "-u", "herald", "-b", "--since", "-1min").stdout
+    assert "inherited socket" not in machine.run("journalctl", "-u", "herald", "-b", "--since", "-1min").stdout
     machine.run("systemctl", "disable", "--now", "herald.socket")
 
 

@@ -154,7 +154,7 @@ def test_a_client_tells_nothing_to_another_cluster_that_answers(start, tmp_path,
         theirs = start(**options | Spread.options_at(machines[0]))
         eventually(lambda: ours.host in herald_run(home, "create", "bob", "--discover").stderr, "it says where it is now")
         behind = herald_run(home, "create", "bob", "--discover")
-        assert behind.returncode == REFUSED and "another one than before" in behind.stderr
+        assert behind.returncode == REFUSED and "does not match the expected fingerprint" in behind.stderr
         assert ask(theirs, "GET", "/v1/identities")[1]["identities"] == []
         theirs.stop()
         nobody = herald_run(home, "create", "bob", "--discover")

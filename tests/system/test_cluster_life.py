@@ -384,7 +384,7 @@ def test_all_members_go_over_to_another_etcd_together(start, tmp_path):
     cluster = Relabelled.of_three(start, tmp_path)
     create(cluster.members[0], "alice")
     first = install(cluster, 0, "3.6.1")  # it goes on by the others', and an etcd of theirs is not mixed with it
-    first.wait_log("this machine has etcd 3.6.1, and the cluster goes on with 3.5", msg="etcd was not started")
+    first.wait_log("this machine has etcd 3.6.1, but the cluster uses 3.5", msg="etcd was not started")
     cluster.await_ready()
     create(first, "bob")
     cluster.await_same()
@@ -399,7 +399,7 @@ def test_all_members_go_over_to_another_etcd_together(start, tmp_path):
     cluster.await_same()
     assert all(has(server, login) for server in cluster.members for login in ("alice", "bob", "carol"))
     back = install(cluster, 2, "3.5.16")  # nor the other way round
-    back.wait_log("this machine has etcd 3.5.16, and the cluster goes on with 3.6", msg="etcd was not started")
+    back.wait_log("this machine has etcd 3.5.16, but the cluster uses 3.6", msg="etcd was not started")
 
 
 def test_a_standby_with_another_etcd_holds_up_nobody(start, tmp_path):

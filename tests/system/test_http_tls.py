@@ -166,7 +166,7 @@ def test_a_certificate_with_another_name_is_told_from_a_stranger(start, tmp_path
         return herald_run(tmp_path, "list", "users", "--ca", ca, HERALD_SERVERS=f"https://{host}:{server.http_port}")
     assert ask("127.0.0.1", certificate).returncode == 0
     done = ask("localhost", certificate)
-    assert done.returncode == REFUSED and "has another name" in done.stderr and "--ca" not in done.stderr, done.stderr
+    assert done.returncode == REFUSED and "is for another host name" in done.stderr and "--ca" not in done.stderr, done.stderr
     done = ask("localhost", another)
-    assert done.returncode == REFUSED and "nobody that is trusted here vouches" in done.stderr, done.stderr
-    assert "another name" not in done.stderr and "--ca must name" in done.stderr
+    assert done.returncode == REFUSED and "not signed by a trusted CA" in done.stderr, done.stderr
+    assert "another host name" not in done.stderr and "--ca must name" in done.stderr

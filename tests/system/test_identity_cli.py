@@ -482,7 +482,7 @@ def test_another_key_is_refused_before_anything_is_said(veiled, home, start):
     known.write_text(known.read_text().replace(key_of(veiled), "SHA256:" + "A" * 43 + "="))
     name = new_name()
     done = herald_run(home, "create", name, HERALD_SERVERS=servers)
-    assert done.returncode == REFUSED and "another one than before" in done.stderr and str(known) in done.stderr
+    assert done.returncode == REFUSED and "does not match the expected fingerprint" in done.stderr and str(known) in done.stderr
     known.unlink()
     assert herald_run(home, "lookup", name, HERALD_SERVERS=servers).returncode == REFUSED  # it was not made
 

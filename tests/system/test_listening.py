@@ -103,10 +103,10 @@ def test_a_proxy_has_to_say_for_whom_it_comes(behind):
     """Or whoever is behind it could say so."""
     for said in (b'{"command":"LOGIN","username":"anonymous"}\n', V1[:20]):
         through(behind, said).expect_close()
-    behind.wait_log("does not begin with the PROXY protocol", msg="connection of a proxy refused")
-    behind.wait_log("no whole header in time", msg="connection of a proxy refused")
+    behind.wait_log("does not begin with a PROXY protocol header", msg="refused a connection from a proxy")
+    behind.wait_log("timed out waiting for a complete PROXY protocol header", msg="refused a connection from a proxy")
     through(behind, V2.replace(b"\x21\x11", b"\x21\x12")).expect_close()  # UDP
-    behind.wait_log("its header of the PROXY protocol cannot be understood", msg="connection of a proxy refused")
+    behind.wait_log("the PROXY protocol header is malformed", msg="refused a connection from a proxy")
 
 
 def test_nobody_else_is_believed(behind):

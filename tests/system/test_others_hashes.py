@@ -96,7 +96,7 @@ def test_a_column_of_passwords_with_hashes_in_it_is_refused_by_its_lines(run, sh
         assert f"herald: line {line}: its password is a hash; that column is to be called password_hash" in done.stderr
     assert "line 5: what stands for the password" in done.stderr
     done = run("import", path, "--columns", "password_hash=password")
-    assert done.returncode == REFUSED and "line 3: password_hash: no hash of a kind" in done.stderr, done
+    assert done.returncode == REFUSED and "line 3: password_hash: unsupported password hash" in done.stderr, done
     assert let_in(shared, (logins[0], PASSWORD)) and let_in(shared, (logins[2], PASSWORD))
 
 
@@ -134,11 +134,11 @@ def test_only_admins_say_what_an_account_was_elsewhere(shared):
 @pytest.mark.parametrize("more, why", [
     ({"password_hash": HASHES["Unix"], "password": "Fir-1"}, "password_hash, not both"),
     ({"password_hash": HASHES["Unix"], "password": None}, "password_hash, not both"),
-    ({"password_hash": "5f4dcc3b5aa765d61d8327deb882cf99"}, "no hash of a kind that is known here"),
-    ({"password_hash": HASHES["Unix"][:-1]}, "cut short"),
-    ({"password_hash": HASHES["bcrypt"].replace("$10$", "$31$")}, "its cost may be 14 at most"),
+    ({"password_hash": "5f4dcc3b5aa765d61d8327deb882cf99"}, "unsupported password hash; use bcrypt"),
+    ({"password_hash": HASHES["Unix"][:-1]}, "truncated"),
+    ({"password_hash": HASHES["bcrypt"].replace("$10$", "$31$")}, "its cost must be at most 14"),
     ({"password_hash": None}, "must be a string"),
-    ({"password_hash": ""}, "no hash of a kind"),
+    ({"password_hash": ""}, "unsupported password hash"),
 ])
 def test_a_hash_that_cannot_be_verified_is_refused_at_once(shared, more, why):
     with Http(shared) as http:

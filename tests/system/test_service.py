@@ -96,7 +96,7 @@ def test_sockets_that_are_handed_over_are_listened_on(start, handed):
     for _ in range(2):
         server = start(data=start.tmp_path / "data", listen=f"127.0.0.1:{port}", http=f"127.0.0.1:{port + 1}",
                        under=handed(stream, http), secret=secret)
-        assert server.port == port and server.http_port == port + 1 and not server.count_log("handed over")
+        assert server.port == port and server.http_port == port + 1 and not server.count_log("inherited socket")
         early.sendall(b'{"command":"LOGIN","username":"anonymous"}\n')
         assert b"LOGIN_SUCCESS" in early.recv(1000)
         server.stop()
@@ -109,7 +109,7 @@ def test_sockets_that_are_handed_over_are_listened_on(start, handed):
 def test_a_socket_that_no_option_names_is_told(start, handed):
     with socket.create_server(("127.0.0.1", 0)) as other:
         server = start(under=handed(other))
-        server.wait_log(f"that no option names.*127.0.0.1:{other.getsockname()[1]}")
+        server.wait_log(f"matches no configured address.*127.0.0.1:{other.getsockname()[1]}")
 
 
 # --- options from the environment ---------------------------------------------------------------------------------

@@ -315,8 +315,8 @@ def test_files_that_will_not_do_are_named(tmp_path):
     assert other.exists()
     for words, said in ((["--tls", "file"], "needs tls_certificate"),
                         (["--tls-key", key], "is for tls = file"),
-                        (["--tls", "file", "--tls-certificate", certificate, "--tls-key", other_key], "is not that of"),
-                        (["--tls", "file", "--tls-certificate", tmp_path / "none", "--tls-key", key], "there is no file")):
+                        (["--tls", "file", "--tls-certificate", certificate, "--tls-key", other_key], "does not match the certificate"),
+                        (["--tls", "file", "--tls-certificate", tmp_path / "none", "--tls-key", key], "none does not exist")):
         done = run("--check", *words, data=tmp_path / "data")
         assert done.returncode == 2 and said in done.stderr, done.stderr
     key.chmod(0o644)
@@ -355,7 +355,7 @@ def test_sighup_with_a_bad_certificate_changes_nothing(start, tmp_path):
     certificate.write_text("nothing of the kind\n")
     mark = server.log_length()
     server.signal(signal.SIGHUP)
-    server.wait_log("holds no certificate", after=mark)
+    server.wait_log("contains no certificate", after=mark)
     assert presented(server) == old
     there.proves_to_stay()
 

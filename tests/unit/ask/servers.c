@@ -68,7 +68,7 @@ static void a_listener_that_hears_nothing_asks_again(void **state) {
     again = await_question(&servers, fd);
     assert_ptr_equal(servers_wait(&servers, -1, -1), &ask);
     assert_int_equal(ask.end, ASK_UNREACHED);
-    assert_non_null(strstr(ask.why.data, "is silent; a proxy before it"));
+    assert_non_null(strstr(ask.why.data, "no data received; a reverse proxy"));
     ask_fini(&ask);
     servers_close(&servers);
     close(deaf);

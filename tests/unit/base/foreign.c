@@ -137,17 +137,17 @@ static void a_hash_that_is_cut_short_is_refused_wherever_it_is_cut(void **state)
             assert_refused((struct str){known[i], len - cut}, ERR_INVALID, "");
         snprintf(text, sizeof text, "%s", known[i]);
         text[len / 2] = '\n';
-        assert_refused((struct str){text, len}, ERR_INVALID, "cut short");
+        assert_refused((struct str){text, len}, ERR_INVALID, "truncated");
     }
-    assert_refused(STR("{SSHA}W6ph5Mm5Pz8GgiULbPgzG37mj9g="), ERR_INVALID, "cut short"); // without a salt
-    assert_refused(STR("{SSHA}rQ1oNHnheqor"), ERR_INVALID, "cut short");
-    assert_refused(STR("$argon2id$v=19$m=65536,t=4,p=1$c29tZXNhbHRzb21lc2FsdA$"), ERR_INVALID, "cut short");
-    assert_refused(STR("$argon2id$v=19$m=65536,t=4,p=1$c29tZX"), ERR_INVALID, "cut short");
-    assert_refused(STR("$P$BzAxmplehashhashhashhash0"), ERR_INVALID, "cut short");
+    assert_refused(STR("{SSHA}W6ph5Mm5Pz8GgiULbPgzG37mj9g="), ERR_INVALID, "truncated"); // without a salt
+    assert_refused(STR("{SSHA}rQ1oNHnheqor"), ERR_INVALID, "truncated");
+    assert_refused(STR("$argon2id$v=19$m=65536,t=4,p=1$c29tZXNhbHRzb21lc2FsdA$"), ERR_INVALID, "truncated");
+    assert_refused(STR("$argon2id$v=19$m=65536,t=4,p=1$c29tZX"), ERR_INVALID, "truncated");
+    assert_refused(STR("$P$BzAxmplehashhashhashhash0"), ERR_INVALID, "truncated");
     assert_refused(STR("$pbkdf2-sha256$1000$c29tZXNhbHRzb21lc2FsdA$v0LJM6mLwaLKqGq6OD"), ERR_INVALID,
-                   "cut short");
+                   "truncated");
     assert_refused(STR("{PBKDF2_SHA256}AAAD6AABAgMEBQYHCAkKCwwNDg8QERITFBUWFxgZGhscHR4f"), ERR_INVALID,
-                   "cut short");
+                   "truncated");
 }
 
 static void what_is_no_hash_known_here_is_refused(void **state) {
@@ -168,7 +168,7 @@ static void what_is_no_hash_known_here_is_refused(void **state) {
         "=$1$saltsalt$EfVVVbDQAjeoa.OEq4gzc1",
     };
     for (size_t i = 0; i < sizeof others / sizeof *others; i++)
-        assert_refused(str_of(others[i]), ERR_INVALID, "known here");
+        assert_refused(str_of(others[i]), ERR_INVALID, "unsupported password hash");
     assert_refused(STR("$argon2id$m=4096,t=3,p=1$c29tZXNhbHRzb21lc2FsdA$fLXVIxTZuFuxdYnc6Ozlq5O"),
                    ERR_INVALID, "version");
 }
@@ -193,7 +193,7 @@ static void a_hash_that_costs_too_much_is_refused(void **state) {
         "pbkdf2_sha256$4000001$Xt0Sm1tWmnwnGm3N8JxPbq$LPgw9P7LbxNY9XgYIPbYNtku/Nbwb4mIcxoyCbb3YL4=",
     };
     for (size_t i = 0; i < sizeof dear / sizeof *dear; i++)
-        assert_refused(str_of(dear[i]), ERR_LIMIT, "costs too much");
+        assert_refused(str_of(dear[i]), ERR_LIMIT, "too expensive");
 }
 
 // What crypt(5) calls the cost of yescrypt is a logarithm of its memory: 5 are 16 MiB, 8 are 128 MiB.

@@ -297,7 +297,7 @@ static void tls_of_files_needs_both_and_nothing_else_takes_them(void **state) {
     told_free(&told);
     write_file("herald.conf", "tls = file\ntls_certificate = nowhere.crt\ntls_key = nowhere.key\n", 0600);
     tell(&told, "-c", "herald.conf", NULL);
-    assert_complaints(&told, "herald.conf:2: there is no file nowhere.crt\n");
+    assert_complaints(&told, "herald.conf:2: file nowhere.crt does not exist\n");
     told_free(&told);
 }
 

@@ -132,7 +132,7 @@ static void a_journal_asks_on_when_others_have_another_one(void **state) {
         journal->ops->follow(journal, 0);
         struct journal_event event = next(journal);
         assert_int_equal(event.kind, JOURNAL_BROKEN);
-        assert_string_equal(event.text, "this etcd has the journal of another cluster");
+        assert_string_equal(event.text, "this etcd holds the replicated log of another cluster");
         journal->ops->write(journal, 0, 2, STR("two"), 5000);
         assert_int_equal(next(journal).kind, JOURNAL_REFUSED);
     }
@@ -253,7 +253,7 @@ static void it_waits_for_a_port_that_another_has(void **state) {
     int peer = take_port(keep->peer);
     keep_open(keep);
     keep_until(keep, CHILD_WAITS);
-    assert_non_null(strstr(child_why(keep->child), "another program has a port that etcd needs"));
+    assert_non_null(strstr(child_why(keep->child), "another program is using a port that etcd needs"));
     assert_non_null(strstr(child_why(keep->child), keep->peer));
     for (int i = 1; i <= 4; i++) { // however often: its folder is not to blame
         keep_again(keep);
@@ -283,7 +283,7 @@ static void a_damaged_folder_is_told(void **state) {
     keep->settings.founding = false;
     keep_open(keep);
     keep_until(keep, CHILD_DAMAGED);
-    assert_string_equal(child_why(keep->child), "the folder of etcd is damaged: walpb: crc mismatch");
+    assert_string_equal(child_why(keep->child), "etcd's data directory is damaged: walpb: crc mismatch");
     keep_again(keep); // no time heals it
     keep_until(keep, CHILD_DAMAGED);
 }
@@ -322,7 +322,7 @@ static void one_that_always_ends_is_given_up_and_tried_all_the_same(void **state
     keep->settings.program = path;
     keep_open(keep);
     keep_until(keep, CHILD_DAMAGED);
-    assert_string_equal(child_why(keep->child), "etcd ended with status 1");
+    assert_string_equal(child_why(keep->child), "etcd exited with status 1");
     snprintf(path, sizeof path, "%s/well", keep->machine.scratch.root);
     assert_int_equal(mkdir(path, 0700), 0);
     keep_again(keep);
@@ -341,7 +341,7 @@ static void it_founds_once(void **state) {
     nftw(path, scratch_remove_one, 8, FTW_DEPTH | FTW_PHYS);
     keep_until(keep, CHILD_RUNS);
     keep_until(keep, CHILD_WAITS);
-    assert_memory_equal(child_why(keep->child), "no other etcd of the cluster answers", 36);
+    assert_memory_equal(child_why(keep->child), "etcd does not respond on any other node of the cluster", 54);
 }
 
 static void a_program_that_goes_away_is_missed(void **state) {
@@ -371,7 +371,7 @@ static void one_of_another_series_is_not_started(void **state) {
     keep_open(keep);
     assert_int_equal(keep_step(keep), CHILD_OTHER);
     assert_non_null(
-        strstr(child_why(keep->child), "and the cluster goes on with 3.6: install that one again"));
+        strstr(child_why(keep->child), "but the cluster uses 3.6: reinstall the cluster's version"));
     assert_false(runs(keep, &pid));
     child_close(keep->child, 0);
     keep->settings.series = NULL;
@@ -391,7 +391,7 @@ static void a_folder_that_does_not_fit_is_refused(void **state) {
     memset(path + 1, 'x', 100);
     keep->settings.directory = path;
     assert_null(child_open(&keep->settings, &err));
-    assert_non_null(strstr(err.text, "is too long for a socket in it: at most 97 bytes"));
+    assert_non_null(strstr(err.text, "is too long for etcd's Unix socket: at most 97 bytes"));
 }
 
 // The others go on meanwhile; nothing was lost, and it starts when there is room.
@@ -412,8 +412,8 @@ static void it_waits_for_room_on_a_full_disk(void **state) {
     for (int i = 0; i < 4; i++) {
         if (i > 0) keep_again(keep);
         keep_until(keep, CHILD_WAITS);
-        assert_memory_equal(child_why(keep->child), "the disk is full: etcd starts again when there is room",
-                            54);
+        assert_memory_equal(child_why(keep->child), "the disk is full: etcd restarts when space is available",
+                            55);
     }
     assert_int_equal(mount("tmpfs", small, "tmpfs", MS_REMOUNT, "size=400m"), 0);
     keep_again(keep);

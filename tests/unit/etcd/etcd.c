@@ -110,7 +110,7 @@ static void writes_are_done_all_or_none(void **state) {
     assert_int_equal(err.code, ERR_INVALID);
     assert_int_equal(etcd_commit(etcd, NULL, 0, writes, 129, &done, &err), -1);
     assert_int_equal(err.code, ERR_INVALID);
-    assert_string_equal(err.text, "more than 128 keys at once");
+    assert_string_equal(err.text, "more than 128 keys in one etcd transaction");
 }
 
 static void a_value_has_a_limit(void **state) {
@@ -124,7 +124,7 @@ static void a_value_has_a_limit(void **state) {
     write.value.len = most;
     assert_int_equal(etcd_commit(etcd, NULL, 0, &write, 1, &done, &err), -1);
     assert_int_equal(err.code, ERR_INVALID);
-    assert_string_equal(err.text, "more than 1.5 MiB for etcd at once");
+    assert_string_equal(err.text, "the request to etcd is larger than 1.5 MiB");
     free(value);
 }
 

@@ -53,9 +53,9 @@ static void one_that_does_not_fit_is_told(void **state) {
     assert_int_equal(err.code, ERR_ABSENT);
     assert_non_null(strstr(err.text, "is etcd 3.7.0, and Herald works with 3.5 and 3.6"));
     assert_int_equal(find("#!/bin/sh\necho etcd Version:\n", NULL, version, &err), -1);
-    assert_non_null(strstr(err.text, "does not say which version it is"));
+    assert_non_null(strstr(err.text, "did not report an etcd version"));
     assert_int_equal(find("#!/bin/nowhere\n", NULL, version, &err), -1);
-    assert_non_null(strstr(err.text, "does not say which version it is"));
+    assert_non_null(strstr(err.text, "did not report an etcd version"));
 }
 
 static void where_there_is_none_the_package_is_named(void **state) {

@@ -211,10 +211,10 @@ static void a_frozen_etcd_leaves_a_write_unsure_and_breaks_the_following(void **
     world->journal->ops->write(world->journal, 0, 3, STR("three"), 100);
     struct journal_event event = expect(world, JOURNAL_UNSURE);
     assert_int_equal(event.version, 3);
-    assert_string_equal(event.text, "etcd has not answered in time");
+    assert_string_equal(event.text, "the request to etcd timed out");
     assert_true(clock_monotonic_ms() - frozen < 2000);
     event = expect(world, JOURNAL_BROKEN);
-    assert_string_equal(event.text, "etcd says nothing any more");
+    assert_string_equal(event.text, "etcd has stopped responding");
     assert_true(clock_monotonic_ms() - frozen > 1400); // its last word may be a second old
     kill(world->machine.pid, SIGCONT);
     ask(world, 3, "three"); // whether it has been written meanwhile or not
@@ -275,7 +275,7 @@ static void another_identity_ends_the_journal(void **state) {
     put(&world->machine, "herald/id", "another");
     ask(world, 3, "three");
     struct journal_event event = expect(world, JOURNAL_FOREIGN);
-    assert_string_equal(event.text, "this etcd has the journal of another cluster");
+    assert_string_equal(event.text, "this etcd holds the replicated log of another cluster");
     world->journal->ops->follow(world->journal, 0); // nothing comes of it
     ask(world, 3, "three");
     assert_false(world->journal->ops->next(world->journal, &event));
@@ -292,7 +292,7 @@ static void an_older_state_ends_the_journal(void **state) {
     struct world *world = *state;
     world->journal->ops->follow(world->journal, 1000);
     struct journal_event event = expect(world, JOURNAL_FOREIGN);
-    assert_string_equal(event.text, "this etcd has an older state of the journal than this server");
+    assert_string_equal(event.text, "the replicated log in this etcd is older than this node's database");
 }
 
 static void a_journal_moves_to_another_etcd(void **state) {
@@ -374,7 +374,7 @@ static void a_key_of_a_newer_herald_stops_the_following(void **state) {
     world->journal->ops->follow(world->journal, 0);
     expect_batch(world, 1, "", &revision);
     struct journal_event event = expect(world, JOURNAL_BROKEN);
-    assert_string_equal(event.text, "a newer Herald writes to this journal: update this one");
+    assert_string_equal(event.text, "a newer Herald version writes to the replicated log: upgrade this node");
 }
 
 int main(void) {

@@ -169,10 +169,10 @@ static void one_of_another_cluster_is_told_nothing(void **state) {
     struct world *world = *state;
     be_guest(world, STR("that of a join token"));
     world->papers.print = "SHA256:ZCp1hHYYoBL4uSuqZZE3Ap4G/s5VhuTc05pWhbEvcMs=";
-    assert_unopened(world, ERR_BUSY, "it is not of this cluster");
+    assert_unopened(world, ERR_BUSY, "its certificate does not belong to this cluster");
     be_member(world, STR("the secret of another cluster"));
     struct member_client *ask = open_ask(world);
-    assert_fails(ask, "/say/oyez", ERR_BUSY, "it is not of this cluster");
+    assert_fails(ask, "/say/oyez", ERR_BUSY, "its certificate does not belong to this cluster");
     assert_int_equal(world->port.questions, 0);
     member_client_close(ask);
 }
@@ -192,7 +192,7 @@ static void who_only_shows_the_authority_is_told_nothing(void **state) {
     be_guest(world, STR("that of a join token"));
     struct member_client *ask = member_client_open(liar.address, &world->papers, NULL);
     assert_non_null(ask);
-    assert_fails(ask, "/say/oyez", ERR_BUSY, "it is not of this cluster");
+    assert_fails(ask, "/say/oyez", ERR_BUSY, "its certificate does not belong to this cluster");
     member_client_close(ask);
     port_close(&liar);
     assert_int_equal(liar.questions, 0);
@@ -205,7 +205,7 @@ static void who_is_not_let_in_is_told_so(void **state) {
     struct world *world = *state;
     be_guest(world, STR("an old token"));
     struct member_client *ask = open_ask(world);
-    assert_fails(ask, "/say/oyez", ERR_BUSY, "it does not let this machine in");
+    assert_fails(ask, "/say/oyez", ERR_BUSY, "the node rejected this machine's certificate");
     assert_int_equal(world->port.questions, 0);
     member_client_close(ask);
 }
@@ -236,11 +236,11 @@ static void a_long_answer_is_cut_off_and_a_silent_one_given_up(void **state) {
     unsigned status;
     be_member(world, SECRET);
     struct member_client *ask = open_ask(world);
-    assert_fails(ask, "/say/123456789", ERR_LIMIT, "answers with more than was expected");
+    assert_fails(ask, "/say/123456789", ERR_LIMIT, "is too long");
     assert_says(ask, "GET", "/say/12345678", (struct str){0}, "12345678");
     uint64_t begun = clock_monotonic_ms();
     member_client_patience(ask, 100);
-    assert_fails(ask, "/silent", ERR_BUSY, "it does not answer");
+    assert_fails(ask, "/silent", ERR_BUSY, "the node does not respond");
     assert_true(clock_monotonic_ms() - begun < 9000);
     member_client_patience(ask, 10000);
     memset(much, 'x', sizeof much);
@@ -261,7 +261,7 @@ static void who_is_not_there_is_told_from_papers_that_are_not(void **state) {
     struct err err = {0};
     be_member(world, SECRET);
     struct member_client *ask = member_client_open("127.0.0.1:1", &world->papers, &err);
-    assert_fails(ask, "/say/oyez", ERR_BUSY, "127.0.0.1:1: nobody listens there");
+    assert_fails(ask, "/say/oyez", ERR_BUSY, "127.0.0.1:1: nothing is listening at that address");
     member_client_close(ask);
     assert_int_equal(unlink(world->key), 0);
     ask = open_ask(world);

@@ -80,7 +80,7 @@ static void it_joins_and_votes(void **state) {
     second.settings.founding = false;
     keep_open(&second);
     const char *prefix = "herald/";
-    for (struct soon there = soon(); !strstr(err.text, "this etcd does not vote yet");
+    for (struct soon there = soon(); !strstr(err.text, "this etcd member is not a voter yet");
          wait_for(there, err.text))
         assert_int_equal(etcd_read(other, &prefix, 1, NULL, NULL, NULL, &err), -1);
     assert_int_equal(err.code, ERR_BUSY);
@@ -141,11 +141,11 @@ static void without_it_there_is_no_leader(void **state) {
     second.child = NULL;
     struct journal_event event = next(journal);
     assert_int_equal(event.kind, JOURNAL_BROKEN);
-    assert_memory_equal(event.text, "the etcds have no leader", 24);
+    assert_memory_equal(event.text, "etcd has no leader", 18);
     journal->ops->write(journal, 0, 2, STR("another"), 5000);
     event = next(journal);
     assert_int_equal(event.kind, JOURNAL_REFUSED);
-    assert_memory_equal(event.text, "the etcds have no leader", 24);
+    assert_memory_equal(event.text, "etcd has no leader", 18);
     journal->ops->close(journal);
     assert_int_equal(etcd_commit(etcd, NULL, 0, &identity, 1, &done, &err), -1);
     assert_int_equal(err.code, ERR_BUSY);
@@ -160,7 +160,7 @@ static void it_is_taken_out_and_says_so(void **state) {
         assert_true(err.code == ERR_BUSY ||
                     err.code == ERR_UNKNOWN); // who led is gone: a new one is found first
     keep_until(&second, CHILD_REMOVED);
-    assert_string_equal(child_why(second.child), "this server's etcd was taken out of the cluster");
+    assert_string_equal(child_why(second.child), "this node's etcd was removed from the cluster");
     for (struct soon again = soon(); etcd_member_remove(etcd, id, &err) != 0; wait_for(again, err.text))
         assert_true(err.code == ERR_BUSY || err.code == ERR_UNKNOWN);
     find(1);

@@ -32,7 +32,7 @@ static void what_may_have_happened_is_told_from_what_has_not(void **state) {
     etcd_patience(etcd, 50);
     assert_int_equal(write_key(etcd, "two", &done), -1);
     assert_int_equal(err.code, ERR_UNKNOWN);
-    assert_string_equal(err.text, "etcd does not answer");
+    assert_string_equal(err.text, "etcd does not respond");
     assert_int_equal(read_key(etcd, value), -1);
     assert_int_equal(err.code, ERR_BUSY);
     kill(machine.pid, SIGCONT);

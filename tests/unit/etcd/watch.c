@@ -89,7 +89,7 @@ static void another_cluster_is_not_followed(void **state) {
     head(8);
     assert_false(take());
     assert_int_equal(journal.following.end.kind, JOURNAL_BROKEN);
-    assert_string_equal(journal.following.end.text, "another etcd answers than before");
+    assert_string_equal(journal.following.end.text, "the etcd cluster ID has changed");
 }
 
 static void what_came_before_the_end_is_good(void **state) {

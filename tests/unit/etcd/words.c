@@ -48,12 +48,12 @@ static const char *take(const char *line, bool quiet, uint64_t now_ms) {
 
 static void a_known_text_is_told_in_ours_once_a_minute(void **state) {
     (void)state;
-    assert_non_null(strstr(take(UNREACHED("1"), false, 1000), "the etcd of another server does not answer"));
+    assert_non_null(strstr(take(UNREACHED("1"), false, 1000), "etcd on another node does not respond"));
     assert_non_null(strstr(said, "address=127.0.0.1:1 "));
     assert_non_null(strstr(said, "connection refused"));
     assert_string_equal(take(UNREACHED("1"), false, 60000), "");
     assert_non_null(strstr(take(UNREACHED("2"), false, 60000), "address=127.0.0.1:2 ")); // another server
-    assert_non_null(strstr(take(UNREACHED("1"), false, 61000), "does not answer"));
+    assert_non_null(strstr(take(UNREACHED("1"), false, 61000), "does not respond"));
 }
 
 static void an_unknown_text_is_passed_on(void **state) {
@@ -69,7 +69,7 @@ static void what_is_no_news_is_not_told(void **state) {
     assert_string_equal(
         take("{\"level\":\"warn\",\"msg\":\"simple token is not cryptographically signed\"}", false, 1), "");
     assert_string_equal(take(UNREACHED("3"), true, 1), ""); // both are starting
-    assert_non_null(strstr(take(UNREACHED("3"), false, 2), "does not answer"));
+    assert_non_null(strstr(take(UNREACHED("3"), false, 2), "does not respond"));
     assert_string_equal(take("", false, 3), "");
     assert_string_equal(take("{\"level\":", false, 4), "");
 }
@@ -93,14 +93,14 @@ static void its_last_words_decide(void **state) {
         end("{\"level\":\"fatal\",\"msg\":\"x\",\"error\":\"write: no space left on device\"}", 1 << 8, why),
         CHILD_WAITS);
     assert_string_equal(
-        why, "the disk is full: etcd starts again when there is room: write: no space left on device");
+        why, "the disk is full: etcd restarts when space is available: write: no space left on device");
     assert_int_equal(end("panic: tocommit(9) is out of range", 2 << 8, why), CHILD_DAMAGED);
     assert_int_equal(
         end("{\"level\":\"error\",\"msg\":\"x\",\"error\":\"new\",\"stacktrace\":\"gopanic\"}", 1 << 8, why),
         CHILD_RUNS);
-    assert_string_equal(why, "etcd ended with status 1: new");
+    assert_string_equal(why, "etcd exited with status 1: new");
     assert_int_equal(end("fatal error: out of memory", 2 << 8, why), CHILD_RUNS);
-    assert_string_equal(why, "etcd ended with status 2: fatal error: out of memory");
+    assert_string_equal(why, "etcd exited with status 2: fatal error: out of memory");
     assert_int_equal(end("", SIGKILL, why), CHILD_RUNS);
     assert_string_equal(why, "etcd was killed by signal 9");
 }

@@ -255,7 +255,7 @@ static void silence_ends_with_the_timeout(void **state) {
     assert_true(until(loop, &call.ended, 1));
     assert_int_equal(call.fd, -1);
     assert_true(clock_monotonic_ms() - start >= 149);
-    assert_non_null(strstr(call.why, "no answer in time"));
+    assert_non_null(strstr(call.why, "timed out"));
     close_silence(silence);
     loop_close(loop);
 }
@@ -286,7 +286,7 @@ static void a_slow_resolver_ends_with_the_timeout(void **state) {
     dial(loop, &call, "slow.test", 80, 30);
     assert_true(until(loop, &call.ended, 1));
     assert_int_equal(call.fd, -1);
-    assert_string_equal(call.why, "cannot resolve slow.test: no answer within 30 ms");
+    assert_string_equal(call.why, "cannot resolve slow.test: timed out after 30 ms");
     // The answer comes when nobody waits for it any more.
     let_resolver_go();
     let_pass(loop, 20);

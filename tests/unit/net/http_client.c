@@ -100,7 +100,7 @@ static void a_request_that_was_sent_is_not_called_unsent(void **state) {
     close(connection);
     while (http_client_wait(client, 10000, -1) == NULL) continue;
     assert_int_equal(second.end, HTTP_LOST);
-    assert_string_equal(second.err.text, "has closed the connection without an answer");
+    assert_string_equal(second.err.text, "the server closed the connection without a response");
     buf_free(&first.answer);
     buf_free(&second.answer);
     http_client_close(client);

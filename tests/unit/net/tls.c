@@ -261,7 +261,7 @@ static void a_client_of_an_older_version_is_told_so(void **state) {
     assert_int_equal(tls_receive(server->tls, (struct str){hello, (size_t)len}, &server->heard, &server->wire,
                                  &server->err),
                      -1);
-    assert_string_equal(server->err.text, "TLS: the other side does not speak version 1.3");
+    assert_string_equal(server->err.text, "TLS: the peer does not support version 1.3");
     assert_true(is_alert(&server->wire, SSL_AD_PROTOCOL_VERSION));
     SSL_free(ssl);
     SSL_CTX_free(older);
@@ -338,7 +338,7 @@ static void a_server_that_does_not_speak_it_is_noticed(void **state) {
     struct side *client = &pair.client;
     struct str line = STR("{\"command\":\"INVALID_MESSAGE\",\"info\":\"not JSON\"}\n");
     assert_int_equal(tls_receive(client->tls, line, &client->heard, &client->wire, &client->err), -1);
-    assert_string_equal(client->err.text, "TLS: the other side does not speak it");
+    assert_string_equal(client->err.text, "TLS: the peer does not speak TLS");
     pair_close(&pair);
 }
 
@@ -363,7 +363,8 @@ static void a_protocol_must_fit_when_one_is_named(void **state) {
         settle(&pair);
         assert_int_equal(greeted(&pair), cases[i].fits);
         if (!cases[i].fits)
-            assert_string_equal(pair.client.err.text, "TLS: the other side refused: no application protocol");
+            assert_string_equal(pair.client.err.text,
+                                "TLS: the peer refused the connection: no application protocol");
         pair_close(&pair);
     }
 }

@@ -132,8 +132,8 @@ static void assert_turned_away(struct world *world, const struct tls_certificate
     assert_true(pair.server.failed && pair.client.failed);
     assert_false(tls_ready(pair.server.tls));
     assert_string_equal(pair.server.err.text,
-                        "TLS: neither a member of this cluster nor one with an open join token");
-    assert_non_null(strstr(pair.client.err.text, "the other side refused"));
+                        "TLS: the peer is not a node of this cluster and has no valid join token");
+    assert_non_null(strstr(pair.client.err.text, "the peer refused the connection"));
     assert_int_equal(pair.client.heard.len, 0);
     assert_int_equal(sk_X509_NAME_num(SSL_get0_peer_CA_list(pair.client.tls->ssl)), -1);
     pair_close(&pair);

@@ -63,14 +63,14 @@ static void what_is_wrong_with_the_files_is_said(void **state) {
     credential_make(&other, (struct wanted){.names = "DNS:a", .from = -DAY, .until = DAY});
     folder_file(&world->folder, "chain.pem", chain);
     folder_file(&world->folder, "key.pem", key);
-    assert_told(world, "there is no file");
+    assert_told(world, "does not exist");
     put(world, &good);
     assert_null(told(world, &err));
 
     write_key(key, &other, 0600);
-    assert_told(world, "is not that of the certificate in");
+    assert_told(world, "does not match the certificate in");
     write_key(key, &good, 0644);
-    assert_told(world, "others may read the key in");
+    assert_told(world, "other users can read the key in");
     assert_told(world, "chmod 600");
     write_key(key, &good, 0400);
     assert_null(told(world, &err));
@@ -267,9 +267,9 @@ static void a_pin_may_refuse_who_is_vouched_for(void **state) {
         &server,
         (struct wanted){.names = "DNS:a.example", .from = -DAY, .until = DAY, .by = &world->authority});
     write_certificate(folder_file(&world->folder, "root.pem", root), &world->authority);
-    assert_string_equal(
-        meet(world, &server, root, "a.example", &verdict, &err),
-        "TLS: the certificate of a.example was not accepted: its key is not the one that is known");
+    assert_string_equal(meet(world, &server, root, "a.example", &verdict, &err),
+                        "TLS: the certificate of a.example was not accepted: its key does not match the "
+                        "expected fingerprint");
     assert_string_equal(verdict.fault, "");
     credential_free(&server);
 }
@@ -383,7 +383,7 @@ static void a_key_of_its_own_that_others_may_read_is_not_used(void **state) {
     tls_certificate_close(make_own(world));
     chmod(folder_file(&world->folder, "tls_key.pem", key), 0644);
     assert_null(tls_certificate_own(world->folder.path, NAMES, NAME_COUNT, &err));
-    assert_non_null(strstr(err.text, "others may read the key in"));
+    assert_non_null(strstr(err.text, "other users can read the key in"));
     write_text(key, "spoilt");
     chmod(key, 0600);
     assert_null(tls_certificate_own(world->folder.path, NAMES, NAME_COUNT, &err)); // never overwritten

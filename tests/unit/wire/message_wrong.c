@@ -76,11 +76,11 @@ static void json_is_read_strictly(void **state) {
 
 static void a_member_of_the_command_must_not_appear_twice_however_spelt(void **state) {
     (void)state;
-    refuse("{\"command\":\"LOGIN\",\"command\":\"LOGOUT\"}", "a member appears twice");
-    refuse("{\"command\":\"LOGOUT\",\"c\\u006fmmand\":\"LOGOUT\"}", "a member appears twice");
-    refuse("{\"command\":\"LOGOUT\",\"unknown\":1,\"unknown\":1}", "a member appears twice");
-    refuse("{\"a\":1,\"command\":\"LOGOUT\",\"\\u0061\":2}", "a member appears twice");
-    refuse("{\"\":1,\"command\":\"LOGOUT\",\"\":2}", "a member appears twice");
+    refuse("{\"command\":\"LOGIN\",\"command\":\"LOGOUT\"}", "a field appears twice in the message");
+    refuse("{\"command\":\"LOGOUT\",\"c\\u006fmmand\":\"LOGOUT\"}", "a field appears twice in the message");
+    refuse("{\"command\":\"LOGOUT\",\"unknown\":1,\"unknown\":1}", "a field appears twice in the message");
+    refuse("{\"a\":1,\"command\":\"LOGOUT\",\"\\u0061\":2}", "a field appears twice in the message");
+    refuse("{\"\":1,\"command\":\"LOGOUT\",\"\":2}", "a field appears twice in the message");
     accept("{\"a\":1,\"a\\u0000\":2,\"A\":3,\"\":4,\"command\":\"LOGOUT\"}", COMMAND_LOGOUT);
     accept("{\"command\":\"ACTIVITY_MESSAGE\",\"username\":\"a\",\"activity\":{\"x\":1,\"x\":2}}",
            COMMAND_ACTIVITY_MESSAGE);
@@ -98,7 +98,7 @@ static void two_hundred_thousand_members_are_compared_without_pain(void **state)
     buf_truncate(&line, len);
     assert_int_equal(buf_append_text(&line, ",\"1f0\":0}"), 0);
     assert_int_equal(message_parse(parser, buf_str(&line), &message, &err), -1);
-    assert_string_equal(err.text, "a member appears twice");
+    assert_string_equal(err.text, "a field appears twice in the message");
     buf_free(&line);
 }
 
