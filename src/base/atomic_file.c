@@ -1,4 +1,4 @@
-// Small files, whole. See atomic_file.h.
+// Reads small files and replaces files atomically. See atomic_file.h.
 #include "base/atomic_file.h"
 
 #include <errno.h>
@@ -11,14 +11,15 @@
 
 #define PIECE (256u * 1024) // bytes written at once
 
-// As PostgreSQL has it: nobody else, or the group when root owns the file (as of Debian's ssl-cert).
+// Applies PostgreSQL's rule for key files: only the owner has access, except that the group may read a file
+// owned by root (as with Debian's ssl-cert group).
 static bool is_private(const struct stat *status) {
     return (status->st_mode & 077) == 0 || (status->st_uid == 0 && (status->st_mode & 037) == 0);
 }
 
 int atomic_file_read(const char *path, bool secret, struct buf *bytes, struct err *err) {
     struct stat status;
-    int rc = -1, fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK); // a FIFO must not make us wait
+    int rc = -1, fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK); // opening a FIFO must not block
     if (fd < 0)
         return errno == ENOENT ? err_set(err, ERR_ABSENT, "file %s does not exist", path)
                                : err_system(err, errno, "cannot open %s", path);
@@ -43,8 +44,8 @@ int atomic_file_read(const char *path, bool secret, struct buf *bytes, struct er
     return rc;
 }
 
-// A directory that we may enter but not list cannot be synced, nor can those of some file systems, which order it
-// themselves.
+// Some directories cannot be synced: those without read permission, and those on file systems that order
+// directory updates themselves. Neither case counts as an error.
 int atomic_file_sync_name(const char *path) {
     char directory[ATOMIC_FILE_PATH] = ".";
     const char *slash = strrchr(path, '/');
@@ -59,14 +60,14 @@ int atomic_file_sync_name(const char *path) {
     return rc;
 }
 
-// --- written in the place of another ----------------------------------------------------------------------
+// --- replacing a file --------------------------------------------------------------------------------------
 
 int atomic_file_begin(struct atomic_file *whole, const char *path, const char *fresh, struct err *err) {
     *whole = (struct atomic_file){.fd = -1};
     int len = snprintf(whole->fresh, ATOMIC_FILE_PATH, fresh ? "%s" : "%s.XXXXXX", fresh ? fresh : path);
     if (len < 0 || len >= ATOMIC_FILE_PATH || !str_copy(str_of(path), whole->path, ATOMIC_FILE_PATH))
         return err_set(err, ERR_INVALID, "%s: the path is too long", path);
-    if (fresh) (void)unlink(fresh); // of an attempt that was interrupted
+    if (fresh) (void)unlink(fresh); // left over from an interrupted attempt
     whole->fd = fresh ? open(fresh, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC | O_NOFOLLOW, 0600)
                       : mkostemp(whole->fresh, O_CLOEXEC);
     if (whole->fd >= 0) return 0;
@@ -139,8 +140,8 @@ int atomic_file_directory(const char *path, struct err *err) {
     int parent = -1, rc = -1;
     int made = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     if (made >= 0) parent = openat(made, "..", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    if (parent >= 0) rc = fsync(parent); // or a power cut could take the directory with all that is in it
-    // A parent that we may enter but not list cannot be synced; the file systems in use here then order it.
+    if (parent >= 0) rc = fsync(parent); // otherwise a power failure could lose the new directory
+    // A parent without read permission cannot be synced. Rely on the file system to order the update.
     if (rc != 0 && errno == EACCES) rc = 0;
     if (rc != 0) (void)err_system(err, errno, "cannot sync the parent of the directory %s", path);
     if (parent >= 0) close(parent);

@@ -1,4 +1,4 @@
-// Passwords' hashes between rolls.
+// Exports and imports password hashes as text. See hash_text.h.
 #include "base/hash_text.h"
 
 #include "base/base64.h"
@@ -9,7 +9,8 @@
 #define OURS "$herald$"
 
 int hash_text_write(const struct secret_key *key, const char *hash, struct buf *out) {
-    if (imported_hash_is(hash)) return buf_append_text(out, hash + 1); // without its mark
+    // Skip the '=' that marks an imported hash.
+    if (imported_hash_is(hash)) return buf_append_text(out, hash + 1);
     return buf_append_text(out, OURS) ||
                    base64_encode((struct str){(const char *)key->bytes, sizeof key->bytes}, out) ||
                    buf_append_text(out, hash)
@@ -25,7 +26,8 @@ static int read_key(struct str text, struct secret_key *key, struct err *err) {
     return whole ? 0 : err_set(err, ERR_INVALID, "the password hash is truncated or malformed");
 }
 
-// Of the costs that ours have: others would tell by their time whose they are.
+// Checks that the hash has Herald's own argon2id parameters. With other parameters, the verification time
+// would reveal which account is being checked.
 static bool is_ours(struct str hash) {
     const char *nobodys = secret_hash_of_nobody(), *salt = strstr(nobodys, "$A");
     return salt && hash.len == strlen(nobodys) && memcmp(hash.ptr, nobodys, (size_t)(salt - nobodys)) == 0;
@@ -41,6 +43,6 @@ int hash_text_read(struct str text, struct secret_key *key, char hash[SECRET_HAS
     if (!is_ours(rest)) rest.len = 0;
     if (read_key((struct str){text.ptr, key_len}, key, err) != 0 || imported_hash_read(rest, hash, err) != 0)
         return -1;
-    memmove(hash, hash + 1, strlen(hash)); // it is one of ours: no mark
+    memmove(hash, hash + 1, strlen(hash)); // a native hash has no import marker
     return 0;
 }

@@ -1,14 +1,16 @@
-// What a roll has kept of a password, as a text that another roll takes.
+// The text form of a stored password hash, for exporting it from one account database and importing it into
+// another.
 //
-//   ours       "$herald$KEY$argon2id$v=19$..."   with the key that the secret's digest was made with (base/secret.h)
-//   others'    as they have made it (base/imported_hash.h)
+//   native     "$herald$KEY$argon2id$v=19$..."   KEY is the key of the password digest (base/secret.h)
+//   imported   in the original product's format  (base/imported_hash.h)
 #pragma once
 
 #include "base/buf.h"
 #include "base/err.h"
 #include "base/secret.h"
 
-// Appends it; `hash` is not empty. -1: memory is out.
+// Appends the text form of `hash`, which must not be empty. Returns -1 if out of memory.
 int hash_text_write(const struct secret_key *key, const char *hash, struct buf *out);
-// Also what no roll has kept, but another product. -1: `err` says what is wrong with it, without repeating it.
+// Parses an exported hash, or a hash from another product. Returns -1 with an error that does not quote
+// `text`.
 int hash_text_read(struct str text, struct secret_key *key, char hash[SECRET_HASH_SIZE], struct err *err);

@@ -1,4 +1,4 @@
-// Reading hashes that others have made: of which kind, whether whole, and what they cost.
+// Parses password hashes from other products, and checks their algorithm, format and cost.
 #include "base/imported_hash.h"
 
 #include "base/pbkdf2.h"
@@ -8,11 +8,11 @@
 #include <string.h>
 #include <strings.h>
 
-#define MARK '=' // no hash of ours begins so
+#define MARK '=' // prefix of a stored imported hash; native hashes never start with it
 
 static const char digits[] = IMPORTED_HASH_DIGITS;
 
-// --- pieces -------------------------------------------------------------------------------------------------
+// --- parsing helpers ---------------------------------------------------------------------------------------
 
 static int cut(struct err *err) {
     return err_set(err, ERR_INVALID, "the password hash is truncated or malformed for its algorithm");
@@ -32,7 +32,7 @@ static struct str behind(struct str text, size_t len) {
     return (struct str){text.ptr + len, text.len - len};
 }
 
-// What stands before the next '$', which is taken too. Without one: all.
+// Consumes and returns the text up to the next '$', or all of it if there is none. Also consumes the '$'.
 static struct str part(struct str *text) {
     const char *end = text->len > 0 ? memchr(text->ptr, '$', text->len) : NULL;
     struct str one = {text->ptr, end ? (size_t)(end - text->ptr) : text->len};
@@ -40,7 +40,7 @@ static struct str part(struct str *text) {
     return one;
 }
 
-// 0 to 63; 64: it is no such digit.
+// Returns the value (0 to 63) of a crypt(3) base64 digit, or 64 for any other character.
 static unsigned digit(char byte) {
     const char *at = byte ? strchr(digits, byte) : NULL;
     return at ? (unsigned)(at - digits) : 64;
@@ -52,20 +52,20 @@ static bool is_coded(struct str text, size_t len) {
     return text.len == len;
 }
 
-// As libxcrypt has it.
+// Checks a salt by libxcrypt's rules for length and allowed characters.
 static bool is_salt(struct str text, size_t most) {
     for (size_t i = 0; i < text.len; i++)
         if (text.ptr[i] <= ' ' || text.ptr[i] >= 0x7f || strchr("!*:;\\$", text.ptr[i])) return false;
     return text.len <= most;
 }
 
-// "m=65536", with its name.
+// Parses a parameter such as "m=65536", where `name` is the prefix "m=".
 static bool number(struct str text, const char *name, uint64_t *value) {
     return begins(text, name) && text.len > strlen(name) && text.ptr[strlen(name)] != '0' &&
            text_parse_u64(behind(text, strlen(name)), value);
 }
 
-// --- kinds: `text` is what follows the prefix ---------------------------------------------------------------
+// --- checks per algorithm; `text` is the hash without its prefix -------------------------------------------
 
 static int check_bcrypt(struct str text, struct err *err) {
     uint64_t cost;
@@ -107,7 +107,7 @@ static int check_memory(uint64_t kib, uint64_t passes, struct err *err) {
     return dear(err, "memory in KiB times its passes", IMPORTED_HASH_PASSES_KIB);
 }
 
-// v=19$m=65536,t=4,p=1$SALT$HASH
+// The argon2 format is v=19$m=65536,t=4,p=1$SALT$HASH.
 static int check_argon2(struct str text, struct err *err) {
     uint64_t memory, passes, lanes;
     if (!str_equal_text(part(&text), "v=19"))
@@ -125,7 +125,7 @@ static int check_argon2(struct str text, struct err *err) {
     return check_memory(memory, passes, err);
 }
 
-// Whether libsodium, which is to verify it, can read it.
+// Checks that libsodium, which verifies argon2 hashes, can parse this hash.
 static int check_readable(const char *hash, struct err *err) {
     char text[crypto_pwhash_STRBYTES];
     if (strncmp(hash, "$argon2", 7) != 0) return 0;
@@ -135,7 +135,8 @@ static int check_readable(const char *hash, struct err *err) {
     return errno == EINVAL ? cut(err) : err_set(err, ERR_MEMORY, "out of memory");
 }
 
-// A number of yescrypt's, from 1 on, in as few digits as it needs. False: there is none.
+// Consumes a number in yescrypt's variable-length encoding, which starts at 1. Returns false if it is
+// invalid.
 static bool take_number(struct str *text, uint64_t *value) {
     unsigned start = 0, end = 47, bits = 0;
     unsigned first = text->len > 0 ? digit(text->ptr[0]) : 64;
@@ -158,7 +159,7 @@ static bool take_number(struct str *text, uint64_t *value) {
     return true;
 }
 
-// 2^log2 blocks of 128 × size bytes.
+// Checks the cost of a hash that uses 2^log2 memory blocks of 128 × size bytes each.
 static int check_blocks(uint64_t log2, uint64_t size, uint64_t passes, struct err *err) {
     if (log2 < 2) return cut(err);
     if (log2 > 30 || size > IMPORTED_HASH_MEMORY_KIB * 8u)
@@ -166,14 +167,15 @@ static int check_blocks(uint64_t log2, uint64_t size, uint64_t passes, struct er
     return check_memory((size << log2) / 8, passes, err);
 }
 
-// 0 to 64 bytes, six bits a character; those that the last one does not need are 0.
+// A yescrypt salt encodes 0 to 64 bytes at six bits per character. Unused bits of the last character must be
+// 0.
 static bool is_yescrypt_salt(struct str salt) {
     static const unsigned least[] = {64, 0, 4, 16};
     if (!is_coded(salt, salt.len) || salt.len > 86 || salt.len % 4 == 1) return false;
     return salt.len == 0 || digit(salt.ptr[salt.len - 1]) < least[salt.len % 4];
 }
 
-// j N r $ SALT $ HASH. "j" is how crypt(3) uses yescrypt; nothing else is in use.
+// The yescrypt format is j N r $ SALT $ HASH. Only the flavor "j", which crypt(3) uses, is accepted.
 static int check_yescrypt(struct str text, struct err *err) {
     uint64_t log2, size;
     struct str costs = part(&text), salt = part(&text);
@@ -185,7 +187,7 @@ static int check_yescrypt(struct str text, struct err *err) {
     return check_blocks(log2, size, 1, err);
 }
 
-// N r r r r r p p p p p SALT $ HASH
+// The scrypt format is N r r r r r p p p p p SALT $ HASH, where each cost letter stands for one digit.
 static int check_scrypt(struct str text, struct err *err) {
     uint64_t size = 0, lanes = 0;
     struct str costs = part(&text);
@@ -197,7 +199,7 @@ static int check_scrypt(struct str text, struct err *err) {
     return size > 0 && lanes > 0 ? check_blocks(digit(costs.ptr[0]), size, lanes, err) : cut(err);
 }
 
-// Base 64 of a digest and its salt, with or without '=' at its end.
+// Checks the base64 encoding of a digest followed by its salt. The '=' padding is optional.
 static int check_digest(struct str text, size_t digest, bool salted, struct err *err) {
     uint8_t bytes[SECRET_HASH_SIZE];
     size_t len = 0;
@@ -225,7 +227,7 @@ static int check_salted_sha512(struct str text, struct err *err) {
 }
 
 static const struct {
-    const char *prefix; // as it is kept; in braces without regard to case
+    const char *prefix; // as stored; a prefix in braces matches case-insensitively
     int (*check)(struct str text, struct err *err);
 } kinds[] = {
     {"$2a$", check_bcrypt},
@@ -250,9 +252,9 @@ static const struct {
 };
 #define KINDS (sizeof kinds / sizeof *kinds)
 
-// --- all ----------------------------------------------------------------------------------------------------
+// --- any algorithm -----------------------------------------------------------------------------------------
 
-// What LDAP and mail servers, Nextcloud and Django put before a hash that says itself what it is.
+// Strips the label that LDAP servers, mail servers, Nextcloud and Django put before a self-describing hash.
 static struct str unwrapped(struct str text) {
     static const char *const wraps[] = {"{CRYPT}",
                                         "{BLF-CRYPT}",

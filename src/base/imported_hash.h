@@ -1,10 +1,11 @@
-// Hashes of passwords that other products have made: whoever moves to Herald brings them along.
+// Password hashes imported from other products, so that users keep their passwords after a migration.
 //
-//   "{CRYPT}$6$...", "3|$argon2id$..." ──► imported_hash_read ──► "=$6$...": kept in place of a hash of ours
-//                                          kind, length, cost      │
-//   the first right password ──► imported_hash_verify ──► a hash of ours replaces it
+//   "{CRYPT}$6$...", "3|$argon2id$..." ──► imported_hash_read ──► "=$6$...", stored instead of a native hash
+//                                    (checks algorithm, length, cost)  │
+//   first login with the correct password ──► imported_hash_verify ──► replaced by a native hash
 //
-// Nothing of another kind is ever kept, nor of a cost beyond those below: who may log in makes this server do the work.
+// Unknown algorithms and costs above the limits below are rejected, because anyone who can attempt a login
+// makes the server compute the hash.
 #pragma once
 
 #include "base/err.h"
@@ -13,29 +14,31 @@
 
 #include <stdbool.h>
 
-// The most that a hash may cost, about a second of one processor each.
-#define IMPORTED_HASH_BCRYPT_COST 14u            // $2a$, $2b$, $2y$, $wp$2y$: the logarithm of its rounds
+// Cost limits. Each corresponds to about one second on one core.
+#define IMPORTED_HASH_BCRYPT_COST 14u            // $2a$, $2b$, $2y$, $wp$2y$: log2 of the rounds
 #define IMPORTED_HASH_SHA_ROUNDS  1000000u       // $5$, $6$
-#define IMPORTED_HASH_PHPASS_COST 20u            // $P$, $H$: the logarithm of its rounds
+#define IMPORTED_HASH_PHPASS_COST 20u            // $P$, $H$: log2 of the rounds
 #define IMPORTED_HASH_MEMORY_KIB  (128u * 1024u) // $argon2id$, $argon2i$, $y$, $gy$, $7$
-#define IMPORTED_HASH_PASSES_KIB  (512u * 1024u) // the same, times how often it is passed through
-// PBKDF2: PBKDF2_ROUNDS_MOST
-#define IMPORTED_HASH_PASSWORD_SIZE 512u // no password as long as this is right: some kinds take its square
+#define IMPORTED_HASH_PASSES_KIB  (512u * 1024u) // memory multiplied by the number of passes
+// The limit for PBKDF2 is PBKDF2_ROUNDS_MOST in pbkdf2.h.
+// A password of this many bytes or more never matches, because some algorithms take quadratic time.
+#define IMPORTED_HASH_PASSWORD_SIZE 512u
 
-// What crypt(3) and its kin write numbers with, six bits each.
+// The base64 alphabet of crypt(3) and related formats.
 #define IMPORTED_HASH_DIGITS "./0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz"
 
-// Whether a text has the shape of a hash, also of a kind or length that is not taken: nobody types such a password.
+// Returns whether `text` looks like a password hash, even an unsupported or truncated one. Such a text is
+// unlikely to be a real password.
 bool imported_hash_looks_hashed(struct str text);
 
-// What is kept of a hash. -1: `err` says what is wrong with it, without repeating it.
+// Validates a hash and converts it to its stored form. Returns -1 with an error that does not quote `text`.
 int imported_hash_read(struct str text, char hash[SECRET_HASH_SIZE], struct err *err);
-// Whether a hash that is kept is one of these.
+// Returns whether a stored hash is an imported hash.
 bool imported_hash_is(const char *hash);
 
-// In a library of its own (base_foreign): it wraps libxcrypt and OpenSSL's digests.
-// 1: `password` is what it was made from; 2: it is without the blanks around it, which do not count there; 0: it is not;
-// -1: memory is out. May take a second.
+// Verifies a password, which may take a second. Returns 1 if it matches, 2 if it matches after trimming
+// surrounding whitespace (as WordPress does), 0 if it does not match, and -1 if out of memory. This function
+// is in a separate library (base_foreign), because it needs libxcrypt and OpenSSL's digests.
 int imported_hash_verify(const char *hash, struct str password);
-// Of something that is no secret, as a WebSocket asks for it.
+// Computes SHA-1 for the WebSocket handshake. Do not use it for secrets.
 void imported_hash_sha1(struct str text, uint8_t digest[20]);

@@ -61,11 +61,12 @@ static int verify_pbkdf2(const char *hash, struct str password) {
 
 // --- crypt(3) -----------------------------------------------------------------------------------------------
 
-// `password` is terminated. Where memory is out crypt says that the hash is wrong: but that was read when it came.
+// `password` must be NUL-terminated. crypt reports an invalid hash when it runs out of memory. The hash was
+// validated on import, so a failure here is treated as out of memory.
 static int verify_crypt(const char *hash, const char *password) {
-    struct crypt_data *data = calloc(1, sizeof *data); // 32 KiB: too much for a stack
-    size_t from =
-        strncmp(hash, "$2", 2) == 0 ? 29 : 0; // of bcrypt some write the last digit of the salt otherwise
+    struct crypt_data *data = calloc(1, sizeof *data); // 32 KiB is too large for the stack
+    // Skip a bcrypt salt in the comparison, because implementations encode its last digit differently.
+    size_t from = strncmp(hash, "$2", 2) == 0 ? 29 : 0;
     if (!data) return -1;
     const char *made = crypt_rn(password, hash, data, sizeof *data);
     int right = -1;
@@ -77,7 +78,7 @@ static int verify_crypt(const char *hash, const char *password) {
 
 // --- argon2 -------------------------------------------------------------------------------------------------
 
-// Mapped, as libsodium does it: as much as the hash needs, and a little more.
+// Tests whether slightly more memory than the hash needs is available, by mapping it as libsodium does.
 static bool has_room(const char *hash) {
     const char *memory = strstr(hash, "$m=");
     size_t size = ((memory ? strtoul(memory + 3, NULL, 10) : 0) + 64) * 1024;
@@ -85,7 +86,8 @@ static bool has_room(const char *hash) {
     return room != MAP_FAILED && munmap(room, size) == 0;
 }
 
-// libsodium says "wrong" when memory is out, too: so it is seen whether there is some, before and afterwards.
+// libsodium also reports a mismatch when it runs out of memory, so check for memory before and after the
+// call.
 static int verify_argon2(const char *hash, struct str password) {
     char text[crypto_pwhash_STRBYTES];
     str_copy(str_of(hash), text, sizeof text);
@@ -94,7 +96,7 @@ static int verify_argon2(const char *hash, struct str password) {
     return has_room(text) ? 0 : -1;
 }
 
-// --- {SSHA} and its kin: base 64 of the digest of password and salt, and the salt ---------------------------
+// --- {SSHA} and variants: base64(digest(password + salt) + salt) -------------------------------------------
 
 static bool digest_salted(const char *name, struct str password, struct str salt, uint8_t *digest) {
     struct hasher hasher = hasher_open(name);
@@ -139,7 +141,7 @@ static int verify_digest(const char *hash, struct str password) {
 
 // --- WordPress, phpBB: $P$, $H$ -----------------------------------------------------------------------------
 
-// Six bits a character, the lowest first.
+// Encodes a digest at six bits per character, least significant bits first.
 static void encode_phpass(const uint8_t digest[MD5_SIZE], char text[23]) {
     unsigned held = 0, bits = 0;
     size_t len = 0;
@@ -226,13 +228,13 @@ static int verify_bcrypt384(const char *hash, struct str password) {
     return right;
 }
 
-// --- WordPress takes the blanks off around what is typed, when it hashes and when it verifies ------------------
+// --- WordPress trims whitespace around a password before it hashes or verifies it --------------------------
 
 static bool is_blank(char byte) {
     return byte == ' ' || (byte >= '\t' && byte <= '\v') || byte == '\r'; // no form feed: PHP's trim()
 }
 
-// Others that keep $P$ do not, so there it is tried as it is, too.
+// Other products that use $P$ hashes do not trim, so for $P$ the untrimmed password is tried as well.
 static int verify_wordpress(const char *hash, struct str password) {
     bool before = hash[1] == 'P';
     struct str bare = password;
@@ -244,7 +246,7 @@ static int verify_wordpress(const char *hash, struct str password) {
     return right == 1 && !same ? 2 : right;
 }
 
-// --- all ----------------------------------------------------------------------------------------------------
+// --- any algorithm -----------------------------------------------------------------------------------------
 
 int imported_hash_verify(const char *hash, struct str password) {
     char text[IMPORTED_HASH_PASSWORD_SIZE];
@@ -254,7 +256,7 @@ int imported_hash_verify(const char *hash, struct str password) {
     str_copy(password, text, sizeof text);
     struct str terminated = {text, password.len};
     int right;
-    hash++; // its mark
+    hash++; // skip the import marker
     if (hash[0] == '{')
         right = verify_digest(hash, terminated);
     else if (pbkdf2_is(str_of(hash)))

@@ -1,4 +1,4 @@
-// The machine at the other end of a TCP connection. See liveness.h.
+// Detects dead TCP peers. See liveness.h.
 #include "base/liveness.h"
 
 #include <linux/sockios.h>
@@ -8,7 +8,7 @@
 #include <sys/ioctl.h>
 #include <sys/socket.h>
 
-#define ASKED_OFTEN 3 // tries without an answer: fewer may be lost on a bad line
+#define ASKED_OFTEN 3 // unanswered retries that indicate a dead peer; a bad link may lose fewer
 
 void liveness_tune(int fd, int idle_s) {
     const struct {
@@ -17,7 +17,7 @@ void liveness_tune(int fd, int idle_s) {
         {IPPROTO_TCP, TCP_NODELAY, 1}, {IPPROTO_TCP, TCP_KEEPIDLE, idle_s}, {IPPROTO_TCP, TCP_KEEPINTVL, 15},
         {IPPROTO_TCP, TCP_KEEPCNT, 4}, {SOL_SOCKET, SO_KEEPALIVE, 1},
     };
-    for (size_t i = 0; i < sizeof options / sizeof *options; i++) // each is a help, none a need
+    for (size_t i = 0; i < sizeof options / sizeof *options; i++) // each option is best effort
         (void)setsockopt(fd, options[i].level, options[i].name, &options[i].value, sizeof options[i].value);
 }
 
@@ -31,7 +31,7 @@ bool liveness_gone(int fd, unsigned gone_ms) {
     socklen_t len = sizeof info;
     if (getsockopt(fd, IPPROTO_TCP, TCP_INFO, &info, &len) != 0 || info.tcpi_last_ack_recv < gone_ms)
         return false;
-    // Each try waits for twice as long as the one before: by now for as long as all of them together.
+    // The retransmission timeout doubles each time, so it now roughly equals the total time waited so far.
     if (info.tcpi_unacked > 0 && info.tcpi_retransmits >= ASKED_OFTEN) return info.tcpi_rto / 1000 >= gone_ms;
-    return info.tcpi_probes >= ASKED_OFTEN; // it had no room, and has not said anything since
+    return info.tcpi_probes >= ASKED_OFTEN; // the peer has not answered the zero-window probes
 }

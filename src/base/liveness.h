@@ -1,18 +1,19 @@
-// The machine at the other end of a TCP connection: there, slow, or gone without a word.
+// Tells a dead TCP peer from a slow one.
 //
-// TCP_USER_TIMEOUT cannot tell slow from gone: it also cuts one whose program reads later, and takes the place of
-// keep-alive's own count. So keep-alive asks while there is nothing to be said, and liveness_gone looks at what was
-// said and not acknowledged.
+// TCP_USER_TIMEOUT cannot do that: it also disconnects a peer whose program is merely slow to read, and it
+// overrides the keep-alive probe count. So keep-alive covers idle connections, and liveness_gone covers
+// connections with unacknowledged data.
 #pragma once
 
 #include <stdbool.h>
 
-#define LIVENESS_GONE_MS 50000 // of saying something without an acknowledgement
-#define LIVENESS_LOOK_MS 15000 // so often it is worth a look
+#define LIVENESS_GONE_MS 50000 // a peer is dead if sent data stays unacknowledged this long
+#define LIVENESS_LOOK_MS 15000 // suggested interval between calls of liveness_gone
 
-// No delay for small messages; an idle one that does not answer is closed `idle_s` and a minute later.
+// Enables TCP_NODELAY and keep-alive. An idle connection to a dead peer closes after `idle_s` plus one
+// minute.
 void liveness_tune(int fd, int idle_s);
-// It has acknowledged nothing for `gone_ms`, although it was asked again and again. A machine that acknowledges is
-// there, however long its program does not read.
+// Returns whether the peer has acknowledged nothing for `gone_ms` despite repeated retries. A peer whose
+// kernel still acknowledges counts as alive, even if its program does not read.
 bool liveness_gone(int fd, unsigned gone_ms);
-bool liveness_owes(int fd); // there is something that it has not acknowledged
+bool liveness_owes(int fd); // whether the socket has data that the peer has not acknowledged

@@ -1,4 +1,4 @@
-// Telling of a trouble that stays. See log_backoff.h.
+// Rate-limits repeated log messages. See log_backoff.h.
 #include "base/log_backoff.h"
 
 static uint64_t hash_of(uint64_t hash, const char *text) { // FNV-1a, with the terminator

@@ -1,21 +1,24 @@
-// What goes wrong again and again, for a log that people read: told at once, then ever more seldom.
+// Rate-limits the logging of a recurring problem: it is logged at once, then at exponentially growing
+// intervals.
 #pragma once
 
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
-#define LOG_BACKOFF_KEPT          16u // troubles at a time; one more makes the one forget that may be told soonest
-#define LOG_BACKOFF_PAUSE_MS      60000u // after the first time; twice as long after each further one, up to
-#define LOG_BACKOFF_PAUSE_MOST_MS 3600000u // an hour
+// Number of problems tracked. A further problem evicts the entry whose pause ends first.
+#define LOG_BACKOFF_KEPT          16u
+#define LOG_BACKOFF_PAUSE_MS      60000u   // first pause; it doubles after each message
+#define LOG_BACKOFF_PAUSE_MOST_MS 3600000u // longest pause: one hour
 
-// All 0: nothing was told. So it becomes again when all is well.
+// A zeroed struct means that nothing has been logged. Zero it again when the problems are resolved.
 struct log_backoff {
     struct {
-        uint64_t hash; // of the text; 0: free
+        uint64_t hash; // hash of the problem and its subject; 0 if the entry is free
         uint64_t next_ms, pause_ms;
     } told[LOG_BACKOFF_KEPT];
 };
 
-// Whether this trouble, of that peer or file, is to be told now. True: it is taken as told.
+// Returns whether the problem `trouble` with the peer or file `whose` should be logged now. If so, it is
+// recorded as logged.
 bool log_backoff_is(struct log_backoff *news, const char *trouble, const char *whose, uint64_t now_ms);

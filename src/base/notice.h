@@ -1,11 +1,12 @@
-// What whoever starts a program has to know, whatever log_level is.
+// Messages that the person who starts the program must see, regardless of log_level.
 #pragma once
 
 #include "base/log.h"
 
-// `text` is one or more whole lines, for people; they are written as they are. With log_format = json it is a log line of the
-// `fields` instead. It waits until stderr takes it.
+// Writes `text`, one or more complete lines, to stderr unchanged. With log_format = json, writes a log line
+// with `fields` instead. Blocks until stderr accepts the output.
 void notice(enum log_level level, const char *text, const struct log_field *fields);
 
-// Whether stderr is journald's (JOURNAL_STREAM, systemd.exec(5)): many may read there, and each line tells its priority.
+// Returns whether stderr goes to journald (JOURNAL_STREAM in systemd.exec(5)). Many users may be able to read
+// the journal, and each line written to it carries a priority.
 bool notice_in_journal(void);

@@ -30,7 +30,8 @@ bool pbkdf2_is(struct str text) {
     return kind_of(text) != NULL;
 }
 
-// Also with '.' for '+', as Python's passlib and OpenLDAP have it. False: it is no base 64, or too long.
+// Decodes base64, accepting '.' for '+' as passlib and OpenLDAP write it. Returns false if the text is
+// invalid or too long.
 static bool decode(struct str text, uint8_t *bytes, size_t most, size_t *len) {
     char plain[512];
     while (text.len > 0 && text.ptr[text.len - 1] == '=') text.len--;
@@ -43,7 +44,7 @@ static bool decode(struct str text, uint8_t *bytes, size_t most, size_t *len) {
                              sodium_base64_VARIANT_ORIGINAL_NO_PADDING) == 0;
 }
 
-// What stands before the next '$', which is taken too. Without one: all.
+// Consumes and returns the text up to the next '$', or all of it if there is none. Also consumes the '$'.
 static struct str part(struct str *text) {
     const char *end = text->len > 0 ? memchr(text->ptr, '$', text->len) : NULL;
     struct str one = {text->ptr, end ? (size_t)(end - text->ptr) : text->len};
@@ -52,7 +53,7 @@ static struct str part(struct str *text) {
     return one;
 }
 
-// Four bytes of rounds, 64 of salt, the hash.
+// Decodes FreeIPA's packed format: 4 bytes of round count, 64 bytes of salt, then the hash.
 static bool unpack(struct str text, struct pbkdf2_parts *parts) {
     uint8_t *all = parts->hash;
     size_t len;
@@ -92,7 +93,8 @@ int pbkdf2_read(struct str text, char hash[SECRET_HASH_SIZE - 1], struct err *er
     struct pbkdf2_parts parts = {0};
     char salt[SECRET_HASH_SIZE], kept[SECRET_HASH_SIZE];
     bool whole = pbkdf2_parse(text, &parts);
-    // Only beside a long salt, less is kept than others write.
+    // Accept a short hash only with a long salt, because only then does Herald's stored form shorten the
+    // hash.
     size_t least = parts.salt_len > PBKDF2_HASH_MOST ? PBKDF2_HASH_LEAST : PBKDF2_HASH_MOST;
     if (!whole || parts.hash_len < least)
         return err_set(err, ERR_INVALID, "the password hash is truncated or malformed for its algorithm");

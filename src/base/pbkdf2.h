@@ -1,7 +1,9 @@
-// Hashes of PBKDF2 (RFC 8018) with SHA-256 or SHA-512, a part of imported_hash.h: each product writes them in its own way.
+// PBKDF2 hashes (RFC 8018) with SHA-256 or SHA-512, for imported_hash.h. Each product has its own format:
 //
-//   Django    pbkdf2_sha256$ROUNDS$salt$HASH        FreeIPA   {PBKDF2_SHA256}, and rounds, salt and hash in one
-//   389ds     {PBKDF2-SHA512}ROUNDS$SALT$HASH       kept      $pbkdf2-sha512$ROUNDS$SALT$HASH
+//   Django            pbkdf2_sha256$ROUNDS$salt$HASH
+//   FreeIPA           {PBKDF2_SHA256}, then rounds, salt and hash in one base64 string
+//   389ds             {PBKDF2-SHA512}ROUNDS$SALT$HASH
+//   stored by Herald  $pbkdf2-sha512$ROUNDS$SALT$HASH
 #pragma once
 
 #include "base/err.h"
@@ -11,8 +13,8 @@
 #include <stdbool.h>
 
 #define PBKDF2_ROUNDS_MOST 4000000u // One verification then takes one to three seconds of a core.
-#define PBKDF2_HASH_MOST   32u      // bytes that are kept; fewer beside a long salt,
-#define PBKDF2_HASH_LEAST  12u      // but so many
+#define PBKDF2_HASH_MOST   32u      // Bytes of the hash that are stored, unless the salt is long.
+#define PBKDF2_HASH_LEAST  12u      // The fewest bytes of the hash that are stored with a long salt.
 #define PBKDF2_SALT_MOST   64u      // The longest salt, in bytes.
 
 struct pbkdf2_parts {
@@ -22,8 +24,8 @@ struct pbkdf2_parts {
     size_t salt_len, hash_len;
 };
 
-bool pbkdf2_is(struct str text); // in any of these forms, whole or not
-// What is kept of it. -1: `err` says what is wrong with it, without repeating it.
+bool pbkdf2_is(struct str text); // whether `text` has the prefix of one of these formats
+// Validates a hash and converts it to its stored form. Returns -1 with an error that does not quote `text`.
 int pbkdf2_read(struct str text, char hash[SECRET_HASH_SIZE - 1], struct err *err);
 // Splits a hash in any of these forms. Returns false if it is malformed.
 bool pbkdf2_parse(struct str text, struct pbkdf2_parts *parts);

@@ -1,12 +1,13 @@
-// The life of an etcd that we run.
+// Supervises the etcd child process. Its states are:
 //
-//          ┌── ended, and may again ──┐
-//          ▼                          │
-//   ──► WAITS ──── the time has come ──► RUNS ──► REMOVED: until child_close
-//          │
-//          └── there is no program, or not the cluster's ──► ABSENT, OTHER: looked for again now and then
+//            ┌── exited, may be restarted ──┐
+//            ▼                              │
+//   ──►    WAITS ──── delay expired ────► RUNS ──► REMOVED: final, until child_close
+//            │
+//            └── etcd is missing or of the wrong version ──► ABSENT, OTHER: checked again periodically
 //
-// DAMAGED is started again, too, ever more rarely: whoever has another etcd to go on with has closed this one by then.
+// In the state DAMAGED, etcd is also restarted, with growing delays. A caller that can switch to another etcd
+// will have closed this child by then.
 #include "etcd/child.h"
 
 #include "base/address.h"
@@ -29,31 +30,31 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#define WORDS_MOST  64    // of its command line
-#define SAID_MOST   65536 // bytes of a line
-#define STARTING_MS 10000 // what it misses so soon is still on its way
-#define AGAIN_MS    1000  // until it is started again, when that may have helped
-#define ABSENT_MS   10000 // until the program is looked for again
-#define AGAIN_MOST  60000 // the same, when it has ended again and again
-#define SHORT_MS    10000 // a life without a reason for its end that we know,
-#define SHORT_MOST  3     // and so many in a row: then it is its folder
+#define WORDS_MOST  64    // limit on command-line arguments
+#define SAID_MOST   65536 // longest output line, in bytes
+#define STARTING_MS 10000 // startup period, in which etcd's warnings are expected
+#define AGAIN_MS    1000  // delay before a restart after a known, temporary failure
+#define ABSENT_MS   10000 // delay before searching for the program again
+#define AGAIN_MOST  60000 // longest restart delay after repeated exits, in ms
+#define SHORT_MS    10000 // a run shorter than this counts as a short run
+#define SHORT_MOST  3     // this many short runs in a row without a known cause mean damaged data
 
 struct child {
     struct process process;
     struct words *words;
-    struct buf said; // a line that has not come whole
+    struct buf said; // incomplete output line
     char *line[WORDS_MOST + 1];
     size_t count;
     char program[PATH_MAX], directory[PATH_MAX];
-    char series[CHILD_SERIES_SIZE]; // empty: any
-    bool founding;                  // and it has nothing in its folder yet
+    char series[CHILD_SERIES_SIZE]; // required etcd release series; empty for any
+    bool founding;                  // bootstrapping a new cluster, and the data directory is still empty
     enum child_state state;
-    uint64_t started, again; // when it was started; when it is to be
-    unsigned shorts;         // so many short lives in a row
+    uint64_t started, again; // time of the last start, and of the next
+    unsigned shorts;         // number of consecutive short runs
     char why[240];
 };
 
-// --- its command line ---------------------------------------------------------------------------------------
+// --- building the command line -----------------------------------------------------------------------------
 
 static __attribute__((format(printf, 2, 3))) void add(struct child *child, const char *format, ...) {
     va_list args;
@@ -61,16 +62,16 @@ static __attribute__((format(printf, 2, 3))) void add(struct child *child, const
     if (child->count < WORDS_MOST && vasprintf(&child->line[child->count], format, args) >= 0)
         child->count++;
     else
-        child->line[child->count = WORDS_MOST] = NULL; // memory is out: write_line says so
+        child->line[child->count = WORDS_MOST] = NULL; // out of memory; write_line reports it
     va_end(args);
 }
 
-// It takes no names there.
+// Converts an advertised address to a numeric listen address, because etcd cannot listen on a host name.
 static void find_door(const char *reached, char door[ADDRESS_TEXT_SIZE]) {
     struct address address;
     char host[ADDRESS_HOST_MAX + 1];
     uint16_t port;
-    door[0] = '\0'; // it will say what it misses
+    door[0] = '\0'; // if it stays empty, etcd reports the error
     if (address_split(str_of(reached), host, &port) && address_behind(host, port, &address))
         address_format(&address, door);
 }
@@ -80,10 +81,11 @@ static int write_line(struct child *child, const struct child_settings *settings
     char door[ADDRESS_TEXT_SIZE], peers_door[ADDRESS_TEXT_SIZE];
     find_door(settings->client, door);
     find_door(settings->peer, peers_door);
-    add(child, "%s", ""); // the program: found at each start
+    add(child, "%s", ""); // placeholder for the program path, which is looked up at each start
     add(child, "--name=%s", settings->name);
     add(child, "--data-dir=%s/etcd", settings->directory);
-    // We use the socket, others a port by TLS. Where HTTP has a socket of its own, both speak gRPC and nothing else.
+    // This node uses the Unix socket, and other nodes use the TLS port. Giving HTTP its own socket makes both
+    // of these endpoints serve only gRPC.
     add(child, "--listen-client-urls=unix://%s/etcd.sock,https://%s", settings->directory, door);
     add(child, "--listen-client-http-urls=unix://%s/http.sock", settings->directory);
     add(child, "--enable-grpc-gateway=false");
@@ -93,7 +95,7 @@ static int write_line(struct child *child, const struct child_settings *settings
     add(child, "--initial-advertise-peer-urls=https://%s", settings->peer);
     add(child, "--peer-client-cert-auth");
     add(child, "--tls-min-version=TLS1.3");
-    // Who has a certificate of the cluster may come from any address: of a second card, from behind a router.
+    // Accept a peer with a cluster certificate from any address, such as a second interface or a NAT router.
     add(child, "--experimental-peer-skip-client-san-verification");
     for (int peer = 0; peer < 2; peer++) {
         const char *whose = peer ? "peer-" : "";
@@ -105,22 +107,25 @@ static int write_line(struct child *child, const struct child_settings *settings
     if (settings->token) add(child, "--initial-cluster-token=%s", settings->token);
     add(child, "--heartbeat-interval=%u", settings->heartbeat_ms);
     add(child, "--election-timeout=%u", settings->election_ms);
-    add(child, "--strict-reconfig-check=false"); // or one dead member is in the way of every change
-    // Little is kept: whoever is far behind takes an image of the roll. Compacting is our own business.
+    add(child, "--strict-reconfig-check=false"); // otherwise one dead member blocks all membership changes
+    // Keep little history, because a node that is far behind copies a database snapshot. Herald triggers
+    // compaction.
     add(child, "--snapshot-count=1000");
     add(child, "--experimental-snapshot-catchup-entries=500");
     add(child, "--max-wals=2");
     add(child, "--max-snapshots=2");
     add(child, "--quota-backend-bytes=%llu", (unsigned long long)settings->quota);
-    add(child, "--experimental-watch-progress-notify-interval=1s"); // journal_follow.c listens for it
+    // journal_follow.c uses these notifications as a heartbeat.
+    add(child, "--experimental-watch-progress-notify-interval=1s");
     add(child, "--log-outputs=stderr");
-    add(child, "--log-level=warn");            // "error" would hide that it was taken out of the cluster
-    return child->count < WORDS_MOST ? 0 : -1; // there is room for one more: start
+    add(child, "--log-level=warn");            // "error" would hide the member's removal from the cluster
+    return child->count < WORDS_MOST ? 0 : -1; // leave room for the argument that start adds
 }
 
-// --- starting it --------------------------------------------------------------------------------------------
+// --- starting etcd -----------------------------------------------------------------------------------------
 
-// An etcd that has lost its log and is told "new" would found a cluster of its own.
+// Leaves bootstrap mode once etcd has a write-ahead log. If etcd later lost that log and were started with
+// the cluster state "new", it would bootstrap a separate cluster.
 static void look_for_log(struct child *child) {
     char path[PATH_MAX + 32];
     if (!child->founding) return;
@@ -135,7 +140,7 @@ static void wait_for_program(struct child *child, enum child_state state, const 
     str_copy(str_of(err->text), child->why, sizeof child->why);
 }
 
-// The first one that is started says which series it is.
+// Checks etcd's release series (such as 3.5). If none is required yet, the first etcd started determines it.
 static int check_series(struct child *child, const char *version, struct err *err) {
     const char *end = strchr(strchr(version, '.') + 1, '.');
     if (child->series[0]) return child_check(version, child->series, err);
@@ -207,7 +212,7 @@ struct child *child_open(const struct child_settings *settings, struct err *err)
     return NULL;
 }
 
-// --- living with it -----------------------------------------------------------------------------------------
+// --- supervising etcd --------------------------------------------------------------------------------------
 
 static void listen_to(struct child *child, bool quiet, uint64_t now_ms) {
     process_read(&child->process, &child->said, SAID_MOST);
@@ -219,10 +224,10 @@ static void listen_to(struct child *child, bool quiet, uint64_t now_ms) {
         taken += line.len + 1;
     }
     buf_consume(&child->said, taken);
-    if (child->said.len >= SAID_MOST) child->said.len = 0; // no line of etcd's
+    if (child->said.len >= SAID_MOST) child->said.len = 0; // too long for an etcd log line, so discard it
 }
 
-// At once for the first time, and ever later.
+// Schedules a restart: immediately after the first exit, then with growing delays.
 static void start_again(struct child *child, uint64_t now_ms) {
     unsigned pause_ms = 0;
     child->shorts = now_ms - child->started < SHORT_MS ? child->shorts + 1 : 0;
@@ -233,13 +238,13 @@ static void start_again(struct child *child, uint64_t now_ms) {
 
 static void take_end(struct child *child, int status, uint64_t now_ms) {
     listen_to(child, true, now_ms);
-    process_kill(&child->process); // closes
+    process_kill(&child->process); // the process has exited, so this only closes the pipe
     child->state = words_end(child->words, status, child->why, sizeof child->why);
     if (child->state == CHILD_WAITS)
         child->again = now_ms + AGAIN_MS;
     else
         start_again(child, now_ms);
-    if (child->state == CHILD_RUNS) // who kills it says nothing of its folder
+    if (child->state == CHILD_RUNS) // cause unknown; death by a signal does not indicate damaged data
         child->state = !WIFSIGNALED(status) && child->shorts >= SHORT_MOST ? CHILD_DAMAGED : CHILD_WAITS;
     words_say(child->words, child->why, now_ms);
 }
@@ -282,21 +287,22 @@ void child_close(struct child *child, uint32_t patience_ms) {
     free(child);
 }
 
-// --- the words of etcd and ours ----------------------------------------------------------------------------
+// --- translating etcd's log messages -----------------------------------------------------------------------
 
 #define LINE_MAX_BYTES (64u * 1024)
-#define RECENT         64 // texts that are remembered
+#define RECENT         64 // messages remembered for rate limiting
 #define PAUSE_MS       60000
 
-// What it says while it lives: a part of its text; ours, or NULL where it is no news for anybody. The first row that fits.
+// Maps a substring of an etcd log message to Herald's message, or to NULL to suppress it. The first match
+// wins.
 static const struct {
     const char *part, *ours;
 } sayings[] = {
-    // At each start.
+    // etcd logs these at every start.
     {"scheme is http or unix while", NULL},
     {"simple token is not cryptographically signed", NULL},
     {"Running http and grpc server on single port", NULL},
-    // One other server is away, told in five ways: the one with its address is enough.
+    // etcd reports an offline peer in several ways. Keep only the message that includes the address.
     {"failed to reach the peer URL", "etcd on another node does not respond"},
     {"prober detected unhealthy status", NULL},
     {"TCP streaming connection", NULL},
@@ -305,18 +311,19 @@ static const struct {
     {"failed to find remote peer in cluster", NULL},
     {"failed to process Raft message", NULL},
     {"quorum is not active", "etcd has lost quorum; writes resume when enough nodes are back"},
-    // It cannot keep up.
+    // etcd is overloaded.
     {"failed to send out heartbeat on time", "etcd is slow: the disk or the CPU is overloaded"},
     {"slow fdatasync", "etcd is slow: disk writes take too long"},
     {"apply request took too long", "etcd is slow: the disk or the CPU is overloaded"},
     {"prober found high clock drift", "the system clock of another node differs from this node's"},
-    // Strangers.
+    // Connections from outside the cluster, and alarms.
     {"rejected connection", "etcd rejected a connection without a certificate of this cluster"},
     {"cluster ID mismatch", "a node of another cluster, or of an earlier generation, is contacting etcd"},
     {"alarm raised", "etcd has raised an alarm: its database is full or damaged"},
 };
 
-// What it says before it ends, and what that means. The first row that fits any of its lines.
+// Maps a substring of etcd's output to the reason for its exit and the resulting state. The earliest row that
+// matches any output line wins.
 static const struct {
     const char *part, *why;
     enum child_state state;
@@ -337,10 +344,10 @@ static const struct {
 struct words {
     struct parser *parser;
     struct {
-        uint64_t text, until; // its hash; 0: free
+        uint64_t text, until; // hash of the message (0 if unused), and the end of its suppression
     } recent[RECENT];
-    size_t end;       // the row of `ends` that fits; ENDS: none
-    char detail[200]; // what it said with it, or last
+    size_t end;       // index of the matching row of `ends`, or ENDS if none matched
+    char detail[200]; // error text of the matching line, or else of the last error
 };
 
 struct words *words_open(void) {
@@ -365,13 +372,13 @@ void words_begin(struct words *words) {
     words->detail[0] = '\0';
 }
 
-// --- while it lives -----------------------------------------------------------------------------------------
+// --- while etcd is running ---------------------------------------------------------------------------------
 
 static bool has(struct str text, const char *part) {
     return memmem(text.ptr, text.len, part, strlen(part)) != NULL;
 }
 
-// Whether this was told within the last minute; else it is remembered as told now.
+// Returns whether this message was logged within the last minute. If not, records it as logged now.
 static bool is_repeated(struct words *words, const char *ours, struct str about, uint64_t now_ms) {
     uint64_t hash = 14695981039346656037ULL; // FNV-1a
     size_t oldest = 0;
@@ -386,7 +393,8 @@ static bool is_repeated(struct words *words, const char *ours, struct str about,
     return false;
 }
 
-// What a line was about, for the same row of several servers: the address, as etcd writes it.
+// Extracts the peer address from a log line, so that the same message is rate-limited separately for each
+// peer.
 static struct str address_of(const struct value *line) {
     struct str address = value_member_text(line, "address");
     size_t scheme = strlen("https://"), path = strlen("/version");
@@ -420,14 +428,15 @@ void words_take(struct words *words, struct str text, bool quiet, uint64_t now_m
     const struct value *line =
         text.len > 0 && text.ptr[0] == '{' ? value_read(words->parser, text, NULL) : NULL;
     struct str level = value_member_text(line, "level"), error = value_member_text(line, "error");
-    const char *stack = memmem(text.ptr, text.len, "\"stacktrace\"", 12); // may have any word
+    // Ignore the stack trace, which could match any pattern.
+    const char *stack = memmem(text.ptr, text.len, "\"stacktrace\"", 12);
     if (stack) text.len = (size_t)(stack - text.ptr);
     for (size_t i = 0; i < words->end; i++) {
         if (!has(text, ends[i].part)) continue;
         words->end = i;
         str_copy(line ? error : text, words->detail, sizeof words->detail);
     }
-    // Of what the runtime prints line by line the first says most.
+    // Of the non-JSON lines that the Go runtime prints on a crash, the first is the most informative.
     bool fails = line ? str_equal_text(level, "error") || str_equal_text(level, "fatal") : !words->detail[0];
     if (fails && words->end == ENDS) str_copy(line ? error : text, words->detail, sizeof words->detail);
     if (line) tell(words, line, quiet, now_ms);
@@ -438,12 +447,13 @@ void words_say(struct words *words, const char *text, uint64_t now_ms) {
     if (!is_repeated(words, text, (struct str){0}, now_ms)) log_warn(L_MSG(text));
 }
 
-// --- when it has ended --------------------------------------------------------------------------------------
+// --- after etcd has exited ---------------------------------------------------------------------------------
 
 enum child_state words_end(const struct words *words, int status, char *why, size_t capacity) {
     const char *detail = words->detail;
     if (words->end < ENDS) {
-        if (ends[words->end].state == CHILD_REMOVED) detail = ""; // only by whom it was told
+        // The detail only names the peer that reported it.
+        if (ends[words->end].state == CHILD_REMOVED) detail = "";
         snprintf(why, capacity, "%s%s%s", ends[words->end].why, *detail ? ": " : "", detail);
         return ends[words->end].state;
     }

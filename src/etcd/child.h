@@ -1,6 +1,7 @@
-// The etcd that heraldd keeps as a child: started, watched, stopped; its words told in ours. No thread, no loop:
-// child_step is called several times a second, always by the thread that opened it, which must live as long as the
-// process does (the child is killed when that thread ends, so that none outlives a killed heraldd).
+// Runs etcd as a child process of heraldd: starts, monitors and stops it, and translates its log messages.
+// This module has no thread or event loop. The thread that called child_open must call child_step several
+// times a second, and must live as long as the process. The kernel kills etcd when that thread exits, so that
+// etcd never outlives a killed heraldd.
 #pragma once
 
 #include "base/err.h"
@@ -9,67 +10,72 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#define CHILD_SERIES_SIZE 8 // 3.5 and the terminator
+#define CHILD_SERIES_SIZE 8 // size of a release series such as "3.5", including the NUL
 
 struct child_settings {
-    const char *program;   // a path, or a name to be looked for; NULL: etcd
-    const char *series;    // of the cluster's etcds, such as 3.5: one of another is not started; NULL: any
-    const char *directory; // absolute, 0700: for its data (etcd/), its socket (etcd.sock)
-    const char *name;      // of this member
+    const char *program;   // a path, or a name to find in PATH; NULL means "etcd"
+    const char *series;    // the cluster's etcd release series, such as 3.5; NULL allows any
+    const char *directory; // absolute path, mode 0700; holds the data (etcd/) and the socket (etcd.sock)
+    const char *name;      // etcd member name of this node
     const char *cluster;   // --initial-cluster
-    bool founding;         // --initial-cluster-state new: only for the very first start; `token` then
+    bool founding;         // --initial-cluster-state new; only for the first start, and needs `token`
     const char *token;     // --initial-cluster-token
-    const char *peer;      // HOST:PORT for other etcds
-    const char *client;    // HOST:PORT for standbys, mutual TLS
-    const char *authority, *certificate, *key; // files, PEM
+    const char *peer;      // HOST:PORT for other etcd members
+    const char *client;    // HOST:PORT for standby nodes, with mutual TLS
+    const char *authority, *certificate, *key; // PEM files of the CA, certificate and key
     uint32_t heartbeat_ms, election_ms;
-    uint64_t quota; // bytes
+    uint64_t quota; // size limit of etcd's database, in bytes
 };
 
 enum child_state {
     CHILD_RUNS,
-    CHILD_WAITS,   // it ended, and will be started again: full disk, address not there yet
-    CHILD_REMOVED, // it was taken out of the cluster: its folder is of no use any more
-    CHILD_DAMAGED, // its folder cannot be used: set aside, join again; until then it is tried now and then
-    CHILD_OTHER,   // this machine has one of another series than the cluster: looked for again now and then
-    CHILD_ABSENT,  // there is no etcd on this machine, or one that does not fit: `why` says what to install
+    CHILD_WAITS,   // etcd exited and will be restarted, for example after a full disk or a missing address
+    CHILD_REMOVED, // etcd was removed from the cluster, and its data directory is obsolete
+    // The data directory is unusable: set it aside and rejoin. Until then, etcd is restarted periodically.
+    CHILD_DAMAGED,
+    CHILD_OTHER,  // the installed etcd is of another series than the cluster's; checked periodically
+    CHILD_ABSENT, // no supported etcd is installed; child_why says what to install
 };
 
 struct child;
-// Is there an etcd that fits? Fills `version`. -1: `err` says what to install.
+// Finds a supported etcd and fills in `version`. Returns -1 with an error that says what to install.
 int child_find(const char *program, char version[16], struct err *err);
-// May an etcd of that version join those of the cluster, and read what they wrote? -1: `err` says what to do.
+// Checks that an etcd of this version can join the cluster's release series and read its data. Returns -1
+// with an error that gives the remedy.
 int child_check(const char *version, const char *series, struct err *err);
-// Copies the settings and starts it, or waits in CHILD_OTHER. NULL: `err`; ERR_ABSENT is CHILD_ABSENT, ERR_INVALID a
-// folder that will not do.
+// Copies the settings and starts etcd, or waits in CHILD_OTHER. Returns NULL on failure, with ERR_ABSENT if
+// no supported etcd is installed, or ERR_INVALID if the directory is unsuitable.
 struct child *child_open(const struct child_settings *settings, struct err *err);
-// By clock_monotonic_ms. Starting it again takes 0.1 s.
+// Reads etcd's output, restarts etcd if it is due, and returns the state. A restart blocks for about 0.1 s.
+// `now_ms` comes from clock_monotonic_ms.
 enum child_state child_step(struct child *child, uint64_t now_ms);
-const char *
-child_series(const struct child *child);          // that of the settings, or else of the one that was found
-const char *child_why(const struct child *child); // a sentence for a person; empty while it runs
-// Ends it: SIGTERM, SIGKILL after `patience_ms` (0: SIGKILL at once, which loses nothing). Waits for its end.
-void child_close(struct child *child, uint32_t patience_ms); // NULL is fine
+// Returns the release series from the settings, or else that of the etcd that was found.
+const char *child_series(const struct child *child);
+const char *child_why(const struct child *child); // why etcd is not running; empty while it runs
+// Stops etcd and waits for it to exit. Sends SIGTERM, then SIGKILL after `patience_ms`. With 0, it sends
+// SIGKILL at once, which loses no data.
+void child_close(struct child *child, uint32_t patience_ms); // accepts NULL
 
-// --- words ---------------------------------------------------------------------------------------------------
-// What an etcd that we run says, in an operator's words: its lines become ours, each text at most once a minute, and
-// what it said last tells why it ended.
+// --- translating etcd's log --------------------------------------------------------------------------------
+// struct words turns etcd's log lines into Herald log messages, and logs each message at most once a minute.
+// It also determines from the output why etcd exited.
 //
-//   {"level":"warn", ..., "msg":"...", "error":"..."} ──► a row of `sayings` ──► our log
-//                                                     └─► a row of `ends`, when it ends ──► what to do, and why
+//   {"level":"warn", ..., "msg":"...", "error":"..."} ──► table `sayings` ──► Herald's log
+//                                                     └─► table `ends`, on exit ──► next state and reason
 
 struct words;
-struct words *words_open(void); // NULL: memory is out
+struct words *words_open(void); // returns NULL if out of memory
 void words_close(struct words *words);
 
-// It starts anew: what was said before is no reason for its next end.
+// Call this when etcd is restarted, so that earlier output is not taken as the reason for the next exit.
 void words_begin(struct words *words);
-// One line, without its end. quiet: it is starting or stopping, and what it misses then is no news.
+// Processes one output line, without its newline. Set `quiet` while etcd is starting or stopping, when its
+// warnings are expected.
 void words_take(struct words *words, struct str line, bool quiet, uint64_t now_ms);
 
-// A sentence of our own, with the same pause before it is told again.
+// Logs one of Herald's own messages, with the same rate limit.
 void words_say(struct words *words, const char *text, uint64_t now_ms);
 
-// Why it has ended, with that status of waitpid: what is to be done, and `why` as a sentence. CHILD_RUNS: nothing is
-// known against starting it again.
+// Given the `status` from waitpid, writes the reason for etcd's exit to `why` and returns the next state.
+// CHILD_RUNS means that nothing is known to prevent a restart.
 enum child_state words_end(const struct words *words, int status, char *why, size_t capacity);

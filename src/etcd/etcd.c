@@ -1,4 +1,4 @@
-// Asking etcd: a question, its way there, and the keys and leases. Members and state: etcd/state.c.
+// The etcd client: sending requests, and operations on keys and leases. state.c has membership and status.
 #include "base/clock.h"
 #include "etcd/etcd_request.h"
 #include "etcd/txn.h"
@@ -7,9 +7,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define ANSWER_MAX  (64u << 20) // bytes: the newest batch of each slot, in a cluster of many
+#define ANSWER_MAX  (64u << 20) // bytes; fits the latest batch of every slot in a large cluster
 #define PATIENCE_MS 1000
-#define OPERATIONS  128 // in a transaction: beyond that etcd refuses
+#define OPERATIONS  128 // etcd's limit on operations per transaction
 
 struct etcd *etcd_open(const struct etcd_place *place, struct err *err) {
     struct etcd *etcd = calloc(1, sizeof *etcd);
@@ -19,7 +19,7 @@ struct etcd *etcd_open(const struct etcd_place *place, struct err *err) {
     }
     rpc_init(&etcd->rpc, ANSWER_MAX);
     etcd->place = *place;
-    etcd->url = rpc_next_url(place, ETCD_URLS_MAX - 1); // the first
+    etcd->url = rpc_next_url(place, ETCD_URLS_MAX - 1); // start with the first URL
     etcd->patience_ms = PATIENCE_MS;
     return etcd;
 }
@@ -38,7 +38,7 @@ int etcd_malformed(struct err *err) {
     return err_set(err, ERR_UNKNOWN, "malformed response from etcd");
 }
 
-// --- a question ---------------------------------------------------------------------------------------------
+// --- sending a request -------------------------------------------------------------------------------------
 
 static int ask_one(struct etcd *etcd, const struct proto *question, const char *method,
                    enum etcd_effect effect, uint32_t patience_ms, struct err *err) {
@@ -46,7 +46,8 @@ static int ask_one(struct etcd *etcd, const struct proto *question, const char *
     if (rpc_aim(&etcd->rpc, &etcd->place, etcd->url, err) != 0 ||
         rpc_begin(&etcd->rpc, question, method, led ? RPC_LED : RPC_ANY, patience_ms, err) != 0)
         return -1;
-    // etcd gives up first where it can: its words say more.
+    // Wait slightly longer than etcd's own deadline, because its error is more informative than a local
+    // timeout.
     if (rpc_end(&etcd->rpc, http2_perform(&etcd->rpc.http, patience_ms + 20), err) == 0) return 0;
     if (err->code == ERR_UNKNOWN && (effect == READS || effect == READS_HERE)) err->code = ERR_BUSY;
     return -1;
@@ -79,7 +80,8 @@ int etcd_read(struct etcd *etcd, const char *const *prefixes, size_t count,
     struct str message;
     for (size_t i = 0; i < count; i++) txn_look(&question, TXN_THEN, prefixes[i], true);
     if (etcd_ask(etcd, &question, "KV/Txn", READS, &message, err) != 0) return -1;
-    if (txn_read(message, &answer, NULL, NULL) != 0) return etcd_malformed(err); // all of it, before any
+    // Validate the whole response before the first callback.
+    if (txn_read(message, &answer, NULL, NULL) != 0) return etcd_malformed(err);
     (void)txn_read(message, &answer, each, context);
     if (revision) *revision = answer.revision;
     return 0;
@@ -129,7 +131,7 @@ int etcd_lease_keep(struct etcd *etcd, int64_t lease, bool *lost, struct err *er
     int more;
     proto_number(&question, 1, (uint64_t)lease);
     if (etcd_ask(etcd, &question, "Lease/LeaseKeepAlive", READS, &message, err) != 0) return -1;
-    *lost = true; // unless it has some time to live
+    *lost = true; // the lease is lost unless the response has a positive TTL
     while ((more = proto_next(&message, &field)) > 0)
         if (field.field == 3 && (int64_t)field.number > 0) *lost = false;
     return more < 0 ? etcd_malformed(err) : 0;

@@ -1,5 +1,5 @@
-// Asking etcd, one question at a time: gRPC over HTTP/2. A call
-// waits for its answer, so it is not for loops: a member has a thread for this (cluster/member_thread.c).
+// A synchronous etcd client, using gRPC over HTTP/2, one request at a time. Calls block, so do not make them
+// on an event loop. Each node has a thread for them (cluster/member_thread.c).
 #pragma once
 
 #include "base/buf.h"
@@ -14,22 +14,27 @@
 #define ETCD_URLS_MAX   8
 #define ETCD_URL_MAX    127
 
-// Where etcd is: at a socket of one's own, or at others' by TLS, which are tried in turn.
+// How to reach etcd: through the local Unix socket, or over TLS at other nodes' URLs, which are tried in
+// turn.
 struct etcd_place {
-    char socket[ETCD_SOCKET_MAX + 1];           // a path; empty: by `urls`
-    char urls[ETCD_URLS_MAX][ETCD_URL_MAX + 1]; // https://ADDRESS:PORT; empty ones are passed over
-    const char *authority, *certificate,
-        *key; // files, PEM, for `urls`; live as long as whoever was given them
+    char socket[ETCD_SOCKET_MAX + 1];           // socket path; if empty, `urls` are used
+    char urls[ETCD_URLS_MAX][ETCD_URL_MAX + 1]; // https://ADDRESS:PORT; empty entries are skipped
+    // PEM files for `urls`. The strings must outlive every client that was given them.
+    const char *authority, *certificate, *key;
 };
 
 struct etcd;
-struct etcd *etcd_open(const struct etcd_place *place, struct err *err); // connects at the first question
-void etcd_close(struct etcd *etcd);                                      // NULL is fine
-void etcd_patience(struct etcd *etcd, uint32_t ms); // of each question from now on; at first 1000
+struct etcd *etcd_open(const struct etcd_place *place, struct err *err); // connects on the first request
+void etcd_close(struct etcd *etcd);                                      // accepts NULL
+void etcd_patience(struct etcd *etcd, uint32_t ms); // sets the request timeout; the default is 1000 ms
 
-// Each question returns 0, or -1 with err->code: ERR_BUSY: nothing happened, it may be asked again (no leader, no
-// connection); ERR_UNKNOWN: it may have happened; ERR_LIMIT: no room, and it may have happened all the same;
-// ERR_STORAGE: nothing happened, nor will before etcd_end_alarms; ERR_INVALID and others: the text says what. A question has at most 1.5 MiB, and 128 guards or writes.
+// Each request returns 0, or -1 with one of these values in err->code:
+//   ERR_BUSY      the request had no effect and can be retried (no leader, no connection)
+//   ERR_UNKNOWN   the request may have taken effect
+//   ERR_LIMIT     etcd is out of space, but the request may still have taken effect
+//   ERR_STORAGE   the request had no effect, and writes fail until etcd_end_alarms is called
+//   others        see the error text
+// A request is limited to 1.5 MiB, and to 128 guards or writes.
 
 // --- keys -------------------------------------------------------------------------------------------------
 struct etcd_pair {
@@ -38,13 +43,14 @@ struct etcd_pair {
     uint64_t version;           // 1 for a new key
     int64_t lease;              // 0: none
 };
-// All keys that begin with one of `count` prefixes, seen at one moment, by their order; `each` is called for each.
-// `revision` (may be NULL): of that moment. Linearizable.
+// Reads all keys that start with one of the `count` prefixes from one linearizable snapshot, and calls `each`
+// for them in order. Stores the snapshot's revision in `revision`, unless that is NULL.
 int etcd_read(struct etcd *etcd, const char *const *prefixes, size_t count,
               void (*each)(void *context, const struct etcd_pair *pair), void *context, uint64_t *revision,
               struct err *err);
 
-// What must hold of a key for a write to be done: its modified revision; 0: that there is no such key.
+// A precondition of a transaction: the key's last modification has this revision. 0 means that the key is
+// absent.
 struct etcd_guard {
     const char *key;
     uint64_t modified;
@@ -55,7 +61,7 @@ struct etcd_write {
     int64_t lease;
     bool deletes;
 };
-// All of the writes, or none. *done: whether the guards held.
+// Applies all writes atomically if all guards hold. Sets *done to whether they held.
 int etcd_commit(struct etcd *etcd, const struct etcd_guard *guards, size_t guard_count,
                 const struct etcd_write *writes, size_t write_count, bool *done, struct err *err);
 
@@ -64,46 +70,53 @@ int etcd_lease(struct etcd *etcd, int64_t seconds, int64_t *lease, struct err *e
 int etcd_lease_keep(struct etcd *etcd, int64_t lease, bool *lost, struct err *err);
 int etcd_lease_end(struct etcd *etcd, int64_t lease, struct err *err);
 
-// --- members of etcd, and its state -----------------------------------------------------------------------
+// --- etcd membership and status ----------------------------------------------------------------------------
 #define ETCD_MEMBERS_MAX 16
 struct etcd_member {
     uint64_t id;
-    char name[64]; // empty: it has not started yet
+    char name[64]; // empty if the member has not started yet
     char peer[ETCD_URL_MAX + 1];
     bool learner;
 };
 int etcd_members(struct etcd *etcd, struct etcd_member *members, size_t capacity, size_t *count,
                  struct err *err);
-// As a learner. 0 as well: an earlier try had added it, and it has not started. ERR_EXISTS: it has.
+// Adds a member as a learner. Also succeeds if an earlier attempt added it and it has not started yet. Fails
+// with ERR_EXISTS if it has started.
 int etcd_member_add(struct etcd *etcd, const char *peer_url, uint64_t *id, struct err *err);
-int etcd_member_promote(struct etcd *etcd, uint64_t id, struct err *err); // ERR_BUSY: it has not caught up
-int etcd_member_remove(struct etcd *etcd, uint64_t id, struct err *err);  // 0 as well: it was not there
-// It is reached by others at another address now.
+// Makes a learner a voter. Fails with ERR_BUSY if the learner has not caught up.
+int etcd_member_promote(struct etcd *etcd, uint64_t id, struct err *err);
+// Removes a member. Also succeeds if there is no such member.
+int etcd_member_remove(struct etcd *etcd, uint64_t id, struct err *err);
+// Changes the peer URL at which the other members reach a member.
 int etcd_member_move(struct etcd *etcd, uint64_t id, const char *peer_url, struct err *err);
-int etcd_lead(struct etcd *etcd, uint64_t id, struct err *err); // asked of the leader: hands over to `id`
+// Transfers leadership to member `id`. The request must go to the current leader.
+int etcd_lead(struct etcd *etcd, uint64_t id, struct err *err);
 
 struct etcd_state {
-    uint64_t member, leader; // ids; leader 0: none
+    uint64_t member, leader; // member IDs; `leader` is 0 if there is no leader
     uint64_t revision;
-    uint64_t size, used; // bytes of its database
+    uint64_t size, used; // allocated and used bytes of etcd's database
     char version[16];
     bool learner;
 };
-int etcd_status(struct etcd *etcd, struct etcd_state *state, struct err *err); // of the one that answers
+// Gets the status of the member that responds.
+int etcd_status(struct etcd *etcd, struct etcd_state *state, struct err *err);
 
-// All keys at a revision, with what was not forgotten of them, as one number: etcds that hold the same say the same, where
-// both have forgotten what was overwritten before `compacted`. Of the one that answers, which reads its whole database.
+// A hash of all keys and their uncompacted history at a revision. Members with the same data return the same
+// hash, provided that they are compacted to the same revision (`compacted`). The member that responds reads
+// its whole database to compute it.
 struct etcd_hash {
     uint64_t revision, compacted;
     uint32_t hash;
 };
 int etcd_hash(struct etcd *etcd, uint64_t revision, struct etcd_hash *hash, struct err *err);
 
-// Forgets what was overwritten before `revision`. 0 as well: it was done already.
+// Discards the history before `revision`. Also succeeds if that history is already compacted.
 int etcd_compact(struct etcd *etcd, uint64_t revision, struct err *err);
-// Ends what stops every change until somebody does so, on all members: that a database was full, or that one differed from
-// the others, which etcd itself is not asked to look for: member_coordinator.h does, and goes on meanwhile.
+// Clears, on all members, the alarms that block writes: database full, and data corruption. etcd's own
+// corruption check is not enabled. member_coordinator.h compares the members instead, without blocking
+// writes.
 int etcd_end_alarms(struct etcd *etcd, struct err *err);
-// Gives room back in the one that answers, and ends alarms: after compacting, each member needs it. It may take longer
-// than `etcd_patience`.
+// Defragments the member that responds, and clears alarms. Every member needs this to free space after a
+// compaction. The call may take longer than the timeout set by etcd_patience.
 int etcd_make_room(struct etcd *etcd, struct err *err);

@@ -1,4 +1,4 @@
-// What the questions to etcd (etcd/etcd.h) have in common.
+// Internals shared by the requests of the etcd client (etcd/etcd.h).
 #pragma once
 
 #include "etcd/rpc.h"
@@ -6,20 +6,21 @@
 struct etcd {
     struct etcd_place place;
     struct rpc rpc;
-    unsigned url; // the one that answers, or is to be tried next
+    unsigned url; // index of the URL in use, or to be tried next
     uint32_t patience_ms;
 };
 
 enum etcd_effect {
-    READS,        // that it was asked changes nothing: it may always be asked again
-    READS_HERE,   // the same, also of one that has no leader
-    CHANGES,      // it may have happened when no answer comes
-    CHANGES_HERE, // the same, also of one that has no leader
+    READS,        // has no side effects, so it can always be retried
+    READS_HERE,   // like READS, but also works on a member without a leader
+    CHANGES,      // may have taken effect even if no response arrives
+    CHANGES_HERE, // like CHANGES, but also works on a member without a leader
 };
 
-// Asks, and waits for the answer: one message, which lives until the next question. Where nobody answers, the next
-// of its places is tried while there is time. -1: `err`, as etcd.h says.
+// Sends a request and waits for the response, a single message that is valid until the next request. If an
+// endpoint does not respond, tries the next until the timeout expires. Returns -1 with the errors listed in
+// etcd.h.
 int etcd_ask(struct etcd *etcd, const struct proto *question, const char *method, enum etcd_effect effect,
              struct str *answer, struct err *err);
 
-int etcd_malformed(struct err *err); // -1: the answer is none of ours
+int etcd_malformed(struct err *err); // reports a malformed response and returns -1

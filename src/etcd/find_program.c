@@ -1,4 +1,4 @@
-// Is there an etcd on this machine, and does it fit?
+// Finds the etcd program and checks that its version is supported.
 #include "base/clock.h"
 #include "etcd/child.h"
 #include "etcd/process.h"
@@ -6,9 +6,9 @@
 #include <limits.h>
 #include <string.h>
 
-#define PATIENCE_MS 10000 // for a line of text, on a machine that has much to do
+#define PATIENCE_MS 10000 // timeout for "etcd --version", generous for a busy machine
 
-// Its words end with: "etcd Version: 3.5.16", a line.
+// Parses the version from an output line such as "etcd Version: 3.5.16".
 static bool read_version(struct str said, char version[16]) {
     const char *at = memmem(said.ptr, said.len, "etcd Version: ", 14);
     if (!at) return false;
@@ -42,12 +42,12 @@ int child_find(const char *program, char version[16], struct err *err) {
     bool told = read_version(buf_str(&said), version);
     buf_free(&said);
     if (!told) return err_set(err, ERR_ABSENT, "%s did not report an etcd version", path);
-    if (is_of(version, "3.5") || is_of(version, "3.6")) return 0; // 3.7 lacks options that we give
+    if (is_of(version, "3.5") || is_of(version, "3.6")) return 0; // 3.7 lacks options that Herald passes
     return err_set(err, ERR_ABSENT, "%s is etcd %s, and Herald works with 3.5 and 3.6: install one of these",
                    path, version);
 }
 
-// A list of members that 3.5 wrote misleads 3.6, and the other way round neither reads anything.
+// Release series cannot be mixed: 3.6 misreads a member list written by 3.5, and 3.5 cannot read 3.6's data.
 int child_check(const char *version, const char *series, struct err *err) {
     if (is_of(version, series)) return 0;
     return err_set(err, ERR_VERSION,

@@ -1,11 +1,12 @@
-// What the parts of etcd's journal share: its transfers, and telling whoever asked. See journal_private.h.
+// Helpers shared by the parts of the replicated log: reporting events and cancelling requests. See
+// journal_private.h.
 #include "etcd/journal_private.h"
 
 #include <poll.h>
 
 void journal_tell(struct etcd_journal *journal, const struct journal_event *event, uint64_t following) {
     while (feed_put(&journal->feed, event, following) != 0)
-        (void)poll(NULL, 0, 10); // memory is out: no way round
+        (void)poll(NULL, 0, 10); // out of memory; retry, because the event must not be lost
     journal->news = true;
 }
 

@@ -1,14 +1,15 @@
-// A journal of batches that etcd keeps: the same ones, in the same order, for everybody who follows it.
+// The replicated log (journal), stored in etcd. Every follower receives the same batches in the same order.
 //
-// Each member has two slots: keys that are never deleted, and whose overwritten values are the journal. Batch n
-// of a slot is written only if the slot is at version n - 1. So a repeat does no harm, however late the first
-// attempt arrives, and a follower sees that nothing is missing. Who makes a slot commits its first batch by itself, for
-// each batch has a revision of its own.
+// Each node has two slots. A slot is an etcd key that is overwritten with each batch and not deleted while
+// the node exists, so the history of the slots is the log. Batch n of a slot is written only if the slot is
+// at version n - 1. A retry is therefore harmless, however late the first attempt arrives, and a follower can
+// detect gaps. The creator of a slot commits its first batch separately, because each batch needs its own
+// revision.
 //
-// A journal decides nothing: it writes what it is told to, once, and follows from where it is told to. Repeating,
-// resuming and checking belong to whoever uses it (cluster/order_journal.c), who can so be tried on a journal in
-// virtual time. Everything is asked for by a call that does not wait, and answered by an event. What was refused or
-// broken may be so again at once: wait a little (50 ms) before asking anew.
+// This layer has no policy: it makes one attempt at each write, and follows from the revision it is given.
+// The caller (cluster/order_journal.c) retries, resumes and validates, and can therefore be tested against a
+// simulated log in virtual time. No call blocks, and results arrive as events. After JOURNAL_REFUSED or
+// JOURNAL_BROKEN, wait about 50 ms before retrying, because the failure may recur at once.
 #pragma once
 
 #include "base/err.h"
@@ -19,54 +20,61 @@
 
 #define JOURNAL_SLOTS       2
 #define JOURNAL_BATCH_MAX   (1u << 20) // bytes
-#define JOURNAL_MEMBER_SIZE 17         // of a member's id: 16 hex digits and the terminator
+#define JOURNAL_MEMBER_SIZE 17         // size of a node ID: 16 hex digits and the NUL
 
 enum journal_event_kind {
-    JOURNAL_BATCH, // the next batch in the order
-    // One of these answers each `write`; slot and version as they were given:
-    JOURNAL_WRITTEN, // it is in the journal; as JOURNAL_BATCH it comes later, or has come already
-    JOURNAL_PASSED, // the slot was not at the version before; `version` and `bytes` are what it holds now; 0: it is gone
-    JOURNAL_REFUSED, // nothing was written, for now nobody can (no leader, no connection): `text`
-    JOURNAL_UNSURE,  // it may be in the journal or not, or may yet come there: `text` (no answer, no room)
-    // These end the following, until the next `follow`:
-    JOURNAL_BROKEN, // no connection, no leader, silence: `text`
-    JOURNAL_GONE,   // batches after the one asked for are no longer kept
-    // And this ends all, also what is being written; whatever is asked for after it gets no answer:
-    JOURNAL_FOREIGN, // another journal than the one that was opened, or an older state of it: `text`
+    JOURNAL_BATCH, // the next batch of the log
+    // Each `write` results in one of these four events, which carries the slot and version of the write:
+    JOURNAL_WRITTEN, // the batch is in the log; its JOURNAL_BATCH event may come earlier or later
+    // The slot was not at the preceding version. `version` and `bytes` are its current state, and version 0
+    // means that the slot was deleted.
+    JOURNAL_PASSED,
+    JOURNAL_REFUSED, // nothing was written (no leader, no connection); see `text`
+    JOURNAL_UNSURE,  // the batch may be in the log, or may arrive later (timeout, no space); see `text`
+    // These two events stop the delivery of batches until the next `follow`:
+    JOURNAL_BROKEN, // no connection, no leader, or a timeout; see `text`
+    JOURNAL_GONE,   // batches after the requested revision have been compacted away
+    // This event is final. It also ends pending writes, and later calls produce no events:
+    JOURNAL_FOREIGN, // etcd holds a different log than the one opened, or an older state of it; see `text`
 };
 
 struct journal_event {
     enum journal_event_kind kind;
-    char member[JOURNAL_MEMBER_SIZE]; // BATCH: whose slot
+    char member[JOURNAL_MEMBER_SIZE]; // JOURNAL_BATCH: the node that owns the slot
     unsigned slot;
-    uint64_t version;  // of the slot, with this batch
-    uint64_t revision; // BATCH: where it stands; grows from batch to batch
-    struct str bytes;  // BATCH, PASSED; borrowed until the next call of `next`
-    char text[160];    // for a person
+    uint64_t version;  // the slot's version with this batch
+    uint64_t revision; // JOURNAL_BATCH: position in the log; increases with each batch
+    struct str bytes;  // JOURNAL_BATCH, JOURNAL_PASSED: valid until the next call of `next`
+    char text[160];    // human-readable reason
 };
 
 struct journal;
 struct journal_ops {
-    // Asks that `bytes` become `version` of our `slot`. They stay whose they are, unchanged, until the answer.
-    // One at a time for each slot. Without an answer after `patience_ms` it is UNSURE.
+    // Writes `bytes` as `version` of this node's `slot`. The caller keeps `bytes` valid and unchanged until
+    // the result arrives. Each slot allows one write at a time. After `patience_ms`, the result is
+    // JOURNAL_UNSURE.
     void (*write)(struct journal *journal, unsigned slot, uint64_t version, struct str bytes,
                   uint32_t patience_ms);
-    // From now on the batches after `revision` come, oldest first, and nothing more of an earlier following.
+    // Starts delivering the batches after `revision`, oldest first. Discards the events of any earlier
+    // `follow`.
     void (*follow)(struct journal *journal, uint64_t revision);
-    bool (*next)(struct journal *journal, struct journal_event *event); // false: there is none yet
-    void (*close)(struct journal *journal); // what is being written may still arrive; NULL is not fine
+    // Takes the next event. Returns false if none is waiting.
+    bool (*next)(struct journal *journal, struct journal_event *event);
+    // Pending writes may still reach the log after this call. `journal` must not be NULL.
+    void (*close)(struct journal *journal);
 };
-struct journal { // first in what an implementation keeps
+struct journal { // must be the first field of an implementation's struct
     const struct journal_ops *ops;
 };
 
-// --- etcd's -----------------------------------------------------------------------------------------------
+// --- the etcd implementation -------------------------------------------------------------------------------
 struct etcd_place; // etcd/etcd.h
 
-// A thread of its own speaks with etcd: writes on one connection, the watch on another. `ready` is called there
-// whenever there is something new for `next`; it must not wait. `identity`: what the key herald/id must hold,
-// compared with every write, and looked at by each `follow`. NULL: `err` says why.
+// Starts a thread that talks to etcd, with separate connections for writes and for the watch. That thread
+// calls `ready`, which must not block, whenever `next` has new events. `identity` is the expected value of
+// the key herald/id, which every write and every `follow` checks. Returns NULL and sets `err` on failure.
 struct journal *etcd_journal_open(const struct etcd_place *place, const char *member, const char *identity,
                                   void (*ready)(void *context), void *context, struct err *err);
-// Another etcd from now on: what is being written becomes UNSURE, the following BROKEN. Any thread.
+// Switches to another etcd endpoint. Pending writes end with JOURNAL_UNSURE, and the watch with
+// JOURNAL_BROKEN. Thread-safe.
 void etcd_journal_move(struct journal *journal, const struct etcd_place *place);

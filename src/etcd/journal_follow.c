@@ -1,7 +1,8 @@
-// Following the batches: a look at whether this is our journal, then a watch on a connection of its own.
+// Follows the replicated log: checks that etcd holds this cluster's log, then watches it on a separate
+// connection.
 //
-//   IDLE ──► CHECKS ──► WATCHES ──► IDLE: broken, or gone
-//                └───────────────────────► foreign: all ends
+//   IDLE ──► CHECKS ──► WATCHES ──► IDLE, after JOURNAL_BROKEN or JOURNAL_GONE
+//              └──────────────────► JOURNAL_FOREIGN, which is final
 #include "base/clock.h"
 #include "etcd/journal_private.h"
 #include "etcd/txn.h"
@@ -10,7 +11,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define MESSAGE_MAX (16u << 20) // etcd cuts what it says into pieces of about 1.5 MiB
+#define MESSAGE_MAX (16u << 20) // etcd splits watch responses into fragments of about 1.5 MiB
 
 static void end(struct etcd_journal *journal, const struct journal_event *event) {
     journal->following.state = FOLLOW_IDLE;
@@ -23,9 +24,9 @@ static struct journal_event broken(const char *why) {
     return event;
 }
 
-// --- what comes ---------------------------------------------------------------------------------------------
+// --- watch responses ---------------------------------------------------------------------------------------
 
-// "log/MEMBER/SLOT". False: another key than this Herald knows.
+// Parses a key of the form "log/MEMBER/SLOT". Returns false for a key format that this version does not know.
 static bool read_key(struct str key, struct journal_event *event) {
     size_t before = strlen("log/"), len = JOURNAL_MEMBER_SIZE - 1;
     if (key.len != before + len + 2 || key.ptr[before + len] != '/') return false;
@@ -34,7 +35,7 @@ static bool read_key(struct str key, struct journal_event *event) {
            event->slot < JOURNAL_SLOTS;
 }
 
-// False: the following ends, for the reason in `end`.
+// Handles one watch event. Returns false if the watch must end, with the reason in following->end.
 static bool take_event(struct etcd_journal *journal, struct str message) {
     struct following *following = &journal->following;
     struct journal_event event = {.kind = JOURNAL_BATCH};
@@ -51,7 +52,7 @@ static bool take_event(struct etcd_journal *journal, struct str message) {
         following->end = broken("malformed watch response from etcd");
         return false;
     }
-    // A slot is deleted when its member is gone. And etcd may send once more what is older than was asked for.
+    // Skip deletions, which happen when a node is removed, and older events that etcd may send again.
     if (deleted || pair.modified <= following->asked || pair.modified < following->last) return true;
     if (!read_key(pair.key, &event)) {
         following->end = broken("a newer Herald version writes to the replicated log: upgrade this node");
@@ -121,7 +122,7 @@ void following_init(struct etcd_journal *journal) {
     journal->following.rpc.context = journal;
 }
 
-// --- what is asked ------------------------------------------------------------------------------------------
+// --- requests ----------------------------------------------------------------------------------------------
 
 static void perform(struct etcd_journal *journal, const struct proto *question, const char *method,
                     enum rpc_manner manner) {
@@ -155,16 +156,16 @@ static void watch(struct etcd_journal *journal) {
     struct proto question = rpc_question(&following->rpc);
     size_t create = proto_begin(&question, 1);
     proto_text(&question, 1, "log/");
-    proto_text(&question, 2, "log0"); // what follows all that begin so
+    proto_text(&question, 2, "log0"); // range end: the first key after the prefix "log/"
     proto_number(&question, 3, following->asked + 1);
-    proto_number(&question, 4, 1); // a word each second, at least
-    proto_number(&question, 8, 1); // in pieces
+    proto_number(&question, 4, 1); // progress_notify: etcd sends a message at least every second
+    proto_number(&question, 8, 1); // fragment: etcd may split large responses
     proto_end(&question, create);
     following->state = FOLLOW_WATCHES;
     perform(journal, &question, "Watch/Watch", RPC_STREAM);
 }
 
-// --- how it ended -------------------------------------------------------------------------------------------
+// --- handling finished requests ----------------------------------------------------------------------------
 
 static void take_identity(void *context, const struct etcd_pair *pair) {
     str_copy(pair->value, context, IDENTITY_SIZE);
@@ -201,7 +202,7 @@ void following_break(struct etcd_journal *journal, const char *why) {
 void following_done(struct etcd_journal *journal, enum http_fault fault) {
     struct following *following = &journal->following;
     struct err err;
-    if (following->end.kind != JOURNAL_BATCH) { // we have ended it ourselves
+    if (following->end.kind != JOURNAL_BATCH) { // this side ended the watch and recorded why
         end(journal, &following->end);
     } else if (rpc_end(&following->rpc, fault, &err) != 0) {
         following_break(journal, err.text);
@@ -224,7 +225,7 @@ void following_look(struct etcd_journal *journal, uint64_t now) {
         following_break(journal, "etcd has stopped responding");
 }
 
-// --- events between two threads ----------------------------------------------------------------------------
+// --- the event queue between the two threads ---------------------------------------------------------------
 
 static size_t size_of(const struct feed_entry *entry) {
     return sizeof *entry + entry->event.bytes.len;

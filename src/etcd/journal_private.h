@@ -1,9 +1,9 @@
-// The parts of etcd's journal (etcd/journal.h), which all live on its thread.
+// Internals of the replicated log in etcd (etcd/journal.h). These parts run on the journal's thread.
 //
-//   journal_thread.c  the thread, what it is asked for, and who may ask
-//   journal_write.c   one slot: a transaction, its answer or its lateness
-//   journal_follow.c  the following: first whether this is our journal, then a watch
-//   journal.c         what these share
+//   journal_thread.c   the thread, and the calls that other threads make to it
+//   journal_write.c    writing to a slot: the transaction, its response and its timeout
+//   journal_follow.c   following the log: the identity check, then the watch
+//   journal.c          shared helpers
 #pragma once
 
 #include "etcd/journal.h"
@@ -16,13 +16,12 @@
 
 #define IDENTITY_KEY  "herald/id"
 #define IDENTITY_SIZE 65   // with the terminator
-#define FOLLOW_SILENT 2500 // milliseconds without a word; etcd has one for us each second
+#define FOLLOW_SILENT 2500 // watch timeout in ms; etcd sends a message every second
 #define WORDS(event)  (event)->text, sizeof(event)->text
 
-// What a journal has found, on its way to whoever asks for it: put in by the journal's thread, taken out by another
-// one, oldest first.
+// The feed is the FIFO queue of events from the journal's thread to the consumer's thread.
 
-#define FEED_MOST (8u << 20) // bytes that wait; beyond that no more batches are read
+#define FEED_MOST (8u << 20) // queued bytes above which no more batches are read
 
 struct feed_entry {
     struct feed_entry *next;
@@ -31,25 +30,25 @@ struct feed_entry {
     char bytes[];
 };
 struct feed {
-    pthread_mutex_t lock; // guards all below
+    pthread_mutex_t lock; // guards all fields below
     struct feed_entry *first, **last;
-    struct feed_entry *lent; // what was taken last: its bytes are in use
-    size_t bytes;            // of memory that those take which wait
-    uint64_t following;      // the number of the latest following: events of earlier ones are dropped
-    bool ended;              // nothing comes any more
+    struct feed_entry *lent; // the entry taken last, whose bytes the consumer is still using
+    size_t bytes;            // memory used by the queued entries
+    uint64_t following;      // number of the latest `follow` call; events of earlier calls are dropped
+    bool ended;              // no more events will be queued
 };
 
 void feed_init(struct feed *feed);
 void feed_fini(struct feed *feed);
 
-// Copies the event with its bytes. following: which one it belongs to; 0: to none. An event of JOURNAL_FOREIGN is the
-// last one that is taken. -1: memory is out.
+// Queues a copy of the event and its bytes. `following` is the number of the `follow` call that it belongs
+// to, or 0 for none. Nothing is queued after a JOURNAL_FOREIGN event. Returns -1 if out of memory.
 int feed_put(struct feed *feed, const struct journal_event *event, uint64_t following);
 bool feed_full(struct feed *feed);
 
-// False: there is none. *eased: there is room again for what was held back.
+// Takes the oldest event, or returns false if there is none. Sets *eased if a full queue has room again.
 bool feed_take(struct feed *feed, struct journal_event *event, bool *eased);
-// A new following begins: its number, never 0.
+// Starts a new `follow` and returns its number, which is never 0.
 uint64_t feed_follow(struct feed *feed);
 
 struct journal_slot {
@@ -62,24 +61,24 @@ struct journal_slot {
 struct following {
     struct rpc rpc;
     enum { FOLLOW_IDLE, FOLLOW_CHECKS, FOLLOW_WATCHES } state;
-    uint64_t number;          // feed_follow
-    uint64_t asked, last;     // the revision that it was to begin after; that of the latest batch
-    uint64_t cluster;         // who said that this is our journal
-    uint64_t deadline;        // for the next word
+    uint64_t number;          // from feed_follow
+    uint64_t asked, last;     // the revision to start after, and the revision of the latest batch
+    uint64_t cluster;         // ID of the etcd cluster that passed the identity check
+    uint64_t deadline;        // time by which the next message must arrive
     bool paused;              // the feed is full
-    struct journal_event end; // why it ends, when that is known
+    struct journal_event end; // why the watch is ending, once that is known
 };
 
 struct etcd_journal {
-    struct journal journal; // first
+    struct journal journal; // must be the first field
     struct feed feed;
     char member[JOURNAL_MEMBER_SIZE], identity[IDENTITY_SIZE];
     void (*ready)(void *context);
     void *context;
     pthread_t thread;
-    struct http2_many *exchanges; // under way
+    struct http2_many *exchanges; // requests in progress
 
-    pthread_mutex_t lock; // guards what is asked for:
+    pthread_mutex_t lock; // guards the following requests from other threads
     struct slot_wanted {
         bool wanted;
         uint64_t version;
@@ -90,30 +89,33 @@ struct etcd_journal {
     uint64_t follow_number, follow_after;
     struct etcd_place move_to;
 
-    // the thread's:
+    // Used only by the journal's thread:
     struct etcd_place place;
     unsigned write_url, follow_url;
     struct journal_slot slots[JOURNAL_SLOTS];
     struct following following;
-    bool news; // for `ready`
+    bool news; // events were queued, so `ready` must be called
 };
 
-// Tells, whatever memory there is: an answer must not be lost. following: as in feed_put.
+// Queues an event like feed_put, but retries while out of memory, because an event must not be lost.
 void journal_tell(struct etcd_journal *journal, const struct journal_event *event, uint64_t following);
-// The etcd that was asked has another journal. Others' may have gone on to another generation, and some of them not; our own
-// cannot: then everything ends. True: it does.
+// Handles an etcd that holds a different log. With remote endpoints this is not final, because only some of
+// them may have moved to another cluster generation. With the local etcd, the journal ends. Returns true if
+// it ends.
 bool journal_foreign(struct etcd_journal *journal, const char *why);
-void journal_drop(struct etcd_journal *journal); // all that has not ended
+void journal_drop(struct etcd_journal *journal); // cancels all requests in progress
 
 void slot_write(struct etcd_journal *journal, struct journal_slot *slot, const struct slot_wanted *wish);
-void slot_done(struct etcd_journal *journal, struct journal_slot *slot,
-               enum http_fault fault); // its transfer has ended
+// Called when the slot's write request has finished.
+void slot_done(struct etcd_journal *journal, struct journal_slot *slot, enum http_fault fault);
 void slot_give_up(struct etcd_journal *journal, struct journal_slot *slot, const char *why);
 
 void following_init(struct etcd_journal *journal);
 void following_begin(struct etcd_journal *journal, uint64_t number, uint64_t after);
-void following_done(struct etcd_journal *journal, enum http_fault fault); // its transfer has ended
-// One message of the watch. False: the following ends, for the reason in `end`.
+// Called when the identity check or the watch request has finished.
+void following_done(struct etcd_journal *journal, enum http_fault fault);
+// Handles one watch response. Returns false if the watch must end, with the reason in following.end.
 bool following_take(struct etcd_journal *journal, struct str message);
 void following_break(struct etcd_journal *journal, const char *why);
-void following_look(struct etcd_journal *journal, uint64_t now); // at the clock, and at the feed
+// Checks the watch's timeout, and resumes a paused watch if the feed has room.
+void following_look(struct etcd_journal *journal, uint64_t now);

@@ -1,6 +1,6 @@
-// etcd's journal: a thread that writes and follows, and those who ask it to.
+// The thread that writes and follows the replicated log, and the calls that other threads make to it.
 //
-//   write, follow ──► what is wanted ──► wake ──► thread: http2 ──► feed ──► ready ──► next
+//   write, follow ──► pending requests ──► wake ──► thread: http2 ──► feed ──► ready ──► next
 #include "base/clock.h"
 #include "etcd/journal_private.h"
 
@@ -9,9 +9,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-// --- on the thread ------------------------------------------------------------------------------------------
+// --- on the journal's thread -------------------------------------------------------------------------------
 
-// What is wanted, taken over in one go.
+// The pending requests from other threads, copied in one step under the lock.
 struct wishes {
     struct slot_wanted writes[JOURNAL_SLOTS];
     bool follows, moves, closes;
@@ -35,7 +35,7 @@ static struct wishes take_wishes(struct etcd_journal *journal) {
 }
 
 static void fulfil(struct etcd_journal *journal, const struct wishes *wishes) {
-    if (journal->feed.ended) return; // ours to read: this thread has ended it
+    if (journal->feed.ended) return; // no lock is needed, because only this thread sets the flag
     if (wishes->moves) {
         const char *why = "switched to another etcd endpoint";
         for (int i = 0; i < JOURNAL_SLOTS; i++)
@@ -58,7 +58,7 @@ static void take_ends(struct etcd_journal *journal) {
     }
 }
 
-// Looks at the clock; returns for how many milliseconds nothing has to be done without a cause.
+// Handles expired timeouts. Returns the number of milliseconds until the next deadline.
 static int look_at_clock(struct etcd_journal *journal) {
     uint64_t now = clock_monotonic_ms(), next = now + 60000;
     following_look(journal, now);
@@ -89,10 +89,10 @@ static void *journal_thread(void *context) {
     }
 }
 
-// --- on any other -------------------------------------------------------------------------------------------
+// --- on other threads --------------------------------------------------------------------------------------
 
 static struct etcd_journal *of(struct journal *journal) {
-    return (struct etcd_journal *)journal; // its first member
+    return (struct etcd_journal *)journal; // `journal` is the struct's first field
 }
 
 static void journal_write(struct journal *base, unsigned number, uint64_t version, struct str bytes,
@@ -132,7 +132,7 @@ void etcd_journal_move(struct journal *base, const struct etcd_place *place) {
     http2_wake(journal->exchanges);
 }
 
-// --- its life -----------------------------------------------------------------------------------------------
+// --- opening and closing -----------------------------------------------------------------------------------
 
 static void release(struct etcd_journal *journal) {
     journal_drop(journal);
@@ -163,7 +163,7 @@ static int begin(struct etcd_journal *journal, struct err *err) {
         journal->slots[i].number = i;
         rpc_init(&journal->slots[i].rpc, JOURNAL_BATCH_MAX * 2);
     }
-    sigfillset(&all); // signals are for the threads that watch for them
+    sigfillset(&all); // the new thread blocks all signals, which other threads handle
     pthread_sigmask(SIG_BLOCK, &all, &before);
     int errnum = pthread_create(&journal->thread, NULL, journal_thread, journal);
     pthread_sigmask(SIG_SETMASK, &before, NULL);
@@ -182,7 +182,8 @@ struct journal *etcd_journal_open(const struct etcd_place *place, const char *me
     }
     journal->journal.ops = &ops;
     journal->place = *place;
-    journal->write_url = journal->follow_url = rpc_next_url(place, ETCD_URLS_MAX - 1); // the first
+    // Start with the first URL.
+    journal->write_url = journal->follow_url = rpc_next_url(place, ETCD_URLS_MAX - 1);
     journal->ready = ready;
     journal->context = context;
     feed_init(&journal->feed);

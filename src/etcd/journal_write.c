@@ -1,4 +1,5 @@
-// Writing a batch: the next version of a slot, if it is at the one before and the journal is ours.
+// Writes a batch as the next version of a slot, provided that the slot is at the preceding version and etcd
+// holds this cluster's log.
 #include "base/clock.h"
 #include "etcd/journal_private.h"
 #include "etcd/txn.h"
@@ -37,7 +38,7 @@ void slot_write(struct etcd_journal *journal, struct journal_slot *slot, const s
         answer(journal, slot, JOURNAL_REFUSED, err.text);
 }
 
-// What the slot and the identity are, when the batch was not written.
+// The current slot and log identity, which etcd returns when a write's conditions fail.
 struct found {
     struct journal_event event;
     struct str identity;

@@ -1,7 +1,7 @@
-// Asking other members. See member_client.h.
+// The HTTPS client for requests to other nodes. See member_client.h.
 //
-// Whose name a certificate has is not looked at: each member could sign itself any name, and one that is reached by a
-// second address would be shut out. That the cluster's authority has signed it is all that counts.
+// Host names in certificates are not verified. Any node could sign a certificate for any name, and the check
+// would reject a node that is reached at a second address. Only the signature of the cluster's CA counts.
 #include "etcd/member_client.h"
 
 #include "net/http_client.h"
@@ -12,13 +12,13 @@
 #include <string.h>
 
 #define PATIENCE_MS 10000u
-#define LOOK_MS     200 // how often it is seen that the other one is silent
+#define LOOK_MS     200 // interval between checks of the idle timeout
 #define URL_MOST    512
 
 struct member_client {
     struct http_client *http;
-    struct client_request request; // the last one
-    struct buf authority;          // its certificate, when there is no file of it
+    struct client_request request; // the most recent request
+    struct buf authority;          // the CA certificate, if it does not come from a file
     char address[160], url[URL_MOST];
 };
 
@@ -43,7 +43,7 @@ static int say_failure(struct member_client *client, struct err *err) {
     return err_set(err, ERR_BUSY, "%s: %s", client->address, why);
 }
 
-// --- the first contact ------------------------------------------------------------------------------------
+// --- first contact -----------------------------------------------------------------------------------------
 
 static int look(struct member_client *client, http_certificate_line *each, void *context) {
     (void)snprintf(client->url, sizeof client->url, "https://%s/", client->address);
@@ -83,8 +83,8 @@ bool member_client_is_foreign(const struct member_client *client) {
     return client->request.fault == HTTP_STRANGER || client->request.fault == HTTP_MISNAMED;
 }
 
-// Trusts the certificate with that fingerprint, if the other side shows it; that it has signed the other side's own is
-// checked from then on, by every handshake.
+// Looks for the CA certificate with this fingerprint in the server's chain, and trusts it. Every later
+// handshake verifies that this CA signed the server's certificate.
 static int meet(struct member_client *client, const char *print, struct err *err) {
     struct search search = {.wanted = print, .found = &client->authority};
     if (look(client, find_authority, &search) != 0) return say_failure(client, err);
@@ -129,7 +129,7 @@ void member_client_patience(struct member_client *client, uint32_t ms) {
     client->request.connect_ms = client->request.silence_ms = ms;
 }
 
-// --- asking -----------------------------------------------------------------------------------------------
+// --- requests ----------------------------------------------------------------------------------------------
 
 int member_client_ask(struct member_client *client, const char *method, const char *path, struct str body,
                       size_t most, struct buf *answer, unsigned *status, struct member_whole *whole,
@@ -144,7 +144,7 @@ int member_client_ask(struct member_client *client, const char *method, const ch
     if (http_client_send(client->http, request, err) != 0) return -1;
     while (http_client_wait(client->http, LOOK_MS, -1) == NULL) continue;
     int rc = request->end == HTTP_ANSWERED ? buf_append_str(answer, buf_str(&request->answer)) : -1;
-    buf_wipe(&request->answer); // it may have the secret of the cluster
+    buf_wipe(&request->answer); // the response may contain the cluster secret
     if (request->end != HTTP_ANSWERED) return say_failure(client, err);
     if (rc != 0) return err_set(err, ERR_MEMORY, "out of memory");
     *status = request->status;

@@ -1,4 +1,4 @@
-// Starting a program, listening to it, ending it.
+// Starts a child process, reads its output and stops it. See process.h.
 #include "etcd/process.h"
 
 #include <errno.h>
@@ -15,7 +15,7 @@
 
 #define PIECE 4096
 
-// --- finding it ---------------------------------------------------------------------------------------------
+// --- finding the program -----------------------------------------------------------------------------------
 
 int process_find(const char *name, char *path, size_t capacity, struct err *err) {
     const char *places = getenv("PATH");
@@ -32,9 +32,10 @@ int process_find(const char *name, char *path, size_t capacity, struct err *err)
     return err_set(err, ERR_ABSENT, "cannot find the program %s", name);
 }
 
-// --- starting it --------------------------------------------------------------------------------------------
+// --- starting the process ----------------------------------------------------------------------------------
 
-// Nothing that would change what the program does: ETCD_NAME, https_proxy, NOTIFY_SOCKET, a secret of ours.
+// The only environment variables that the child inherits. Others, such as ETCD_NAME, https_proxy or
+// NOTIFY_SOCKET, could change its behavior or leak a secret.
 static const char *const passed_on[] = {"PATH", "HOME", "TMPDIR", "TZ", "GOMAXPROCS", "GOGC"};
 #define PASSED_ON (sizeof passed_on / sizeof *passed_on)
 
@@ -58,17 +59,18 @@ static int make_environment(char *environment[PASSED_ON + 1]) {
     return 0;
 }
 
-// Between fork and exec, in a process that had threads: nothing but system calls.
+// Runs in the child between fork and exec. The parent has threads, so only system calls are safe here.
 static _Noreturn void become(const char *const *words, char *const *environment, int output, pid_t parent) {
     static const char failed[] = "cannot execute the program\n";
     sigset_t none;
     int null = open("/dev/null", O_RDONLY);
     sigemptyset(&none);
-    for (int number = 1; number < NSIG; number++) (void)signal(number, SIG_DFL); // before any can come
+    // Reset the handlers before unblocking signals.
+    for (int number = 1; number < NSIG; number++) (void)signal(number, SIG_DFL);
     (void)sigprocmask(SIG_SETMASK, &none, NULL);
-    (void)setpgid(0, 0); // Ctrl-C is for us
+    (void)setpgid(0, 0); // use a separate process group, so that Ctrl-C reaches only the parent
     (void)prctl(PR_SET_PDEATHSIG, SIGKILL);
-    if (getppid() != parent) _exit(1); // it ended before it could be said
+    if (getppid() != parent) _exit(1); // the parent exited before PR_SET_PDEATHSIG took effect
     if (dup2(null, 0) != 0 || dup2(output, 1) != 1 || dup2(output, 2) != 2) _exit(127);
     (void)close_range(3, ~0U, 0);
     (void)execve(words[0], (char *const *)words, environment);
@@ -104,7 +106,7 @@ int process_start(struct process *process, const char *const *words, struct err 
     return 0;
 }
 
-// --- living with it -----------------------------------------------------------------------------------------
+// --- the running process -----------------------------------------------------------------------------------
 
 void process_read(struct process *process, struct buf *said, size_t most) {
     while (process->output >= 0 && said->len < most && buf_reserve(said, PIECE) == 0) {
@@ -125,7 +127,8 @@ void process_read(struct process *process, struct buf *said, size_t most) {
 
 void process_wait(const struct process *process, int timeout_ms) {
     struct pollfd output = {.fd = process->output, .events = POLLIN};
-    // Who says no more is about to end, and nothing else tells when.
+    // A child that has closed its output is about to exit. No descriptor signals the exit, so wait at most 2
+    // ms.
     (void)poll(&output, 1, process->output < 0 && timeout_ms > 2 ? 2 : timeout_ms);
 }
 

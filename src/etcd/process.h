@@ -1,4 +1,4 @@
-// A program as a child of this process: it gets nothing of ours but what it needs, and does not outlive us.
+// Runs a program as a child process that inherits only what it needs and does not outlive its parent.
 #pragma once
 
 #include "base/buf.h"
@@ -7,21 +7,24 @@
 #include <stdbool.h>
 #include <sys/types.h>
 
-// The path of a program: `name` itself when it has a slash, else the first of that name in PATH. -1: ERR_ABSENT.
+// Finds a program's path: `name` itself if it contains a slash, or else the first match in PATH. Returns -1
+// with ERR_ABSENT if there is none.
 int process_find(const char *name, char *path, size_t capacity, struct err *err);
 
 struct process {
-    pid_t pid;  // 0: none
-    int output; // what it says, on either of its outputs; -1: it says no more
+    pid_t pid;  // 0 if no process is running
+    int output; // pipe from the child's stdout and stderr; -1 after EOF
 };
-// words: the path, its arguments, NULL. The program is killed when the thread that calls this ends. It gets none of our
-// descriptors, no signal that is meant for us, and of our environment a few variables. -1: `err`.
+// Starts a program. `words` is its NULL-terminated argv, beginning with the path. The child is killed when
+// the calling thread exits. It inherits no descriptors and only a few environment variables, and does not
+// receive signals meant for the parent. Returns -1 and sets `err` on failure.
 int process_start(struct process *process, const char *const *words, struct err *err);
 
-// Appends what it has said, without waiting, while there are less than `most` bytes.
+// Appends the available output to `said` without blocking, until `said` holds at least `most` bytes.
 void process_read(struct process *process, struct buf *said, size_t most);
-void process_wait(const struct process *process,
-                  int timeout_ms); // until it says something, or soon after its end
-bool process_ended(struct process *process,
-                   int *status);            // `status` is that of waitpid; what it said is still there
-void process_kill(struct process *process); // waits for its end, and closes; one that has ended is fine
+// Waits until the child writes output, or until shortly after it exits, for at most `timeout_ms`.
+void process_wait(const struct process *process, int timeout_ms);
+// Returns whether the child has exited, and sets `status` as waitpid does. Its output can still be read.
+bool process_ended(struct process *process, int *status);
+// Kills the child unless it has exited, waits for it, and closes the pipe.
+void process_kill(struct process *process);

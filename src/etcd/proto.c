@@ -1,11 +1,11 @@
-// Protocol buffers: fields behind keys, a key being the field's number and how its value is written.
+// The Protocol Buffers wire format. Each field starts with a key that holds its number and wire type.
 #include "etcd/proto.h"
 
 #include <assert.h>
 
 enum { AS_NUMBER = 0, AS_EIGHT_BYTES = 1, AS_BYTES = 2, AS_FOUR_BYTES = 5 };
 
-#define LENGTH_SIZE 4 // of a message within: written when it is known, so always the same
+#define LENGTH_SIZE 4 // fixed size of a nested message's length, which is filled in afterwards
 
 // --- writing ------------------------------------------------------------------------------------------------
 
@@ -48,7 +48,7 @@ size_t proto_begin(struct proto *proto, unsigned field) {
     return proto->out->len;
 }
 
-// A number may be longer than it has to be: each byte but the last says that another follows.
+// Fills in the length as a varint padded to LENGTH_SIZE bytes. The format allows such padding.
 void proto_end(struct proto *proto, size_t begun) {
     if (proto->failed) return;
     size_t len = proto->out->len - begun;
@@ -90,7 +90,8 @@ int proto_next(struct str *message, struct proto_field *field) {
     switch (key & 7) {
     case AS_NUMBER: return take_number(message, &field->number) ? 1 : -1;
     case AS_BYTES: return take_number(message, &len) && take_bytes(message, len, &field->bytes) ? 1 : -1;
-    case AS_EIGHT_BYTES: return take_bytes(message, 8, &fixed) ? 1 : -1; // none of etcd's: passed over
+    // Etcd uses no fixed-width fields, so skip the value.
+    case AS_EIGHT_BYTES: return take_bytes(message, 8, &fixed) ? 1 : -1;
     case AS_FOUR_BYTES: return take_bytes(message, 4, &fixed) ? 1 : -1;
     default: return -1;
     }

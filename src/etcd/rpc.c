@@ -1,4 +1,4 @@
-// gRPC: a POST over HTTP/2 whose body is a frame, answered by frames and, behind them, a status.
+// A gRPC call is an HTTP/2 POST whose body is one frame. The response is a series of frames and a status.
 #include "etcd/rpc.h"
 
 #include <arpa/inet.h>
@@ -8,13 +8,13 @@
 #include <strings.h>
 
 #define FRAME_HEAD 5
-#define KEPT       (4u << 20) // bytes of memory, for the next answer
+#define KEPT       (4u << 20) // largest buffer kept for the next response, in bytes
 
 static int out_of_memory(struct err *err) {
     return err_set(err, ERR_MEMORY, "out of memory");
 }
 
-// --- what comes ---------------------------------------------------------------------------------------------
+// --- receiving the response --------------------------------------------------------------------------------
 
 static bool take_bytes(void *context, struct str bytes) {
     struct rpc *rpc = context;
@@ -31,14 +31,15 @@ int rpc_next(struct rpc *rpc, struct str *message) {
     if (left < FRAME_HEAD) return 0;
     memcpy(&len, at + 1, sizeof len);
     len = ntohl(len);
-    if (at[0] != 0 || len > rpc->most) return -1; // 1: compressed, which was not asked for
+    // A non-zero flag means compression, which was not requested.
+    if (at[0] != 0 || len > rpc->most) return -1;
     if (left - FRAME_HEAD < len) return 0;
     *message = (struct str){at + FRAME_HEAD, len};
     rpc->taken += FRAME_HEAD + len;
     return 1;
 }
 
-// "Name: value\r\n": the value, when it is that line.
+// If `line` ("Name: value\r\n") is the header `name`, sets *value and returns true.
 static bool is_line(struct str line, const char *name, struct str *value) {
     size_t len = strlen(name);
     if (line.len <= len || line.ptr[len] != ':' || strncasecmp(line.ptr, name, len) != 0) return false;
@@ -48,7 +49,7 @@ static bool is_line(struct str line, const char *name, struct str *value) {
     return true;
 }
 
-// A header or a trailer: either may have the status.
+// Handles a header or a trailer, because the gRPC status can be in either.
 static void take_line(void *context, struct str line) {
     struct rpc *rpc = context;
     struct str value;
@@ -58,7 +59,7 @@ static void take_line(void *context, struct str line) {
     if (is_line(line, "grpc-message", &value)) str_copy(value, rpc->words, sizeof rpc->words);
 }
 
-// --- what goes ----------------------------------------------------------------------------------------------
+// --- sending the request -----------------------------------------------------------------------------------
 
 void rpc_init(struct rpc *rpc, size_t most) {
     *rpc = (struct rpc){
@@ -97,12 +98,13 @@ struct proto rpc_question(struct rpc *rpc) {
 int rpc_begin(struct rpc *rpc, const struct proto *question, const char *method, enum rpc_manner manner,
               uint32_t patience_ms, struct err *err) {
     char url[sizeof rpc->base + 64], deadline[40];
-    // Without Expect, a question goes out with its head.
+    // Suppress "Expect: 100-continue", so that the body is sent together with the headers.
     const char *lines[] = {"Expect:", "Accept:", "Content-Type: application/grpc", "TE: trailers", NULL,
                            NULL,      NULL};
     size_t count = 4;
     if (manner != RPC_ANY) lines[count++] = "hasleader: true";
-    snprintf(deadline, sizeof deadline, "grpc-timeout: %um", patience_ms % 100000000); // eight digits at most
+    // gRPC allows at most eight digits.
+    snprintf(deadline, sizeof deadline, "grpc-timeout: %um", patience_ms % 100000000);
     if (manner != RPC_STREAM) lines[count] = deadline;
     rpc->http.sent = rpc->told.len = rpc->taken = 0;
     rpc->status = -1;
@@ -119,14 +121,14 @@ int rpc_begin(struct rpc *rpc, const struct proto *question, const char *method,
                : out_of_memory(err);
 }
 
-// --- how it ended -------------------------------------------------------------------------------------------
+// --- classifying the result --------------------------------------------------------------------------------
 
-// etcd does nothing before it has all of a question; libcurl takes it when there is a connection.
+// etcd acts only on a complete request, and libcurl reads the body only once it has a connection.
 bool rpc_was_sent(const struct rpc *rpc) {
     return rpc->http.sent > 0;
 }
 
-// What etcd says, by its code and a part of its words; the first row that fits.
+// Maps a gRPC status and a substring of etcd's message to Herald's error. The first match wins.
 static const struct {
     const char *part, *text;
     int status;

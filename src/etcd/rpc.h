@@ -1,7 +1,7 @@
-// One call of etcd at a time: gRPC over HTTP/2. Whoever runs the exchange (a thread with many, or one that waits) takes `http`
-// for it.
+// One gRPC call to etcd at a time, over HTTP/2. The caller performs the transfer through the `http` field,
+// either blocking or concurrently with other calls.
 //
-//   rpc_question ──► proto.h writes it ──► rpc_begin ──► http, performed ──► rpc_end ──► rpc_next, rpc_next, ...
+//   rpc_question ──► encode with proto.h ──► rpc_begin ──► perform `http` ──► rpc_end ──► rpc_next, ...
 #pragma once
 
 #include "base/buf.h"
@@ -15,43 +15,46 @@
 
 struct rpc {
     struct http2 http;
-    char base[ETCD_URL_MAX + 1]; // the url without the method
-    struct buf asked, told;      // frames: a byte 0, the length in four, a message
-    size_t taken;                // of `told`, by rpc_next
-    size_t most;                 // bytes that a message may have
-    int status;                  // grpc-status; -1: none has come
+    char base[ETCD_URL_MAX + 1]; // the URL without the method
+    struct buf asked, told;      // request and response frames: a zero byte, a 4-byte length, a message
+    size_t taken;                // bytes of `told` that rpc_next has consumed
+    size_t most;                 // size limit of a response message, in bytes
+    int status;                  // grpc-status, or -1 if none has arrived
     char words[160];             // grpc-message
-    // Called when more has come, to take it by rpc_next. False: enough. NULL: it is taken at the end.
+    // Called when response data arrives, to read it with rpc_next. Returns false to abort. If NULL, the
+    // caller reads the response after the transfer.
     bool (*has_come)(void *context);
     void *context;
 };
 
-void rpc_init(struct rpc *rpc, size_t most); // it stays where it is from now on
-void rpc_fini(struct rpc *rpc);              // zeroed is fine
+void rpc_init(struct rpc *rpc, size_t most); // `rpc` must not be moved afterwards
+void rpc_fini(struct rpc *rpc);              // accepts a zeroed struct
 
-// Where to: the socket of the place, or its url number `url`. -1: `err`.
+// Selects the endpoint: the Unix socket of `place`, or its URL with index `url`. Returns -1 and sets `err` on
+// failure.
 int rpc_aim(struct rpc *rpc, const struct etcd_place *place, unsigned url, struct err *err);
-unsigned rpc_next_url(const struct etcd_place *place,
-                      unsigned url); // the next one that there is; 0: there is none
+// Returns the index of the next non-empty URL after `url`, wrapping around, or 0 if there is none.
+unsigned rpc_next_url(const struct etcd_place *place, unsigned url);
 
-// A new question, to be written by whoever calls. The last answer is forgotten.
+// Starts a new request for the caller to encode, and discards the previous response.
 struct proto rpc_question(struct rpc *rpc);
 
 enum rpc_manner {
-    RPC_ANY,    // also by one that has no leader
-    RPC_LED,    // only by one that has a leader
-    RPC_STREAM, // likewise, and the answer has no end
+    RPC_ANY,    // the etcd member need not have a leader
+    RPC_LED,    // the etcd member must have a leader
+    RPC_STREAM, // like RPC_LED, but the response is an endless stream
 };
-// method: "KV/Txn". patience_ms: how long etcd works on it; half of it is for connecting. When to give up is for the
-// caller to say. -1: `err`.
-#define RPC_QUESTION_MAX (3u << 19) // 1.5 MiB: beyond that etcd refuses
+// rpc_begin prepares a call of `method`, such as "KV/Txn". `patience_ms` is the deadline given to etcd, and
+// half of it is the connect timeout. The caller enforces its own timeout. Returns -1 and sets `err` on
+// failure.
+#define RPC_QUESTION_MAX (3u << 19) // 1.5 MiB, etcd's request size limit
 int rpc_begin(struct rpc *rpc, const struct proto *question, const char *method, enum rpc_manner manner,
               uint32_t patience_ms, struct err *err);
 
-// How the transfer ended. 0: it was answered; -1: as etcd.h says.
+// Interprets the finished transfer. Returns 0 on success, or -1 with the errors listed in etcd.h.
 int rpc_end(struct rpc *rpc, enum http_fault fault, struct err *err);
-bool rpc_was_sent(const struct rpc *rpc); // perhaps; else nothing can have happened
+bool rpc_was_sent(const struct rpc *rpc); // if false, the request cannot have had any effect
 
-// The next whole message of what has come, which lives until more comes. 1: here it is; 0: there is none yet; -1:
-// it is too long, or this is no gRPC.
+// Takes the next complete response message, which is valid until more data arrives. Returns 1 for a message,
+// 0 if none is complete yet, and -1 if the message is too long or is not gRPC.
 int rpc_next(struct rpc *rpc, struct str *message);

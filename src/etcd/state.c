@@ -1,10 +1,10 @@
-// Asking etcd for its members and its state, and changing them.
+// Requests for etcd's membership, status and maintenance.
 #include "etcd/etcd_request.h"
 #include "etcd/txn.h"
 
 #include <string.h>
 
-#define MAKING_ROOM_MS 30000 // for a database as large as it may get, on a slow disk
+#define MAKING_ROOM_MS 30000 // defragmentation timeout, enough for a full database on a slow disk
 
 // --- members ------------------------------------------------------------------------------------------------
 
@@ -39,7 +39,7 @@ int etcd_members(struct etcd *etcd, struct etcd_member *members, size_t capacity
     return more < 0 ? etcd_malformed(err) : 0;
 }
 
-// The member of that address that was added and has not started: by an earlier try.
+// Finds the member with this peer URL that an earlier attempt added and that has not started yet.
 static int find_added(struct etcd *etcd, const char *peer_url, uint64_t *id, struct err *err) {
     struct etcd_member members[ETCD_MEMBERS_MAX];
     size_t count;
@@ -71,7 +71,8 @@ int etcd_member_add(struct etcd *etcd, const char *peer_url, uint64_t *id, struc
     return etcd_malformed(err);
 }
 
-// What is so already is no failure.
+// Sends a request with one numeric argument. The error code `already` means that the change is already in
+// effect, and counts as success.
 static int change(struct etcd *etcd, const char *method, uint64_t number, enum err_code already,
                   struct err *err) {
     struct proto question = rpc_question(&etcd->rpc);
@@ -167,7 +168,7 @@ static int end_alarm(struct etcd *etcd, const struct alarm *alarm, struct err *e
 }
 
 int etcd_end_alarms(struct etcd *etcd, struct err *err) {
-    struct proto question = rpc_question(&etcd->rpc); // which are there?
+    struct proto question = rpc_question(&etcd->rpc); // an empty request lists the active alarms
     struct proto_field field, inner;
     struct str message;
     struct alarm alarms[2 * ETCD_MEMBERS_MAX];

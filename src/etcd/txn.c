@@ -1,4 +1,4 @@
-// Transactions of etcd, written and read field by field.
+// Encodes etcd transactions and decodes their responses, field by field.
 #include "etcd/txn.h"
 
 #include <assert.h>
@@ -6,11 +6,11 @@
 
 #define KEY_MAX 255
 
-// --- asking -------------------------------------------------------------------------------------------------
+// --- the request -------------------------------------------------------------------------------------------
 
-enum { LOOK = 1, PUT = 2, DELETE = 3 };        // of what is done
-enum { BY_VALUE = 3 };                         // of what is compared; equality is 0
-enum { VERSION = 4, MODIFIED = 6, VALUE = 7 }; // the fields with what it is compared to
+enum { LOOK = 1, PUT = 2, DELETE = 3 };        // field numbers of the operations
+enum { BY_VALUE = 3 };                         // comparison target; the operator is "equal", the default
+enum { VERSION = 4, MODIFIED = 6, VALUE = 7 }; // field numbers of the value to compare with
 
 void txn_if_number(struct proto *txn, enum txn_number what, const char *key, uint64_t number) {
     size_t compare = proto_begin(txn, 1);
@@ -47,7 +47,7 @@ void txn_delete(struct proto *txn, const char *key) {
 void txn_look(struct proto *txn, enum txn_case when, const char *key, bool all_that_begin_so) {
     size_t request = proto_begin(txn, when), range = proto_begin(txn, LOOK);
     proto_text(txn, 1, key);
-    if (all_that_begin_so) { // up to the next text of that length
+    if (all_that_begin_so) { // the range ends at the prefix with its last byte incremented
         char end[KEY_MAX + 1];
         size_t len = strlen(key);
         assert(len > 0 && len <= KEY_MAX && (uint8_t)key[len - 1] < 255);
@@ -59,7 +59,7 @@ void txn_look(struct proto *txn, enum txn_case when, const char *key, bool all_t
     proto_end(txn, request);
 }
 
-// --- the answer ---------------------------------------------------------------------------------------------
+// --- the response ------------------------------------------------------------------------------------------
 
 int txn_read_head(struct str message, struct txn_answer *answer) {
     struct proto_field field;
@@ -90,7 +90,7 @@ int txn_read_pair(struct str message, struct etcd_pair *pair) {
     return more;
 }
 
-// What was looked at: a list of pairs within a range within an answer.
+// Decodes the result of one read operation: key-value pairs, nested in a range response.
 static int read_look(struct str message, void (*each)(void *context, const struct etcd_pair *pair),
                      void *context) {
     struct proto_field field;

@@ -1,8 +1,10 @@
-// Reading etcd's log (its server/storage/wal, raftpb/raft.proto and etcdserverpb/raft_internal.proto).
+// Reads etcd's write-ahead log (see its server/storage/wal, raftpb/raft.proto and
+// etcdserverpb/raft_internal.proto).
 //
-//   NUMBER-INDEX.wal, in this order; each: length ──► record {type, checksum, data}, padded to 8 bytes ──► ... zeros
+// The files are named NUMBER-INDEX.wal and read in that order. Each holds a series of records, followed by
+// zeros. A record is a length and then {type, checksum, data}, padded to 8 bytes.
 //
-// A record of an entry that has an index again takes the place of that one and of all behind it.
+// An entry that repeats an earlier Raft index replaces the earlier entry and all entries after it.
 #include "etcd/wal.h"
 
 #include "etcd/proto.h"
@@ -19,7 +21,7 @@
 
 enum { RECORD_ENTRY = 2, RECORD_CHECKSUM = 4, RECORD_LAST = 5 };
 #define SECTOR 512
-enum { ENTRY_PLAIN = 0 }; // others change etcd's members
+enum { ENTRY_PLAIN = 0 }; // the other entry types are membership changes
 enum { ASKED_TXN = 6, TXN_IF = 1, TXN_DO = 2, DO_PUT = 2 };
 
 struct entry {
@@ -29,15 +31,15 @@ struct entry {
 };
 
 struct log {
-    struct str *files; // mapped
+    struct str *files; // the memory-mapped log files
     size_t file_count;
     struct entry *entries;
     size_t count, capacity;
-    uint32_t checksum; // runs on from record to record
+    uint32_t checksum; // running checksum over all records so far
     uint32_t table[256];
 };
 
-// --- checksums: CRC-32C, lowest bit first -------------------------------------------------------------------
+// --- checksums: CRC-32C, least significant bit first -------------------------------------------------------
 
 static void make_table(uint32_t table[256]) {
     for (uint32_t i = 0; i < 256; i++) {
@@ -83,12 +85,13 @@ static int take_entry(struct log *log, struct str message, bool damaged, struct 
 
 struct record {
     uint64_t type;
-    uint32_t checksum; // of all data up to its own
+    uint32_t checksum; // covers the data of all records up to and including this one
     struct str data;
-    size_t end; // of its bytes; 0: nothing is known of it
+    size_t end; // size of the record in bytes; 0 if unknown
 };
 
-// The next one begins at a multiple of 8, if the file goes as far as that.
+// Returns the data after a record. The next record starts at a multiple of 8 bytes, unless the file ends
+// first.
 static struct str behind(struct str rest, const struct record *record) {
     size_t size = (record->end + 7) / 8 * 8;
     if (size > rest.len) size = rest.len;
@@ -101,7 +104,7 @@ static uint64_t natural_at(const char *at) {
     return value;
 }
 
-// Up to its data, which come last.
+// Parses a record's fields up to and including the data, which is the last field.
 static bool read_fields(struct str *message, struct record *record) {
     struct proto_field field;
     int more = 1;
@@ -113,18 +116,21 @@ static bool read_fields(struct str *message, struct record *record) {
     return more >= 0 && record->type > 0 && record->type <= RECORD_LAST;
 }
 
-// What stands at the beginning of `rest`. False: nothing that is written whole; what there is of it is filled in.
+// Parses the record at the start of `rest`. Returns false if it is incomplete, and fills in the readable
+// parts.
 static bool read_record(struct str rest, struct record *record) {
     struct record own = {0};
     *record = own;
     if (rest.len < 8) return false;
-    uint64_t length = natural_at(rest.ptr) & UINT64_C(0x00ffffffffffffff); // and how much fills it up
+    // The top byte holds the padding length.
+    uint64_t length = natural_at(rest.ptr) & UINT64_C(0x00ffffffffffffff);
     struct str message = {rest.ptr + 8, (size_t)length};
     if (length > 0 && length <= rest.len - 8) {
         record->end = (size_t)(8 + length);
         if (read_fields(&message, record) && message.len == 0) return true;
     }
-    message = (struct str){rest.ptr + 8, rest.len - 8}; // is it that length which is damaged?
+    // The length may be damaged, so try parsing without it.
+    message = (struct str){rest.ptr + 8, rest.len - 8};
     if (!read_fields(&message, &own) || !own.data.ptr) return false;
     own.end = (size_t)(message.ptr - rest.ptr);
     *record = own;
@@ -135,12 +141,13 @@ static bool follows(const struct log *log, const struct record *record, uint32_t
     return sum_up(log, before, record->data) == record->checksum;
 }
 
-// Behind a record that cannot be read: the next one that can, and `log->checksum` what that one follows. Empty: there is none.
-// What follows the damaged one, by what that says of itself or by what it has, is whole; else two that follow each other are
-// looked for, and the first of them goes for nothing.
+// Finds the next readable record after a damaged one, and sets log->checksum to the checksum that it
+// continues. Returns an empty string if there is none. A record is accepted if it continues the damaged
+// record's stored or computed checksum. Otherwise two consecutive consistent records are needed, and the
+// first is discarded.
 static struct str find_next(struct log *log, struct str rest, const struct record *damaged) {
     uint32_t has = sum_up(log, log->checksum, damaged->data);
-    static const char zeros[SECTOR]; // etcd makes each file 64 MB long before it writes into it
+    static const char zeros[SECTOR]; // etcd preallocates each file as 64 MB of zeros
     struct record next, after;
     while (rest.len >= 16) {
         size_t step = rest.len >= SECTOR && memcmp(rest.ptr, zeros, SECTOR) == 0 ? SECTOR - 8 : 8;
@@ -155,7 +162,8 @@ static struct str find_next(struct log *log, struct str rest, const struct recor
     return (struct str){0};
 }
 
-// A power cut leaves zeros in place of whole sectors of what was being written, or the file ends.
+// Detects a torn write. After a power failure, whole sectors of the last record are zero, or the file ends
+// early.
 static bool is_torn(struct str file, struct str rest, const struct record *record) {
     size_t at = file.len - rest.len, end = at + record->end;
     bool torn = record->end == 0;
@@ -172,7 +180,7 @@ static bool is_torn(struct str file, struct str rest, const struct record *recor
 static int take_file(struct log *log, struct str file, struct err *err) {
     for (struct str rest = file, next; rest.len >= 8; rest = next) {
         struct record record;
-        // The first of a file says how far the one before had come.
+        // The first record of a file carries the final checksum of the previous file.
         bool whole = read_record(rest, &record) &&
                      (record.type == RECORD_CHECKSUM || follows(log, &record, log->checksum));
         if (whole) {
@@ -180,7 +188,8 @@ static int take_file(struct log *log, struct str file, struct err *err) {
             next = behind(rest, &record);
         } else {
             next = find_next(log, rest, &record);
-            if (next.len == 0 && is_torn(file, rest, &record)) return 0; // the end
+            // A torn last write is the normal end of the log.
+            if (next.len == 0 && is_torn(file, rest, &record)) return 0;
         }
         if ((record.type == RECORD_ENTRY || !whole) && take_entry(log, record.data, !whole, err) != 0)
             return -1;
@@ -228,9 +237,9 @@ static int map_all(struct log *log, const char *directory, struct err *err) {
     return rc;
 }
 
-// --- what was asked of etcd ---------------------------------------------------------------------------------
+// --- decoding the logged requests --------------------------------------------------------------------------
 
-// "log/MEMBER/SLOT"
+// Parses a key of the form "log/MEMBER/SLOT".
 static bool read_key(struct str key, struct wal_batch *batch) {
     const size_t prefix = 4, member = JOURNAL_MEMBER_SIZE - 1;
     if (key.len != prefix + member + 2 || memcmp(key.ptr, "log/", prefix) != 0 ||
@@ -242,7 +251,7 @@ static bool read_key(struct str key, struct wal_batch *batch) {
     return batch->slot < JOURNAL_SLOTS;
 }
 
-// The version that a key must have; others than `key` are passed over.
+// Reads a condition on the version of a slot key ("log/..."). Ignores all other conditions.
 static void read_condition(struct str message, struct str *key, uint64_t *version) {
     struct proto_field field;
     struct str about = {0};
@@ -257,7 +266,7 @@ static void read_condition(struct str message, struct str *key, uint64_t *versio
     *version = number;
 }
 
-// What becomes of the one key that a batch is.
+// Reads the key and value of the put operation that writes a batch.
 static void read_deed(struct str message, struct str *key, struct str *value) {
     struct proto_field field, inner;
     while (proto_next(&message, &field) > 0) {
@@ -269,7 +278,8 @@ static void read_deed(struct str message, struct str *key, struct str *value) {
     }
 }
 
-// False: it is no batch. Of a damaged one the condition stands first, and may be all that is left.
+// Decodes a batch from a log entry, or returns false if the entry is not a batch. In a damaged entry, only
+// the condition, which comes first, may be readable.
 static bool read_batch(const struct entry *entry, struct wal_batch *batch) {
     struct proto_field field, part;
     struct str request = entry->data, expected = {0}, key = {0};

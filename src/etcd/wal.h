@@ -1,5 +1,5 @@
-// What an etcd that has ended has in its log: batches that were written to the journal, also those of which it did not
-// learn any more that the others have them. For whoever goes on without the others.
+// Reads batches of the replicated log from the write-ahead log of a stopped etcd, including batches that this
+// etcd never saw committed. A node uses this to continue without the other nodes.
 #pragma once
 
 #include "base/err.h"
@@ -8,14 +8,15 @@
 struct wal_batch {
     char member[JOURNAL_MEMBER_SIZE];
     unsigned slot;
-    uint64_t version; // that the slot has with it, if it was at the one before
-    struct str bytes; // borrowed; empty: they are damaged
+    uint64_t version; // the slot's version with this batch, if the write's condition held
+    struct str bytes; // borrowed; empty if the batch is damaged
 };
 
-// Calls `each` for each of them, in their order, until it does not return 0. `directory`: etcd's. The log may have been cut
-// off anywhere: zeros, or the end of its file, are its end. What is damaged before that is passed over, and what of it is
-// known as a batch still is told without its bytes; another one shows by the versions of its slot. -1: ERR_ABSENT: there is
-// no log; or what `each` says in `err`.
+// Calls `each` for every batch in order, until it returns non-zero. `directory` is etcd's data directory. The
+// log may be truncated anywhere, and ends at zeros or at the end of its file. Damaged records before the end
+// are skipped. A damaged record that is still recognizable as a batch is reported with empty bytes; other
+// lost batches show as gaps in their slot's versions. Returns -1 with ERR_ABSENT if there is no log, or with
+// the error from `each`.
 int wal_read(const char *directory,
              int (*each)(void *context, const struct wal_batch *batch, struct err *err), void *context,
              struct err *err);

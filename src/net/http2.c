@@ -1,4 +1,4 @@
-// HTTP/2 by libcurl: a POST whose body is read once. See http2.h.
+// HTTP/2 POST requests through libcurl, each sent at most once. See http2.h.
 #include "net/http2.h"
 
 #include "net/tls_certificate.h"
@@ -6,7 +6,7 @@
 #include <curl/curl.h>
 #include <string.h>
 
-// --- one ----------------------------------------------------------------------------------------------------
+// --- a single request --------------------------------------------------------------------------------------
 
 static size_t take_bytes(char *bytes, size_t size, size_t count, void *context) {
     struct http2 *http = context;
@@ -38,7 +38,7 @@ static int set_up(struct http2 *http) {
     SET(PROTOCOLS_STR, "http,https");
     SET(USERAGENT, "herald/" HERALD_VERSION);
     SET(POST, 1L);
-    SET(READFUNCTION, give_bytes); // without a way back to the beginning: so it is sent once
+    SET(READFUNCTION, give_bytes); // no seek callback is set, so libcurl cannot resend the body
     SET(READDATA, http);
     SET(WRITEFUNCTION, take_bytes);
     SET(WRITEDATA, http);
@@ -46,11 +46,11 @@ static int set_up(struct http2 *http) {
     SET(HEADERDATA, http);
     SET(PRIVATE, http);
     SET(TCP_KEEPALIVE, 1L);
-    SET(DNS_CACHE_TIMEOUT, 0L); // a name may be elsewhere by now
+    SET(DNS_CACHE_TIMEOUT, 0L); // a host name may resolve differently next time
     return failed;
 }
 
-// A new handle, and new connections.
+// Replaces the libcurl handle, which also discards its connections.
 static int renew(struct http2 *http) {
     curl_easy_cleanup(http->handle);
     http->handle = curl_global_init(CURL_GLOBAL_DEFAULT) == CURLE_OK ? curl_easy_init() : NULL;
@@ -123,11 +123,11 @@ void http2_resume(struct http2 *http) {
     curl_easy_pause(http->handle, CURLPAUSE_CONT);
 }
 
-// --- many: the handle of libcurl, by another name -----------------------------------------------------------
+// --- concurrent requests: struct http2_many is libcurl's multi handle --------------------------------------
 
 struct http2_many *http2_open(void) {
     CURLM *multi = curl_global_init(CURL_GLOBAL_DEFAULT) == CURLE_OK ? curl_multi_init() : NULL;
-    // One exchange a connection: nobody waits behind what another one is told.
+    // Use one connection per request, so that no response waits behind another.
     if (multi) curl_multi_setopt(multi, CURLMOPT_PIPELINING, CURLPIPE_NOTHING);
     return (struct http2_many *)multi;
 }
@@ -152,7 +152,7 @@ struct http2 *http2_next(struct http2_many *many, enum http_fault *fault) {
     int left;
     CURLMsg *message = curl_multi_info_read((CURLM *)many, &left);
     if (!message) return NULL;
-    CURLcode code = message->data.result; // the message is gone with the handle
+    CURLcode code = message->data.result; // copy it, because removing the handle frees the message
     curl_easy_getinfo(message->easy_handle, CURLINFO_PRIVATE, &http);
     curl_multi_remove_handle((CURLM *)many, http->handle);
     *fault = end_of(http, code);

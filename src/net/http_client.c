@@ -1,4 +1,4 @@
-// HTTP by libcurl: an easy handle for each request, all in one multi handle, which keeps their connections.
+// The HTTP client uses one libcurl easy handle per request. A shared multi handle keeps the connections.
 #include "net/http_client.h"
 
 #include "base/clock.h"
@@ -19,7 +19,7 @@ _Static_assert(HTTP_KEY_SIZE == TLS_FINGERPRINT_SIZE && HTTP_WORDS_SIZE >= CURL_
 
 struct http_client {
     CURLM *multi;
-    struct client_request *over; // oldest first
+    struct client_request *over; // finished requests, oldest first
     struct client_request **last;
     unsigned busy;
 };
@@ -72,7 +72,7 @@ unsigned http_client_busy(const struct http_client *client) {
     return client->busy;
 }
 
-// --- what comes -----------------------------------------------------------------------------------------
+// --- receiving the response --------------------------------------------------------------------------------
 
 static size_t take_bytes(char *bytes, size_t size, size_t count, void *context) {
     struct client_request *request = context;
@@ -97,7 +97,7 @@ static size_t take_bytes(char *bytes, size_t size, size_t count, void *context) 
     return piece.len;
 }
 
-// "Name: value\r\n": the value, when it is that header.
+// If `line` ("Name: value\r\n") is the header `name`, sets *value and returns true.
 static bool is_header(struct str line, const char *name, struct str *value) {
     size_t len = strlen(name);
     if (line.len <= len || line.ptr[len] != ':' || strncasecmp(line.ptr, name, len) != 0) return false;
@@ -123,7 +123,8 @@ static size_t take_header(char *bytes, size_t size, size_t count, void *context)
     return line.len;
 }
 
-// libcurl's own limit is an average, and late. It calls this whenever something moves, and each time it is let work.
+// Enforces the idle timeout, because libcurl's low-speed limit is an average and reacts late. libcurl calls
+// this function on every transfer of data and each time it is polled.
 static int watch(void *context, curl_off_t coming, curl_off_t come, curl_off_t going, curl_off_t gone) {
     struct client_request *request = context;
     uint64_t now_ms = clock_monotonic_ms();
@@ -135,10 +136,10 @@ static int watch(void *context, curl_off_t coming, curl_off_t come, curl_off_t g
     return now_ms - request->moved_ms > request->silence_ms;
 }
 
-// --- what goes ------------------------------------------------------------------------------------------
+// --- sending the request -----------------------------------------------------------------------------------
 
 static int add_lines(struct client_request *request) {
-    // Without Expect, a body goes out with its head.
+    // Suppress "Expect: 100-continue", so that the body is sent together with the headers.
     static const char *const always[] = {"Expect:", "Accept:", NULL};
     struct curl_slist *lines = NULL;
     const char *const *sets[] = {always, request->headers};
@@ -158,7 +159,7 @@ static int add_lines(struct client_request *request) {
 
 static void write_pin(const char *key, char pin[PIN_SIZE]) {
     size_t len = strlen("SHA256:");
-    strcpy(pin, "sha256//"); // NOLINT: it fits, and str_copy the rest
+    strcpy(pin, "sha256//"); // NOLINT: the prefix fits, and str_copy bounds the rest
     str_copy(str_of(strlen(key) > len ? key + len : ""), pin + 8, PIN_SIZE - 8);
 }
 
@@ -173,7 +174,7 @@ static int set_up(CURL *handle, struct client_request *request) {
     SET(SSLVERSION, (long)CURL_SSLVERSION_TLSv1_3);
     SET(USERAGENT, "herald/" HERALD_VERSION);
     SET(URL, request->url);
-    SET(PATH_AS_IS, 1L); // or a key such as ".." would ask for another resource
+    SET(PATH_AS_IS, 1L); // otherwise a key such as ".." would address another resource
     SET(CUSTOMREQUEST, request->method);
     SET(HTTPHEADER, request->lines);
     SET(CONNECTTIMEOUT_MS, (long)request->connect_ms);
@@ -239,10 +240,10 @@ int http_client_send(struct http_client *client, struct client_request *request,
     return 0;
 }
 
-// --- how it ended ---------------------------------------------------------------------------------------
+// --- classifying the result --------------------------------------------------------------------------------
 
-// Also on an earlier connection: libcurl tries again by itself when one that it has kept ends without an answer, and then
-// fails because nobody listens any more.
+// Returns whether the request was sent, possibly on an earlier connection. When a reused connection closes
+// without a response, libcurl retries by itself, and may then report only that it could not connect.
 static bool was_asked(CURL *handle) {
     curl_off_t at = 0;
     long sent = 0;
@@ -251,8 +252,8 @@ static bool was_asked(CURL *handle) {
     return at > 0 && sent > 0;
 }
 
-// OpenSSL says why it does not vouch by a number from 2 on. It looks at the chain alone; the name is looked
-// at by libcurl, behind it, and leaves what there was before: 0, or 1 for unspecified.
+// Returns whether only the host name check failed. OpenSSL verifies the chain and reports failures as codes
+// of 2 or more. libcurl checks the name afterwards, and leaves the code at 0, or at 1 (unspecified).
 static bool is_misnamed(CURL *handle, CURLcode code) {
     long verified = 0;
     if (code != CURLE_PEER_FAILED_VERIFICATION) return false;
@@ -278,7 +279,7 @@ static enum http_fault fault_of(const struct client_request *request, CURLcode c
     case CURLE_SSL_CACERT_BADFILE: return HTTP_BAD_PAPERS;
     case CURLE_WRITE_ERROR: return HTTP_TOO_LONG;
     case CURLE_OUT_OF_MEMORY: return HTTP_NO_MEMORY;
-    default: // a handshake that the other side ends is known by libcurl's words alone
+    default: // only libcurl's message shows that the server aborted the handshake
         return strstr(request->words, "alert") ? HTTP_UNWELCOME : HTTP_OTHER;
     }
 }
@@ -319,7 +320,7 @@ static enum http_end end_of(CURLcode code, bool asked) {
     case CURLE_PEER_FAILED_VERIFICATION:
     case CURLE_SSL_PINNEDPUBKEYNOTMATCH: return HTTP_DISTRUSTED;
     case CURLE_SSL_CACERT_BADFILE:
-    case CURLE_WEIRD_SERVER_REPLY: // who speaks no HTTP has understood nothing
+    case CURLE_WEIRD_SERVER_REPLY: // a server that does not speak HTTP cannot have run the request
     case CURLE_UNSUPPORTED_PROTOCOL: return HTTP_UNREACHED;
     default: return asked ? HTTP_LOST : HTTP_UNREACHED;
     }
@@ -359,7 +360,7 @@ static void perform(struct http_client *client) {
     while ((message = curl_multi_info_read(client->multi, &left))) {
         struct client_request *request = NULL;
         if (message->msg != CURLMSG_DONE) continue;
-        CURLcode code = message->data.result; // the message is gone with the handle
+        CURLcode code = message->data.result; // copy it, because removing the handle frees the message
         curl_easy_getinfo(message->easy_handle, CURLINFO_PRIVATE, &request);
         finish(client, request, code);
     }
@@ -384,7 +385,7 @@ struct client_request *http_client_wait(struct http_client *client, int timeout_
     return take(client);
 }
 
-// --- a first meeting ------------------------------------------------------------------------------------
+// --- inspecting a server's certificate on first contact ----------------------------------------------------
 
 int http_client_look(struct client_request *request, http_certificate_line *each, void *context) {
     struct curl_certinfo *shown = NULL;

@@ -1,10 +1,10 @@
-// HTTP requests carried out and their answers brought back, many at a time.
+// An HTTP client that runs many requests concurrently.
 //
-//   http_client_send ──► connections, kept open for the next ──► server
-//   http_client_wait ◄── a request that is over: answered, or why not
+//   http_client_send ──► pool of keep-alive connections ──► server
+//   http_client_wait ◄── a finished request, with its response or error
 //
-// No proxy of the environment is used, no redirect is followed, and a path goes as it is given. One client
-// belongs to one thread.
+// The client ignores proxy environment variables, follows no redirects, and does not normalize paths. Each
+// client must be used by only one thread.
 #pragma once
 
 #include "base/buf.h"
@@ -13,95 +13,98 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#define HTTP_BODY_MAX   (4u << 20) // bytes of an answer
+#define HTTP_BODY_MAX   (4u << 20) // default limit of a response body, in bytes
 #define HTTP_HEADERS    8
 #define HTTP_CLOCK_SIZE 44 // "EPOCH.CLOCK"
 #define HTTP_KEY_SIZE   52 // "SHA256:" and base64, with the terminator
 
-// Why there is no answer.
+// The reason why a request got no response.
 enum http_fault {
     HTTP_NONE,
-    HTTP_NO_NAME,    // that nobody knows
-    HTTP_NOBODY,     // listens there
-    HTTP_LATE,       // the time is over
-    HTTP_CLOSED,     // it has ended the connection without a word
-    HTTP_STRANGER,   // nobody that is trusted vouches for it
-    HTTP_MISNAMED,   // it is vouched for, but its certificate has another name
-    HTTP_OTHER_KEY,  // than the one that is known
-    HTTP_NO_TLS,     // that we speak
-    HTTP_NO_HTTP,    // likewise
-    HTTP_UNWELCOME,  // it does not take us for somebody that it lets in
-    HTTP_BAD_PAPERS, // a file of ours cannot be used: `words` tell which
-    HTTP_TOO_LONG,   // an answer
+    HTTP_NO_NAME,    // the host name does not resolve
+    HTTP_NOBODY,     // nothing is listening at the address
+    HTTP_LATE,       // the request timed out
+    HTTP_CLOSED,     // the server closed the connection without responding
+    HTTP_STRANGER,   // the server's certificate is not signed by a trusted CA
+    HTTP_MISNAMED,   // the certificate is trusted, but is for another host name
+    HTTP_OTHER_KEY,  // the server's public key differs from the pinned key
+    HTTP_NO_TLS,     // the server does not speak TLS 1.3
+    HTTP_NO_HTTP,    // the server does not speak HTTP
+    HTTP_UNWELCOME,  // the server rejected this client in the TLS handshake
+    HTTP_BAD_PAPERS, // a local certificate or key file is unusable; `words` has the details
+    HTTP_TOO_LONG,   // the response exceeds the size limit
     HTTP_NO_MEMORY,
-    HTTP_OTHER, // err says it
+    HTTP_OTHER, // any other failure; see `err`
 };
 #define HTTP_WORDS_SIZE 256
 
 enum http_end {
-    HTTP_ANSWERED,   // status, and what belongs to it
-    HTTP_UNREACHED,  // nothing was asked; err says why
-    HTTP_DISTRUSTED, // nothing was asked: the server is not the one that it should be
-    HTTP_LOST,       // it was asked, and no answer came: it may have been done
-    HTTP_STOPPED,    // on_bytes has had enough
+    HTTP_ANSWERED,   // a response arrived; `status` and the other results are set
+    HTTP_UNREACHED,  // the request was not sent; `err` has the reason
+    HTTP_DISTRUSTED, // the request was not sent, because the server failed verification
+    HTTP_LOST,       // the request was sent but got no response, so it may have taken effect
+    HTTP_STOPPED,    // on_bytes aborted the transfer
 };
 
 struct client_request {
-    // What is asked. Texts are the caller's and outlive the request.
+    // The request. The caller owns the strings, which must outlive the request.
     const char *method, *url;
     struct str body;
     const char *headers[HTTP_HEADERS + 1]; // "Name: value"; ends with NULL
-    const char *ca;                        // file (PEM) of who may vouch; NULL: those this machine trusts
-    struct str ca_text;                    // the same, in place of a file
-    const char *certificate, *private_key; // files (PEM): who we are; NULL: nobody in particular
-    bool any_name;                         // may be in its certificate
-    const char *key;     // "SHA256:...": of the server's public key, which then nobody vouches for
-    unsigned connect_ms; // to connect
-    unsigned answer_ms;  // in all; 0: without end
-    unsigned silence_ms; // so long may nothing come or go; 0: no matter
-    size_t most;         // bytes of an answer; 0: HTTP_BODY_MAX
-    // Of an answer with 200: takes its bytes as they come, in place of `answer`. False: enough.
+    const char *ca;                        // PEM file of trusted CAs; NULL for the system's CAs
+    struct str ca_text;                    // trusted CAs as PEM text, instead of a file
+    const char *certificate, *private_key; // PEM files for client authentication; may be NULL
+    bool any_name;                         // skip host name verification
+    const char *key;                       // pinned server key ("SHA256:..."); replaces CA verification
+    unsigned connect_ms;                   // connect timeout
+    unsigned answer_ms;                    // timeout of the whole request; 0 for none
+    unsigned silence_ms;                   // idle timeout; 0 for none
+    size_t most;                           // response size limit in bytes; 0 for HTTP_BODY_MAX
+    // If set, receives the body of a 200 response as it arrives, instead of `answer`. Returns false to abort.
     bool (*on_bytes)(struct client_request *request, struct str bytes);
     void *context;
 
-    // What came of it.
+    // The result.
     enum http_end end;
     unsigned status;
-    struct buf answer; // the caller's to wipe
+    struct buf answer; // response body; the caller must wipe it
     char clock[HTTP_CLOCK_SIZE], etag[32];
     unsigned retry_after_s;
-    bool replayed; // nothing was done now: the answer is that of an earlier request with this key
-    uint64_t length,
-        taken;           // of on_bytes: how many bytes it will be given, 0: not known; how many it was before
-    uint32_t connect_us; // how long connecting took; 0: there was a connection
-    uint64_t size, image; // Herald-Size, Herald-Image; 0: it does not say
-    char here[64];        // our own address, as the server sees it
+    bool replayed; // the server replayed the response to an earlier request with the same idempotency key
+    // For on_bytes: the total body length (0 if unknown), and the bytes delivered before the current call.
+    uint64_t length, taken;
+    uint32_t connect_us;  // time taken to connect; 0 if a connection was reused
+    uint64_t size, image; // the Herald-Size and Herald-Image headers; 0 if absent
+    char here[64];        // local IP address of the connection
     enum http_fault fault;
-    struct err err;              // the same in words, without the server's name
-    char words[HTTP_WORDS_SIZE]; // libcurl's
+    struct err err;              // `fault` as a message, without the server's name
+    char words[HTTP_WORDS_SIZE]; // libcurl's error message
 
-    // The client's.
+    // Private to the HTTP client.
     void *handle, *lines;
-    int64_t moved; // bytes, both ways
+    int64_t moved; // bytes transferred in both directions
     uint64_t moved_ms;
     struct client_request *next;
 };
 
 struct http_client;
 struct http_client *http_client_open(struct err *err);
-void http_client_close(struct http_client *client); // those under way are dropped. NULL is fine
+void http_client_close(struct http_client *client); // cancels pending requests; accepts NULL
 
-// The request is the client's until it comes back. -1: it is not begun; `err`.
+// Starts a request, which the client owns until http_client_wait returns it. Returns -1 and sets `err` if the
+// request could not be started.
 int http_client_send(struct http_client *client, struct client_request *request, struct err *err);
-// The next that is over; NULL: none within `timeout_ms`, or `also` (a descriptor, or -1) is readable.
+// Returns the next finished request. Returns NULL if `timeout_ms` expires or the descriptor `also` (-1 for
+// none) becomes readable.
 struct client_request *http_client_wait(struct http_client *client, int timeout_ms, int also);
-void http_client_drop(struct http_client *client,
-                      struct client_request *request);       // one that has not come back
-unsigned http_client_busy(const struct http_client *client); // requests under way
+// Cancels a request that http_client_wait has not returned yet.
+void http_client_drop(struct http_client *client, struct client_request *request);
+unsigned http_client_busy(const struct http_client *client); // number of pending requests
 
-// Connects and asks for nothing, whoever vouches for the server: `each` is told what its certificates say, the server's own
-// (number 0) first, a line at a time. False: enough. -1: request->fault.
+// Performs a TLS handshake without verifying the server or sending a request. Calls `each` for every line
+// that describes the server's certificate chain, until it returns false. The server's own certificate is
+// number 0 and comes first. Returns -1 and sets request->fault on failure.
 typedef bool http_certificate_line(void *context, int number, const char *line);
 int http_client_look(struct client_request *request, http_certificate_line *each, void *context);
-// The key of the server at `url`. -1: `err`.
+// Fetches the fingerprint of the public key of the server at `url`. Returns -1 and sets `err` on failure.
 int http_client_meet(const char *url, unsigned connect_ms, char key[HTTP_KEY_SIZE], struct err *err);

@@ -1,4 +1,4 @@
-// Listening sockets that were open before we began.
+// Listening sockets inherited from the parent process. See inherited_sockets.h.
 #include "net/inherited_sockets.h"
 
 #include "base/log.h"
@@ -10,7 +10,7 @@
 
 #define MOST 64
 
-static int first, end; // descriptors
+static int first, end; // range of inherited descriptors; `end` is exclusive
 static bool taken[MOST];
 
 void inherited_sockets_over(int from, int count) {

@@ -1,10 +1,11 @@
-// Listening sockets that were open before we began, by whoever started us: they outlive a restart, and may have ports that
-// only root can take. listener_open takes the one whose address it is to listen on.
+// Listening sockets inherited from the parent process, as in systemd socket activation. They stay open across
+// a restart, and may use privileged ports. listener_open uses an inherited socket if its address matches.
 #pragma once
 
 #include "base/address.h"
 
-// They are `count` descriptors from `first` on. Before any listener is opened.
+// Registers `count` inherited descriptors, starting at `first`. Call this before opening any listener.
 void inherited_sockets_over(int first, int count);
-int inherited_sockets_take(const struct address *address); // a descriptor, from now on the caller's; -1: none
-void inherited_sockets_forget(void);                       // closes those that nobody took, and warns of them
+// Returns the inherited socket bound to `address`, which the caller then owns, or -1 if there is none.
+int inherited_sockets_take(const struct address *address);
+void inherited_sockets_forget(void); // closes the unused sockets and logs a warning for each

@@ -1,4 +1,4 @@
-// Saying something to whoever listens. See multicast.h.
+// Sends and receives multicast datagrams. See multicast.h.
 #include "net/multicast.h"
 
 #include <errno.h>
@@ -31,7 +31,7 @@ size_t multicast_places(struct address *all, size_t most) {
     return count;
 }
 
-// A wildcard would need a route for the group, which not every machine has.
+// Picks a specific interface, because the wildcard address needs a multicast route, which some machines lack.
 static struct in_addr first_interface(void) {
     struct address all[PLACES];
     size_t count = multicast_places(all, PLACES);
@@ -44,7 +44,8 @@ static int listen_in(int fd, struct in_addr at, uint16_t port) {
     const struct address group = group_at(port);
     const struct ip_mreqn where = {.imr_multiaddr = group.storage.v4.sin_addr, .imr_address = at};
     const int yes = 1, here = ntohl(at.s_addr) >> 24 == IN_LOOPBACKNET;
-    const int all = !here; // else what others on this machine listen to elsewhere would come here, too
+    // On loopback, exclude datagrams for groups that other processes joined on other interfaces.
+    const int all = !here;
     return setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &yes, sizeof yes) |
            bind(fd, &group.storage.any, group.len) |
            setsockopt(fd, IPPROTO_IP, IP_MULTICAST_ALL, &all, sizeof all) |

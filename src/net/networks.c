@@ -1,12 +1,12 @@
-// Networks. See networks.h.
+// Parses and matches lists of CIDR networks. See networks.h.
 #include "net/networks.h"
 
 #include <arpa/inet.h>
 #include <string.h>
 
-#define IPV4_BITS 96 // before an IPv4 address in its IPv6 form
+#define IPV4_BITS 96 // length of the prefix of an IPv4-mapped IPv6 address
 
-static const uint8_t mapped[IPV4_BITS / 8] = {[10] = 0xff, [11] = 0xff}; // those
+static const uint8_t mapped[IPV4_BITS / 8] = {[10] = 0xff, [11] = 0xff}; // that prefix, ::ffff:0:0/96
 
 static bool bytes_of(const struct address *address, uint8_t bytes[16]) {
     switch (address->storage.any.sa_family) {
@@ -19,7 +19,7 @@ static bool bytes_of(const struct address *address, uint8_t bytes[16]) {
     }
 }
 
-// Whether the first `bits` are the same.
+// Returns whether the first `bits` bits of two addresses are equal.
 static bool same_start(const uint8_t a[16], const uint8_t b[16], unsigned bits) {
     unsigned whole = bits / 8, rest = bits % 8;
     return memcmp(a, b, whole) == 0 && (rest == 0 || ((a[whole] ^ b[whole]) >> (8 - rest)) == 0);

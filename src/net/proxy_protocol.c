@@ -1,4 +1,4 @@
-// The header of a proxy. See proxy_protocol.h.
+// Reads PROXY protocol headers. See proxy_protocol.h.
 //
 //   version 1:  PROXY TCP4 192.0.2.7 192.0.2.1 50000 3780\r\n          or  PROXY UNKNOWN ...\r\n
 //   version 2:  signature (12) | version, command | family, transport | length (2) | addresses, ports | more
@@ -13,9 +13,9 @@
 #include <unistd.h>
 #include <utlist.h>
 
-#define LINE_MOST PROXY_MAX // bytes of version 1, with its end
-#define HEAD      16        // of version 2
-#define ADDRESSES 36        // behind it, the longest that are read
+#define LINE_MOST PROXY_MAX // longest version 1 header, including CRLF
+#define HEAD      16        // size of the fixed part of a version 2 header
+#define ADDRESSES 36        // size of the longest address block that is parsed
 
 static const char signature[12] = {'\r', '\n', '\r', '\n', '\0', '\r', '\n', 'Q', 'U', 'I', 'T', '\n'};
 
@@ -25,7 +25,7 @@ static size_t least(size_t a, size_t b) {
 
 // --- version 1 ----------------------------------------------------------------------------------------------
 
-// Takes what stands before the next space, or the rest.
+// Consumes and returns the text up to the next space, or all of it if there is none.
 static struct str take_word(struct str *line) {
     const char *space = line->len > 0 ? memchr(line->ptr, ' ', line->len) : NULL;
     struct str word = {line->ptr, space ? (size_t)(space - line->ptr) : line->len};
@@ -51,7 +51,7 @@ static bool read_port(struct str word, uint16_t *port) {
 static bool read_line(struct str line, struct address *from) {
     struct address client, server;
     uint16_t ports[2];
-    (void)take_word(&line); // PROXY
+    (void)take_word(&line); // skip the word PROXY
     struct str family = take_word(&line);
     if (str_equal_text(family, "UNKNOWN")) return true;
     bool v4 = str_equal_text(family, "TCP4");
@@ -110,9 +110,9 @@ static enum proxy_result read_binary(const char *bytes, size_t len, size_t *used
         if (more < 36) return PROXY_WRONG;
         read_v6(bytes + HEAD, from);
         return PROXY_DONE;
-    case 0x00:                    // not told
-    case 0x31: return PROXY_DONE; // a socket of the proxy's machine
-    default: return PROXY_WRONG;  // no stream
+    case 0x00:                    // unspecified address family
+    case 0x31: return PROXY_DONE; // a Unix socket on the proxy's machine
+    default: return PROXY_WRONG;  // not a stream protocol
     }
 }
 
@@ -121,21 +121,21 @@ enum proxy_result proxy_read(const char *bytes, size_t len, size_t *used, struct
     return bytes[0] == signature[0] ? read_binary(bytes, len, used, from) : read_text(bytes, len, used, from);
 }
 
-// --- where proxies say for whom they knock -----------------------------------------------------------------
+// --- reading the header from a new connection --------------------------------------------------------------
 //
-//   recv(MSG_PEEK) ──► proxy_read ──┬─ MORE:  all of it is taken out of the socket, and kept
-//                                   └─ DONE:  only the rest of the header is, however long; what is behind it is the client's
+//   recv(MSG_PEEK) ──► proxy_read ──┬─ MORE: consume and buffer all peeked bytes
+//                                   └─ DONE: consume only the rest of the header, leaving the client's data
 
-struct knock { // one connection
+struct knock { // a proxy connection whose header has not been fully read
     struct proxies *proxies;
     struct sock *sock;
     struct address from;
     uint64_t due_ms;
     size_t len;
     char header[PROXY_MAX];
-    bool known;            // all that the header tells is
-    struct address client; // for whom it is
-    size_t left;           // so much of the header is still to be taken out of the socket
+    bool known;            // the header has been parsed
+    struct address client; // the client address from the header
+    size_t left;           // header bytes still to be consumed from the socket
     struct knock *prev, *next;
 };
 
@@ -145,12 +145,12 @@ struct proxies {
     uint64_t patience_ms;
     void (*accepted)(void *context, int fd, const struct address *from);
     void *context;
-    struct knock *knocks; // oldest first
+    struct knock *knocks; // pending connections, oldest first
     unsigned count;
     struct log_backoff news;
 };
 
-// The descriptor is the caller's.
+// Frees a pending connection and returns its descriptor, which the caller then owns.
 static int knock_end(struct knock *knock) {
     int fd = sock_detach(knock->sock);
     DL_DELETE(knock->proxies->knocks, knock);
@@ -181,13 +181,13 @@ static const char *fault_of(enum proxy_result result) {
                                 : "the PROXY protocol header is malformed";
 }
 
-// False: it is gone.
+// Peeks at the socket and parses the header so far. Returns false if the connection was closed and freed.
 static bool look(struct knock *knock) {
     size_t used = 0, before = knock->len;
     ssize_t got =
         recv(sock_fd(knock->sock), knock->header + before, PROXY_MAX - before, MSG_PEEK | MSG_DONTWAIT);
     if (got < 0 && (errno == EAGAIN || errno == EINTR)) return true;
-    if (got <= 0) { // a proxy looks whether we are there
+    if (got <= 0) { // probably the proxy's health check, so log nothing
         close(knock_end(knock));
         return false;
     }
@@ -208,7 +208,7 @@ static void on_ready(void *context, unsigned events) {
     (void)events;
     if (!knock->known && !look(knock)) return;
     while (knock->left > 0) {
-        // Linux throws it away without a copy.
+        // With MSG_TRUNC, Linux discards the bytes without copying them.
         ssize_t got = recv(sock_fd(knock->sock), NULL, knock->left, MSG_TRUNC | MSG_DONTWAIT);
         if (got < 0 && (errno == EAGAIN || errno == EINTR)) return;
         if (got <= 0) {
@@ -219,7 +219,7 @@ static void on_ready(void *context, unsigned events) {
     }
     if (!knock->known) return;
     struct address client = knock->client;
-    proxies->accepted(proxies->context, knock_end(knock), &client); // may close the proxies
+    proxies->accepted(proxies->context, knock_end(knock), &client); // the callback may free `proxies`
 }
 
 static void arm(struct proxies *proxies) {

@@ -1,5 +1,5 @@
-// The PROXY protocol (haproxy.org, proxy-protocol.txt), versions 1 and 2: by the first bytes of a connection a proxy tells for
-// whom it has made it. Reading it, without a socket.
+// The PROXY protocol, versions 1 and 2 (haproxy.org, proxy-protocol.txt). A reverse proxy sends the client's
+// address in a header at the start of the connection. The parser, proxy_read, does no I/O.
 #pragma once
 
 #include "base/address.h"
@@ -8,30 +8,31 @@
 
 #include <stddef.h>
 
-#define PROXY_MAX                                                                                            \
-    107 // bytes that tell; behind them version 2 may carry more, such as the client's certificate
+// Bytes needed to parse any header. Version 2 may carry more data after them, such as the client's
+// certificate.
+#define PROXY_MAX 107
 
 enum proxy_result {
-    PROXY_MORE,  // all of these bytes belong to the header, and it goes on
-    PROXY_DONE,  // the first *used bytes are the header; it may be longer than what was looked at
-    PROXY_NONE,  // it does not begin as one
-    PROXY_WRONG, // it does, but cannot be understood
+    PROXY_MORE,  // all bytes so far belong to the header, which is incomplete
+    PROXY_DONE,  // the header is *used bytes long, which may exceed the bytes given
+    PROXY_NONE,  // the data does not start with a PROXY header
+    PROXY_WRONG, // the header is malformed
 };
 
-// Looks at the `len` first bytes of a connection; PROXY_MAX are enough. DONE: *from is the client's address; it stays as it was
-// when the header names none, for the proxy speaks for itself.
+// Parses the first `len` bytes of a connection. PROXY_MAX bytes are always enough. On PROXY_DONE, *from is
+// the client's address. It is unchanged if the header has no address, as on the proxy's own connections.
 enum proxy_result proxy_read(const char *bytes, size_t len, size_t *used, struct address *from);
 
-// --- connections of proxies, until they have told for whom they are ----------------------------------------
-// Nothing behind the header is read. On the loop's thread.
+// --- proxy connections that are waiting for their header ---------------------------------------------------
+// These functions read nothing beyond the header. Call them on the event loop's thread.
 
-#define PROXIES_MOST 1024u // at a time; one more is closed
+#define PROXIES_MOST 1024u // limit of pending connections; further connections are closed
 
 struct proxies;
-// `accepted` gets each as from a listener, with the address that its header names. Who sends no header within patience_ms, or
-// something else, is closed, and that is logged.
+// `accepted` receives each connection, as from a listener, with the client address from its header. A
+// connection that sends no valid header within patience_ms is closed and logged.
 struct proxies *proxies_open(struct loop *loop, uint64_t patience_ms,
                              void (*accepted)(void *context, int fd, const struct address *from),
                              void *context, struct err *err);
-void proxies_take(struct proxies *proxies, int fd, const struct address *proxy); // takes `fd`
-void proxies_close(struct proxies *proxies); // and all that wait there; NULL is fine
+void proxies_take(struct proxies *proxies, int fd, const struct address *proxy); // takes ownership of `fd`
+void proxies_close(struct proxies *proxies); // also closes pending connections; accepts NULL

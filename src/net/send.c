@@ -1,4 +1,4 @@
-// Sending what fits. See send.h.
+// Writes to non-blocking sockets. See send.h.
 #include "net/send.h"
 
 #include <errno.h>
@@ -11,7 +11,7 @@ enum sent send_bytes(int fd, struct str *bytes) {
         if (sent < 0) return errno == EAGAIN || errno == EWOULDBLOCK ? SENT_PART : SENT_LOST;
         bytes->ptr += sent;
         bytes->len -= (size_t)sent;
-        if (bytes->len > 0) return SENT_PART; // asking again would only be told so
+        if (bytes->len > 0) return SENT_PART; // after a short write, another send would only return EAGAIN
     }
     return SENT_ALL;
 }

@@ -1,16 +1,16 @@
-// What a socket that does not block takes, and the rest kept for later: plain text and records of TLS alike.
+// Writes plain text or TLS records to a non-blocking socket, and buffers the bytes that do not fit.
 #pragma once
 
 #include "base/buf.h"
 
 enum sent {
     SENT_ALL,
-    SENT_PART, // the socket is full: wait until it can be written
-    SENT_LOST, // it failed, or memory is out: nothing more can be said
+    SENT_PART, // the socket buffer is full; wait until the socket is writable
+    SENT_LOST, // write error or out of memory; the connection is unusable
 };
 
-// Takes off *bytes what was sent.
+// Sends as much as possible, and advances *bytes past the bytes sent.
 enum sent send_bytes(int fd, struct str *bytes);
 
-// Sends what is held, then `fresh`, and holds what the socket does not take. What holds nothing is freed, and wiped.
+// Sends `held`, then `fresh`, and keeps the unsent bytes in `held`. Wipes and frees `held` once it is empty.
 enum sent send_held(int fd, struct buf *held, struct str fresh);

@@ -1,4 +1,4 @@
-// The authority of a cluster, that of a join token, and what they sign. See tls_authority.h.
+// The CAs of a cluster and of a join token, and the certificates that they sign. See tls_authority.h.
 #include "net/tls_authority.h"
 
 #include "base/secret.h"
@@ -14,7 +14,8 @@
 
 // --- authorities ------------------------------------------------------------------------------------------
 
-// HKDF-SHA256 without salt. What `info` says belongs to the format: another text is another authority.
+// Derives a key seed by HKDF-SHA256 without salt. Never change an `info` string: that would yield a different
+// CA.
 static int derive(struct str secret, const char *info, unsigned char seed[SEED_SIZE]) {
     EVP_KDF *hkdf = EVP_KDF_fetch(NULL, "HKDF", NULL);
     EVP_KDF_CTX *context = EVP_KDF_CTX_new(hkdf);
@@ -54,14 +55,14 @@ struct tls_certificate *tls_authority_of_token(struct str secret, struct err *er
     return authority(secret, "herald join token 1", STR("herald join token"), err);
 }
 
-// --- what they sign ---------------------------------------------------------------------------------------
+// --- node and guest certificates ---------------------------------------------------------------------------
 
 static int path_in(const char *directory, const char *name, char path[PATH_MOST], struct err *err) {
     int len = snprintf(path, PATH_MOST, "%s/%s", directory, name);
     return len > 0 && len < PATH_MOST ? 0 : err_set(err, ERR_INVALID, "%s: the path is too long", directory);
 }
 
-// Finishes `draft`, and what is shown: certificate, key, and who has signed.
+// Completes and signs `draft`. Returns the credentials to present: certificate, key and issuer certificate.
 static struct tls_certificate *papers(const char *directory, struct tls_draft *draft, struct err *err) {
     char path[PATH_MOST];
     struct tls_certificate *made = tls_certificate_new(err);

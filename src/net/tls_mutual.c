@@ -1,12 +1,12 @@
-// Who is let in among the members of a cluster. See tls_mutual.h.
+// Verifies client certificates on the cluster port. See tls_mutual.h.
 //
-//   certificates shown            judged by
-//   node.pem, ca.pem              the cluster's authority has signed the first       ► member
-//   node.pem, the token's         that token is open, and has signed the first       ► guest
-//   anything else, or none                                                           ► stranger
+//   chain presented        condition                                     result
+//   node.pem, ca.pem       the cluster's CA signed node.pem              node
+//   node.pem, token's CA   the token is valid, its CA signed node.pem    guest (a joining machine)
+//   any other, or none                                                   rejected
 //
-// A guest's own key is part of it, so that a token can be bound to the machine that came first: its certificate is
-// worth nothing without that key, which the handshake proves.
+// A guest has its own key, so that a token can be bound to the first machine that uses it. The guest's
+// certificate is useless without that key, and the handshake proves possession of the key.
 #include "net/tls_mutual.h"
 
 #include "net/tls_private.h"
@@ -15,7 +15,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define SHOWN_MOST (16L * 1024) // bytes of certificates that a stranger may make us keep
+#define SHOWN_MOST (16L * 1024) // limit on the certificate chain of an unauthenticated client, in bytes
 
 struct tls_mutual {
     X509 *cluster;
@@ -28,7 +28,7 @@ void tls_mutual_close(struct tls_mutual *mutual) {
     free(mutual);
 }
 
-// --- judging ----------------------------------------------------------------------------------------------
+// --- verifying the client ----------------------------------------------------------------------------------
 
 static bool read_member(const X509 *shown, char member[TLS_MEMBER_SIZE]) {
     const X509_NAME *subject = X509_get_subject_name(shown);
@@ -49,7 +49,7 @@ static bool has_token(const struct tls_mutual *mutual, STACK_OF(X509) * shown) {
            X509_verify(own, X509_get0_pubkey(token)) == 1;
 }
 
-// The same alert for all who are not let in.
+// The certificate verification callback. Every rejected client gets the same TLS alert.
 static int judge(X509_STORE_CTX *store, void *context) {
     const struct tls_mutual *mutual = context;
     struct tls *tls =
@@ -76,7 +76,7 @@ int tls_visitor(const struct tls *tls, struct tls_visitor *visitor) {
 // --- the context ------------------------------------------------------------------------------------------
 
 int tls_mutual_demand(const struct tls_mutual *mutual, SSL_CTX *made) {
-    // Without a list of authorities in the request: it would name them to strangers.
+    // Send no CA list in the certificate request, because it would reveal the CAs to unauthenticated clients.
     SSL_CTX_set_verify(made, SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT, NULL);
     SSL_CTX_set_cert_verify_callback(made, judge, (void *)mutual);
     SSL_CTX_set_max_cert_list(made, SHOWN_MOST);

@@ -1,8 +1,8 @@
-// Connections between the members of a cluster, at the server's side: whoever connects has to show who it is before
-// anything is said. A stranger gets a failed handshake, and sees no more than the server's certificate.
+// The server side of mutual TLS between cluster nodes. A client must authenticate before any data is
+// exchanged. An unauthenticated client fails the handshake, and sees only the server's certificate.
 //
-// Two are let in: a member, whose certificate the cluster's authority has signed; and a guest, who shows the key of a
-// join token that is open. With the context, connections are those of net/tls.h.
+// Two kinds of client are accepted: a node, whose certificate is signed by the cluster's CA, and a guest,
+// which proves that it holds a valid join token. Use the context with the connection functions of net/tls.h.
 #pragma once
 
 #include "net/tls.h"
@@ -10,23 +10,23 @@
 
 #include <stdbool.h>
 
-// Whether a join token is open whose authority has this fingerprint. Asked by whatever thread receives for the
-// connection, within tls_receive: it must not wait.
+// is_open returns whether the join token whose CA has this fingerprint is still valid. It is called inside
+// tls_receive, on the connection's thread, and must not block.
 struct tls_tokens {
     bool (*is_open)(void *context, const char *fingerprint);
     void *context;
 };
 
-// `own`: what tls_member_papers gave. Both certificates are the caller's still, and may be closed at once. To be renewed
-// and closed as others are. NULL: `err`.
+// Creates the server context. `own` comes from tls_member_papers. The caller still owns both certificates and
+// may close them at once. Renew and close the context like any other. Returns NULL and sets `err` on failure.
 struct tls_context *tls_context_mutual(const struct tls_certificate *own,
                                        const struct tls_certificate *cluster, const struct tls_tokens *tokens,
                                        struct err *err);
 
 struct tls_visitor {
-    char member[TLS_MEMBER_SIZE];     // its id; empty: a guest
-    char token[TLS_FINGERPRINT_SIZE]; // of a guest: that of its token's authority
-    char key[TLS_FINGERPRINT_SIZE];   // of the key that it has shown to be its own
+    char member[TLS_MEMBER_SIZE];     // node ID; empty for a guest
+    char token[TLS_FINGERPRINT_SIZE]; // for a guest, the fingerprint of its token's CA
+    char key[TLS_FINGERPRINT_SIZE];   // fingerprint of the client's own key
 };
-// Who is at the other end of a connection that is tls_ready. -1: memory is out.
+// Identifies the client of a connection for which tls_ready is true. Returns -1 if out of memory.
 int tls_visitor(const struct tls *tls, struct tls_visitor *visitor);

@@ -1,4 +1,4 @@
-// Certificates that Herald makes: its own, the authority of a cluster, and those that these sign.
+// Issues X.509 certificates: a server's self-signed certificate, CA certificates, and those that a CA signs.
 #include "base/atomic_file.h"
 #include "base/secret.h"
 #include "net/tls_private.h"
@@ -8,8 +8,8 @@
 #include <openssl/pem.h>
 #include <string.h>
 
-#define EARLY_S   (24L * 60 * 60) // other machines' clocks may be behind ours
-#define NAME_MOST 253             // bytes of a host name
+#define EARLY_S   (24L * 60 * 60) // backdate certificates, because other clocks may be behind
+#define NAME_MOST 253             // longest host name, in bytes
 
 // --- names ------------------------------------------------------------------------------------------------
 
@@ -52,7 +52,8 @@ static GENERAL_NAME *name_of_host(struct str name) {
     return NULL;
 }
 
-// What is neither a host name nor a numeric address is left out: no client can ask for it.
+// Adds the subject alternative names. Skips entries that are neither host names nor IP addresses, because no
+// client could request them.
 static int add_names(X509 *made, const struct str *names, size_t count) {
     GENERAL_NAMES *all = GENERAL_NAMES_new();
     int rc = -1;
@@ -83,7 +84,7 @@ static int add_extension(X509 *made, const X509 *by, int nid, const char *value)
     return rc;
 }
 
-// That of an authority is 1: it has to come out the same each time.
+// Sets a random serial number. A CA always gets serial 1, because its certificate must be reproducible.
 static int set_serial(X509 *made, bool authority) {
     unsigned char bytes[16];
     if (authority) return ASN1_INTEGER_set(X509_get_serialNumber(made), 1) == 1 ? 0 : -1;
@@ -132,13 +133,14 @@ static int set_use(X509 *made, const X509 *by, const char *use) {
     return add_extension(made, by, NID_ext_key_usage, use);
 }
 
-// --- the whole --------------------------------------------------------------------------------------------
+// --- building and signing the certificate ------------------------------------------------------------------
 
 X509 *tls_sign(const struct tls_draft *draft) {
     X509 *made = X509_new();
     const X509 *by = draft->by != NULL ? draft->by->own : made;
     EVP_PKEY *key = draft->by != NULL ? draft->by->key : draft->key;
-    const EVP_MD *digest = EVP_PKEY_is_a(key, "ED25519") ? NULL : EVP_sha256(); // Ed25519 has its own
+    // Ed25519 takes no separate digest.
+    const EVP_MD *digest = EVP_PKEY_is_a(key, "ED25519") ? NULL : EVP_sha256();
     if (made != NULL && X509_set_version(made, X509_VERSION_3) == 1 &&
         set_serial(made, draft->use == NULL) == 0 && set_time(made, draft->days) == 0 &&
         set_subject(made, draft) == 0 && X509_set_issuer_name(made, X509_get_subject_name(by)) == 1 &&
@@ -154,7 +156,7 @@ X509 *tls_sign(const struct tls_draft *draft) {
 
 // --- files ------------------------------------------------------------------------------------------------
 
-// Takes `bio`, which may be NULL.
+// Writes the PEM text in `bio` to a file, and frees `bio`, which may be NULL.
 static int write_pem(const char *path, unsigned mode, BIO *bio, bool filled, struct err *err) {
     char *text = NULL;
     long len = filled ? BIO_get_mem_data(bio, &text) : 0;

@@ -1,4 +1,4 @@
-// A connection in the clear, sealed on its way. See tls_tunnel.h.
+// Relays between a local plaintext socket and a TLS connection. See tls_tunnel.h.
 #include "net/tls_tunnel.h"
 
 #include "net/send.h"
@@ -13,9 +13,9 @@
 
 struct side {
     struct sock *sock;
-    struct buf unsent; // what it has not taken yet
-    bool ended;        // it says no more
-    bool told;         // that nothing more comes
+    struct buf unsent; // bytes waiting to be written to this side
+    bool ended;        // this side has sent EOF
+    bool told;         // EOF has been sent to this side
 };
 
 struct tls_tunnel {
@@ -35,14 +35,15 @@ static void pipe_close(struct tls_tunnel *pipe) {
     free(pipe);
 }
 
-// More than 0: bytes; 0: nothing now; -1: it is lost. The end of what it says is noted.
+// Reads from one side. Returns the byte count, 0 if nothing is available, or -1 on error. EOF sets
+// side->ended.
 static ssize_t take(struct side *side, char *piece) {
     ssize_t got = recv(sock_fd(side->sock), piece, TLS_TUNNEL_PIECE, MSG_DONTWAIT);
     if (got == 0) side->ended = true;
     return got < 0 && (errno == EAGAIN || errno == EINTR) ? 0 : got;
 }
 
-// -1: it is broken.
+// Reads plaintext from the local socket and encrypts it for the remote side. Returns -1 on error.
 static int from_near(struct tls_tunnel *pipe) {
     char piece[TLS_TUNNEL_PIECE];
     ssize_t got = take(&pipe->near, piece);
@@ -64,7 +65,7 @@ static int flush(struct side *side) {
     return send_held(sock_fd(side->sock), &side->unsent, (struct str){0}) == SENT_LOST ? -1 : 0;
 }
 
-// All that the other side has said is sent, and it says no more.
+// Sends EOF to `side` once `other` has sent EOF and all of its data has been forwarded.
 static void tell_end(struct side *side, const struct side *other) {
     if (!other->ended || side->told || side->unsent.len > 0) return;
     side->told = true;
@@ -76,12 +77,12 @@ static void want(struct side *side, bool reads) {
               (reads && !side->ended ? SOCK_WANT_READ : 0) | (side->unsent.len > 0 ? SOCK_WANT_WRITE : 0));
 }
 
-// What each has said goes on; then it is decided what is waited for.
+// Flushes pending data in both directions, then chooses the socket events to wait for.
 static void settle(struct tls_tunnel *pipe) {
     struct side *near = &pipe->near, *far = &pipe->far;
     int rc = flush(near) | flush(far);
     if (near->ended && !far->told && far->unsent.len == 0) {
-        rc |= tls_finish(pipe->tls, &far->unsent, NULL); // once; then it adds nothing
+        rc |= tls_finish(pipe->tls, &far->unsent, NULL); // adds close_notify on the first call only
         rc |= flush(far);
     }
     tell_end(far, near);
@@ -105,7 +106,7 @@ static void on_near(void *context, unsigned events) {
 static void on_far(void *context, unsigned events) {
     struct tls_tunnel *pipe = context;
     if ((events & SOCK_WANT_READ) != 0 && from_far(pipe) != 0) {
-        (void)flush(&pipe->far); // the alert says why
+        (void)flush(&pipe->far); // try to send the TLS alert that gives the reason
         pipe_close(pipe);
     } else {
         settle(pipe);

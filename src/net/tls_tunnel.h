@@ -1,12 +1,13 @@
-// For one who speaks in the clear, a connection that is sealed: what it says to a local socket goes out by TLS.
+// A TLS tunnel for code that speaks only plaintext. Data written to a local socket is forwarded over TLS.
 //
 //   owner ── fd ══ near ──► tls_send ────► far ── another machine
 //                   ◄────── tls_receive ◄──
 //
-// Neither side is read while the other one has not taken what was said, so a pipe holds a piece (TLS_TUNNEL_PIECE) and what its
-// records add. When one side says no more, the other is told; it ends when both do, or when one breaks.
+// The tunnel does not read from one side while the other side has unsent data. It therefore buffers at most
+// TLS_TUNNEL_PIECE bytes plus TLS record overhead. EOF from one side is forwarded to the other. The tunnel
+// closes when both sides have sent EOF, or when either fails.
 //
-// All of a thread's are in a list, which its owner keeps.
+// The owner keeps all tunnels of a thread in one list.
 #pragma once
 
 #include "net/loop.h"
@@ -19,8 +20,10 @@ struct tls_tunnel;
 struct tls_tunnel_end {
     int fd; // non-blocking
     struct tls *tls;
-    struct buf out; // of the handshake, not sent yet
+    struct buf out; // handshake bytes that are not sent yet
 };
-// Takes all of `far`, and empties it. Returns the owner's socket. -1: `err`, and `far` is still the caller's.
+// Takes ownership of the contents of `far` and clears it. Returns the plaintext socket. On failure, returns
+// -1 and sets `err`, and the caller still owns `far`.
 int tls_tunnel_open(struct tls_tunnel **all, struct loop *loop, struct tls_tunnel_end *far, struct err *err);
-void tls_tunnel_close_all(struct tls_tunnel **all); // whatever they hold; the thread's loop must not run
+// Closes all tunnels and discards their buffered data. The thread's event loop must not be running.
+void tls_tunnel_close_all(struct tls_tunnel **all);

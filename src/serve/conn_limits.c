@@ -1,4 +1,4 @@
-// Counting connections. See conn_limits.h.
+// Counts connections and enforces the connection limits. See conn_limits.h.
 // Memory may run out while a table grows: the element then has hh.tbl == NULL.
 #define HASH_NONFATAL_OOM          1
 #define uthash_nonfatal_oom(entry) ((void)(entry))
@@ -9,7 +9,7 @@
 #include <string.h>
 #include <uthash.h>
 
-struct visitor { // one address, as limits count it
+struct visitor { // the connection count of one client address
     struct address_key key;
     unsigned connections;
     UT_hash_handle hh;
@@ -26,7 +26,7 @@ static struct visitor *visitor_of(const struct conn_limits *visitors, const stru
                                   struct address_key *key) {
     struct visitor *visitor;
     struct address_key of = address_key(from);
-    memset(key, 0, sizeof *key); // it is compared as bytes
+    memset(key, 0, sizeof *key); // zero it first, because keys are compared bytewise
     memcpy(key->bytes, of.bytes, sizeof key->bytes);
     key->family = of.family;
     HASH_FIND(hh, visitors->all, key, sizeof *key, visitor);

@@ -1,4 +1,5 @@
-// How many connections there are, in all and from each address, whatever they speak. On the core thread, but for what is said.
+// Limits the number of connections, in total and per client address, across all protocols. Call these
+// functions on the main thread, except where noted.
 #pragma once
 
 #include "base/address.h"
@@ -6,20 +7,21 @@
 #include "net/networks.h"
 
 struct visitor_limits {
-    unsigned most;          // max_connections
-    unsigned per_address;   // connections_per_address; of either 0: no limit
+    unsigned most;          // max_connections; 0 means no limit
+    unsigned per_address;   // connections_per_address; 0 means no limit
     struct networks exempt; // forwarded_from: per_address does not apply to reverse proxies
 };
 
 struct conn_limits;
 struct conn_limits *conn_limits_open(const struct visitor_limits *limits, struct err *err);
 void conn_limits_set_limits(struct conn_limits *visitors, const struct visitor_limits *limits);
-// Counts one in. NULL: it is welcome, and conn_limits_leave counts it out; else a sentence why not.
+// Admits and counts a new connection. Returns NULL on success, and the caller must later call
+// conn_limits_leave. Otherwise returns the reason for the refusal.
 const char *conn_limits_enter(struct conn_limits *visitors, const struct address *from);
 void conn_limits_leave(struct conn_limits *visitors, const struct address *from);
-void conn_limits_close(struct conn_limits *visitors); // NULL is fine
+void conn_limits_close(struct conn_limits *visitors); // accepts NULL
 
-// Any thread.
+// These counters may be read from any thread.
 unsigned conn_limits_now(const struct conn_limits *visitors);
-uint64_t conn_limits_seen(const struct conn_limits *visitors);    // since the start, with those
-uint64_t conn_limits_refused(const struct conn_limits *visitors); // for whom there was no room
+uint64_t conn_limits_seen(const struct conn_limits *visitors);    // total since startup, including refused
+uint64_t conn_limits_refused(const struct conn_limits *visitors); // total refused since startup

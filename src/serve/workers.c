@@ -82,10 +82,11 @@ int workers_start(struct workers *workers, struct err *err) {
     sigset_t all, old;
     int failed = 0;
     sigfillset(&all);
-    pthread_sigmask(SIG_SETMASK, &all, &old); // signals are for the thread that calls
+    // Workers block all signals, so that the calling thread gets them.
+    pthread_sigmask(SIG_SETMASK, &all, &old);
     for (unsigned i = 0; i < workers->count && failed == 0; i++) {
         struct worker *worker = &workers->all[i];
-        char name[16]; // all that Linux keeps
+        char name[16]; // Linux limits a thread name to 16 bytes
         failed = pthread_create(&worker->thread, NULL, work, worker);
         if (failed != 0) break;
         worker->running = true;

@@ -1,4 +1,4 @@
-// What is said to all on a network. See beacon.h.
+// Encodes and parses discovery datagrams. See beacon.h.
 #include "wire/beacon.h"
 
 #include <inttypes.h>

@@ -1,17 +1,19 @@
-// What servers of a cluster, and who looks for them, say to all on their network (net/multicast.h), so that they are found without an
-// address. It is one JSON object a datagram; `herald` says which word it is:
+// Discovery datagrams (beacons). Nodes and clients multicast them on the local network (net/multicast.h) to
+// find a cluster without a configured address. Each datagram is one JSON object, whose `herald` field gives
+// the type:
 //
-//   GETMASTER cluster                                          who coordinates?
-//   MASTER    cluster rank clock address http stream           this one does
-//   GETRANK   cluster                                          who is there?
-//   RANK      cluster rank clock address http stream           this one is
-//   NEWMASTER cluster rank clock address http stream           this one does from now on
+//   GETMASTER cluster                                  asks which node is the coordinator
+//   MASTER    cluster rank clock address http stream   the sender is the coordinator
+//   GETRANK   cluster                                  asks which nodes are running
+//   RANK      cluster rank clock address http stream   the sender is running
+//   NEWMASTER cluster rank clock address http stream   the sender has just become the coordinator
 //
 // Rules:
-//  1. `cluster` is the fingerprint of its authority; a question without one is for all clusters.
-//  2. Who coordinates answers GETMASTER; all that are there answer GETRANK, also those who have lost the others.
-//  3. Nothing of it is believed but that somebody may be reached at `address`, `http` or `stream`. There TLS shows who it is, and
-//     to members a join token whether a machine is let in: what is invented, or said again later, leads nowhere.
+//  1. `cluster` is the fingerprint of the cluster's CA. A query without it addresses all clusters.
+//  2. The coordinator answers GETMASTER. Every running node answers GETRANK, even if it is partitioned.
+//  3. A beacon is only a hint that a server may be reachable at `address`, `http` or `stream`. TLS then
+//     authenticates the server, and a join token authenticates a joining machine, so a forged or replayed
+//     beacon achieves nothing.
 #pragma once
 
 #include "wire/value.h"
@@ -20,8 +22,8 @@
 #include <stdint.h>
 
 #define BEACON_PORT    3782 // UDP
-#define BEACON_CLUSTER 52   // bytes, with the terminator
-#define BEACON_ADDRESS 112  // HOST:PORT, the same
+#define BEACON_CLUSTER 52   // size of a cluster fingerprint, including the NUL
+#define BEACON_ADDRESS 112  // size of HOST:PORT, including the NUL
 
 enum beacon_word { BEACON_GETMASTER, BEACON_MASTER, BEACON_GETRANK, BEACON_RANK, BEACON_NEWMASTER };
 
@@ -33,6 +35,8 @@ struct beacon {
     char address[BEACON_ADDRESS], http[BEACON_ADDRESS], stream[BEACON_ADDRESS];
 };
 
-int beacon_write(const struct beacon *beacon, struct buf *out);                  // -1: memory is out
-bool beacon_read(struct parser *parser, struct str text, struct beacon *beacon); // false: it is none
-bool beacon_is_of(const struct beacon *beacon, const char *cluster);             // rule 1
+int beacon_write(const struct beacon *beacon, struct buf *out); // returns -1 if out of memory
+// Parses a datagram. Returns false if it is not a valid beacon.
+bool beacon_read(struct parser *parser, struct str text, struct beacon *beacon);
+// Returns whether the beacon names this cluster, or is a query to all clusters (rule 1).
+bool beacon_is_of(const struct beacon *beacon, const char *cluster);

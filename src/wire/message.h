@@ -1,4 +1,4 @@
-// The messages of seed 004, as protocol.md settles them: one table, a decoder, the encoders.
+// The messages of docs/client-protocol.md and docs/server-protocol.md: one table, a decoder, the encoders.
 // With wire/json.c the door to yyjson.
 #pragma once
 

@@ -1,4 +1,4 @@
-// The lines of rooms. See room.h.
+// Encodes the protocol messages for rooms. See room.h.
 #include "wire/room.h"
 
 #include "wire/json.h"
