@@ -6,20 +6,20 @@ import { called, shield } from "./avatar.js";
 async function realName({ herald }) {
   const path = `/v1/identities/${herald.me?.uuid}`;
   const { name } = await herald.request("GET", path);
-  const dialog = box("Real name", form([{ name: "name", label: "Real name", value: name, required: false, autocomplete: "name", autocapitalize: "words" }],
+  const dialog = box("Full name", form([{ name: "name", label: "Full name", value: name, required: false, autocomplete: "name", autocapitalize: "words" }],
     "Save", async (values) => {
       await herald.request("PATCH", path, values);
       dialog.close();
-      toast("Your real name is saved.");
+      toast("Name saved.");
     }, closer("Cancel")));
 }
 
 /** @param {Page} page */
 async function newPassword({ herald }) {
   const { uuid, login } = /** @type {Me} */ (herald.me);
-  const fields = [{ name: "old", label: "Password until now", type: "password", autocomplete: "current-password" },
+  const fields = [{ name: "old", label: "Current password", type: "password", autocomplete: "current-password" },
     { name: "password", label: "New password", type: "password", autocomplete: "new-password" }];
-  const dialog = box("New password", make("p", "soft", "Saving it will sign you out everywhere else."),
+  const dialog = box("Change password", make("p", "soft", "Changing your password signs you out on all other devices."),
     form(fields, "Save", async ({ old, password }) => {
       const secret = btoa(String.fromCharCode(...new TextEncoder().encode(`${login}:${old}`)));
       const ask = herald.signedOut;
@@ -36,7 +36,7 @@ async function newPassword({ herald }) {
         herald.signedOut = ask;
       }
       dialog.close();
-      toast("Your new password is saved.");
+      toast("Password changed.");
     }, closer("Cancel")));
 }
 
@@ -54,14 +54,14 @@ export async function signedIn(herald, uuid) {
         await draw();
       };
       return make("li", "row",
-        make("div", "grow", make("div", {}, one.client || "A program"),
+        make("div", "grow", make("div", {}, one.client || "API client"),
           make("div", "soft small", `since ${day(since)}, ${hour(since)}, from ${one.address}`)),
-        one.self ? make("span", "soft", "this one") : button("End", end));
+        one.self ? make("span", "soft", "This session") : button("Revoke", end));
     }));
-    if (!sessions.length) list.append(make("li", "soft", "Nowhere"));
+    if (!sessions.length) list.append(make("li", "soft", "No active sessions"));
     others.hidden = !sessions.some((/** @type {Session} */ { self }) => !self);
   };
-  const others = button(uuid === herald.me?.uuid ? "End all others" : "End all", async () => {
+  const others = button(uuid === herald.me?.uuid ? "Revoke all others" : "Revoke all", async () => {
     await herald.request("DELETE", path);
     await draw();
   });
@@ -72,13 +72,13 @@ export async function signedIn(herald, uuid) {
 /** @param {Page} page */
 async function whereSignedIn({ herald }) {
   const [list, others] = await signedIn(herald, herald.me?.uuid || "");
-  box("Where you are signed in", list, inRow(others, closer("Close")));
+  box("Sessions", list, inRow(others, closer("Close")));
 }
 
 function appearance() {
-  const choices = { "": "As the device", light: "Light", dark: "Dark" };
+  const choices = { "": "System", light: "Light", dark: "Dark" };
   const chosen = localStorage.getItem("theme") || "";
-  return make("label", {}, "Colours", make("select", {
+  return make("label", {}, "Theme", make("select", {
     onchange: (/** @type {Event} */ { target }) => {
       localStorage.setItem("theme", /** @type {HTMLSelectElement} */ (target).value);
       theme();
@@ -96,7 +96,7 @@ export function account(page) {
     open(page).catch((why) => toast(why.message));
   } }, text);
   const menu = make("div", { id: "account", popover: "auto", role: "group", "aria-label": "Your account" },
-    entry("Real name…", realName), entry("New password…", newPassword), entry("Where I am signed in…", whereSignedIn),
+    entry("Full name…", realName), entry("Change password…", newPassword), entry("Sessions…", whereSignedIn),
     appearance(), entry("Sign out", page.signOut));
   return [make("button", { type: "button", className: "bare", popovertarget: "account" },
     shield(login), make("span", { className: "cut-short wide", "aria-hidden": "true" }, called(login)), make("span", "unseen", `${login}: your account`)), menu];

@@ -7,11 +7,11 @@ import { Herald, Refused } from "./herald.js";
 /** @type {{id: string, title: string, all?: true, under?: string, load: () => Promise<{open: Tab}>}[]}
  * `id`: also of its symbol in index.html; `all`: not for admins alone; `under`: the tab that leads there, for it has none of its own. */
 const TABS = [
-  { id: "stream", title: "Stream", all: true, load: () => import("./stream.js") },
-  { id: "people", title: "People", load: () => import("./users.js") },
+  { id: "stream", title: "Chat", all: true, load: () => import("./stream.js") },
+  { id: "people", title: "Users", load: () => import("./users.js") },
   { id: "import", title: "Import", under: "people", load: () => import("./import.js") },
   { id: "groups", title: "Groups", load: () => import("./groups.js") },
-  { id: "texts", title: "Shared texts", load: () => import("./settings.js") },
+  { id: "texts", title: "Settings", load: () => import("./settings.js") },
   { id: "servers", title: "Servers", load: () => import("./servers.js") },
   { id: "health", title: "Health", load: () => import("./health.js") },
 ];
@@ -26,7 +26,7 @@ async function insist(ask) {
       return await ask();
     } catch (why) {
       if (why instanceof Refused && why.status < 500 && why.status !== 429) throw why;
-      byId("page").replaceChildren(make("p", { className: "gate soft", role: "status" }, "The server does not answer. Trying again…"));
+      byId("page").replaceChildren(make("p", { className: "gate soft", role: "status" }, "Cannot reach the server. Retrying…"));
       await pause(1000);
     }
   }

@@ -91,7 +91,7 @@ export function button(text, act, props = {}) {
 /** @param {HTMLElement} place @param {number} seconds */
 async function count(place, seconds) {
   for (let left = Math.ceil(seconds); left > 0; left--) {
-    place.textContent = `Too many tries from this network just now. Yours is next in ${left} s.`;
+    place.textContent = `Too many attempts from this network. Retrying in ${left} s.`;
     await pause(1000);
   }
 }

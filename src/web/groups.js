@@ -17,7 +17,7 @@ const line = ({ login, name: real, muted }, called, ...tools) => make("li", "row
 function passwords(herald, { uuid, name: title }) {
   const rows = make("tbody");
   const print = make("button", { className: "main", hidden: true, onclick: () => window.print() }, "Print");
-  const begin = button("Make them", async () => {
+  const begin = button("Reset passwords", async () => {
     rows.replaceChildren(); // a try that was cut short
     let next = "";
     do {
@@ -32,7 +32,7 @@ function passwords(herald, { uuid, name: title }) {
     } while (next);
     begin.hidden = !(print.hidden = false);
   }, { className: "main" });
-  box(`New passwords for ${title}`, make("p", "soft", "Each of them will be signed out, and needs the new one to sign in. The passwords are shown only once."),
+  box(`Reset passwords for ${title}`, make("p", "soft", "All members except admins get a new password and are signed out. The passwords are shown only once."),
     make("table", {}, rows), inRow(begin, print, closer("Close")));
 }
 
@@ -62,28 +62,28 @@ export function membersOf(herald, uuid, told) {
     const out = async () => {
       await herald.request("DELETE", `${path}/members/${who}`);
       changed();
-      const undo = toast(name(login), " is not in it any more.", button("Undo", async () => {
+      const undo = toast(name(login), " was removed from the group.", button("Undo", async () => {
         await put(who, muted);
         undo.remove();
       }));
     };
-    const speak = muted ? "Let speak" : "Mute";
+    const speak = muted ? "Unmute" : "Mute";
     return line(one, make("a", { href: address("people", { group: uuid, open: who }) }, called(login)),
-      button(speak, () => put(who, !muted), { "aria-label": `${speak}: ${login}` }), button("Take out", out, { "aria-label": `Take out: ${login}` }));
-  }, (count) => [count ? "" : "Nobody is in it yet."]);
+      button(speak, () => put(who, !muted), { "aria-label": `${speak}: ${login}` }), button("Remove", out, { "aria-label": `Remove: ${login}` }));
+  }, (count) => [count ? "" : "No members yet."]);
 
   const found = make("ul", "people offered");
   const offered = list(found, async () => {
     const text = add.input.value.trim();
     const { identities } = text ? await herald.request("GET", `/v1/identities?limit=${ENOUGH}&begins=${encodeURIComponent(text)}`) : { identities: [] };
     return { rows: identities, next: null };
-  }, (/** @type {Person} */ one) => line(one, called(one.login), read.members.some((other) => other.uuid === one.uuid) ? make("span", "soft", "is in it") : button("Add", async () => {
+  }, (/** @type {Person} */ one) => line(one, called(one.login), read.members.some((other) => other.uuid === one.uuid) ? make("span", "soft", "Already a member") : button("Add", async () => {
     await put(one.uuid);
     add.input.value = "";
     add.input.focus();
     offered.load();
-  }, { "aria-label": `Add: ${one.login}` })), (count) => [count || !add.input.value.trim() ? "" : "Nobody’s login or name begins so."]);
-  const add = search("Add a person", "Add a person…", found, offered.load, "add");
+  }, { "aria-label": `Add: ${one.login}` })), (count) => [count || !add.input.value.trim() ? "" : "No matching users."]);
+  const add = search("Add member", "Add member…", found, offered.load, "add");
 
   members.load();
   return make("div", "members", add.whole, found, offered.foot, inside, members.foot);
@@ -112,18 +112,18 @@ async function group({ herald }, uuid, on) {
     speakers.value = entry.now.speakers || "";
     wrong.textContent = why.message;
   }));
-  const choices = [["", "All who are in it"], ...all.filter((one) => one.uuid !== uuid || one.uuid === entry.now.speakers).map((one) => [one.uuid, `Those who are also in ${one.name}`])];
-  if (entry.now.speakers && !choices.some(([value]) => value === entry.now.speakers)) choices.push([entry.now.speakers, "Nobody: their group was deleted"]);
+  const choices = [["", "All members"], ...all.filter((one) => one.uuid !== uuid || one.uuid === entry.now.speakers).map((one) => [one.uuid, `Members who are also in ${one.name}`])];
+  if (entry.now.speakers && !choices.some(([value]) => value === entry.now.speakers)) choices.push([entry.now.speakers, "Nobody (the chosen group was deleted)"]);
   const speakers = make("select", { onchange: choose }, ...choices.map(([value, text]) => make("option", { value, selected: value === entry.now.speakers }, text)));
 
-  const remove = () => entry.remove(entry.now.name, [make("p", {}, "The people in it stay as they are. Who was in it is forgotten: this cannot be taken back.")], () => {
+  const remove = () => entry.remove(entry.now.name, [make("p", {}, "This deletes the group and its member list, but no accounts. It cannot be undone.")], () => {
     on.changed();
     on.close();
   });
   const whole = panel(on.close, heading);
-  whole.append(rename, make("div", {}, make("h3", {}, "Who is in it"), membersOf(herald, uuid, on.changed)),
-    make("label", {}, "Who speaks in its room", speakers, make("small", {}, "Only its members can read the room. To read it under Stream, add yourself."), wrong),
-    inRow(make("button", { onclick: () => passwords(herald, /** @type {any} */ (entry.now)) }, "New passwords for all…"),
+  whole.append(rename, make("div", {}, make("h3", {}, "Members"), membersOf(herald, uuid, on.changed)),
+    make("label", {}, "Who can post in the room", speakers, make("small", {}, "Only members can read the room. Add yourself to see it in Chat."), wrong),
+    inRow(make("button", { onclick: () => passwords(herald, /** @type {any} */ (entry.now)) }, "Reset all passwords…"),
       make("span", "grow"), make("button", { className: "alarm", onclick: remove }, "Delete…")));
   return whole;
 }
@@ -140,19 +140,19 @@ export const open = (root, page) => {
   }, (/** @type {Group} */ one) => make("li", {}, make("a", { href: address("groups", { open: one.uuid }), "aria-current": one.uuid === at.open ? "true" : undefined },
     name(one.name), make("span", "soft number", people(one.members)))), (count) => {
     const text = find.input.value.trim();
-    return count ? [] : [make("span", {}, text ? "No group is called so." : "There are no groups yet."),
-      text && button(`Make ${text}`, async () => create(text), { className: "main" })];
+    return count ? [] : [make("span", {}, text ? "No matching groups." : "No groups yet."),
+      text && button(`Create ${text}`, async () => create(text), { className: "main" })];
   });
   const find = search("Search groups", "Name…", body, groups.load);
   const create = (/** @type {string} */ text) => {
-    const dialog = box("New group", form([{ name: "name", label: "Name", value: text, hint: "A class, a shift, a team: 7b" }], "Make this group", async (values) => {
+    const dialog = box("New group", form([{ name: "name", label: "Name", value: text, hint: "For example, a team or a class" }], "Create group", async (values) => {
       const { uuid } = await herald.request("POST", "/v1/groups", values);
       dialog.close();
       find.input.value = "";
       location.hash = address("groups", { open: uuid });
     }, closer("Cancel")));
   };
-  const look = columns(root, "Groups", "Who belongs together. Each group is a room.", [button("New group", async () => create(""), { className: "main" })],
+  const look = columns(root, "Groups", "Each group has its own chat room.", [button("New group", async () => create(""), { className: "main" })],
     [find.whole], [body, groups.foot], close);
   return {
     shown: async (query) => {

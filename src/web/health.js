@@ -10,12 +10,12 @@ const round = (value) => value.toLocaleString(undefined, { maximumSignificantDig
 /** @typedef {[string, string | ((step: Step) => string), (step: Step) => number]} What */
 /** @type {What[]} */
 const CHARTS = [
-  ["Activities", "a second", ({ activities }) => activities / 10],
-  ["Listeners", "hear the stream", ({ listeners }) => listeners],
-  ["Sent within", "ms, 99 of 100", ({ sent_us }) => sent_us / 1000],
-  ["Sign-ins", ({ wrong }) => `a minute, and ${wrong * 6} wrong`, ({ sign_ins }) => sign_ins * 6],
-  ["Processor", "% of all cores", ({ cpu_ms, cores }) => cpu_ms / 100 / cores],
-  ["Room on the disk", "GB", ({ disk_free }) => disk_free / 1e9],
+  ["Messages", "per second", ({ activities }) => activities / 10],
+  ["Connections", "subscribed", ({ listeners }) => listeners],
+  ["Delivery latency", "ms (p99)", ({ sent_us }) => sent_us / 1000],
+  ["Sign-ins", ({ wrong }) => `per minute, ${wrong * 6} failed`, ({ sign_ins }) => sign_ins * 6],
+  ["CPU", "% of all cores", ({ cpu_ms, cores }) => cpu_ms / 100 / cores],
+  ["Free disk space", "GB", ({ disk_free }) => disk_free / 1e9],
 ];
 
 /** @param {What} what @param {Step[]} steps */
@@ -39,11 +39,11 @@ function chart([title, unit, of], steps) {
     draw("path", { class: "under", d: `M${x(steps[0])} ${HIGH}L${line}V${HIGH}` }),
     draw("path", { class: "away", d: steps.filter(({ away }) => away).map(upright).join("") }), draw("path", { d: `M${line}` }), mark);
   // Over the picture, for hand, finger and arrow keys.
-  const range = make("input", { type: "range", "aria-label": `${title}, at most ${round(most)} since ${hour(steps[0].at)}`, max: last, value: last,
+  const range = make("input", { type: "range", "aria-label": `${title}, peak ${round(most)} since ${hour(steps[0].at)}`, max: last, value: last,
     style: `width: ${100 - x(steps[0]) * 100 / WIDE}%`, oninput: () => tell(range.valueAsNumber) });
   tell(last);
   return make("section", "sheet chart", make("h2", {}, title), make("p", {}, now, when), make("div", "picture", range, picture),
-    make("div", "row soft small", make("span", "grow", hour(from)), make("span", "grow", `most ${round(most)}`), "now"));
+    make("div", "row soft small", make("span", "grow", hour(from)), make("span", "grow", `peak ${round(most)}`), "now"));
 }
 
 /** @type {Tab} */
@@ -53,16 +53,16 @@ export const open = (root, { herald, about }) => {
   /** @type {Step[]} */
   let steps = [];
   root.className = "admin";
-  root.append(make("main", "form", make("div", {}, make("h1", {}, "Health"), make("p", "soft", `The last hour of ${about.name}`)), first, charts));
+  root.append(make("main", "form", make("div", {}, make("h1", {}, "Health"), make("p", "soft", `${about.name}, last hour`)), first, charts));
   return { shown: watch(root, first, async () => {
     const { cores, numbers, steps: more } = await herald.request("GET", `/v1/load?since=${steps[steps.length - 1]?.at || 0}`);
     steps.push(...more.map((/** @type {number[]} */ one) => Object.fromEntries([["cores", cores], ...one.map((value, i) => [numbers[i], value])])));
     const end = steps[steps.length - 1];
     steps = steps.filter(({ at }) => at > end.at - HOUR);
     const { trouble } = await herald.request("GET", "/health/ready").catch((why) => ({ trouble: why.message }));
-    const wrong = trouble || (end?.away ? "Not all servers answer." : "");
+    const wrong = trouble || (end?.away ? "Some servers are offline." : "");
     first.className = wrong && "note alarm";
-    fill(first, ...(wrong ? [make("b", {}, wrong), " ", make("a", { href: "#servers" }, "Servers")] : [end ? "All is well." : "The first figures come within ten seconds."]));
+    fill(first, ...(wrong ? [make("b", {}, wrong), " ", make("a", { href: "#servers" }, "Servers")] : [end ? "No problems detected." : "The first data arrives within ten seconds."]));
     if (more.length && !charts.querySelector(":focus")) fill(charts, ...CHARTS.map((one) => chart(one, steps)));
   }, 5000) };
 };

@@ -7,8 +7,8 @@ import { people, sheet } from "./list.js";
 const MOST = 1024 * 1024; // bytes, as the server takes them
 /** @type {Record<string, string>} */
 const COLUMNS = {
-  login: "Login", name: "Real name", first_name: "First name", last_name: "Last name", password: "Password", email: "E-mail",
-  groups: "Groups", disabled: "Disabled", "": "Not used",
+  login: "Username", name: "Full name", first_name: "First name", last_name: "Last name", password: "Password", email: "Email",
+  groups: "Groups", disabled: "Disabled", "": "Ignore",
 };
 
 // What Windows has saved is no UTF-8, and says nowhere what it is.
@@ -27,7 +27,7 @@ async function encodingOf(file) {
 /** @param {Line[]} lines */
 const listed = (lines, file = "refused.csv") => [
   make("ul", "small", ...lines.slice(0, 20).map(({ line, login, why }) => make("li", {}, `Line ${line}: `, make("b", {}, name(login)), " ", name(why)))),
-  sheet(file, [["line", "login", "reason"], ...lines.map(({ line, login, why }) => [`${line}`, login, why])], "Save them as a file"),
+  sheet(file, [["line", "login", "reason"], ...lines.map(({ line, login, why }) => [`${line}`, login, why])], "Download as CSV"),
 ];
 
 /** @type {Tab} */
@@ -67,29 +67,29 @@ export const open = (root, { herald }) => {
 
   /** @param {Read} seen */
   const show = (seen) => {
-    const picks = make("div", { className: "sheet picks", role: "group", "aria-label": "What the columns are" }, ...seen.columns.map(choice));
+    const picks = make("div", { className: "sheet picks", role: "group", "aria-label": "Column mapping" }, ...seen.columns.map(choice));
     const all = seen.made + seen.present + seen.refused;
-    const table = make("div", { className: "sheet rows scroll", tabIndex: 0, role: "region", "aria-label": "The first lines" }, make("table", {}, make("tr", {}, ...["Login", "Real name", "E-mail", "Groups", "Password", "Status"].map((text) => make("th", {}, text))), ...seen.first.map(row)),
-    make("div", "foot soft", `The first ${seen.first.length} of ${all.toLocaleString()}`));
-    const what = make("div", "sheet form", make("dl", "counts", ...count("to be made", seen.made),
-      ...count("of them without a password: they sign in once they have one", seen.no_password),
-      ...count("of them disabled", seen.disabled),
-      ...count("here already", seen.present),
-      ...count("not possible, left out:", seen.refused, ...(seen.refused ? listed(seen.lines) : [])),
-      ...count("to check:", seen.notes.length, ...(seen.notes.length ? listed(seen.notes, "check.csv") : []))));
-    if (seen.trouble) fill(what, make("p", "wrong", !all && seen.columns.length ? "Which column is the login? Choose it above, or name it “login” in the first line of the file." : seen.trouble), ...what.childNodes);
-    const label = seen.made ? `Make ${people(seen.made)}` : `Add ${people(seen.joined)} to groups`;
+    const table = make("div", { className: "sheet rows scroll", tabIndex: 0, role: "region", "aria-label": "Preview" }, make("table", {}, make("tr", {}, ...["Username", "Full name", "Email", "Groups", "Password", "Status"].map((text) => make("th", {}, text))), ...seen.first.map(row)),
+    make("div", "foot soft", `First ${seen.first.length} of ${all.toLocaleString()}`));
+    const what = make("div", "sheet form", make("dl", "counts", ...count("to import", seen.made),
+      ...count("of them have no password and cannot sign in until one is set", seen.no_password),
+      ...count("of them are disabled", seen.disabled),
+      ...count("already exist", seen.present),
+      ...count("cannot be imported:", seen.refused, ...(seen.refused ? listed(seen.lines) : [])),
+      ...count("to review:", seen.notes.length, ...(seen.notes.length ? listed(seen.notes, "check.csv") : []))));
+    if (seen.trouble) fill(what, make("p", "wrong", !all && seen.columns.length ? "No username column found. Select it above, or name it “login” in the header row." : seen.trouble), ...what.childNodes);
+    const label = seen.made ? `Import ${people(seen.made)}` : `Add ${people(seen.joined)} to groups`;
     if (seen.made || seen.joined) what.append(inRow(make("button", { className: "main", onclick: () => work(seen, what) }, label)));
     if (!all && seen.trouble?.includes("an account exists")) what.append(make("p", "soft", seen.trouble));
     fill(body, seen.columns.length && picks, seen.first.length && table, what);
-    about.textContent = [file.name, seen.separator && `${{ ",": "commas", ";": "semicolons", "|": "bars" }[seen.separator] || "tabs"} between fields`].filter(Boolean).join(", ");
+    about.textContent = [file.name, seen.separator && `${{ ",": "commas", ";": "semicolons", "|": "pipes" }[seen.separator] || "tabs"} between fields`].filter(Boolean).join(", ");
   };
 
   const look = async () => {
     const asked = file;
     about.textContent = file.name;
     try {
-      if (file.size > MOST) throw new Error("This file has more than 1 MB. Cut it in pieces, or use the command herald import.");
+      if (file.size > MOST) throw new Error("This file is larger than 1 MB. Split it, or use the herald import command.");
       const seen = await ask({ preview: "true" });
       if (asked === file) show(seen);
     } catch (why) {
@@ -112,8 +112,8 @@ export const open = (root, { herald }) => {
     /** @type {Line[]} */
     const lines = [];
     let after = "", stopped = false;
-    const bar = make("progress", { max: all, value: 0, "aria-label": "Made so far" });
-    const left = make("span", "soft", "You can go on with something else here.");
+    const bar = make("progress", { max: all, value: 0, "aria-label": "Import progress" });
+    const left = make("span", "soft", "You can use other pages of this app meanwhile.");
     const stop = make("button", { onclick: () => (stopped = true) }, "Stop");
     /** @param {BeforeUnloadEvent} event */
     const stay = (event) => event.preventDefault();
@@ -129,13 +129,13 @@ export const open = (root, { herald }) => {
           for (const key of /** @type {const} */ (["made", "present", "refused"])) done[key] += piece[key];
           lines.push(...piece.lines);
           bar.value = done.made + done.present + done.refused;
-          left.textContent = `${bar.value.toLocaleString()} of ${all.toLocaleString()}. You can go on with something else here.`;
+          left.textContent = `${bar.value.toLocaleString()} of ${all.toLocaleString()}. You can use other pages of this app meanwhile.`;
           wrong = piece.trouble || "";
           after = piece.next || "";
           if (!after) break;
         } catch (why) {
           if (why instanceof Refused && why.status < 500) wrong = why.message;
-          else left.textContent = "The server cannot take more just now. Trying again…";
+          else left.textContent = "The server is busy or unreachable. Retrying…";
           await pause(1000);
         }
       }
@@ -143,9 +143,9 @@ export const open = (root, { herald }) => {
       input.disabled = false;
       const over = !stopped && !wrong;
       const made = done.made + (over ? Math.max(0, done.present - seen.present) : 0);
-      fill(place, make("h2", {}, over ? `${people(made)} made` : `Stopped: ${people(made)} made`), wrong && make("p", "wrong", wrong),
-        ...(done.refused ? [make("p", {}, `${people(done.refused)} left out:`), ...listed(lines)] : []),
-        inRow(over ? make("a", { href: "#people" }, "Look at them") : button("Go on", go, { className: "main" })));
+      fill(place, make("h2", {}, over ? `${people(made)} imported` : `Stopped: ${people(made)} imported`), wrong && make("p", "wrong", wrong),
+        ...(done.refused ? [make("p", {}, `${people(done.refused)} skipped:`), ...listed(lines)] : []),
+        inRow(over ? make("a", { href: "#people" }, "View users") : button("Resume", go, { className: "main" })));
     };
     await go();
   };

@@ -17,7 +17,7 @@ export function address(tab, query) {
 export const date = (time) => new Date(time).toLocaleDateString(undefined, { dateStyle: "medium" });
 
 /** @param {number} count */
-export const people = (count) => (count === 1 ? "1 person" : `${count.toLocaleString()} people`);
+export const people = (count) => (count === 1 ? "1 user" : `${count.toLocaleString()} users`);
 
 // A link to rows as a file. A spreadsheet is not to compute what somebody wrote: an apostrophe, as in src/lists/row.c.
 /** @param {string} download @param {string[][]} rows */
@@ -48,7 +48,7 @@ export function list(body, ask, show, end) {
   let busy = null;
   /** @param {string} after */
   const part = async (after) => {
-    const slow = setTimeout(() => fill(foot, "Looking…"), 300);
+    const slow = setTimeout(() => fill(foot, "Loading…"), 300);
     try {
       const { rows, next } = await ask(after && `&after=${encodeURIComponent(after)}`);
       if (again) return;
@@ -60,8 +60,8 @@ export function list(body, ask, show, end) {
       if (after) shown[0]?.querySelector("a")?.focus(); // who pressed More goes on there
       else if (focus) Array.from(body.querySelectorAll("a")).find((one) => opens(one) === focus)?.focus();
       if (!next) fill(foot, ...end(count));
-      else if (count < MOST) fill(foot, `The first ${count}`, button("More", () => run(next)));
-      else fill(foot, `The first ${count}. More letters find the others.`);
+      else if (count < MOST) fill(foot, `Showing the first ${count}`, button("More", () => run(next)));
+      else fill(foot, `Showing the first ${count}. Refine your search to find others.`);
     } catch (why) {
       fill(foot, make("span", "wrong", /** @type {Error} */ (why).message), button("Try again", () => run(after)));
     } finally {

@@ -50,8 +50,8 @@ export class Entry {
       if (!(why instanceof Refused) || why.status !== 412) throw why;
       await this.read();
       const other = Object.keys(names).filter((field) => !this.has(field, before[field] || ""));
-      const news = other.map((field) => `the ${names[field]} is “${this.now[field] || ""}” now`).join(", ") || "something else than these fields";
-      throw new Refused(412, { detail: `Somebody else has saved this meanwhile: ${news}. Save again, and what stands here holds.`, field: other[0] }, 0);
+      const news = other.map((field) => `the ${names[field]} is now “${this.now[field] || ""}”`).join(", ") || "a field not shown here changed";
+      throw new Refused(412, { detail: `Someone else edited this: ${news}. Save again to apply your changes.`, field: other[0] }, 0);
     }
   }
 
@@ -60,7 +60,7 @@ export class Entry {
    * @param {string} name @param {Node[]} words @param {() => void} done @param {Node[]} more Other ways, beside the button.
    */
   remove(name, words, done, ...more) {
-    const dialog = box(`Delete ${name}?`, ...words, when(form([{ name: "typed", label: `Type “${name}” to delete it` }], "Delete", async () => {
+    const dialog = box(`Delete ${name}?`, ...words, when(form([{ name: "typed", label: `Type “${name}” to confirm` }], "Delete", async () => {
       await this.herald.request("DELETE", this.path);
       dialog.close();
       done();

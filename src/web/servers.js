@@ -5,7 +5,7 @@ import { address, columns } from "./list.js";
 import { panel } from "./panel.js";
 
 /** @type {Record<string, string>} */
-const STATES = { coordinator: "coordinates", follower: "follows", joining: "joining", away: "away", linked: "linked" };
+const STATES = { coordinator: "coordinator", follower: "follower", joining: "joining", away: "offline", linked: "linked" };
 
 /** @param {string[]} names */
 const listed = (names, word = "or") => names.join(", ").replace(/, ([^,]*)$/, ` ${word} $1`);
@@ -15,8 +15,8 @@ const listed = (names, word = "or") => names.join(", ").replace(/, ([^,]*)$/, ` 
 /** @param {Cluster | null} cluster @returns {[string, string, string] | null} */
 function trouble(cluster) {
   if (!cluster || cluster.members.length === 1) {
-    return ["", "One server: if its disk dies, so do the accounts.", cluster ? "Let two more machines in: then any one of the three may fail." :
-      "Keep a backup, or start heraldd with --cluster on three machines: then any one of them may fail."];
+    return ["", "Single server: if its disk fails, all accounts are lost.", cluster ? "Add two nodes so that any one of the three can fail." :
+      "Keep a backup, or run heraldd with --cluster on three machines so that any one can fail."];
   }
   const deciding = cluster.members.filter(({ role }) => role === "voter");
   const away = cluster.members.filter(({ state }) => state === "away").map((one) => one.name);
@@ -25,11 +25,11 @@ function trouble(cluster) {
   const ill = cluster.trouble || cluster.members.find((one) => one.trouble)?.trouble;
   if (ill) return [ill, "", ""]; // with its cure
   if (away.length) {
-    return [`${listed(away, "and")} ${away.length > 1 ? "do" : "does"} not answer.`,
-      spare > 0 ? "Everything works." : `Everything works. If ${listed(there)} fails too, accounts can be read but not changed.`,
-      "Is the machine on? Start its service: systemctl start herald. Gone for good? Remove it here, then let another machine in."];
+    return [`${listed(away, "and")} ${away.length > 1 ? "are" : "is"} offline.`,
+      spare > 0 ? "The cluster still works." : `The cluster still works. If ${listed(there)} also fails, accounts become read-only.`,
+      "Check that the machine is on, and run systemctl start herald there. If it is permanently lost, remove it here and add a new node."];
   }
-  return spare > 0 ? null : ["", `If ${listed(there)} fails, accounts can be read, not changed.`, "Let another machine in: of three, any one may fail."];
+  return spare > 0 ? null : ["", `If ${listed(there)} fails, accounts become read-only.`, "Add a node: a cluster of three tolerates one failure."];
 }
 
 // What is not there is null.
@@ -68,7 +68,7 @@ export const glance = () => survey(new Herald(new URL("..", import.meta.url).hre
 async function coordinate(herald, who) {
   const path = "/v1/settings/cluster.election", old = await perhaps(herald.ask("GET", path)), before = await old?.text();
   const [rule = "stable", ...names] = before?.match(/[^\s,]+/g) || [];
-  if (rule !== "stable" && rule !== "chain") throw new Error(`By the shared text cluster.election, ${rule} says who coordinates.`);
+  if (rule !== "stable" && rule !== "chain") throw new Error(`Cannot choose the coordinator while the setting cluster.election is ${rule}.`);
   /** @param {string | undefined} text @param {string | null | undefined} tag */
   const put = async (text, tag) => (await herald.ask(text ? "PUT" : "DELETE", path, text && new Blob([text]), tag ? { "If-Match": tag } : { "If-None-Match": "*" })).headers.get("etag");
   const tag = await put(["chain", who, ...names.filter((one) => one !== who)].join(" "), old?.headers.get("etag"));
@@ -80,20 +80,20 @@ async function coordinate(herald, who) {
 async function letIn(herald, cluster) {
   const { token } = await herald.request("POST", "/v1/cluster/tokens");
   const at = cluster.members.find(({ state }) => state !== "away")?.address;
-  box("Let a machine in", make("p", {}, "Who has this file gets all accounts. It lets one machine in, within an hour."),
-    make("a", { href: URL.createObjectURL(new Blob([token])), download: "cluster.token" }, "Save cluster.token"),
-    make("p", {}, `Take it to the machine, which has to reach ${at}, and type there, with its own address:`),
+  box("Add node", make("p", {}, "This token lets one node join within an hour. Anyone who has it can copy all accounts."),
+    make("a", { href: URL.createObjectURL(new Blob([token])), download: "cluster.token" }, "Download cluster.token"),
+    make("p", {}, `Copy it to the new machine, which must be able to reach ${at}. Run this there, with that machine’s address:`),
     make("code", "secret", "heraldd --cluster ADDRESS --join-file cluster.token"), closer("Close"));
 }
 
 /** @param {Herald} herald @param {string} who @param {() => void} close */
 function remove(herald, who, close) {
-  const dialog = box(`Remove ${who}?`, make("p", {}, "It decides no more, and gets no changes. Its copy of the accounts stays on its disk."),
-    when(form([{ name: "name", label: `Type ${who} to remove it` }], "Remove it", async () => {
+  const dialog = box(`Remove ${who}?`, make("p", {}, "The node stops voting and replicating. Its copy of the database stays on its disk."),
+    when(form([{ name: "name", label: `Type ${who} to confirm` }], "Remove node", async () => {
       await herald.ask("DELETE", `/v1/cluster/members/${encodeURIComponent(who)}`);
       dialog.close();
       close();
-      toast(`${who} is leaving.`);
+      toast(`${who} is leaving the cluster.`);
     }, closer("Cancel")), (field) => field("name") === who));
 }
 
@@ -106,7 +106,7 @@ export function watch(root, place, look, each) {
     clearTimeout(soon);
     if (root.hidden || !root.isConnected) return;
     await look().catch((why) => {
-      place.textContent = `${why.message} Trying again…`;
+      place.textContent = `${why.message} Retrying…`;
       place.hidden = false;
       delete place.dataset.told;
     });
@@ -125,17 +125,17 @@ export const open = (root, { herald }) => {
   // Nothing moves under the finger: a place is drawn anew when it has something else to tell.
   /** @param {HTMLElement} place @param {unknown} what */
   const changed = (place, what) => place.dataset.told !== (place.dataset.told = JSON.stringify(what));
-  const more = button("Let a machine in…", async () => cluster && letIn(herald, cluster), { hidden: true });
+  const more = button("Add node…", async () => cluster && letIn(herald, cluster), { hidden: true });
   let facts = make("div");
   const close = () => (location.hash = "servers");
-  const side = columns(root, "Servers", "Those that this one knows", [more], [note], [tree], close);
+  const side = columns(root, "Servers", "Cluster nodes and federated servers", [more], [note], [tree], close);
 
   /** @param {Server[]} servers @param {Server} one @param {Set<string>} seen @returns {HTMLLIElement} */
   const branch = (servers, one, seen) => {
     seen.add(one.id);
     const below = servers.filter(({ id, parent }) => parent === one.id && !seen.has(id));
     const link = make("a", { href: address("servers", { open: one.name }), className: one.state, "aria-current": one.name === opened ? "true" : undefined },
-      make("b", {}, name(one.name)), make("span", "soft", servers.length > 1 ? STATES[one.state] : "by itself"),
+      make("b", {}, name(one.name)), make("span", "soft", servers.length > 1 ? STATES[one.state] : "standalone"),
       make("span", "number", one.state === "away" ? "" : `${one.clients.toLocaleString()} ${one.clients === 1 ? "client" : "clients"}`));
     return make("li", {}, link, below.length && make("ul", {}, ...below.map((next) => branch(servers, next, seen))));
   };
@@ -145,11 +145,11 @@ export const open = (root, { herald }) => {
     const member = cluster?.members.find((other) => other.name === one?.name);
     const behind = one?.state === "away" ? 0 : Math.round((member?.lag_ms || 0) / 1000);
     if (!changed(facts, [one && { ...one, clients: 0 }, member?.trouble, behind])) return;
-    if (!one) return fill(facts, "It is not there any more.");
-    const told = [["Address", one.address], ["Version", one.version || "not known"], ["Part", !member ? "has accounts of its own" : member.role === "voter" ? "decides with others" : "stands by"],
-      ...(member && one.state !== "away" ? [["Behind", `${behind} s`]] : [])];
+    if (!one) return fill(facts, "This server is no longer listed.");
+    const told = [["Address", one.address], ["Version", one.version || "unknown"], ["Role", !member ? "independent, with its own accounts" : member.role === "voter" ? "voter" : "standby"],
+      ...(member && one.state !== "away" ? [["Replication lag", `${behind} s`]] : [])];
     fill(facts, make("dl", {}, ...told.flatMap(([title, text]) => [make("dt", {}, title), make("dd", {}, name(text))])), member?.trouble && make("p", "wrong", member.trouble),
-      member && inRow(one.state === "follower" && button("Let it coordinate", async () => {
+      member && inRow(one.state === "follower" && button("Make coordinator", async () => {
         await coordinate(herald, one.name);
         await look();
       }), button("Remove…", async () => remove(herald, one.name, close), { className: "alarm" })));

@@ -10,7 +10,7 @@ const NOTHING = { bytes: null, text: "", tag: "" };
 // What Herald itself reads, and what may stand there.
 /** @type {Record<string, string>} */
 const KNOWN = {
-  "cluster.election": "By which rule one of the servers coordinates: stable, bully, random, rank, or chain with their names in order, such as: chain s2 s1 s3",
+  "cluster.election": "How the coordinator is elected: stable, bully, random, rank, or chain followed by node names in order of preference, such as: chain s2 s1 s3",
 };
 
 /** @param {string} key */
@@ -55,7 +55,7 @@ async function editor({ herald }, key, on) {
   const whole = panel(on.close, make("code", { translate: false }, key));
   const heading = whole.children[0];
   const wrong = make("p", { className: "wrong", role: "alert" });
-  const area = make("textarea", { rows: 14, spellcheck: false, translate: false, "aria-label": `Text of ${key}`, value: draft?.text ?? there.text });
+  const area = make("textarea", { rows: 14, spellcheck: false, translate: false, "aria-label": `Value of ${key}`, value: draft?.text ?? there.text });
   // A text area has only bare ends of lines; what had others keeps them.
   const lines = () => (there.text?.includes("\r\n") ? area.value.replaceAll("\n", "\r\n") : area.value);
 
@@ -84,17 +84,17 @@ async function editor({ herald }, key, on) {
   // Somebody else was quicker.
   /** @param {Stored} now */
   const both = (now) => {
-    const what = now.bytes === null ? "Somebody else has deleted this" : "Somebody else has saved this";
-    const theirs = now.text === null ? make("p", {}, "No text") : compared(now.text, area.value);
+    const what = now.bytes === null ? "Someone else deleted this setting" : "Someone else changed this setting";
+    const theirs = now.text === null ? make("p", {}, "Binary value") : compared(now.text, area.value);
     const keep = () => {
       drafts.delete(key);
       there = now;
       area.value = now.text || "";
       draw();
     };
-    fill(whole, heading, make("div", { className: "note", role: "alert" }, make("b", {}, `${what} while you were writing`), make("br"),
-      "Take over what you want to keep, then save."), make("div", "sides", make("div", {}, make("h3", {}, "There now"), theirs),
-      make("div", {}, make("h3", {}, "Yours"), area)), wrong, make("div", "row",
+    fill(whole, heading, make("div", { className: "note", role: "alert" }, make("b", {}, `${what} while you were editing`), make("br"),
+      "Copy what you want to keep into your version, then save."), make("div", "sides", make("div", {}, make("h3", {}, "Saved version"), theirs),
+      make("div", {}, make("h3", {}, "Your version"), area)), wrong, make("div", "row",
       button("Save mine", () => put(lines(), now), { className: "main" }), make("button", { onclick: keep }, "Keep theirs")));
     area.focus();
   };
@@ -110,13 +110,13 @@ async function editor({ herald }, key, on) {
 
   const draw = () => {
     const old = before.get(key);
-    const file = make("input", { type: "file", "aria-label": "Put a file in its place", onchange: () => file.files?.[0] && put(file.files[0]) });
+    const file = make("input", { type: "file", "aria-label": "Replace with a file", onchange: () => file.files?.[0] && put(file.files[0]) });
     const size = there.bytes instanceof ArrayBuffer ? there.bytes.byteLength : 0;
-    const content = there.text === null ? [make("p", {}, `This is no text: ${size} bytes. `, make("a", { href: herald.address + path(key), download: key.replace(/.*\//, "") }, "Download"))] : [area];
+    const content = there.text === null ? [make("p", {}, `Binary value: ${size} bytes. `, make("a", { href: herald.address + path(key), download: key.replace(/.*\//, "") }, "Download"))] : [area];
     fill(whole, heading, KNOWN[key] && make("p", "soft", KNOWN[key]),
-      there.bytes === null && make("p", "soft", "There is no such text. Once it is saved, there is."), ...content, wrong,
+      there.bytes === null && make("p", "soft", "This setting does not exist. Save to create it."), ...content, wrong,
       inRow(there.text === null ? file : save,
-        old && button("Undo", () => put(old.bytes), { title: "As it was before you changed it" }), make("span", "grow"),
+        old && button("Undo", () => put(old.bytes), { title: "Restore the previous value" }), make("span", "grow"),
         ...(there.bytes === null ? [] : [button("Delete", () => put(null), { className: "alarm" })])));
     changed();
   };
@@ -137,26 +137,26 @@ export const open = (root, page) => {
     return { rows: settings, next };
   }, (/** @type {Setting} */ one) => make("li", {}, make("a", { href: address("texts", { ...at, open: one.key }), "aria-current": one.key === at.open ? "true" : undefined },
     make("code", { translate: false }, one.key), make("span", "soft", date(one.modified_at)))),
-  (count) => (count ? [] : [make("span", {}, at.begins ? "No key begins so." : "There are none yet."), at.begins && button(`Make ${at.begins}`, async () => create(), { className: "main" })]));
-  const find = search("Search texts", "Key begins with…", body, (text) => {
+  (count) => (count ? [] : [make("span", {}, at.begins ? "No matching keys." : "No settings yet."), at.begins && button(`Create ${at.begins}`, async () => create(), { className: "main" })]));
+  const find = search("Search settings", "Key begins with…", body, (text) => {
     at.begins = text;
     history.replaceState(null, "", address("texts", at));
     texts.load();
   });
   const create = () => {
-    const dialog = box("New text", form([{ name: "key", label: "Key", value: at.begins, hint: "By which programs find it: timetable/monday", pattern: "[!-~]+" }],
-      "Write it", async ({ key }) => {
+    const dialog = box("New setting", form([{ name: "key", label: "Key", value: at.begins, hint: "For example, timetable/monday", pattern: "[!-~]+" }],
+      "Continue", async ({ key }) => {
         dialog.close();
         location.hash = address("texts", { begins: at.begins, open: key });
       }, closer("Cancel")));
   };
-  const options = [[`registration = ${about.registration}`, about.registration === "open" ? "Anybody makes an account of their own" : "Only admins make accounts"],
-    [`anonymous = ${about.anonymous}`, about.anonymous === "accept" ? "Who has no account may read and post" : "Who has no account stays outside"],
-    [`max_message = ${about.max_message}`, "The longest that can be said, in bytes"]];
-  const server = make("aside", "sheet form wide", make("h2", {}, "Options of this server"),
+  const options = [[`registration = ${about.registration}`, about.registration === "open" ? "Anyone can create an account" : "Only admins can create accounts"],
+    [`anonymous = ${about.anonymous}`, about.anonymous === "accept" ? "Guests can read, and can post over the TCP protocol" : "Guests have no access"],
+    [`max_message = ${about.max_message}`, "Maximum message size in bytes"]];
+  const server = make("aside", "sheet form wide", make("h2", {}, "Server options"),
     make("dl", {}, ...options.flatMap(([option, text]) => [make("dt", {}, make("code", { translate: false }, option)), make("dd", {}, text)])),
-    make("p", "soft", "They are not changed here, but in its configuration."));
-  const look = columns(root, "Shared texts", "Small texts that programs read", [button("New text", async () => create(), { className: "main" })],
+    make("p", "soft", "Change these in the server’s configuration."));
+  const look = columns(root, "Settings", "Key-value settings for your applications", [button("New setting", async () => create(), { className: "main" })],
     [find.whole], [body, texts.foot], close);
   return {
     shown: async (query) => {

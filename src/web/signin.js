@@ -1,7 +1,7 @@
 // Signing in, making an account, setting a password by a link; and signing in again, over what is being done.
 import { box, byId, closer, form, icon, make, name } from "./dom.js";
 
-const LOGIN = { name: "login", label: "Login", autocomplete: "username" };
+const LOGIN = { name: "login", label: "Username", autocomplete: "username" };
 const PASSWORD = { name: "password", label: "Password", type: "password", autocomplete: "current-password" };
 const NEW_PASSWORD = { ...PASSWORD, autocomplete: "new-password", hint: "At least 8 characters" };
 const KEEP = { name: "keep", label: "Keep me signed in on this device", type: "checkbox" };
@@ -30,26 +30,26 @@ export function gate(page, secret) {
       content.querySelector("input")?.focus();
     };
     const ways = () => [
-      ...(about.registration === "open" ? [link("Make an account", create)] : []), make("span", "grow"),
-      ...(about.anonymous === "accept" ? [link("Only read", done)] : [])];
-    const signIn = () => show(about.name, "Sign in to read, and to say something.",
+      ...(about.registration === "open" ? [link("Create account", create)] : []), make("span", "grow"),
+      ...(about.anonymous === "accept" ? [link("Continue as guest", done)] : [])];
+    const signIn = () => show(about.name, "Sign in to read and send messages.",
       form([LOGIN, PASSWORD, KEEP], "Sign in", async ({ login, password, keep }) => {
         await herald.signIn(login, password, keep);
         done();
       }, ...ways()));
-    const create = () => show("Make an account", "Others see your login beside all that you say.",
-      form([LOGIN, { name: "name", label: "Real name", hint: "If you like", required: false, autocomplete: "name", autocapitalize: "words" }, NEW_PASSWORD],
-        "Make it", async ({ login, password, name }) => {
+    const create = () => show("Create account", "Your username appears next to your messages.",
+      form([LOGIN, { name: "name", label: "Full name", hint: "Optional", required: false, autocomplete: "name", autocapitalize: "words" }, NEW_PASSWORD],
+        "Create account", async ({ login, password, name }) => {
           await herald.request("POST", "/v1/identities", { login, password, name });
           await herald.signIn(login, password);
           done();
-        }, link("I have one", signIn)));
-    const choose = () => show("Choose a password", "With it you sign in from now on. This link works once.",
+        }, link("Already have an account? Sign in", signIn)));
+    const choose = () => show("Choose a password", "You will sign in with this password. The link works only once.",
       form([NEW_PASSWORD], "Sign in", async ({ password }) => {
         herald.me = await herald.request("POST", "/v1/sessions", { link: secret, password });
         about.has_admin ||= !!herald.me?.admin;
         done();
-      }, link("I have a password", signIn)));
+      }, link("Back to sign-in", signIn)));
     if (secret) choose();
     else signIn();
   });
@@ -60,12 +60,12 @@ export function gate(page, secret) {
 export function signInAgain({ herald }) {
   const login = herald.me?.login || "";
   return new Promise((done) => {
-    const again = form([{ ...PASSWORD, label: `Password of ${login}` }], "Sign in", async ({ password }) => {
+    const again = form([{ ...PASSWORD, label: `Password for ${login}` }], "Sign in", async ({ password }) => {
       await herald.signIn(login, password);
       done(true);
       dialog.close();
     }, closer("Not now"));
-    const dialog = box("Sign in again", make("p", {}, "You were signed out, ", name(login), ". What you have written stays."), again);
+    const dialog = box("Sign in again", make("p", {}, "You were signed out, ", name(login), ". Your unsent text is kept."), again);
     dialog.addEventListener("close", () => done(false));
   });
 }

@@ -79,7 +79,7 @@ export const open = (root, page) => {
     const items = Array.from(rooms.values()).filter((room) => !room.uuid || room.group || room === here || room.write?.typed())
       .sort((a, b) => Number(!!a.uuid) - Number(!!b.uuid) || byName(a.title, b.title)).map(({ item }) => item);
     root.classList.toggle("alone", items.length === 1);
-    if (here && !root.hidden) document.title = `${here.uuid ? here.title : "Stream"} · ${page.about.name}`;
+    if (here && !root.hidden) document.title = `${here.uuid ? here.title : "Chat"} · ${page.about.name}`;
     if (items.length === list.children.length && items.every((item, at) => item === list.children[at])) return;
     const focus = /** @type {HTMLElement | null} */ (list.querySelector(":focus"));
     fill(list, ...items);

@@ -20,7 +20,7 @@ export function once(title, words, secret) {
   const done = closer("Done");
   done.className = "main";
   box(title, make("p", {}, ...words), make("p", {}, make("code", { className: "secret", translate: false }, secret)),
-    make("p", "soft", "Write it down: it is not shown again."), inRow(done, ...copy));
+    make("p", "soft", "Copy it now. It will not be shown again."), inRow(done, ...copy));
 }
 
 // Refused, without a word, unless they say yes.
@@ -52,7 +52,7 @@ function tick(entry, label, hint, is, checked, set) {
   return { input, whole: make("label", "tick", input, make("span", {}, label, make("small", "soft", hint), wrong)) };
 }
 
-const FIELDS = { login: "login", name: "real name", email: "e-mail" };
+const FIELDS = { login: "username", name: "full name", email: "email" };
 
 /**
  * @param {Page} page @param {string} uuid @param {Group[]} groups All that there are.
@@ -73,36 +73,36 @@ export async function person({ herald }, uuid, groups, on) {
 
   const reset = () => {
     const { login } = entry.now;
-    const link = button("Make a link instead", async () => {
+    const link = button("Create reset link", async () => {
       const { address, until } = await herald.request("POST", `${path}/links`);
       dialog.close();
-      once("Link", ["At this address ", name(login), ` chooses a password, once, until ${date(until)}:`], address);
+      once("Reset link", [name(login), ` can use this link once to set a password. It expires on ${date(until)}.`], address);
     }, { hidden: self });
-    const dialog = box("New password", make("p", "soft", "Setting it will sign ", name(login), self ? " out everywhere else." : " out everywhere. With a link they choose one themselves, and you never see it."),
-      form([{ name: "password", label: "New password", hint: "Made up just now. Type another one if you like.", value: newPassword() }],
-        "Set it", async ({ password }) => {
+    const dialog = box("Reset password", make("p", "soft", "Setting a password signs ", name(login), self ? " out everywhere else." : " out everywhere. A reset link lets the user choose a password that you never see."),
+      form([{ name: "password", label: "New password", hint: "Randomly generated. You can type a different one.", value: newPassword() }],
+        "Set password", async ({ password }) => {
           await entry.change({ password });
           if (self) await herald.signIn(login, password);
           dialog.close();
-          once("Password", [name(login), " signs in with"], password);
+          once("Password", ["New password for ", name(login), ":"], password);
         }, link, closer("Cancel")));
   };
-  const fields = when(form([{ name: "login", label: "Login" }, { name: "name", label: "Real name", required: false, autocapitalize: "words" },
-    { name: "email", label: "E-mail", required: false, inputMode: "email" }].map((field) => ({ ...field, value: entry.now[field.name] || "" })),
+  const fields = when(form([{ name: "login", label: "Username" }, { name: "name", label: "Full name", required: false, autocapitalize: "words" },
+    { name: "email", label: "Email", required: false, inputMode: "email" }].map((field) => ({ ...field, value: entry.now[field.name] || "" })),
   "Save", async (values) => {
     const { login } = entry.now;
     await entry.save(values, FIELDS);
     if (self && values.login !== login) location.reload(); // all of the page has the old one
     changed();
     toast("Saved.");
-  }, make("button", { onclick: reset }, "New password…")), (field) => whole.classList.toggle("unsaved", Object.keys(FIELDS).some((key) => !entry.has(key, field(key)))));
+  }, make("button", { onclick: reset }, "Reset password…")), (field) => whole.classList.toggle("unsaved", Object.keys(FIELDS).some((key) => !entry.has(key, field(key)))));
 
   const change = (/** @type {Record<string, any>} */ patch) => entry.change(patch).then(changed);
-  const admin = tick(entry, "Admin", "May do all that you may here", "an admin", !!entry.now.admin, async (wanted) => {
+  const admin = tick(entry, "Admin", "Can manage all users, settings and servers", "an admin", !!entry.now.admin, async (wanted) => {
     if (wanted) await mayBeAdmin(entry.now);
     await change({ admin: wanted });
   });
-  const disabled = tick(entry, "Disabled", "Cannot sign in; keeps everything", "disabled", !!entry.now.disabled, (wanted) => change({ disabled: wanted }));
+  const disabled = tick(entry, "Disabled", "Cannot sign in; account data is kept", "disabled", !!entry.now.disabled, (wanted) => change({ disabled: wanted }));
   admin.input.disabled = disabled.input.disabled = self; // or nobody is left to take it back
 
   const remove = () => {
@@ -111,8 +111,8 @@ export async function person({ herald }, uuid, groups, on) {
       await change({ disabled: true });
       /** @type {HTMLDialogElement} */ (mild.closest("dialog")).close();
     }, { hidden: entry.now.disabled });
-    entry.remove(login, [make("p", {}, name(real || login), " will be signed out at once, and anybody may take the login. This cannot be taken back."),
-      make("p", "soft", "Who is disabled cannot sign in, and keeps everything until you let them in again.")], () => {
+    entry.remove(login, [make("p", {}, name(real || login), " will be signed out at once, and the username becomes available to others. This cannot be undone."),
+      make("p", "soft", "A disabled user cannot sign in, but the account is kept and can be enabled again.")], () => {
       on.changed();
       on.close();
     }, mild);
@@ -125,10 +125,10 @@ export async function person({ herald }, uuid, groups, on) {
   }).whole);
 
   draw();
-  whole.append(fields, make("fieldset", {}, make("legend", {}, "Rights"), admin.whole, disabled.whole),
-    make("fieldset", {}, make("legend", {}, "Groups"), make("div", "ticks", ...ticks), ticks.length ? "" : make("a", { href: "#groups" }, "There are none yet: make one")),
-    make("div", {}, make("h3", {}, "Signed in"), places, end),
-    inRow(make("p", "soft small grow", `Made ${date(entry.now.created_at)}${entry.now.created_from && ` from ${entry.now.created_from}`}`),
+  whole.append(fields, make("fieldset", {}, make("legend", {}, "Permissions"), admin.whole, disabled.whole),
+    make("fieldset", {}, make("legend", {}, "Groups"), make("div", "ticks", ...ticks), ticks.length ? "" : make("a", { href: "#groups" }, "Create the first group")),
+    make("div", {}, make("h3", {}, "Sessions"), places, end),
+    inRow(make("p", "soft small grow", `Created ${date(entry.now.created_at)}${entry.now.created_from && ` from ${entry.now.created_from}`}`),
       make("button", { className: "alarm", onclick: remove, hidden: self }, "Delete…")),
     make("code", { className: "soft small", translate: false }, uuid));
   return whole;

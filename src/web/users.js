@@ -32,20 +32,20 @@ export const marks = (one) => [one.admin && "admin", one.disabled && "disabled",
 function create({ herald }, at, group, made) {
   const real = /\s/.test(at.begins.trim());
   let key = newPassword(); // if an answer was lost, the same again is done once
-  const fields = form([{ name: "login", label: "Login", value: real ? "" : at.begins.trim() },
-    { name: "name", label: "Real name", value: real ? at.begins.trim() : "", required: false, autocapitalize: "words" },
-    { name: "password", label: "Password", hint: "Made up for them. Type another one if you like.", value: newPassword() },
-    ...(group ? [{ name: "member", label: `In ${group.name}`, type: "checkbox", checked: true }] : []),
-    { name: "admin", label: "Admin: may do all that you may here", type: "checkbox" }],
-  "Make this person", async ({ member, ...values }) => {
+  const fields = form([{ name: "login", label: "Username", value: real ? "" : at.begins.trim() },
+    { name: "name", label: "Full name", value: real ? at.begins.trim() : "", required: false, autocapitalize: "words" },
+    { name: "password", label: "Password", hint: "Randomly generated. You can type a different one.", value: newPassword() },
+    ...(group ? [{ name: "member", label: `Add to ${group.name}`, type: "checkbox", checked: true }] : []),
+    { name: "admin", label: "Admin: can manage all users, settings and servers", type: "checkbox" }],
+  "Create user", async ({ member, ...values }) => {
     const { uuid } = await herald.request("POST", "/v1/identities", values, { "Idempotency-Key": key });
     if (group && member) await herald.request("PUT", `/v1/groups/${group.uuid}/members/${uuid}`, {});
     dialog.close();
     made(uuid);
-    once("Password", [name(values.login), " signs in with"], values.password);
+    once("Password", ["Password for ", name(values.login), ":"], values.password);
   }, closer("Cancel"));
   fields.onchange = () => (key = newPassword());
-  const dialog = box("New person", fields);
+  const dialog = box("Add user", fields);
 }
 
 // "7b; choir", as src/lists/row.c writes it: a name that an import would cut or change is spelled as LDAP does.
@@ -69,7 +69,7 @@ async function exportAll(herald) {
   } while (next);
   if (verified.includes("yes")) rows.forEach((row, at) => row.push(verified[at]));
   sheet("people.csv", rows).click();
-  toast("Saved people.csv. It leaves out passwords, admin permissions, mutes, speakers and empty groups.");
+  toast("Saved people.csv. It leaves out passwords, admin permissions, mutes, posting restrictions and empty groups.");
 }
 
 /** @type {Tab} */
@@ -107,16 +107,16 @@ export const open = (root, page) => {
     const text = at.begins.trim();
     const where = ours() ? [" in ", name(ours()?.name || "")] : [];
     const whose = text ? [" matching “", name(text), "”"] : [];
-    if (count) return [make("span", {}, count === 1 ? "The only one" : `All ${count}`, ...where, ...whose)];
+    if (count) return [make("span", {}, count === 1 ? "1 user" : `All ${count} users`, ...where, ...whose)];
     // Who looks for a class finds it, and makes no person of its name.
     const meant = at.group || !text ? [] : groups.filter((one) => words(text).some((word) => words(one.name).some((of) => of.startsWith(word)))).slice(0, 3);
-    return [make("span", "grow", "Nobody", ...where, ...whose),
+    return [make("span", "grow", "No users", ...where, ...whose),
       ...meant.map((one) => button(`Show group ${one.name}`, async () => (location.hash = address("people", { group: one.uuid })), { className: "main" })),
-      button(text && !meant.length ? `Make ${text}` : "New person", async () => create(page, at, ours(), made), { className: meant.length ? "" : "main" })];
+      button(text && !meant.length ? `Create ${text}` : "Add user", async () => create(page, at, ours(), made), { className: meant.length ? "" : "main" })];
   };
   const body = make("tbody");
   const people = list(body, ask, row, end);
-  const find = search("Search people", "Login, name or e-mail…", body, async (text) => {
+  const find = search("Search users", "Username, name or email…", body, async (text) => {
     const { open } = at;
     at.begins = text;
     history.replaceState(null, "", here());
@@ -133,10 +133,10 @@ export const open = (root, page) => {
     location.hash = here({ open: uuid });
   };
   const close = () => (location.hash = here({ open: "" }));
-  const table = make("table", {}, make("thead", {}, make("tr", {}, make("th", {}, "Login"), make("th", "wide", "Real name"),
+  const table = make("table", {}, make("thead", {}, make("tr", {}, make("th", {}, "Username"), make("th", "wide", "Full name"),
     make("th", "wide", "Groups"))), body);
-  const look = columns(root, "People", "Who has an account here",
-    [make("a", { href: "#import" }, "Import a list"), button("Export", () => exportAll(herald)), button("New person", async () => create(page, { begins: "", group: at.group }, ours(), made), { className: "main" })],
+  const look = columns(root, "Users", "All accounts on this server",
+    [make("a", { href: "#import" }, "Import users"), button("Export", () => exportAll(herald)), button("Add user", async () => create(page, { begins: "", group: at.group }, ours(), made), { className: "main" })],
     [find.whole, choice, make("span", "soft small wide", make("kbd", {}, "/"), " to search")], [table, people.foot], close);
 
   let seen = false;

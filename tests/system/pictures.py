@@ -69,7 +69,7 @@ def test_the_pictures_of_the_page(start, tmp_path):
         window.type(".write textarea", "I take the ")
         take(window, "stream")
         window = sign_in("harbour", width=1280, height=720)
-        window.press("People")
+        window.press("Users")
         window.click("tbody tr:nth-child(3) a")
         window.find("aside .form")
         take(window, "people")

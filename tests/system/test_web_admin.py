@@ -77,21 +77,21 @@ def test_a_list_is_seen_and_then_its_people_are_made_and_exported(window, roll, 
     file = tmp_path / "class.csv"
     file.write_bytes(f"Kürzel;Name;Password;House;groups\r\n{ann};Ann Lee;Secret-7;N;{group}\r\n"
                      f"{bo};=Bo;;P;\r\n{here};Here;;P;\r\nvan der Berg;Jan;;P;\r\n".encode("cp1252"))
-    window.press("People")
-    window.press("Import a list")
+    window.press("Users")
+    window.press("Import users")
     window.type("input[type=file]", str(file))
-    window.reads("Which column is the login?")
+    window.reads("No username column found.")
     look(window, "import-choice")
     window.run("""const one = document.querySelector('.picks select');
                   one.value = 'login'; one.dispatchEvent(new Event('change'))""")
-    window.reads("Make 2 people")
+    window.reads("Import 2 users")
     text = window.text()
     assert "semicolons between fields" in text and "Ann Lee" in text and "Secret-7" not in text
-    assert "Line 5: van der Berg" in text and "here already" in text
+    assert "Line 5: van der Berg" in text and "already exist" in text
     look(window, "import")
     fits(window)
-    window.press("Make 2 people")
-    window.reads("2 people made")
+    window.press("Import 2 users")
+    window.reads("2 users imported")
     look(window, "import-done")
     assert ask(roll, "GET", f"/v1/identities?login={ann}&groups=true")["groups"] == [group]
     assert window.run("return document.querySelector('a[download]').href").startswith("blob:")
@@ -103,7 +103,7 @@ def test_a_list_is_seen_and_then_its_people_are_made_and_exported(window, roll, 
             ask(roll, "PUT", f"/v1/groups/{ask(roll, 'POST', '/v1/groups', {'name': name})['uuid']}/members/{who}", {})
     ask(roll, "PATCH", f"/v1/identities/{who}", {"name": "'=Bö \"B\"", "email": "bo@harbour.example", "disabled": True})
     window.tell("Browser.setDownloadBehavior", behavior="allow", downloadPath=str(tmp_path))
-    window.press("People")
+    window.press("Users")
     window.press("Export")
     saved = tmp_path / "people.csv"
     eventually(lambda: saved.exists() and saved.stat().st_size > 0, "the file is saved")
@@ -145,23 +145,23 @@ def test_the_tree_is_told_with_whom_is_whose_parent(start):
 
 def test_one_server_says_what_that_means(window):
     window.press("Servers")
-    window.reads("if its disk dies, so do the accounts")
+    window.reads("if its disk fails, all accounts are lost")
     window.click(".tree a")
-    window.reads("has accounts of its own")
+    window.reads("independent, with its own accounts")
 
 
 def test_a_server_that_does_not_answer_is_told_until_it_is_back(driver, start):
     server = start(listen=f"127.0.0.1:{reserve_port()}")
     window = signed_in(driver, with_admin(server))
     window.press("Servers")
-    window.reads("if its disk dies")
+    window.reads("if its disk fails")
     server.kill()
-    window.reads("Trying again…")
+    window.reads("Retrying…")
     window.wait(MARKED)
     start.restart(server, listen=server.address)
-    window.reads("if its disk dies")
+    window.reads("if its disk fails")
     window.wait(f"!({MARKED})")
-    assert "Trying again" not in window.text()
+    assert "Retrying" not in window.text()
     window.close()
 
 
@@ -175,30 +175,30 @@ def test_a_cluster_says_who_is_missing_and_gives_the_role_to_another(driver, sta
     told = "return document.querySelector('.admin:not([hidden]) [role=status]').checkVisibility()"
     assert not window.run(told), "nothing is said where all is well"
     window.wait(f"!({MARKED})")
-    window.press("Let a machine in…")
+    window.press("Add node…")
     window.reads("heraldd --cluster ADDRESS --join-file cluster.token")
     window.press("Close")
     window.click(".tree a.follower")
     other = window.wait("document.querySelector('.admin aside h2')?.textContent")
     look(window, "servers")
-    window.press("Let it coordinate")
+    window.press("Make coordinator")
     window.wait("document.querySelector('.tree a.coordinator b').textContent === a[0]", other)
     eventually(lambda: cluster.status()["election"] == "stable", "the rule is as it was")
     gone = next(number for number in (1, 2) if cluster.told(number)["state"] == "follower")
     name = cluster.told(gone)["name"]
-    window.press("People")
+    window.press("Users")
     cluster.kill(gone)
     eventually(lambda: any(one["state"] == "away" for one in ask(first, "GET", "/v1/servers")["servers"]), "it is missed")
     window.wait(MARKED)
     look(window, "people-marked")
     window.press("Servers")
-    window.reads(f"{name} does not answer.")
+    window.reads(f"{name} is offline.")
     window.wait("document.querySelector('.tree a.away')")
     window.click(".tree a.away")
     look(window, "servers-away")
     window.press("Remove…")
     window.type("dialog input", name)
-    window.press("Remove it")
+    window.press("Remove node")
     window.wait("!document.querySelector('dialog')")
     window.wait("document.querySelectorAll('.tree a').length === 2")
     window.wait(f"!({MARKED})")
@@ -225,9 +225,9 @@ def test_the_last_hour_is_told_in_steps(driver, start):
     assert len(load["steps"][-1]) == len(load["numbers"]) and load["steps"][-1][load["numbers"].index("disk_free")] > 0
     assert ask(roll, "GET", f"/v1/load?since={load['steps'][-1][0]}")["steps"] in ([], ask(roll, "GET", "/v1/load")["steps"][-1:])
     window.press("Health")
-    window.reads("All is well.")
+    window.reads("No problems detected.")
     window.wait("document.querySelectorAll('.chart').length === 6")
-    assert "most" in window.run("return document.querySelector('.chart').innerText")
+    assert "peak" in window.run("return document.querySelector('.chart').innerText")
     look(window, "health")
     fits(window)
     window.run("document.querySelector('.chart input').focus()")
@@ -247,7 +247,7 @@ def test_a_line_is_deleted_by_who_said_it_and_by_admins(driver, window, roll):
         assert http.request("POST", "/v1/activities", {"content": "The gate is shut."}, user=ADMIN).status == 202
     pupil = driver.open(f"http://127.0.0.1:{roll.http_port}/")
     sign_in(pupil, login, ".write textarea")
-    window.press("Stream")
+    window.press("Chat")
 
     def say(text):
         pupil.type(".write textarea", text)

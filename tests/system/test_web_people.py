@@ -118,7 +118,7 @@ def test_people_are_found_by_their_first_letters_and_by_their_group(window):
 def test_a_new_password_is_shown_once_and_lets_in(window, roll):
     window.show(f"people?open={roll.uuid('carol')}")
     window.click("aside .main + button")
-    window.press("Set it")
+    window.press("Set password")
     password = text(window, ".secret")
     assert roll.lets_in("carol", password)
     window.press("Done")
@@ -128,7 +128,7 @@ def test_a_new_password_is_shown_once_and_lets_in(window, roll):
 def test_a_link_lets_somebody_choose_a_password(window, roll):
     window.show(f"people?open={roll.uuid('tom')}")
     window.click("aside .main + button")
-    window.press("Make a link instead")
+    window.press("Create reset link")
     secret = text(window, ".secret").split("#link=")[1]
     window.press("Done")
     with Http(roll.server) as http:
@@ -138,8 +138,8 @@ def test_a_link_lets_somebody_choose_a_password(window, roll):
 
 def test_who_is_not_found_is_made_in_the_group_that_was_chosen(window, roll):
     window.show(f"people?begins=carrol&group={roll.groups['10a']}")
-    window.press("Make carrol")
-    window.press("Make this person")
+    window.press("Create carrol")
+    window.press("Create user")
     assert roll.lets_in("carrol", text(window, ".secret"))
     window.press("Done")
     lists(window, "carrol")
@@ -149,11 +149,11 @@ def test_who_is_not_found_is_made_in_the_group_that_was_chosen(window, roll):
 
 def test_a_helper_is_let_in_as_an_admin_and_not_into_the_class_that_is_shown(window, roll):
     window.show(f"people?group={roll.groups['7b']}")
-    window.press("New person")
+    window.press("Add user")
     window.type("dialog [name=login]", "helper")
     window.click("dialog [name=member]")
     window.click("dialog [name=admin]")
-    window.press("Make this person")
+    window.press("Create user")
     assert roll.lets_in("helper", text(window, ".secret"))
     helper = roll.ask("GET", "/v1/identities?login=helper&groups=true")
     assert helper["admin"] and not helper.get("groups")
@@ -208,7 +208,7 @@ def test_who_was_changed_by_somebody_else_is_not_overwritten_unseen(window, roll
     write(window, "aside [name=name]", "Carla M.")
     roll.ask("PATCH", f"/v1/identities/{uuid}", {"name": "Carla Mendes-Lund"})
     window.press("Save")
-    window.reads("the real name is “Carla Mendes-Lund” now")
+    window.reads("the full name is now “Carla Mendes-Lund”")
     assert text(window, "aside [name=name]") == "Carla M."
     window.press("Save")
     window.reads("Saved.")
@@ -240,7 +240,7 @@ def test_many_come_a_hundred_at_a_time(window, roll):
     window.show("people?begins=zz")
     window.wait(f"{ROWS}.length === 101 && {ROWS}[0] === 'ZZ'")  # who is called so comes first
     window.press("More")
-    window.reads("All 131 whose")
+    window.reads("All 131 users matching")
     assert window.run("return document.activeElement.textContent").endswith(f"zz{100 * 7 % 130}")
     window.show(f"groups?open={group}")  # members are in order, over all hundreds
     window.press("More")
@@ -290,20 +290,20 @@ def test_a_group_is_made_filled_and_deleted(window, roll):
     window.show("groups")
     window.press("New group")
     window.type("dialog [name=name]", "Quire")
-    window.press("Make this group")
+    window.press("Create group")
     write(window, "aside [name=name]", "Choir")
     window.press("Save")
     window.reads("Saved.")
     write(window, "aside [type=search]", "carla")
     window.click("[aria-label='Add: carla.m']")
     window.click("[aria-label='Mute: carla.m']")
-    window.find("[aria-label='Let speak: carla.m']")
+    window.find("[aria-label='Unmute: carla.m']")
     assert members() == [("carla.m", True)]
-    window.click("[aria-label='Take out: carla.m']")
-    window.reads("Nobody is in it yet.")
+    window.click("[aria-label='Remove: carla.m']")
+    window.reads("No members yet.")
     assert members() == []
     window.press("Undo")
-    window.find("[aria-label='Let speak: carla.m']")
+    window.find("[aria-label='Unmute: carla.m']")
     assert members() == [("carla.m", True)]
     asked = window.run("""const one = document.querySelector('aside select'), real = fetch, asked = [];
         window.fetch = (...words) => asked.push(words[1].body) && real(...words);
@@ -323,8 +323,8 @@ def test_a_whole_class_gets_new_passwords(window, roll):
         roll.ask("PUT", f"/v1/groups/{uuid}/members/{roll.uuid(login)}", {})
     window.show(f"groups?open={uuid}")
     window.find(".members a")  # they push the button down
-    window.press("New passwords for all…")
-    window.press("Make them")
+    window.press("Reset all passwords…")
+    window.press("Reset passwords")
     window.find("dialog button.main:not([hidden]):not(:disabled)")
     window.reads("Print")
     made = window.run("""return Array.from(document.querySelectorAll('dialog tr'),
@@ -343,7 +343,7 @@ def test_a_text_that_somebody_else_has_saved_is_shown_beside_one_s_own(window, r
     write(window, "textarea", "Tides\nBoats. Take a coat!\n")
     roll.ask("PUT", path, b"Tides\nBoats\nKnots\n")
     window.press("Save")
-    window.reads("Somebody else has saved this while you were writing")
+    window.reads("Someone else changed this setting while you were editing")
     assert window.run("return Array.from(document.querySelectorAll('mark'), (one) => one.textContent)") == ["Boats\n", "Knots\n"]
     window.press("Save mine")
     window.find(".two textarea")
@@ -356,15 +356,15 @@ def test_a_text_that_somebody_else_has_saved_is_shown_beside_one_s_own(window, r
 
 def test_a_text_is_made_deleted_and_brought_back(window, roll):
     window.show("texts?begins=welc")
-    window.press("Make welc")
+    window.press("Create welc")
     write(window, "[name=key]", "welcome")
-    window.press("Write it")
+    window.press("Continue")
     window.type("textarea", "Aboard!")
     window.press("Save")
     window.reads("Saved.")
     assert roll.ask("GET", "/v1/settings/welcome") == b"Aboard!"
     window.press("Delete")
-    window.reads("There is no such text.")
+    window.reads("This setting does not exist.")
     window.press("Undo")
     window.wait("document.querySelector('textarea').value === 'Aboard!'")
     assert roll.ask("GET", "/v1/settings/welcome") == b"Aboard!"
@@ -374,7 +374,7 @@ def test_what_was_typed_is_there_when_one_comes_back(window, roll):
     roll.ask("PUT", "/v1/settings/draft", b"one")
     window.show("texts?open=draft")
     window.type("textarea", " two")
-    window.press("People")
+    window.press("Users")
     window.find("tbody a")
     window.run("history.back()")
     window.find(".two textarea")
