@@ -53,15 +53,14 @@ static struct tls_certificate *find(const struct config *config, const struct st
     return found;
 }
 
-#define COMPARE "compare this with what clients show at their first connection"
+#define COMPARE "compare this fingerprint with the one that clients show when they first connect"
 
 static void say_fingerprint(const char *fingerprint) {
     char text[400];
-    (void)snprintf(text, sizeof text,
-                   "TLS fingerprint: %s\nThe certificate is of this server's own making: " COMPARE ".\n",
+    (void)snprintf(text, sizeof text, "TLS fingerprint: %s\nThe certificate is self-signed: " COMPARE ".\n",
                    fingerprint);
     notice(LOG_INFO, text,
-           (const struct log_field[]){L_MSG("the TLS certificate is of this server's own making"),
+           (const struct log_field[]){L_MSG("the TLS certificate is self-signed"),
                                       L_STR("fingerprint", fingerprint),
                                       L_STR("cure", COMPARE),
                                       {0}});

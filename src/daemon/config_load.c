@@ -61,7 +61,7 @@ static void lay_cluster(struct config *config, struct complaints *complaints) {
         (address_parse(host, port, &address) && address_is_wildcard(&address))) {
         option_place(config, OPTION_cluster, place);
         complain(complaints, place,
-                 "permitted: HOST[:PORT], a name or address at which the other members reach this one");
+                 "permitted: HOST[:PORT], a name or address at which the other nodes can reach this node");
         return;
     }
     if (address_is_loopback(&address)) return;
@@ -102,12 +102,10 @@ static void check_exposed(const struct config *config, enum option_id id, const 
     bool course = id == OPTION_listen && config->course.listen_host[0];
     option_place(config, id, place);
     address_format(listen, text);
-    complain(
-        complaints, course ? "-lh" : place,
-        "other machines reach %s, and passwords would cross the network in the clear: give --tls auto, or "
-        "--tls file with --tls-certificate and --tls-key; or --plaintext where everybody on the network may "
-        "read them",
-        text);
+    complain(complaints, course ? "-lh" : place,
+             "other machines can reach %s, so passwords would be sent in the clear: use --tls auto, or --tls "
+             "file with --tls-certificate and --tls-key, or --plaintext if you trust the network",
+             text);
 }
 
 static void check_origins(const struct config *config, struct complaints *complaints) {
@@ -115,10 +113,10 @@ static void check_origins(const struct config *config, struct complaints *compla
     char place[OPTION_PLACE_SIZE];
     if (!origins[0] || cors_valid(str_of(origins))) return;
     option_place(config, OPTION_allow_origin, place);
-    complain(
-        complaints, place,
-        "allow_origin has what is no origin; permitted: *, or scheme, host and port as browsers send them, "
-        "such as https://app.example.org, with commas between");
+    complain(complaints, place,
+             "allow_origin contains an invalid origin; permitted: *, or scheme, host and port as browsers "
+             "send them, "
+             "such as https://app.example.org, separated by commas");
 }
 
 static void check_address(const struct config *config, struct complaints *complaints) {
@@ -146,7 +144,7 @@ static void check_tls(const struct config *config, struct complaints *complaints
         if ((config->tls == CONFIG_TLS_FILE) == (paths[i][0] != '\0')) continue;
         option_place(config, paths[i][0] ? ids[i] : OPTION_tls, place);
         complain(complaints, place,
-                 paths[i][0] ? "%s is for tls = file: give that, too, or leave it out"
+                 paths[i][0] ? "%s requires tls = file: set that too, or remove this option"
                              : "tls = file needs %s",
                  option_of(ids[i])->key);
     }
@@ -163,7 +161,7 @@ static void check_together(const struct config *config, struct complaints *compl
     struct buf size = {0}, message = {0};
     if (!config->data[0])
         complain(complaints, "data",
-                 "no directory: neither HOME nor XDG_STATE_HOME says where; give --data DIR");
+                 "no default data directory because neither HOME nor XDG_STATE_HOME is set; use --data DIR");
     if (config->desk.login_delay_max_ms < config->desk.login_delay_ms) {
         option_place(config, OPTION_login_delay_max, place);
         complain(complaints, place, "login_delay_max must be at least login_delay");
@@ -190,7 +188,7 @@ static void check_together(const struct config *config, struct complaints *compl
         complain(
             complaints, course ? "-rh, -rp" : place,
             "connecting to another server needs the server secret: give --secret-file FILE (or -s SECRET) "
-            "with what that server was given, or printed when it started");
+            "with the secret that the parent was configured with or printed at startup");
     }
     buf_free(&size);
     buf_free(&message);
@@ -206,7 +204,7 @@ static void warn(const struct config *config, struct complaints *complaints) {
     if (strcmp(stream->advertise, "localhost") == 0) return;
     if (address_parse(stream->advertise, 1, &told) && address_is_loopback(&told)) return;
     buf_printf(&complaints->warnings,
-               "others are told to connect to %s, but listen is an address that only this machine reaches\n",
+               "advertise is %s, but listen is a loopback address that other machines cannot reach\n",
                stream->advertise);
 }
 

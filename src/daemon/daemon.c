@@ -72,7 +72,8 @@ static void log_changed(const bool changed[OPTION_COUNT]) {
         if (changed[i] && option->reloads)
             log_info(L_MSG("option changed"), L_STR("option", option->key));
         else if (changed[i])
-            log_warn(L_MSG("option changed, but only a restart takes it over"), L_STR("option", option->key));
+            log_warn(L_MSG("option changed, but takes effect only after a restart"),
+                     L_STR("option", option->key));
     }
 }
 
@@ -84,8 +85,9 @@ static void log_lines(enum log_level level, const char *message, struct str line
 // What logrotate does: the file is moved away, and this signal asks for a new one.
 static void renew_log(void) {
     struct err err = {0};
-    if (sink_renew(&err)) log_info(L_MSG("the log goes on in a new file"));
-    if (err.text[0]) log_warn(L_MSG("the log goes on in the old file"), L_STR("why", err.text));
+    if (sink_renew(&err)) log_info(L_MSG("log file reopened"));
+    if (err.text[0])
+        log_warn(L_MSG("cannot reopen the log file; still writing to the old file"), L_STR("why", err.text));
 }
 
 static void reload(struct daemon *daemon) {
@@ -102,14 +104,14 @@ static void reload(struct daemon *daemon) {
         (void)config_settings(fresh, daemon->machine, &settings, &complaints);
     }
     if (complaints.count > 0) {
-        log_lines(LOG_ERROR, "configuration not taken over", buf_str(&complaints.errors));
+        log_lines(LOG_ERROR, "configuration reload failed", buf_str(&complaints.errors));
         goto out;
     }
     log_lines(LOG_WARN, "configuration", buf_str(&complaints.warnings));
     log_changed(changed);
     // The files may have changed even when their names have not.
     if (daemon->tls && certificate_renew(fresh, &settings.stream, daemon->tls, &err) != 0) {
-        log_lines(LOG_ERROR, "configuration not taken over", str_of(err.text));
+        log_lines(LOG_ERROR, "configuration reload failed", str_of(err.text));
         goto out;
     }
     *daemon->config = *fresh;
@@ -119,7 +121,7 @@ static void reload(struct daemon *daemon) {
     stream_reload(daemon->stream, &settings.stream);
     settings.http.tls = daemon->tls;
     if (settings.serves_http) http_server_reload(daemon->http, &settings.http);
-    log_info(L_MSG("configuration read again"));
+    log_info(L_MSG("configuration reloaded"));
 out:
     if (fresh) config_wipe(fresh);
     free(fresh);
@@ -144,7 +146,7 @@ static void caught(void *context, int number) {
     struct daemon *daemon = context;
     const char *name = number == SIGTERM ? "SIGTERM" : number == SIGINT ? "SIGINT" : "SIGHUP";
     if (daemon->stopping && number != SIGHUP) {
-        log_warn(L_MSG("stopped at once"), L_STR("signal", name));
+        log_warn(L_MSG("stopped immediately"), L_STR("signal", name));
         _exit(EXIT_SUCCESS);
     }
     if (daemon->stopping) return;
@@ -183,7 +185,7 @@ static int make_parents(const struct config *config, struct err *err) {
     for (char *slash = path; (slash = strchr(slash + 1, '/')) != NULL; *slash = '/') {
         *slash = '\0';
         if (mkdir(path, 0700) != 0 && errno != EEXIST && errno != EROFS)
-            return err_system(err, errno, "cannot make %s for the data directory; choose one with --data",
+            return err_system(err, errno, "cannot create %s for the data directory; choose one with --data",
                               path);
     }
     return 0;
@@ -199,13 +201,13 @@ static void keep_secret(const struct config *config, const char *secret) {
     if (rc == 0) rc = atomic_file_write(path, 0600, buf_str(&line), &err);
     buf_wipe(&line);
     if (rc == 0)
-        log_info(L_MSG("a server secret was made, until the next start"), L_STR("file", path),
-                 L_STR("use",
-                       "other servers join with a copy of it: heraldd --connect HOST:PORT --secret-file "
-                       "FILE"));
+        log_info(L_MSG("generated a server secret, valid until the next start"), L_STR("file", path),
+                 L_STR("use", "to federate, copy the file to the other server and run: heraldd --connect "
+                              "HOST:PORT --secret-file "
+                              "FILE"));
     else
-        log_warn(L_MSG("a server secret was made, but cannot be told"), L_STR("why", err.text),
-                 L_STR("cure", "if others are to join, give this server one: secret_file"));
+        log_warn(L_MSG("generated a server secret, but cannot save it"), L_STR("why", err.text),
+                 L_STR("cure", "set secret_file if other servers need to connect"));
 }
 
 static void say_secret(const struct config *config, const struct stream_settings *settings,
@@ -225,17 +227,17 @@ static void say_secret(const struct config *config, const struct stream_settings
     (void)snprintf(
         text, sizeof text,
         "server secret: %s\n"
-        "Other servers join with it: heraldd --connect %s --secret-file FILE\n"
-        "where FILE (mode 0600) holds it. It is made anew at each start unless this server is given "
-        "one, too.\n",
+        "To federate another server, run: heraldd --connect %s --secret-file FILE\n"
+        "FILE (mode 0600) must contain this secret. It changes at each start unless you set secret_file.\n",
         secret, target);
     // The one place where a secret is shown, and only one that nobody could know yet.
-    notice(LOG_INFO, text,
-           (const struct log_field[]){
-               L_MSG("a server secret was made, until the next start"),
-               L_STR("secret", secret),
-               L_STR("use", "other servers join with it: heraldd --connect HOST:PORT --secret-file FILE"),
-               {0}});
+    notice(
+        LOG_INFO, text,
+        (const struct log_field[]){
+            L_MSG("generated a server secret, valid until the next start"),
+            L_STR("secret", secret),
+            L_STR("use", "to federate another server, run: heraldd --connect HOST:PORT --secret-file FILE"),
+            {0}});
     secret_wipe(text, sizeof text);
 }
 
@@ -276,7 +278,7 @@ static int listen_for_http(struct daemon *daemon, struct err *err) {
         return 0;
     }
     if (daemon->config->origin[OPTION_http].kind != ORIGIN_DEFAULT) return -1;
-    log_warn(L_MSG("no HTTP API"), L_STR("why", err->text),
+    log_warn(L_MSG("running without the HTTP API"), L_STR("why", err->text),
              L_STR("cure", "give --http HOST:PORT, or --http off"));
     return 0;
 }
@@ -291,7 +293,7 @@ static int open_http(struct daemon *daemon, const struct settings *settings, str
 // Else it is learnt when clients are turned away.
 static void say_few_files(const struct daemon *daemon, const struct settings *settings) {
     if (daemon->config->visitors.most != 0 || settings->visitors.most >= FEW_CONNECTIONS) return;
-    log_warn(L_MSG("the limit of open files is low"), L_UINT("open_files", daemon->machine->descriptors),
+    log_warn(L_MSG("the open file limit is low"), L_UINT("open_files", daemon->machine->descriptors),
              L_UINT("connections", settings->visitors.most),
              L_STR("cure", "raise the hard limit (ulimit -Hn, LimitNOFILE=), or set max_connections"));
 }
@@ -317,7 +319,7 @@ static void say_listening(const struct daemon *daemon, const struct settings *se
     char text[ADDRESS_TEXT_SIZE];
     for (size_t i = 1; stream_address(daemon->stream, i, &address); i++) {
         address_format(&address, text);
-        log_info(L_MSG("listening, too"), L_STR("address", text));
+        log_info(L_MSG("listening on an additional address"), L_STR("address", text));
     }
     (void)stream_address(daemon->stream, 0, &address);
     address_format(&address, text);

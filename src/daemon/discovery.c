@@ -88,7 +88,7 @@ struct discovery *discovery_open(struct loop *loop, struct member *member, struc
     discovery->member = member;
     if (member_address(member, &at, err) != 0) {
     } else if (address_is_wildcard(&at)) {
-        (void)err_set(err, ERR_INVALID, "--cluster has a name: others find it by that");
+        (void)err_set(err, ERR_INVALID, "--cluster is a host name; discovery needs a numeric address");
     } else {
         address_format(&at, discovery->address);
         fd = multicast_open(&at, BEACON_PORT, err);

@@ -58,7 +58,7 @@ static void complain_key(struct file_reading *reading, const char *key) {
     if (option_nearest(str_of(key), &near))
         buf_printf(&text, "; did you mean %s?", option_of(near)->key);
     else
-        buf_append_text(&text, "; heraldd --print-config prints a file with all of them");
+        buf_append_text(&text, "; heraldd --print-config lists all options");
     buf_append(&text, "", 1);
     complain_here(reading, reading->line, text.data ? text.data : "unknown option");
     buf_free(&text);
@@ -82,18 +82,20 @@ static void read_value(struct file_reading *reading, enum option_id id, const ch
     str_copy(str_of(written), reading->value, sizeof reading->value);
     bool comment = quoting_read(reading->value);
     if (option_of(id)->type == TYPE_SECRET && comment)
-        buf_printf(warnings,
-                   "%s:%u: %s ends before the comment; if that belongs to it, put all of it in quotes\n",
-                   reading->path, reading->line, option_of(id)->key);
+        buf_printf(
+            warnings,
+            "%s:%u: %s is cut off by a comment; if the comment is part of the value, quote the whole value\n",
+            reading->path, reading->line, option_of(id)->key);
     if (option_of(id)->type != TYPE_PATH || strcmp(written, reading->value) == 0) return;
     if (access(written, F_OK) != 0) return;
     // Comments and quotes were parts of a path once: what lies there must be found again.
-    buf_printf(warnings, "%s:%u: %s is all of the line, for there is a ", reading->path, reading->line,
-               option_of(id)->key);
+    buf_printf(warnings,
+               "%s:%u: %s is read literally, with any quotes and comment, because this path exists: ",
+               reading->path, reading->line, option_of(id)->key);
     quote(warnings, str_of(written));
     buf_append_text(warnings, "; rename it to ");
     quote(warnings, str_of(reading->value));
-    buf_append_text(warnings, " if that is meant\n");
+    buf_append_text(warnings, " if that was not intended\n");
     str_copy(str_of(written), reading->value, sizeof reading->value);
 }
 
@@ -151,7 +153,7 @@ void file_parse(struct config *config, const char *path, struct complaints *comp
     if (wrong < 0) complain(complaints, path, "out of memory");
     if (reading.seen[OPTION_secret] != 0 && mode & 077)
         buf_printf(&complaints->warnings,
-                   "%s:%u: the secret stands in a file that others may read: chmod 600 %s\n", path,
+                   "%s:%u: this file contains a secret but other users can read it: chmod 600 %s\n", path,
                    reading.seen[OPTION_secret], path);
 out:
     buf_wipe(&bytes);
@@ -195,14 +197,15 @@ int secret_file_read(struct config *config, struct err *err) {
     if (rc != 0) goto out;
     rc = -1;
     if (mode & 077) {
-        err_set(err, ERR_INVALID, "others may read the secret in %s: chmod 600 %s", path, path);
+        err_set(err, ERR_INVALID, "other users can read the secret in %s: chmod 600 %s", path, path);
         goto out;
     }
     struct str text = buf_str(&bytes);
     if (text.len > 0 && text.ptr[text.len - 1] == '\n') text.len--;
     if (text.len > 0 && text.ptr[text.len - 1] == '\r') text.len--;
     if (text.len == 0 || memchr(text.ptr, '\0', text.len) || option_set(config, OPTION_secret, text) != 0)
-        err_set(err, ERR_INVALID, "%s must hold one line of UTF-8, 1 to %d bytes", path, SETTINGS_SECRET_MAX);
+        err_set(err, ERR_INVALID, "%s must contain one line of UTF-8, 1 to %d bytes", path,
+                SETTINGS_SECRET_MAX);
     else
         rc = 0;
 out:

@@ -165,12 +165,12 @@ static void complain_unknown(const char *name, bool has_value, struct walk *walk
 static void complain_word(const char *word, struct walk *walk) {
     struct buf given = {0};
     if (walk->secret_seen)
-        buf_append_text(&given, "the word after the secret");
+        buf_append_text(&given, "the argument after the secret");
     else
         quote(&given, str_of(word));
     buf_append(&given, "", 1);
     complain(walk->complaints, given.data ? given.data : "?",
-             "is no option; options begin with - (see heraldd --help)");
+             "is not an option; options begin with - (see heraldd --help)");
     buf_free(&given);
 }
 
@@ -231,7 +231,7 @@ static void warn_of_typing_mistakes(struct complaints *complaints) {
         for (char *letter = key; *letter; letter++) *letter = (char)tolower((unsigned char)*letter);
         if (option_find(str_of(key), &near) || !option_nearest(str_of(key), &near)) continue;
         option_variable(near, name);
-        buf_printf(&complaints->warnings, "%.*s in the environment is no option; did you mean %s?\n",
+        buf_printf(&complaints->warnings, "%.*s in the environment is not an option; did you mean %s?\n",
                    (int)(equals - *each), *each, name);
     }
 }

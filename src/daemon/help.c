@@ -73,9 +73,9 @@ static void help_flag(const struct flag *flag, struct buf *out) {
 void config_help(struct buf *out) {
     struct config defaults;
     config_defaults(&defaults);
-    buf_append_text(
-        out, "heraldd keeps a roll of identities and carries their activity to everyone who listens.\n\n"
-             "use: heraldd [OPTION...]        in parentheses: what is in force when it is not given\n\n");
+    buf_append_text(out,
+                    "heraldd is a server for user accounts and real-time messaging.\n\n"
+                    "use: heraldd [OPTION...]        defaults and permitted ranges are in parentheses\n\n");
     for (size_t i = 0; i < FLAG_COUNT; i++)
         if (flags[i].help) help_flag(&flags[i], out);
     for (unsigned section = 0; section < SECTION_COUNT; section++) {
@@ -84,14 +84,12 @@ void config_help(struct buf *out) {
             if (option_of((enum option_id)i)->section == section)
                 help_option(&defaults, (enum option_id)i, out);
     }
-    buf_append_text(
-        out,
-        "\nIn herald.conf an option is written `key = value`, with _ for -, such as `max_message = 2MiB`.\n"
-        "In the environment it is HERALD_MAX_MESSAGE=2MiB.\n"
-        "Flags win over the environment, and that over herald.conf. SIGHUP reads the file again, SIGTERM "
-        "and\n"
-        "SIGINT stop the server.\n"
-        "Exit status: 0 stopped as asked, 1 could not start, 2 wrong options.\n");
+    buf_append_text(out, "\nIn herald.conf, write an option as `key = value` with _ instead of -, such as "
+                         "`max_message = 2MiB`.\n"
+                         "The equivalent environment variable is HERALD_MAX_MESSAGE=2MiB.\n"
+                         "Flags override the environment, which overrides herald.conf.\n"
+                         "SIGHUP reloads the file. SIGTERM and SIGINT stop the server.\n"
+                         "Exit status: 0 clean shutdown, 1 could not start, 2 invalid configuration.\n");
     config_wipe(&defaults);
 }
 

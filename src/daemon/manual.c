@@ -13,146 +13,151 @@
 
 static const char *const more[OPTION_COUNT] = {
     [OPTION_data] =
-        "By default `/var/lib/herald` for root, else `$XDG_STATE_HOME/herald`, else "
-        "`~/.local/state/herald`. It is made with mode 0700 if it is not there, of a path that is "
-        "given only the last part. One that others may write in is refused, as is one that another "
-        "heraldd uses.",
+        "The default is `/var/lib/herald` for root, otherwise `$XDG_STATE_HOME/herald` or "
+        "`~/.local/state/herald`. The server creates a missing directory with mode 0700. If you give a path, "
+        "its parent must exist. The server refuses a directory that other users can write to or that "
+        "another heraldd is using.",
     [OPTION_listen] =
-        "`localhost` is understood, too. Several are given in a line each, or with commas between them; "
-        "the first is the one that others are told. `[::]` is for IPv4 as well. Where other machines reach "
-        "it, clients have to be protected: "
-        "a server with `tls = off` does not start there unless `plaintext` says that it may.",
+        "`localhost` is also accepted, and `[::]` includes IPv4. Give several addresses on separate lines or "
+        "separated by commas. The first address is the one advertised. With `tls = off`, the server refuses "
+        "to start on a non-loopback address unless `plaintext = yes`.",
     [OPTION_http] =
-        "`auto` is on loopback, whatever `listen` is. If nothing is said of `http` and that port is "
-        "taken, the server says so and goes on without the API.",
-    [OPTION_registration] =
-        "With `admin`, who has an admin token. For the stream there is `stream_registration`.",
+        "`auto` always uses loopback, regardless of `listen`. If `http` is not set and that port is in use, "
+        "the server logs a warning and runs without the HTTP API.",
+    [OPTION_registration] = "With `admin`, creating an account requires an admin token or an admin account. "
+                            "`stream_registration` controls registration over the TCP protocol.",
     [OPTION_stream_registration] =
-        "With `closed`, REGISTER is refused here. A name that is registered at another server of the tree "
-        "becomes an account here all the same.",
+        "With `closed`, this server rejects REGISTER. An account registered on another federated server is "
+        "still created here.",
     [OPTION_anonymous] =
-        "With `refuse`, `anonymous` cannot log in, and who is logged in cannot post as `anonymous`; those "
-        "who "
-        "are there when it changes are closed. Without an account nobody hears over HTTP then. Each server "
-        "of a tree decides for its own clients.",
+        "With `accept`, clients without an account can subscribe, and can post over the TCP protocol but not "
+        "over HTTP. With `refuse`, subscribing over HTTP requires an account, nobody can log in or post as "
+        "`anonymous`, and existing anonymous connections are closed. The option applies only to this "
+        "server's clients, not to those of federated servers.",
     [OPTION_directory] =
-        "With `authenticated`, who has an account with a password; with `admin`, who has an admin "
-        "token. An account may look itself up in any case.",
+        "`authenticated` requires an account with a password. `admin` requires an admin token or an admin "
+        "account. Users can always look up their own account.",
     [OPTION_addresses] =
-        "With `public`, whoever may look up the account; with `admin`, who has an admin token, and the "
-        "account itself. Others find `created_from` empty.",
+        "With `public`, anyone who may look up an account sees the address. With `admin`, only admins (by "
+        "token or account) and the account's owner see it, and `created_from` is empty for everyone else.",
     [OPTION_metrics] =
         "With `authenticated`, Prometheus can use an ordinary account (`basic_auth`). With `admin`, it needs "
-        "an "
-        "admin token or an admin's account. Both also remove the numbers of accounts and connections from "
-        "`/v1/about`. `/health/live` and `/health/ready` always stay open for load balancers.",
+        "an admin token or an admin's account. Both also remove the numbers of accounts and connections "
+        "from `/v1/about`. `/health/live` and `/health/ready` always stay open for load balancers.",
     [OPTION_self_service] =
         "With `password`, users can set a new password and end their sessions, but only an admin can change "
-        "their login, full name or e-mail address, remove their password, or delete their account.",
+        "their username, full name or email address, remove their password, or delete their account.",
     [OPTION_password_min] =
         "It applies to everybody, including admins, wherever a password is set: over HTTP, by a password "
-        "link, "
-        "in an import and by REGISTER. Existing passwords keep working. Imported hashes and registrations at "
-        "other servers of a tree are not checked. The web UI always asks for at least 8 characters.",
+        "link, in an import and by REGISTER. Existing passwords keep working. Imported hashes and "
+        "registrations at federated servers are not checked. The web UI always asks for at least 8 "
+        "characters.",
     [OPTION_address] =
         "Password reset links (`herald link`) start with this URL. Without it, they start with the address "
         "at which the link was requested. Include the path if a reverse proxy serves Herald under one, as in "
         "`https://example.org/herald`.",
-    [OPTION_speakers] = "Such as `teachers`. Of those who are connected here, only its members who are not "
-                        "muted post to everybody, and "
-                        "nobody as `anonymous`. Rooms have speakers of their own; what other servers of the "
-                        "tree pass on is heard as ever.",
+    [OPTION_speakers] =
+        "Give a group name, such as `teachers`. Among this server's clients, only unmuted members of the "
+        "group can post to the public stream, and nobody can post as `anonymous`. Rooms have their own "
+        "posting restrictions. Messages from federated servers are still delivered.",
     [OPTION_allow_origin] =
-        "Such as `https://app.example.org`; several with commas between. Browsers let no other pages see "
-        "answers, or send what needs more than a form (CORS).",
+        "Give origins such as `https://app.example.org`, separated by commas. Browsers prevent pages of "
+        "other origins from reading responses and from sending requests that need a preflight.",
     [OPTION_advertise] =
-        "With a port where that differs from `listen`, behind a proxy or in a container. Of a wildcard "
-        "(`0.0.0.0`, `[::]`) others are told the first address of a network interface.",
+        "Include a port if it differs from that of `listen`, as it may behind a proxy or in a container. If "
+        "`listen` is a wildcard (`0.0.0.0`, `[::]`), the default is the first address of a network "
+        "interface.",
     [OPTION_proxy_from] =
-        "Several are given in a line each, or with commas between them. Versions 1 and 2 are understood, on "
-        "the "
-        "stream and over HTTP. Every connection from there has to begin with it, so a proxy on this machine "
-        "should come from an address that nobody else here uses, such as `127.0.0.2`. Limits, the log and "
-        "`created_from` then go by the client's address. Clients without TLS are served behind a proxy on "
-        "this "
-        "machine, which has it for them.",
+        "Give several on separate lines or separated by commas. Versions 1 and 2 of the PROXY protocol are "
+        "supported, on both the TCP and the HTTP port. Every connection from these addresses must start with "
+        "the header, so a local proxy should connect from a dedicated address such as `127.0.0.2`. Limits, "
+        "logs and `created_from` use the client's address. A proxy on this machine is assumed to terminate "
+        "TLS, so its connections may be plaintext.",
     [OPTION_forwarded_from] =
         "Give several on separate lines or separated by commas. For each HTTP request from one of these "
-        "addresses, "
-        "the client is the rightmost `X-Forwarded-For` entry that is not in this list. Rate limits, logs, "
-        "sessions and "
-        "`created_from` use the client's address. List only proxies that set or append to the header.",
+        "addresses, the client is the rightmost `X-Forwarded-For` entry that is not in this list. Rate "
+        "limits, logs, sessions and `created_from` use the client's address. List only proxies that set or "
+        "append to the header.",
     [OPTION_secret] =
-        "Better is `secret_file`. A server that is given none makes one at each start and prints it; "
-        "one that is to `connect` needs that of its parent. A changed one is asked of new links; "
-        "those that are up stay.",
-    [OPTION_secret_file] = "It holds one line. Give this or `secret`, not both in one place.",
+        "Prefer `secret_file`. A server without a configured secret generates and prints one at each start. "
+        "A server that uses `connect` needs its parent's secret. After a change, new links must use the new "
+        "secret, and existing links stay up.",
+    [OPTION_secret_file] =
+        "The file contains one line. Do not set both `secret` and `secret_file` in the same source (flags, "
+        "environment or file).",
     [OPTION_connect] =
-        "Several are given in a line each, or with commas between them. The first that answers is the "
-        "parent; after a lost link the search begins again at the first, with pauses that grow to 10 "
-        "s. Flags replace the list of the file.",
+        "Give several on separate lines or separated by commas. The first server that responds becomes the "
+        "parent. After losing the link, the server retries from the top of the list, with a backoff of up to "
+        "10 s. Flags replace the list in the file.",
     [OPTION_tls] =
-        "TLS is version 1.3 and nothing older, on the same ports: the first bytes tell. With `auto` "
-        "the server makes a key and a certificate at its first start, `tls_key.pem` and "
-        "`tls_certificate.pem` in the data directory, for its host's name, `localhost`, the loopback "
-        "addresses, `advertise` and `listen`; it uses them again, and prints their fingerprint. With "
-        "`file` it takes those of `tls_certificate` and `tls_key`. The fingerprint is that of the "
-        "key, so a certificate renewed with its key keeps it. Once there is TLS, a client of another "
-        "machine that comes without it is refused, unless `plaintext` is `yes`; this machine's own "
-        "are served either way. Links between servers do not use TLS, but for those of a cluster's members.",
+        "Only TLS 1.3 is supported. TLS and plaintext share the same ports, and the server detects TLS from "
+        "the first bytes. With `auto`, the server creates `tls_key.pem` and `tls_certificate.pem` in the "
+        "data directory at its first start, reuses them later, and prints the fingerprint. The certificate "
+        "covers the host name, `localhost`, the loopback addresses, `advertise` and `listen`. With `file`, "
+        "the server uses `tls_certificate` and `tls_key`. The fingerprint identifies the key, so renewing a "
+        "certificate with the same key does not change it. When TLS is on, remote plaintext clients are "
+        "rejected unless `plaintext = yes`. Local clients may always use plaintext. Links between cluster "
+        "nodes use TLS, but federation links do not.",
     [OPTION_tls_certificate] =
-        "SIGHUP reads it again, whether its name has changed or not: who is connected stays, who "
-        "comes gets the new certificate; one that cannot be used changes nothing.",
-    [OPTION_tls_key] = "One of root's may be 0640.",
-    [OPTION_plaintext] = "On the command line `--plaintext` alone means yes.",
+        "SIGHUP reloads the file even if its path is unchanged. Existing connections stay open, and new "
+        "connections get the new certificate. If the new certificate is invalid, the server keeps the old "
+        "one.",
+    [OPTION_tls_key] = "A file owned by root may have mode 0640.",
+    [OPTION_plaintext] = "On the command line, `--plaintext` without a value means yes.",
     [OPTION_announce_interval] =
-        "A server unheard for three of these is forgotten. All servers of a tree should have the same "
-        "one, or a server with a long one is forgotten by those with a short one.",
+        "A server that sends no announcement for three intervals is considered gone. Use the same interval "
+        "on all federated servers, or servers with a short interval will drop those with a long one.",
     [OPTION_lock_allowed_server] =
-        "Some servers require this member, some refuse it. `auto` finds out which do, and sends it to Herald "
-        "servers.",
-    [OPTION_drain_timeout] = "0 closes them at once.",
+        "Some third-party servers require this field and others reject it. `auto` detects what each peer "
+        "expects, and always sends the field to Herald servers.",
+    [OPTION_drain_timeout] = "0 closes connections immediately.",
     [OPTION_heartbeat] =
-        "So that proxies do not close a quiet stream, and a server that hangs is noticed. 0: never. Other "
-        "clients hear nothing of it.",
-    [OPTION_shards] = "At least one. The core that is left out is for links, the disk and hashing.",
-    [OPTION_max_message] = "Servers of a tree should have the same.",
+        "Heartbeats keep proxies from closing idle connections and let clients detect a hung server. 0 "
+        "disables them. Third-party clients of the TCP protocol do not receive them.",
+    [OPTION_shards] =
+        "There is always at least one worker. The remaining core is left for server links, disk writes and "
+        "password hashing.",
+    [OPTION_max_message] = "Use the same value on all federated servers.",
     [OPTION_max_connections] =
-        "Those of the stream and of HTTP together. At most what the limit of open files allows, less "
-        "64 and 4 for each shard that are kept for the server; the soft limit is raised to the hard "
-        "one at the start.",
+        "The limit covers TCP protocol and HTTP connections together. It cannot exceed the open file limit "
+        "minus the descriptors reserved for the server: 64, plus 4 per worker thread. At startup the server "
+        "raises its soft limit to the hard limit.",
     [OPTION_connections_per_address] =
-        "IPv6 is counted by its /64. The addresses in `forwarded_from` are exempt. With `proxy_from`, "
-        "the limit applies to each client of the proxy.",
-    [OPTION_first_message_timeout] = "That of the stream, a greeting of TLS included.",
+        "IPv6 addresses are counted per /64. The addresses in `forwarded_from` are exempt. With "
+        "`proxy_from`, the limit applies to each client of the proxy.",
+    [OPTION_first_message_timeout] = "This applies to the TCP protocol and includes the TLS handshake.",
     [OPTION_publish_limit] =
-        "What a client says costs its length and 256 bytes, for each who hears it from this server. "
-        "With `128MiB` and 1,000 listeners a client is heard with some 200 lines of 400 bytes a "
-        "second; with ten, with 20,000. A second's share may be spent at once. Who has spent more is "
-        "read later; nothing is lost, and nobody else waits.",
+        "Each message costs its length plus 256 bytes, multiplied by the number of subscribers on this "
+        "server. With `128MiB`, a client can publish about 200 messages of 400 bytes per second to 1,000 "
+        "subscribers, or 20,000 to ten. A burst may use one second's allowance. The server delays reading "
+        "from a client that exceeds the limit. No messages are lost, and other clients are not delayed.",
     [OPTION_registers_per_minute] =
-        "On the stream and over HTTP, where it does not hold for admins. IPv6 is counted by its /64.",
+        "The limit applies to the TCP protocol and to HTTP. Admins are exempt over HTTP. IPv6 addresses are "
+        "counted per /64.",
     [OPTION_login_failures] =
-        "Each further attempt then waits: `login_delay`, twice that, four times, up to "
-        "`login_delay_max`. For an address as a whole it is so after ten times as many failures. Only "
-        "who failed waits. Of attempts that come at once no more are verified together than may still "
-        "fail; the others wait in line.",
-    [OPTION_login_delay_max] = "Failures are forgotten after so long without a new one, a minute at least.",
+        "After this many failures, each attempt is delayed, starting at `login_delay` and doubling up to "
+        "`login_delay_max`. After ten times as many failures from one IP address, all attempts from that "
+        "address are delayed. Other clients are not affected. Concurrent attempts are limited to the number "
+        "of failures still allowed, and the rest are queued.",
+    [OPTION_login_delay_max] =
+        "The failure count resets after this long without a failure, or after one minute if that is longer.",
     [OPTION_reel_segments] =
-        "The ring takes `reel_segments` times `reel_segment_size` bytes as it is first used, and some for "
-        "its index, in memory and in the file `reel` of the data directory. After a restart it is there "
-        "again, unless its size has changed. A client may fall behind by about seven eighths of it before "
-        "it is closed. Rooms have another such ring, in the file `rooms`.",
+        "The ring buffer holds the most recent messages, so its size determines message retention. As it "
+        "fills, it grows to `reel_segments` times `reel_segment_size` bytes plus an index, in memory and in "
+        "the file `reel` in the data directory. Its contents survive a restart unless its size changes. A "
+        "client that falls behind by about seven eighths of the buffer is disconnected as a slow consumer. "
+        "Room messages use a second ring buffer of the same size, in the file `rooms`.",
     [OPTION_reel_segment_size] =
-        "A segment must hold the longest message, `max_message` and 2048 bytes. 0 makes it "
-        "`max_message` and 64 KiB, 1 MiB at least.",
+        "A segment must be at least `max_message` plus 2048 bytes. 0 selects `max_message` plus 64 KiB, with "
+        "a minimum of 1 MiB.",
     [OPTION_account_cache] =
-        "An account takes about 180 bytes. Accounts are read ahead while there is nothing to write, a "
-        "million within seconds; when the memory is full, those that were not asked for lately make "
-        "room. Who is not there is looked for on the disk.",
-    [OPTION_hash_threads] = "Hashing a password takes 19 MiB while it lasts.",
-    [OPTION_hash_queue] = "When so many wait, others are told to try again.",
-    [OPTION_verified_ttl] = "0 remembers nothing.",
+        "Each account takes about 180 bytes. The server preloads accounts while it has no writes to do, "
+        "which takes seconds for a million accounts. When the cache is full, accounts that were not used "
+        "recently are evicted. A cache miss reads from disk.",
+    [OPTION_hash_threads] = "Each running hash uses 19 MiB of memory.",
+    [OPTION_hash_queue] =
+        "When the queue is full, further requests are rejected and the client is told to retry.",
+    [OPTION_verified_ttl] = "0 disables the cache.",
 };
 
 // --- text, from `this` to that --------------------------------------------------------------------------------
@@ -309,8 +314,10 @@ static void put_more(struct buf *out, const struct config *defaults, enum option
 
 void manual_tables(struct buf *out) {
     for (enum option_section i = 0; i < SECTION_COUNT; i++) {
-        buf_printf(out, "\n## %s: [%s]\n\n| Key | Default | Permitted | SIGHUP | |\n|---|---|---|---|---|\n",
-                   section_title(i), section_name(i));
+        buf_printf(
+            out,
+            "\n## %s: [%s]\n\n| Key | Default | Permitted | SIGHUP | Description |\n|---|---|---|---|---|\n",
+            section_title(i), section_name(i));
         put_section(out, i, put_row);
         size_t before = out->len;
         buf_append_text(out, "\n");

@@ -174,7 +174,7 @@ struct membership *membership_serve(struct loop *loop, const struct config *conf
     bool discovers = config->cluster.discover == DISCOVER_YES;
     if (discovers) membership->discovery = discovery_open(loop, member, err);
     if (discovers && !membership->discovery)
-        log_warn(L_MSG("this member is not found without its address"), L_STR("why", err->text));
+        log_warn(L_MSG("multicast discovery is unavailable on this node"), L_STR("why", err->text));
     if (serve(membership, loop, proposer, server, http, err) == 0) return membership;
     membership_close(membership);
     return NULL;

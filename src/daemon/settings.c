@@ -101,7 +101,7 @@ int config_settings(const struct config *config, const struct machine *machine, 
         complain(
             complaints, place,
             "max_connections = %u needs more open files than the limit of %llu allows; permitted: at most "
-            "%llu (%llu are kept for the server itself), or a higher limit (ulimit -Hn, LimitNOFILE=)",
+            "%llu (%llu are reserved for the server), or a higher limit (ulimit -Hn, LimitNOFILE=)",
             settings->visitors.most, (unsigned long long)descriptors, (unsigned long long)free,
             (unsigned long long)kept);
         return -1;

@@ -54,7 +54,7 @@ static void say(const char *words) {
     ssize_t sent = fd < 0 ? -1
                           : sendto(fd, words, strlen(words), MSG_NOSIGNAL, (const struct sockaddr *)&manager,
                                    manager_len);
-    if (sent < 0) log_warn(L_MSG("the service manager does not hear"), L_STR("cause", strerror(errno)));
+    if (sent < 0) log_warn(L_MSG("cannot notify the service manager"), L_STR("cause", strerror(errno)));
     if (fd >= 0) close(fd);
 }
 

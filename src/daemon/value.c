@@ -142,14 +142,14 @@ const char *option_mistake(enum option_id id, struct str value) {
                *last = value.ptr + value.len;
     if (option_of(id)->type != TYPE_PATH || value.len == 0 || !text_is_utf8(value)) return NULL;
     if (str_copy(value, path, sizeof path) && access(path, F_OK) == 0) return NULL;
-    if (value.ptr[0] == '~') return "~ is not replaced by a home directory here: write the whole path";
+    if (value.ptr[0] == '~') return "~ is not expanded here: write the full path";
     if (dollar && (isalpha((unsigned char)dollar[1]) || strchr("_{(", dollar[1])))
-        return "what begins with $ is not replaced here: write the whole path";
+        return "$ variables are not expanded here: write the full path";
     do last--;
     while (last > value.ptr && ((unsigned char)*last & 0xc0) == 0x80);
     struct str end = {last, (size_t)(value.ptr + value.len - last)};
     if (!is_unseen(glyph_next(value).character) && !is_unseen(glyph_next(end).character)) return NULL;
-    return "it begins or ends with a character that cannot be seen, such as a no-break space: type it anew";
+    return "it begins or ends with an invisible character, such as a no-break space: retype it";
 }
 
 // HOST, or HOST:PORT, where an IPv6 address has brackets.
@@ -371,11 +371,11 @@ int option_permitted(enum option_id id, struct buf *out) {
     switch (option->type) {
     case TYPE_TEXT:
     case TYPE_SECRET:
-        return buf_printf(out, "%s to %s bytes of UTF-8 on one line, no blanks at the ends", option->least,
-                          option->most);
+        return buf_printf(out, "%s to %s bytes of UTF-8 on one line, no surrounding whitespace",
+                          option->least, option->most);
     case TYPE_PATH: return buf_printf(out, "a path of at most %s bytes", option->most);
     case TYPE_PLACE:
-        return buf_append_text(out, "a host name or numeric address, with a port or without, not a wildcard");
+        return buf_append_text(out, "a host name or numeric address, with an optional port, not a wildcard");
     case TYPE_ADDRESS:
         return buf_printf(out, "a numeric address and a port, such as 127.0.0.1:3780 or [::]:3780%s",
                           option->also ? ", or auto or off" : "");

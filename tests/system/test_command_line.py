@@ -387,7 +387,7 @@ def test_sighup_with_a_file_that_does_not_fit_what_is_running_changes_nothing(st
     """The file would fit after a restart: until then the threads that there are keep more of the descriptors."""
     server, tell = reload_of(start, tmp_path, under=("prlimit", "--nofile=512"), shards=20)
     mark = tell(shards=1, max_connections=400)
-    refused = server.wait_log(msg="configuration not taken over", after=mark)
+    refused = server.wait_log(msg="configuration reload failed", after=mark)
     assert "max_connections = 400 needs more open files" in refused.text
     assert server.count_log(msg="option changed", after=mark) == 0
     server.anonymous().proves_to_stay()

@@ -653,7 +653,7 @@ def test_policies_change_with_sighup(start, tmp_path):
         assert http.get("/v1/identities").status == 200
         conf.write_text("directory = admin\n")
         server.signal(1)
-        server.wait_log(msg="configuration read again")
+        server.wait_log(msg="configuration reloaded")
         eventually(lambda: http.get("/v1/identities").status == 401, "the shard has heard of it")
 
 

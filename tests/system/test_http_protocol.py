@@ -514,7 +514,7 @@ def test_the_port_nobody_asked_for_may_be_taken(start):
         taken.bind(("127.0.0.1", port + 1))
         taken.listen()
         server = start(listen=f"127.0.0.1:{port}")
-        server.wait_log(msg="no HTTP API")
+        server.wait_log(msg="running without the HTTP API")
         assert server.client().login()
 
 

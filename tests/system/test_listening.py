@@ -23,7 +23,7 @@ def ipv6():
 def test_a_server_listens_at_several_addresses(start):
     """With one stream: who speaks at the first is heard at the second."""
     server = start(listen=["127.0.0.1:0", "127.0.0.2:0"])
-    host, port = server.wait_log(msg="listening, too").fields["address"].split(":")
+    host, port = server.wait_log(msg="listening on an additional address").fields["address"].split(":")
     assert host == "127.0.0.2" and server.host == "127.0.0.1"
     near, far = server.anonymous(), arrive(host, int(port)).login()
     far.publish({"say": "hello"})

@@ -83,10 +83,10 @@ def test_a_secret_that_stays_wrong_is_told_of_once(start):
 def test_a_low_limit_of_open_files_is_told_at_the_start(start):
     """With what it means, and what helps; not where so few connections are wanted."""
     few = ["sh", "-c", 'ulimit -n 300 && exec "$@"', "few"]
-    told = start(under=few, max_connections=None).wait_log(msg="the limit of open files is low")
+    told = start(under=few, max_connections=None).wait_log(msg="the open file limit is low")
     assert told.fields["open_files"] == "300" and 0 < int(told.fields["connections"]) < 300
     assert "LimitNOFILE" in told.fields["cure"]
-    assert start(under=few, max_connections=100).count_log(msg="the limit of open files is low") == 0
+    assert start(under=few, max_connections=100).count_log(msg="the open file limit is low") == 0
 
 
 # --- journald, and JSON -------------------------------------------------------------------------------------------
@@ -106,11 +106,11 @@ def test_a_log_file_may_be_moved_away_or_emptied(tmp_path):
         told("listening")
         log.rename(tmp_path / "log.1")
         process.send_signal(signal.SIGHUP)
-        told("the log goes on in a new file")
-        told("configuration read again")
+        told("log file reopened")
+        told("configuration reloaded")
         os.truncate(log, 0)
         process.send_signal(signal.SIGHUP)
-        told("configuration read again")
+        told("configuration reloaded")
         assert b"\0" not in log.read_bytes()
     finally:
         process.terminate()
@@ -120,7 +120,7 @@ def test_a_log_file_may_be_moved_away_or_emptied(tmp_path):
 def test_lines_for_the_journal_have_their_priority_and_no_secret(start):
     """The server secret that was made stands in a file that the line names, and lets others join."""
     server = start(under=JOURNAL, secret=None, tls="auto", connections_per_address=3)
-    said = server.wait_log("server secret was made")
+    said = server.wait_log("generated a server secret")
     path = server.directory / "server_secret"
     secret = path.read_text().strip()
     assert said.fields["file"] == str(path) and path.stat().st_mode & 0o777 == 0o600

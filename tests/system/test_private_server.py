@@ -73,7 +73,7 @@ def test_the_metrics_option_decides_who_reads_metrics(start, tmp_path):
         for reloads, (value, expected) in enumerate({"authenticated": [401, 200, 200], "admin": [401, 403, 200]}.items(), 1):
             config.write_text(f"metrics = {value}\n")
             server.signal(signal.SIGHUP)
-            server.wait_log(msg="configuration read again", count=reloads)
+            server.wait_log(msg="configuration reloaded", count=reloads)
             with Http(server) as later:
                 assert [later.get("/metrics", **who).status for who in ({}, {"user": user}, {"token": token})] == expected
 

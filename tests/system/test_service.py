@@ -137,7 +137,7 @@ def test_what_is_wrong_in_the_environment_is_named_there():
     assert done.returncode == 2 and "HERALD_SHARDS: \"many\" is not permitted" in done.stderr and "xxx" not in done.stderr
     _, done = printed(HERALD_LISTNE="127.0.0.1:1", HERALD_SERVERS="a", HERALD_TOKEN="b", HERALD_OTHER_THINGS="c")
     assert done.returncode == 0 and done.stderr == \
-        "heraldd: HERALD_LISTNE in the environment is no option; did you mean HERALD_LISTEN?\n"
+        "heraldd: HERALD_LISTNE in the environment is not an option; did you mean HERALD_LISTEN?\n"
 
 
 def test_what_the_environment_says_outlives_a_reload(start, tmp_path):
@@ -148,7 +148,7 @@ def test_what_the_environment_says_outlives_a_reload(start, tmp_path):
     assert b"a secret of theirs" not in open(f"/proc/{server.process.pid}/environ", "rb").read()
     path.write_text("log_level = warn\n")
     server.signal(signal.SIGHUP)
-    server.wait_log(msg="configuration read again")
+    server.wait_log(msg="configuration reloaded")
 
 
 def test_help_tells_of_the_environment():

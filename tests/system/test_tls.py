@@ -314,7 +314,7 @@ def test_files_that_will_not_do_are_named(tmp_path):
     other, other_key = make_certificate(tmp_path, "other")
     assert other.exists()
     for words, said in ((["--tls", "file"], "needs tls_certificate"),
-                        (["--tls-key", key], "is for tls = file"),
+                        (["--tls-key", key], "requires tls = file"),
                         (["--tls", "file", "--tls-certificate", certificate, "--tls-key", other_key], "does not match the certificate"),
                         (["--tls", "file", "--tls-certificate", tmp_path / "none", "--tls-key", key], "none does not exist")):
         done = run("--check", *words, data=tmp_path / "data")
@@ -340,7 +340,7 @@ def test_sighup_reads_the_certificate_again_and_drops_nobody(start, tmp_path):
     renewed.replace(certificate)
     mark = server.log_length()
     server.signal(signal.SIGHUP)
-    server.wait_log(msg="configuration read again", after=mark)
+    server.wait_log(msg="configuration reloaded", after=mark)
     assert presented(server) == fingerprint(certificate) != old
     there.proves_to_stay()
     server.client(veil={"context": trusting(certificate)}).login().proves_to_stay()
@@ -368,7 +368,7 @@ def test_certificates_change_while_clients_come(start, tmp_path):
         server.signal(signal.SIGHUP)
         for _ in range(5):
             server.client(veil={}).login().close()
-        server.wait_log(msg="configuration read again", count=round_ + 1)
+        server.wait_log(msg="configuration reloaded", count=round_ + 1)
 
 
 # --- other machines ---------------------------------------------------------------------------------------------

@@ -69,12 +69,11 @@ static void everything_wrong_is_told_at_once_with_its_line(void **state) {
                0600);
     tell(&told, "-c", "herald.conf", NULL);
     assert_complaints(
-        &told,
-        "herald.conf:1: unknown option \"max_mesage\"; did you mean max_message?\n"
-        "herald.conf:2: max_depth: \"3\" is not permitted; permitted: a whole number, 4 to 1000\n"
-        "herald.conf:3: max_depth is given twice, first in line 2\n"
-        "herald.conf:4: unknown option \"colour\"; heraldd --print-config prints a file with all of them\n"
-        "herald.conf:6: is neither `key = value` nor `[section]` nor a comment\n");
+        &told, "herald.conf:1: unknown option \"max_mesage\"; did you mean max_message?\n"
+               "herald.conf:2: max_depth: \"3\" is not permitted; permitted: a whole number, 4 to 1000\n"
+               "herald.conf:3: max_depth is given twice, first in line 2\n"
+               "herald.conf:4: unknown option \"colour\"; heraldd --print-config lists all options\n"
+               "herald.conf:6: is neither `key = value` nor `[section]` nor a comment\n");
     told_free(&told);
 }
 
@@ -148,14 +147,15 @@ static void stray_words_and_missing_values_are_told(void **state) {
     (void)state;
     struct told told;
     tell(&told, "start", "--check=yes", "--listen", "--max-depth", NULL);
-    assert_complaints(&told, "\"start\": is no option; options begin with - (see heraldd --help)\n"
+    assert_complaints(&told, "\"start\": is not an option; options begin with - (see heraldd --help)\n"
                              "--check: takes no value\n"
                              "--listen: needs a value: --listen HOST:PORT\n"
                              "--max-depth: needs a value: --max-depth N\n");
     told_free(&told);
     tell(&told, "--secret", "two", "words", NULL);
-    assert_complaints(&told,
-                      "the word after the secret: is no option; options begin with - (see heraldd --help)\n");
+    assert_complaints(
+        &told,
+        "the argument after the secret: is not an option; options begin with - (see heraldd --help)\n");
     told_free(&told);
 }
 
@@ -278,7 +278,7 @@ static void other_machines_need_tls_or_a_word(void **state) {
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         struct told told;
         tell(&told, "--listen", cases[i].listen, cases[i].flag, cases[i].value, NULL);
-        if (!cases[i].fine) assert_complaint_has(&told, "--listen: other machines reach ");
+        if (!cases[i].fine) assert_complaint_has(&told, "--listen: other machines can reach ");
         assert_int_equal(told.rc, cases[i].fine ? 0 : -1);
         told_free(&told);
     }
@@ -292,8 +292,8 @@ static void tls_of_files_needs_both_and_nothing_else_takes_them(void **state) {
     told_free(&told);
     tell(&told, "--tls", "auto", "--tls-certificate", "a", "--tls-key", "b", NULL);
     assert_complaints(
-        &told, "--tls-certificate: tls_certificate is for tls = file: give that, too, or leave it out\n"
-               "--tls-key: tls_key is for tls = file: give that, too, or leave it out\n");
+        &told, "--tls-certificate: tls_certificate requires tls = file: set that too, or remove this option\n"
+               "--tls-key: tls_key requires tls = file: set that too, or remove this option\n");
     told_free(&told);
     write_file("herald.conf", "tls = file\ntls_certificate = nowhere.crt\ntls_key = nowhere.key\n", 0600);
     tell(&told, "-c", "herald.conf", NULL);
@@ -339,7 +339,7 @@ static void a_secret_that_is_refused_is_not_shown(void **state) {
     tell(&told, "--secret", " hunter2", NULL);
     assert_complaints(
         &told, "--secret: the value (not shown) is not permitted; permitted: 1 to 256 bytes of UTF-8 on one "
-               "line, no blanks at the ends\n");
+               "line, no surrounding whitespace\n");
     told_free(&told);
     snprintf(line, 300, "secret = %0257d\n", 7);
     write_file("herald.conf", line, 0600);
@@ -375,7 +375,8 @@ static void a_secret_file_that_others_may_read_is_refused(void **state) {
         struct told told;
         write_file("secret", "hunter2\n", modes[i]);
         tell(&told, "--secret-file", "secret", NULL);
-        assert_complaints(&told, "--secret-file: others may read the secret in secret: chmod 600 secret\n");
+        assert_complaints(&told,
+                          "--secret-file: other users can read the secret in secret: chmod 600 secret\n");
         told_free(&told);
     }
 }
@@ -387,7 +388,7 @@ static void a_secret_file_that_holds_no_secret_is_refused(void **state) {
     for (size_t i = 0; i < sizeof texts / sizeof *texts; i++) {
         write_file("secret", texts[i], 0600);
         tell(&told, "--secret-file", "secret", NULL);
-        assert_complaints(&told, "--secret-file: secret must hold one line of UTF-8, 1 to 256 bytes\n");
+        assert_complaints(&told, "--secret-file: secret must contain one line of UTF-8, 1 to 256 bytes\n");
         told_free(&told);
     }
     write_file("herald.conf", "\nsecret_file = absent\n", 0600);
@@ -423,7 +424,7 @@ static void a_secret_in_a_file_for_all_eyes_is_warned_of(void **state) {
     assert_complaints(&told, "");
     assert_string_equal(
         words(&told.complaints.warnings),
-        "herald.conf:2: the secret stands in a file that others may read: chmod 600 herald.conf\n");
+        "herald.conf:2: this file contains a secret but other users can read it: chmod 600 herald.conf\n");
     told_free(&told);
 }
 

@@ -18,7 +18,7 @@ static const struct {
     {"self_service", "all", "all", "password", "none", "All", "", "all or password"},
     {"password_min", "1", "1", "64", "0", "65", "eight", "a whole number, 1 to 64"},
     {"advertise", "", "h", "[2001:db8::1]:65535", "0.0.0.0", "a.example:65536", "two words",
-     "a host name or numeric address, with a port or without, not a wildcard"},
+     "a host name or numeric address, with an optional port, not a wildcard"},
     {"proxy_from", "", "127.0.0.2", "2001:db8::/32", "10.0.0.1/8", "10.0.0.0/33", "proxy.example",
      "numeric addresses and networks, such as 10.1.2.3 or 10.1.0.0/16, at most 16 of them"},
     {"forwarded_from", "", "127.0.0.1", "2001:db8::/32", "10.0.0.1/8", "10.0.0.0/33", "proxy.example",
@@ -166,8 +166,8 @@ static void a_refused_value_in_a_file_is_told_with_file_and_line(void **state) {
 // All that is a path: a folder called $HOME would be another roll, without a word.
 static void a_path_is_not_taken_for_what_a_shell_makes_of_it(void **state) {
     static const char *const wrong[][2] = {
-        {"$HOME", "what begins with $"},         {"/srv/${NAME}/x", "what begins with $"},
-        {"~herald", "~ is not replaced"},        {"~/roll", "~ is not replaced"},
+        {"$HOME", "$ variables are not expanded"},         {"/srv/${NAME}/x", "$ variables are not expanded"},
+        {"~herald", "~ is not expanded"},        {"~/roll", "~ is not expanded"},
         {"\u00a0/srv/x", "begins or ends with"}, {"/srv/x\u200b", "begins or ends with"}};
     static const char *const right[] = {"/srv/a$", "/srv/a~", "/srv/$1", "/srv/a\u00a0b", "is~there"};
     char text[512];
@@ -180,7 +180,7 @@ static void a_path_is_not_taken_for_what_a_shell_makes_of_it(void **state) {
             snprintf(text, sizeof text, "%s = %s\n", option_of(id)->key, wrong[j][0]);
             write_file("herald.conf", text, 0600);
             tell(&told, "-c", "herald.conf", NULL);
-            snprintf(text, sizeof text, "herald.conf:1: %s: \"%s\" is no path: ", option_of(id)->key,
+            snprintf(text, sizeof text, "herald.conf:1: %s: \"%s\" is not a valid path: ", option_of(id)->key,
                      wrong[j][0]);
             assert_memory_equal(words(&told.complaints.errors), text, strlen(text));
             assert_non_null(strstr(told.complaints.errors.data, wrong[j][1]));

@@ -16,7 +16,7 @@ static void a_server_may_listen_at_several_addresses(void **state) {
     assert_prints(&again.config, OPTION_listen, "127.0.0.1:4, 127.0.0.1:5"); // flags replace the file's
     told_free(&again);
     tell(&again, "--listen", "127.0.0.1:4,0.0.0.0:5", NULL); // each is looked at
-    assert_complaint_has(&again, "--listen: other machines reach 0.0.0.0:5");
+    assert_complaint_has(&again, "--listen: other machines can reach 0.0.0.0:5");
     told_free(&again);
     buf_free(&text);
 }

@@ -46,10 +46,9 @@ static void a_comment_behind_a_secret_is_told(void **state) {
     write_file("herald.conf", "secret = two words # three\n", 0600);
     tell(&told, "-c", "herald.conf", NULL);
     assert_string_equal(told.config.stream.tree.secret, "two words");
-    assert_string_equal(
-        words(&told.complaints.warnings),
-        "herald.conf:1: secret ends before the comment; if that belongs to it, put all of it in "
-        "quotes\n");
+    assert_string_equal(words(&told.complaints.warnings),
+                        "herald.conf:1: secret is cut off by a comment; if the comment is part of the value, "
+                        "quote the whole value\n");
     told_free(&told);
     write_file("herald.conf", "secret = \"two words # three\"\n", 0600);
     tell(&told, "-c", "herald.conf", NULL);
@@ -70,10 +69,10 @@ static void a_folder_that_has_the_comment_in_its_name_is_used_on(void **state) {
     assert_int_equal(mkdir("herald   # our roll", 0700), 0);
     tell(&told, "-c", "herald.conf", NULL);
     assert_string_equal(told.config.data, "herald   # our roll");
-    assert_string_equal(
-        words(&told.complaints.warnings),
-        "herald.conf:1: data is all of the line, for there is a \"herald   # our roll\"; rename it to "
-        "\"herald\" if that is meant\n");
+    assert_string_equal(words(&told.complaints.warnings),
+                        "herald.conf:1: data is read literally, with any quotes and comment, because this "
+                        "path exists: \"herald   # our roll\"; rename it to "
+                        "\"herald\" if that was not intended\n");
     told_free(&told);
     assert_int_equal(rmdir("herald   # our roll"), 0);
 }
