@@ -1,12 +1,12 @@
-// From what was typed to what is in force.
+// Builds the effective configuration from flags, the environment and the file, and validates it.
 //
 //   argv ──► flags.c ──┐
 //                      ├──► struct config ──► checks across options ──► settings.c ──► struct settings
 //   herald.conf ► file.c ┘      ▲
 //                               └── defaults: config.c; the secret: file.c
 //
-// Between the two comes the environment (flags.c). SIGHUP walks the same path with the flags and the
-// environment of the start: what they have set stays.
+// The environment (flags.c) overrides the file, and flags override both. A reload on SIGHUP follows the same
+// steps, but keeps the values that flags and the environment set at startup.
 #include "daemon/config.h"
 
 #include "daemon/parts.h"
@@ -20,7 +20,8 @@
 
 // --- checks across options ------------------------------------------------------------------------------
 
-// The course's flags: halves of `listen` and `connect`, over what the file says.
+// Applies the compatibility flags (-lp, -lh, -rp, -rh), which override the host or port of `listen` and
+// `connect`.
 static void lay_course(struct config *config, struct complaints *complaints) {
     struct config_course *course = &config->course;
     struct address *listen = &config->stream.listen;
@@ -48,7 +49,8 @@ static void lay_course(struct config *config, struct complaints *complaints) {
     config->stream.tree.connect_count = 1;
 }
 
-// A member serves clients where the others reach it, unless it is told otherwise; beyond this machine with TLS.
+// Sets the defaults of a cluster node with a non-loopback address: it serves clients on that address, with
+// TLS.
 static void lay_cluster(struct config *config, struct complaints *complaints) {
     struct address address;
     char host[ADDRESS_HOST_MAX + 1], text[ADDRESS_HOST_MAX + 16];
@@ -73,7 +75,8 @@ static void lay_cluster(struct config *config, struct complaints *complaints) {
         config->tls = CONFIG_TLS_AUTO;
 }
 
-// secret and secret_file are two ways to say one thing: the nearer source wins, one source says it once.
+// Chooses between secret and secret_file. The higher-priority source wins, and setting both in one source is
+// an error.
 static void resolve_secret(struct config *config, struct complaints *complaints) {
     struct config_origin *plain = &config->origin[OPTION_secret], *file = &config->origin[OPTION_secret_file];
     char place[OPTION_PLACE_SIZE];
@@ -93,7 +96,7 @@ static void resolve_secret(struct config *config, struct complaints *complaints)
     *plain = (struct config_origin){.kind = ORIGIN_DEFAULT};
 }
 
-// Passwords travel: beyond this machine they do under TLS, or because somebody said that they need not.
+// Rejects a non-loopback listener without TLS unless `plaintext` is set, because it would expose passwords.
 static void check_exposed(const struct config *config, enum option_id id, const struct address *listen,
                           struct complaints *complaints) {
     char place[OPTION_PLACE_SIZE], text[ADDRESS_TEXT_SIZE];
@@ -198,7 +201,8 @@ static void warn(const struct config *config, struct complaints *complaints) {
     const struct stream_settings *stream = &config->stream;
     struct address told;
     if (!stream->advertise[0] || stream->advertise_port != 0)
-        return; // with a port it is a proxy's, or a tunnel's
+        // An advertised address with a port belongs to a proxy or tunnel, which can reach loopback.
+        return;
     for (size_t i = 0; i < stream->listen_count; i++)
         if (!address_is_loopback(config_listen(config, i))) return;
     if (strcmp(stream->advertise, "localhost") == 0) return;
@@ -238,7 +242,7 @@ int config_reload(const struct config *old, struct config *fresh, struct complai
         fresh->origin[i] = old->origin[i];
     }
     if (fresh->file[0]) file_parse(fresh, fresh->file, complaints);
-    // A root server that is given no secret keeps the one it has.
+    // A server without a parent or a configured secret keeps its current secret.
     bool given = fresh->origin[OPTION_secret].kind != ORIGIN_DEFAULT || fresh->secret_file[0];
     if (!given && (old->secret_made || fresh->stream.tree.connect_count == 0)) {
         option_copy(fresh, old, OPTION_secret);

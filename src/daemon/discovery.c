@@ -1,4 +1,4 @@
-// Finding and being found. See discovery.h.
+// Multicast discovery of cluster nodes. See discovery.h.
 #include "daemon/discovery.h"
 
 #include "base/clock.h"
@@ -11,14 +11,17 @@
 #include <string.h>
 #include <unistd.h>
 
-#define ASK_MS    2000u // between two questions, while nobody is reached
-#define ANSWER_MS 50u   // between two answers: however many ask, all hear them
+// Interval between queries while this node cannot reach a quorum.
+#define ASK_MS 2000u
+// Minimum interval between replies. One multicast reply serves all nodes that asked.
+#define ANSWER_MS 50u
 
 struct discovery {
     struct member *member;
     struct sock *sock;
     struct parser *parser;
-    char address[ADDRESS_TEXT_SIZE]; // the members' port
+    // This node's address for traffic within the cluster.
+    char address[ADDRESS_TEXT_SIZE];
     struct member_view view;
     uint64_t asked_ms, answered_ms[BEACON_NEWMASTER + 1];
     bool leads;

@@ -1,12 +1,14 @@
-// Members that find each other, and are found, without an address (wire/beacon.h): answers whoever asks on this network, and
-// asks when no majority is reached.
+// Lets cluster nodes find each other by multicast (wire/beacon.h). A node replies to queries on the local
+// network, and sends its own queries while it cannot reach a quorum.
 #pragma once
 
 #include "cluster/member.h"
 #include "net/loop.h"
 
 struct discovery;
-// NULL: `err`; the member goes on without.
+// Returns NULL and sets `err` on failure. The node can run without discovery.
 struct discovery *discovery_open(struct loop *loop, struct member *member, struct err *err);
-void discovery_look(struct discovery *discovery, const struct member_view *view); // several times a second
-void discovery_close(struct discovery *discovery);                                // NULL is fine
+// Sends any queries and announcements that are due. Call it several times a second.
+void discovery_look(struct discovery *discovery, const struct member_view *view);
+// Accepts NULL.
+void discovery_close(struct discovery *discovery);

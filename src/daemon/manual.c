@@ -1,7 +1,7 @@
-// The options as the pages have them: the rows of daemon/options.h, and what their help has no room for.
+// Generates the option reference from the table in daemon/options.h and the longer descriptions below.
 //
 //   options.h ──► key, default, permitted, SIGHUP, help ──┬──► Markdown
-//   more[]    ──► sentences; `this` is a literal          └──► mdoc
+//   more[]    ──► descriptions, with `literals`           └──► mdoc
 #include "daemon/manual.h"
 #include "daemon/option.h"
 
@@ -160,11 +160,12 @@ static const char *const more[OPTION_COUNT] = {
     [OPTION_verified_ttl] = "0 disables the cache.",
 };
 
-// --- text, from `this` to that --------------------------------------------------------------------------------
+// --- word wrapping and markup
+// -------------------------------------------------------------------------------
 
 enum markup { MARKDOWN, MDOC };
 
-// How many bytes the next word has. A literal is one, whatever is in it.
+// Returns the length of the next word. A literal in backticks counts as one word, even if it contains spaces.
 static size_t word_at(const char *text) {
     bool literal = false;
     size_t len = 0;
@@ -182,7 +183,8 @@ static void put_word(struct buf *out, enum markup markup, const char *word, size
     }
 }
 
-// In lines; of mdoc each sentence begins one. `used` bytes stand on the first already, `indent` goes before the others.
+// Appends word-wrapped text. In mdoc, each sentence starts a new line. `used` is the number of bytes already
+// on the first line, and `indent` prefixes the other lines.
 static void put_text(struct buf *out, enum markup markup, const char *text, size_t used, const char *indent) {
     size_t width = markup == MDOC ? MDOC_WIDTH : MARKDOWN_WIDTH, len;
     struct buf word = {0};
@@ -207,7 +209,7 @@ static void put_text(struct buf *out, enum markup markup, const char *text, size
 
 // --- one option ---------------------------------------------------------------------------------------------
 
-// A default that differs from machine to machine, in words.
+// Returns a description of a machine-dependent default, or NULL if the default is fixed.
 static const char *computed(enum option_id id) {
     if (option_of(id)->value) return NULL;
     return id == OPTION_name ? "the host's name" : "see below";
@@ -230,7 +232,7 @@ static void put_default(struct buf *out, const struct config *defaults, enum opt
     buf_append_text(out, "none");
 }
 
-// As a complaint says it, without what a table need not repeat.
+// Appends the permitted values as error messages word them, without the examples and "a whole number".
 static void put_permitted(struct buf *out, enum option_id id) {
     static const char number[] = "a whole number, ", examples[] = ", such as ";
     struct buf text = {0};
@@ -256,7 +258,7 @@ static void put_row(struct buf *out, const struct config *defaults, enum option_
     buf_printf(out, " | %s | %s |\n", option->reloads ? "yes" : "restart", option->help);
 }
 
-// Lines of mdoc; `text` is ended, and emptied.
+// Appends `text` as wrapped mdoc lines, then empties it.
 static void put_lines(struct buf *out, struct buf *text) {
     if (buf_append(text, "", 1) == 0) put_text(out, MDOC, text->data, 0, "");
     buf_truncate(text, 0);
@@ -278,7 +280,8 @@ static void put_key(struct buf *out, const struct config *defaults, enum option_
     buf_free(&text);
 }
 
-// "HOST:PORT" as mdoc has an argument, "auto|yes|no" as words to be typed.
+// Appends a flag's mdoc item. A placeholder such as HOST:PORT is marked as an argument, and choices as
+// literals.
 static void put_flag(struct buf *out, const struct config *defaults, enum option_id id) {
     char flag[OPTION_KEY_SIZE];
     struct buf text = {0};

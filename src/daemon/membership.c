@@ -1,4 +1,4 @@
-// In a cluster. See membership.h.
+// Runs the server as a cluster node. See membership.h.
 #include "daemon/membership.h"
 
 #include "base/atomic_file.h"
@@ -32,7 +32,7 @@ static int read_input(struct buf *token, struct err *err) {
     return 0;
 }
 
-// The token, without the line's end; empty: there is none.
+// Reads the join token and strips trailing whitespace. The result is empty if no token is configured.
 static int read_token(const struct config *config, struct buf *token, struct err *err) {
     const char *file = config->cluster.join_file;
     int rc = 0;
@@ -43,7 +43,8 @@ static int read_token(const struct config *config, struct buf *token, struct err
     else if (file[0])
         rc = atomic_file_read(file, true, token, err);
     if (rc != 0 && err->code == ERR_ABSENT && member_is_there(config->data))
-        rc = 0; // it was used, and removed
+        // The node has already joined, so its token file may have been deleted.
+        rc = 0;
     while (token->len > 0 && strchr(" \t\r\n", token->data[token->len - 1])) token->len--;
     return rc == 0 && buf_append(token, "", 1) == 0 ? 0 : -1;
 }
@@ -71,9 +72,11 @@ int membership_open(const struct config *config, struct member **member, struct 
     return *member ? 0 : -1;
 }
 
-// --- what the members have of each other ------------------------------------------------------------------------
+// --- tracking the other nodes
+// -------------------------------------------------------------------------------
 
-#define LOOK_MS 200u // as often as the member itself looks
+// Polling interval for the cluster state. It matches that of the cluster module.
+#define LOOK_MS 200u
 #define UNLINKED_MS                                                                                          \
     10000u // Links are missing for a moment at every start and election, which is not reported.
 
@@ -83,12 +86,15 @@ struct membership {
     struct tls_context *mutual, *visitor;
     struct timer *timer;
     struct member_view view;
-    struct discovery *discovery;    // NULL: none
-    char missed[STORE_MEMBER_SIZE]; // who coordinates, while its server is not in our tree
-    uint64_t linked_ms;             // the last time at which no link to another node was missing
+    // NULL if discovery is off.
+    struct discovery *discovery;
+    // The coordinator's ID while its announcements do not reach this node, or else empty.
+    char missed[STORE_MEMBER_SIZE];
+    uint64_t linked_ms; // the last time at which no link to another node was missing
 };
 
-// Once for each time that its server is not in our tree: it may only be starting.
+// Reports an unreachable coordinator to the cluster module, only once per outage, because it may just be
+// starting.
 static void watch_coordinator(struct membership *membership) {
     const struct member_view *view = &membership->view;
     const struct roster_member *coordinator = roster_find(&view->roster, view->roster.coordinator);
@@ -156,7 +162,8 @@ static int serve(struct membership *membership, struct loop *loop, struct propos
     // The node must not dial the servers of `connect` before it knows that it is the coordinator.
     stream_meet(membership->stream, membership->visitor, &(struct cluster_peers){.follows = true});
     membership->linked_ms = clock_monotonic_ms();
-    look(membership); // clients come from now on
+    // Load the cluster state before the first client connects.
+    look(membership);
     timer_start(membership->timer, LOOK_MS, LOOK_MS);
     return 0;
 }

@@ -1,4 +1,5 @@
-// This server in a cluster, when it is told to be in one or has been before.
+// Runs the server as a cluster node (a "member") if it is configured as one or its data directory belongs to
+// one.
 #pragma once
 
 #include "daemon/config.h"
@@ -6,14 +7,16 @@
 struct http_server;
 struct loop;
 struct member;
+struct membership;
 struct proposer;
 struct stream;
 
-// *member: NULL when it is a server by itself. -1: `err`. Waits for the roll.
+// Starts the node and waits until its database is available. Sets *member to NULL for a standalone server.
+// Returns -1 and sets `err` on failure.
 int membership_open(const struct config *config, struct member **member, struct err *err);
-// Opens the members' port and tells the others where this one is.
-struct membership; // what it has for that
+// Opens the port for traffic between nodes, and publishes this node's addresses to the cluster.
 struct membership *membership_serve(struct loop *loop, const struct config *config, struct member *member,
                                     struct proposer *proposer, struct http_server *server,
                                     struct stream *stream, bool http, struct err *err);
-void membership_close(struct membership *membership); // after HTTP and the stream; NULL is fine
+// Call this after closing the HTTP and stream servers. Accepts NULL.
+void membership_close(struct membership *membership);

@@ -1,4 +1,4 @@
-// What a service manager and heraldd tell each other: one datagram a word, as sd_notify(3) describes them.
+// Implements the sd_notify(3) protocol, with one datagram per notification. See systemd.h.
 #include "daemon/systemd.h"
 
 #include "base/log.h"
@@ -18,11 +18,13 @@
 
 #define FIRST_SOCKET 3 // sd_listen_fds(3)
 
-static struct sockaddr_un manager; // sun_family 0: there is none
+// The notification socket. sun_family is 0 if there is no service manager.
+static struct sockaddr_un manager;
 static socklen_t manager_len;
 static uint64_t patience_ms;
 
-// A number that is meant for this process, or 0.
+// Parses a number from the environment. Returns 0 if it is missing or invalid, or if `pid` names another
+// process.
 static uint64_t number_for_us(const char *text, const char *pid) {
     uint64_t number, meant;
     if (!text || !text_parse_u64(str_of(text), &number)) return 0;
@@ -38,7 +40,8 @@ void systemd_meet(void) {
     if (len > 1 && len < sizeof manager.sun_path && (path[0] == '/' || path[0] == '@')) {
         manager.sun_family = AF_UNIX;
         memcpy(manager.sun_path, path, len);
-        if (path[0] == '@') manager.sun_path[0] = '\0'; // an abstract name
+        // A leading @ denotes an abstract socket address.
+        if (path[0] == '@') manager.sun_path[0] = '\0';
         manager_len = (socklen_t)(offsetof(struct sockaddr_un, sun_path) + len);
     }
     patience_ms = number_for_us(getenv("WATCHDOG_USEC"), getenv("WATCHDOG_PID")) / 2000;

@@ -1,14 +1,19 @@
-// What a service manager (systemd) and heraldd tell each other. Without one, nothing here does anything.
+// Integration with systemd: status notifications, the watchdog and socket activation. Without a service
+// manager, these functions do nothing.
 #pragma once
 
 #include <stdint.h>
 
-// Reads what the manager has put into the environment, and takes it out, so that no child of ours answers for us.
-// Sockets that were handed over are listened on where an option names their address (net/inherited_sockets.h).
+// Reads the service manager's environment variables and unsets them, so that child processes cannot send
+// notifications. An inherited socket is used if an option names its address (net/inherited_sockets.h).
 void systemd_meet(void);
 
-void systemd_ready(void);     // also: has read its configuration again
-void systemd_reloading(void); // until systemd_ready
+// Reports that startup or a reload has finished.
+void systemd_ready(void);
+// Reports that a reload has started. Call systemd_ready() when it ends.
+void systemd_reloading(void);
 void systemd_stopping(void);
-void systemd_alive(void);           // to be said every systemd_patience_ms()
-uint64_t systemd_patience_ms(void); // 0: it does not ask
+// Pings the watchdog. Call it every systemd_patience_ms() milliseconds.
+void systemd_alive(void);
+// Returns the watchdog ping interval, or 0 if the watchdog is off.
+uint64_t systemd_patience_ms(void);

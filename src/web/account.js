@@ -1,4 +1,4 @@
-// What somebody can do about their own account: the menu at their shield.
+// The account menu, which opens from the user's avatar: name, password, sessions, theme and sign-out.
 import { box, button, closer, day, form, hour, inRow, make, name, toast } from "./dom.js";
 import { called, shield } from "./avatar.js";
 
@@ -26,7 +26,8 @@ async function newPassword({ herald }) {
       /** @type {(well: boolean) => void} */
       let settle = () => {};
       const settled = new Promise((resolve) => (settle = resolve));
-      herald.signedOut = () => settled; // the new password ends this session, too: who is refused meanwhile waits
+      // Changing the password also ends this session. Requests rejected meanwhile wait for the new sign-in.
+      herald.signedOut = () => settled;
       try {
         await herald.request("PATCH", `/v1/identities/${uuid}`, { password }, { Authorization: `Basic ${secret}` });
         await herald.signIn(login, password);
@@ -40,7 +41,7 @@ async function newPassword({ herald }) {
     }, closer("Cancel")));
 }
 
-// Where somebody is signed in, and the button that ends all of it but this.
+// Returns a user's session list, and a button that revokes all sessions except the current one.
 /** @param {Herald} herald @param {string} uuid @returns {Promise<[HTMLUListElement, HTMLButtonElement]>} */
 export async function signedIn(herald, uuid) {
   const path = `/v1/identities/${uuid}/sessions`;
@@ -86,7 +87,7 @@ function appearance() {
   }, ...Object.entries(choices).map(([value, text]) => make("option", { value, selected: value === chosen }, text))));
 }
 
-// The shield that opens the menu, and the menu.
+// Returns the avatar button and the menu that it opens.
 /** @param {Page} page */
 export function account(page) {
   const login = page.herald.me?.login || "";

@@ -1,33 +1,38 @@
-// Activities as a person reads them, by the rules that `herald follow` has (src/cli/live/display.h):
+// Converts a message (an ActivityStreams activity) to display text, with the same rules as `herald follow`
+// (src/cli/live/display.h):
 //
 //   {"type":"Add","object":{"type":"Image","name":"Dawn"}}  ──►  { kind: "Add", text: "Image “Dawn”" }
 //
-// Of a note only what it says; of anything else its kind and what it is about; of what says neither, its JSON.
+// A note shows only its content. Other activities show their type and subject, or their JSON if they have
+// neither.
 
-/** @typedef {any} Value What came as JSON. */
+/** @typedef {any} Value A parsed JSON value. */
 
-const SEVERAL = 3; // of several things, so many are named
-const DEEPEST = 3; // things within things
-const LONG = 100; // characters of a text that stands for a name
+// Maximum number of array items to describe.
+const SEVERAL = 3;
+// Maximum nesting depth to describe.
+const DEEPEST = 3;
+// Maximum length of content that is shown in place of a missing name.
+const LONG = 100;
 const LATELY_MS = 10 * 60_000;
 
 /** @param {Value} value @returns {string} */
 const textOf = (value) => Array.isArray(value) ? textOf(value[0]) : ["string", "number"].includes(typeof value) ? `${value}` : "";
 /** @param {Value} value */
 const isObject = (value) => value !== null && typeof value === "object" && !Array.isArray(value);
-/** @param {Value} object @param {string[]} members The first that says something. */
+/** @param {Value} object @param {string[]} members Field names. The first non-empty value is returned. */
 const first = (object, ...members) => members.map((one) => textOf(object?.[one])).find(Boolean) || "";
 
-// Nothing hidden, no towers of accents.
+// Escapes control characters and limits runs of combining marks to eight.
 /** @param {string} text */
 const plain = (text) => text
   .replace(/[\u0000-\u0008\u000b-\u001f\u007f-\u009f]/g, (one) => one === "\r" ? "" : `\\u${one.charCodeAt(0).toString(16).padStart(4, "0")}`)
   .replace(/(\p{M}{8})\p{M}+/gu, "$1").trim();
-// On one line.
+// Like plain(), but also collapses whitespace into single spaces.
 /** @param {string} text */
 const flat = (text) => plain(text.replace(/\s+/g, " "));
 
-// Its kind, without where that is defined.
+// Returns an object's type without its namespace prefix.
 /** @param {Value} object */
 const kindOf = (object) => ["type", "verb", "objectType", "@type"]
   .map((one) => typeof object?.[one] === "number" ? "" : textOf(object?.[one])).find(Boolean)?.replace(/^.*[#/:](?=.)/s, "") || "";
@@ -43,7 +48,7 @@ const NAMED = {
   rdquo: "”", ldquo: "“", copy: "©", euro: "€", eacute: "é", auml: "ä", ouml: "ö", uuml: "ü", szlig: "ß",
 };
 
-// The text of HTML.
+// Strips HTML tags and decodes entities.
 /** @param {string} html */
 const textOfHtml = (html) => html
   .replace(/<!--.*?-->|<(script|style)\b[^>]*>.*?(<\/\1[^>]*>|$)/gis, " ")
@@ -53,7 +58,8 @@ const textOfHtml = (html) => html
     return name ? NAMED[name] ?? all : code > 0 && code < 0x110000 ? String.fromCodePoint(code) : "\ufffd";
   });
 
-// In the reader's language, else as it stands, else in any.
+// Returns a field in the browser's language, falling back to the untranslated field and then to any
+// translation.
 /** @param {Value} object @param {string} member */
 function inLanguage(object, member) {
   const map = isObject(object?.[`${member}Map`]) ? object[`${member}Map`] : {};
@@ -83,7 +89,7 @@ const addressOf = (object) => ["id", "url", "href"]
 
 // --- things ---------------------------------------------------------------------------------------------------
 
-// What it is altogether: Image “Dawn”.
+// Describes an object by type and name, such as: Image “Dawn”.
 /** @param {Value} object @param {number} [depth] @returns {string} */
 function describe(object, depth = 0) {
   if (depth > DEEPEST) return "…";
@@ -102,7 +108,7 @@ function describe(object, depth = 0) {
   return [shown, about].filter(Boolean).join(" ") || kind;
 }
 
-// An event of GitHub: opened “No scale” in bo/map.
+// Describes a GitHub event, such as: opened “No scale” in bo/map.
 /** @param {Value} event */
 function ofGithub({ payload, repo }) {
   if (!isObject(payload) || !isObject(repo)) return "";
@@ -113,7 +119,7 @@ function ofGithub({ payload, repo }) {
     .filter(Boolean).join(" ") + (said ? `: ${flat(said)}` : "");
 }
 
-// Of a question: (Red | Green)
+// Lists the choices of a poll, such as: (Red | Green).
 /** @param {Value} question */
 const choicesOf = (question) => [question.oneOf, question.anyOf].filter((one) => Array.isArray(one) && one.length > 0)
   .map((one) => ` (${one.map(nameOf).join(" | ")})`).join("");
@@ -143,7 +149,7 @@ function partsOf(activity) {
   return [parts, text].filter(Boolean).join(": ") + choicesOf(activity) || (kindOf(activity) ? first(activity, "href") : "");
 }
 
-// When it was published, if that was not lately.
+// Returns the publication time if it differs from `now` by ten minutes or more, or else an empty string.
 /** @param {Value} activity @param {number} now */
 function publishedOf(activity, now) {
   const at = Date.parse(first(activity, "published", "created_at"));
@@ -152,7 +158,7 @@ function publishedOf(activity, now) {
 }
 
 /**
- * What it says, its kind where that is worth a word, and the actor that it names, if that is not `login`.
+ * Returns the display text, the type (empty for a note), and the claimed actor if that differs from the sender `login`.
  * @param {Value} activity @param {string} login @param {number} now @returns {{kind: string, text: string, as: string}}
  */
 export function read(activity, login, now) {

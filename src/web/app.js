@@ -1,11 +1,12 @@
-// The page: who is here, and which of its tabs is open. The address tells where one is: #people?begins=car
+// Entry point of the web UI: tracks the signed-in user and the open tab. The URL fragment holds the current
+// view, such as #people?begins=car.
 import { account } from "./account.js";
 import { byId, icon, make, pause } from "./dom.js";
 import { gate, signInAgain } from "./signin.js";
 import { Herald, Refused } from "./herald.js";
 
 /** @type {{id: string, title: string, all?: true, under?: string, load: () => Promise<{open: Tab}>}[]}
- * `id`: also of its symbol in index.html; `all`: not for admins alone; `under`: the tab that leads there, for it has none of its own. */
+ * `id` also names the icon in index.html. `all` shows the tab to non-admins. `under` is the parent tab of a view without its own tab. */
 const TABS = [
   { id: "stream", title: "Chat", all: true, load: () => import("./stream.js") },
   { id: "people", title: "Users", load: () => import("./users.js") },
@@ -18,7 +19,7 @@ const TABS = [
 
 const herald = new Herald(new URL("..", import.meta.url).href); // A reverse proxy may serve the page under a path.
 
-// Whatever it takes: the server may just be starting.
+// Retries a request until it succeeds or fails with a client error, because the server may still be starting.
 /** @template T @param {() => Promise<T>} ask @returns {Promise<T>} */
 async function insist(ask) {
   for (;;) {
@@ -32,7 +33,7 @@ async function insist(ask) {
   }
 }
 
-// Until they sign out, or want to sign in.
+// Shows the tabs. Resolves when the user signs out or a guest chooses to sign in.
 /** @param {About} about @returns {Promise<void>} */
 function stay(about) {
   const tabs = TABS.filter(({ all }) => all || herald.me?.admin);
@@ -78,7 +79,8 @@ function stay(about) {
 
     /** @type {Promise<boolean> | null} */
     let asking = null;
-    let later = false; // "Not now": only the button asks again
+    // True after the user chose "Not now". From then on only the Sign in button reopens the dialog.
+    let later = false;
     const again = () => (asking ??= signInAgain(page).then((well) => {
       later = !well;
       drawMe();
@@ -101,7 +103,8 @@ async function start() {
   byId("place").textContent = about.name;
   document.title = about.name;
   const secret = new URLSearchParams(location.hash.slice(1)).get("link") || "";
-  if (secret) history.replaceState(null, "", location.pathname); // it is nobody else's business
+  // Remove the reset link's token from the address bar and the browser history.
+  if (secret) history.replaceState(null, "", location.pathname);
   else herald.me = await insist(() => herald.request("GET", "/v1/sessions/self")).catch(() => null);
   for (let link = secret; ; link = "") {
     if (!herald.me) await gate({ herald, about, signIn: () => {}, signOut: async () => {} }, link);

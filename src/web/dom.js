@@ -1,9 +1,9 @@
-// What every part of the page is built from: elements, forms, boxes over the page. What others wrote is always text.
+// DOM helpers for elements, forms and dialogs. User content is always inserted as text, never as HTML.
 import { Refused } from "./herald.js";
 
 /**
- * An element: make("button", { className: "main", onclick }, "Post"). Names with a dash, and those that are no property of
- * it, become attributes. Often a class is all: make("p", "soft", "Nobody")
+ * Creates an element: make("button", { className: "main", onclick }, "Post"). Names that contain a dash or are not DOM
+ * properties become attributes. A string in place of `props` is the class: make("p", "soft", "Nobody")
  * @template {keyof HTMLElementTagNameMap} Tag
  * @param {Tag} tag @param {string | Record<string, any>} [props] @param {Content} children
  * @returns {HTMLElementTagNameMap[Tag]}
@@ -11,7 +11,8 @@ import { Refused } from "./herald.js";
 export function make(tag, props = {}, ...children) {
   const element = document.createElement(tag);
   if (typeof props === "string") props = { className: props };
-  if (tag === "button" && props.onclick) element.setAttribute("type", "button"); // others submit their form
+  // The default type would submit the enclosing form.
+  if (tag === "button" && props.onclick) element.setAttribute("type", "button");
   for (const [name, value] of Object.entries(props)) {
     if (value === undefined) continue;
     if (name in element && !name.includes("-")) Object.assign(element, { [name]: value });
@@ -21,7 +22,7 @@ export function make(tag, props = {}, ...children) {
   return element;
 }
 
-/** @param {Element} place @param {Content} children That it has from now on. */
+/** @param {Element} place @param {Content} children Replace the current children. Falsy values are skipped. */
 export const fill = (place, ...children) => place.replaceChildren(.../** @type {(Node | string)[]} */ (children.filter(Boolean)));
 
 /** @param {Content} children */
@@ -35,11 +36,12 @@ export function draw(tag, attributes, ...children) {
   return element;
 }
 
-// One of the symbols of index.html.
+// Returns an icon from the SVG symbols in index.html.
 /** @param {string} name */
 export const icon = (name) => draw("svg", { class: "icon", "aria-hidden": "true" }, draw("use", { href: `#i-${name}` }));
 
-// What somebody is called: no translation, and no writing direction, of theirs reaches beyond it.
+// Wraps a user-supplied name so that browsers do not translate it and its text direction does not affect its
+// surroundings.
 /** @param {string} text */
 export const name = (text) => make("bdi", { translate: false }, text);
 
@@ -51,10 +53,10 @@ export const byId = (id) => /** @type {HTMLElement} */ (document.getElementById(
 const clock = new Intl.DateTimeFormat(undefined, { hour: "2-digit", minute: "2-digit", hourCycle: "h23" });
 const date = new Intl.DateTimeFormat(undefined, { weekday: "long", day: "numeric", month: "long" });
 
-// 09:02
+// Formats a time, such as "09:02".
 /** @param {number} ms */
 export const hour = (ms) => clock.format(ms);
-// Monday, 21 December
+// Formats a date, such as "Monday, 21 December".
 /** @param {number} ms */
 export const day = (ms) => date.format(ms);
 
@@ -68,13 +70,14 @@ function inputOf({ name, label, hint, ...props }) {
   const input = make("input", { name, required: true, autocomplete: "off", spellcheck: false, autocapitalize: "none", ...props });
   const tick = props.type === "checkbox";
   if (tick) input.required = false;
-  if (name === "password" && props.autocomplete !== "current-password") input.minLength = 8; // It sets a new password.
+  // Require a minimum length only when setting a new password.
+  if (name === "password" && props.autocomplete !== "current-password") input.minLength = 8;
   return make("label", tick ? "tick" : "", ...(tick ? [input, label] : [label, input]),
     hint && make("small", {}, hint));
 }
 
 /**
- * A button that does something at once, once at a time; what is refused is said below.
+ * Creates a button that runs `act`, is disabled while it runs, and shows any error as a toast.
  * @param {string} text @param {() => Promise<unknown>} act @param {Record<string, any>} [props]
  */
 export function button(text, act, props = {}) {
@@ -87,7 +90,7 @@ export function button(text, act, props = {}) {
   return one;
 }
 
-// Waits, and says so each second.
+// Waits for `seconds` while showing a countdown.
 /** @param {HTMLElement} place @param {number} seconds */
 async function count(place, seconds) {
   for (let left = Math.ceil(seconds); left > 0; left--) {
@@ -97,10 +100,10 @@ async function count(place, seconds) {
 }
 
 /**
- * A form that sends what was filled in, once at a time, and says at its field what was refused. Who has to wait waits
- * here: it is sent again by itself.
+ * Creates a form that passes its values to `send`, prevents double submission, and shows an error beside the field
+ * that caused it. A rate-limited request is retried automatically after a countdown.
  * @param {Field[]} fields @param {string} button
- * @param {(values: Record<string, any>) => Promise<unknown>} send @param {Content} more Behind the button.
+ * @param {(values: Record<string, any>) => Promise<unknown>} send @param {Content} more Shown after the submit button.
  */
 export function form(fields, button, send, ...more) {
   const labels = fields.map(inputOf);
@@ -144,13 +147,14 @@ export function form(fields, button, send, ...more) {
     clearTimeout(slow);
     submit.textContent = button;
     submit.disabled = false;
-    whole.dispatchEvent(new Event("input")); // whoever lets it be pressed at times only looks again
+    // Make when() check again whether the submit button should be enabled.
+    whole.dispatchEvent(new Event("input"));
   };
   return whole;
 }
 
 /**
- * The submit button of a form can be pressed when `ready` says so.
+ * Enables a form's submit button only while `ready` returns true.
  * @param {HTMLFormElement} whole @param {(value: (field: string) => string) => boolean} ready
  */
 export function when(whole, ready) {
@@ -163,10 +167,10 @@ export function when(whole, ready) {
   return whole;
 }
 
-// --- over the page --------------------------------------------------------------------------------------------
+// --- dialogs and toasts ---------------------------------------------------------------------------------
 
 /**
- * A box over the page, gone for good once it is closed.
+ * Opens a modal dialog, which is removed from the DOM when it closes.
  * @param {string} title @param {Content} content @returns {HTMLDialogElement}
  */
 export function box(title, ...content) {
@@ -178,13 +182,13 @@ export function box(title, ...content) {
   return dialog;
 }
 
-// A button that closes the box it is in.
+// Creates a button that closes its enclosing dialog.
 /** @param {string} text */
 export const closer = (text) =>
   make("button", { className: "bare", onclick: (/** @type {MouseEvent} */ event) =>
     /** @type {HTMLElement} */ (event.currentTarget).closest("dialog")?.close() }, text);
 
-// Says for ten seconds what was done.
+// Shows a notification for ten seconds.
 /** @param {Content} content */
 export function toast(...content) {
   const one = make("div", {}, ...content);

@@ -1,26 +1,35 @@
-// New lines, at the pace at which they can be read: nothing that is being read moves, and no flood holds up the page.
+// Throttles the rendering of incoming messages, so that text does not move while it is being read and a flood
+// cannot freeze the page.
 //
-//   heard ──► fresh ──each 250 ms──► rows      while somebody reads further up, has said Pause or is in another room, they are counted
+// Messages are queued and rendered every 250 ms. While the user has scrolled up, has paused or is in another
+// room, they are only counted.
 import { icon, make } from "./dom.js";
 import { Rows } from "./rows.js";
 
-/** @typedef {{words: string, at: number}} Rule Words between lines. */
+/** @typedef {{words: string, at: number}} Rule A separator with a notice, shown between messages. */
 
 const STEP_MS = 250;
-const PACE = 10; // lines in a step, as a rule;
-const BURST = 250; // so many may come at once: fewer than are kept, for the word above them
-const NEAR = 40; // pixels from the end that count as the end
-const TELL_MS = 15_000; // between two words to who listens to the page
+// Sustained number of rows rendered per step.
+const PACE = 10;
+// Maximum burst. It is below the row limit in rows.js, so that the "and N more" notice above a burst is kept.
+const BURST = 250;
+// Within this many pixels of the bottom, the view counts as scrolled to the end.
+const NEAR = 40;
+// Minimum interval between screen reader announcements.
+const TELL_MS = 15_000;
 
 export class Flow {
   /** @type {(Heard | Rule)[]} */
-  #fresh = []; // not shown yet; the last BURST,
-  #passed = 0; // and so many before them
+  // The latest BURST messages that are not rendered yet.
+  #fresh = [];
+  // The number of older messages dropped from the queue.
+  #passed = 0;
   #allowed = BURST;
   #looked = Date.now();
   #paused = false;
   #away = true;
-  #busy = 0; // lines of late
+  // A decaying count of recently rendered messages.
+  #busy = 0;
   #told = 0;
   /** @type {ReturnType<typeof setTimeout> | undefined} */
   #timer;
@@ -29,20 +38,20 @@ export class Flow {
   #log = make("div", { role: "log", "aria-label": "What is said" }, this.#list);
   #status = make("p", { className: "unseen", role: "status" });
   rows = new Rows(this.#list);
-  /** Pause, or how much is new. */
+  /** The button that pauses the view or shows the number of new messages. */
   hold = make("button", { onclick: () => (this.#isHeld() ? this.toEnd() : this.#pause()) });
   scroll = make("div", { className: "log", tabIndex: 0, role: "region", "aria-label": "The stream", onscroll: () => this.#scrolled() });
 
-  /** @type {(waiting: Heard[], before: number) => void} These are not shown yet, and so many before them. */
+  /** @type {(waiting: Heard[], before: number) => void} Called with the queued messages and the number dropped before them. */
   counted = () => {};
 
-  /** @param {Node[]} below Stands behind the lines. */
+  /** @param {Node[]} below Shown below the messages. */
   constructor(...below) {
     this.scroll.append(make("div", {}, this.#log, this.rows.none, ...below, this.#status));
     this.#draw();
   }
 
-  /** @param {boolean} here Its room is the one that is open. */
+  /** @param {boolean} here Whether this room is open. */
   show(here) {
     this.#away = !here;
     if (here) this.toEnd();
@@ -55,7 +64,7 @@ export class Flow {
     this.#timer ??= setTimeout(() => this.#look(), Math.max(0, this.#looked + STEP_MS - Date.now()));
   }
 
-  // It was deleted, perhaps before it was shown.
+  // Removes a deleted message from the queue and from the rendered rows.
   /** @param {[string, number]} origin */
   gone(origin) {
     const gone = origin.join("/");
@@ -92,7 +101,8 @@ export class Flow {
     this.#looked = now;
     this.#allowed = Math.min(BURST, this.#allowed + passed / STEP_MS * PACE);
     this.#busy = this.#busy * Math.exp(-passed / 10_000) + (held ? 0 : count);
-    this.#log.setAttribute("aria-live", this.#busy > 4 ? "off" : "polite"); // a flood is not read out, but counted
+    // During a flood, screen readers announce a count instead of each message.
+    this.#log.setAttribute("aria-live", this.#busy > 4 ? "off" : "polite");
     if (count > 0 && (held || this.#busy > 4) && now - this.#told > TELL_MS) {
       this.#status.textContent = `${count} new`;
       this.#told = now;

@@ -1,4 +1,4 @@
-// Groups, for admins: a class, a shift, a team. Who is in them, and who speaks in their rooms.
+// The Groups admin page: manages groups, their members, and who can post in their rooms.
 import { box, button, closer, form, inRow, make, name, toast, when } from "./dom.js";
 import { address, byLogin, columns, list, people, search } from "./list.js";
 import { Entry, panel } from "./panel.js";
@@ -6,19 +6,21 @@ import { allGroups, marks } from "./users.js";
 import { newPassword } from "./user.js";
 import { called, shield } from "./avatar.js";
 
-const ENOUGH = 8; // people who are offered while somebody types
+// Maximum number of suggestions in the "Add member" search.
+const ENOUGH = 8;
 
 /** @param {Person} one @param {Node} called @param {Node[]} tools */
 const line = ({ login, name: real, muted }, called, ...tools) => make("li", "row", shield(login),
   make("span", "grow", called, ...marks({ muted }), make("span", "soft small line", name(real))), ...tools);
 
-// A new password for each who is in it, to print. Admins, who may be in it, too, keep theirs.
+// Resets the password of every group member except admins, and shows a printable list.
 /** @param {Herald} herald @param {Group} group */
 function passwords(herald, { uuid, name: title }) {
   const rows = make("tbody");
   const print = make("button", { className: "main", hidden: true, onclick: () => window.print() }, "Print");
   const begin = button("Reset passwords", async () => {
-    rows.replaceChildren(); // a try that was cut short
+    // Clear the rows of an interrupted attempt.
+    rows.replaceChildren();
     let next = "";
     do {
       const part = await herald.request("GET", `/v1/groups/${uuid}/members?limit=100${next && `&after=${encodeURIComponent(next)}`}`);
@@ -36,8 +38,8 @@ function passwords(herald, { uuid, name: title }) {
     make("table", {}, rows), inRow(begin, print, closer("Close")));
 }
 
-// Who is in a group, and the means to change that.
-/** @param {Herald} herald @param {string} uuid @param {() => void} told Of each change. */
+// Returns a group's member list, with controls to add, mute and remove members.
+/** @param {Herald} herald @param {string} uuid @param {() => void} told Called after each change. */
 export function membersOf(herald, uuid, told) {
   const path = `/v1/groups/${uuid}`;
   const changed = () => {
@@ -49,7 +51,8 @@ export function membersOf(herald, uuid, told) {
   let read = { members: [], next: null };
   let shown = 0;
   const inside = make("ul", "people");
-  // The server has them in an order of its own, so they are read at once. A part of a group is not sorted: it would look whole.
+  // The server does not sort by username, so fetch up to 1,000 members and sort them here. A partial list
+  // stays unsorted, because it would otherwise look complete.
   const members = list(inside, async (after) => {
     if (!after) {
       read = await herald.request("GET", `${path}/members?limit=1000`);
@@ -104,7 +107,8 @@ async function group({ herald }, uuid, on) {
   rename.classList.add("short");
 
   const wrong = make("small", { className: "wrong", role: "alert" });
-  let last = Promise.resolve(); // arrows choose one after the other
+  // Arrow keys fire changes in quick succession, so send the requests in order.
+  let last = Promise.resolve();
   const choose = () => (last = last.then(() => entry.change({ speakers: speakers.value || null })).then(() => {
     wrong.textContent = "";
     toast("Saved.");

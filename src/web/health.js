@@ -1,4 +1,4 @@
-// The last hour of the server that is asked, for admins: a sentence first, then charts, each with one of its own.
+// The Health admin page: a status line and charts of this server's last hour.
 import { draw, fill, hour, make } from "./dom.js";
 import { watch } from "./servers.js";
 
@@ -6,7 +6,7 @@ const HOUR = 3_600_000, LEAST = 600_000, WIDE = 360, HIGH = 80;
 /** @param {number} value */
 const round = (value) => value.toLocaleString(undefined, { maximumSignificantDigits: 3 });
 
-// Title, unit, and what a chart shows of a step.
+// A chart's title, its unit, and a function that gets its value from a ten-second sample (a "step").
 /** @typedef {[string, string | ((step: Step) => string), (step: Step) => number]} What */
 /** @type {What[]} */
 const CHARTS = [
@@ -21,7 +21,8 @@ const CHARTS = [
 /** @param {What} what @param {Step[]} steps */
 function chart([title, unit, of], steps) {
   const values = steps.map(of), most = Math.max(...values), last = steps.length - 1, end = steps[last].at;
-  const from = Math.min(steps[0].at, end - LEAST); // who has just started has no hour
+  // Show at least ten minutes, even if the server has only just started.
+  const from = Math.min(steps[0].at, end - LEAST);
   const x = (/** @type {Step} */ { at }) => WIDE * (at - from) / (end - from);
   /** @param {Step} step */
   const upright = (step) => `M${x(step)} 0v${HIGH}`;
@@ -38,7 +39,7 @@ function chart([title, unit, of], steps) {
   const picture = draw("svg", { viewBox: `0 0 ${WIDE} ${HIGH}`, preserveAspectRatio: "none", "aria-hidden": "true" },
     draw("path", { class: "under", d: `M${x(steps[0])} ${HIGH}L${line}V${HIGH}` }),
     draw("path", { class: "away", d: steps.filter(({ away }) => away).map(upright).join("") }), draw("path", { d: `M${line}` }), mark);
-  // Over the picture, for hand, finger and arrow keys.
+  // A slider over the chart selects a sample by mouse, touch or arrow keys.
   const range = make("input", { type: "range", "aria-label": `${title}, peak ${round(most)} since ${hour(steps[0].at)}`, max: last, value: last,
     style: `width: ${100 - x(steps[0]) * 100 / WIDE}%`, oninput: () => tell(range.valueAsNumber) });
   tell(last);

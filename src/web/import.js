@@ -1,17 +1,19 @@
-// A list of people out of a file, for admins: first what the server takes it for, then they are made. It goes on while other
-// tabs are looked at.
+// The Import admin page: previews a file of users, then imports it. The import continues while another tab of
+// the UI is open.
 import { button, fill, inRow, make, name, pause } from "./dom.js";
 import { Refused } from "./herald.js";
 import { people, sheet } from "./list.js";
 
-const MOST = 1024 * 1024; // bytes, as the server takes them
+// The server's upload limit, in bytes.
+const MOST = 1024 * 1024;
 /** @type {Record<string, string>} */
 const COLUMNS = {
   login: "Username", name: "Full name", first_name: "First name", last_name: "Last name", password: "Password", email: "Email",
   groups: "Groups", disabled: "Disabled", "": "Ignore",
 };
 
-// What Windows has saved is no UTF-8, and says nowhere what it is.
+// Guesses windows-1252 for a file that is not UTF-8, because files saved on Windows do not declare their
+// encoding.
 
 /** @param {File} file */
 async function encodingOf(file) {
@@ -20,7 +22,8 @@ async function encodingOf(file) {
     new TextDecoder("utf-8", { fatal: true }).decode(bytes);
     return "";
   } catch {
-    return bytes[0] >= 0xfe && bytes[1] >= 0xfe ? "" : "windows-1252"; // a mark of UTF-16
+    // The server recognizes UTF-16 by its byte order mark.
+    return bytes[0] >= 0xfe && bytes[1] >= 0xfe ? "" : "windows-1252";
   }
 }
 
@@ -33,7 +36,7 @@ const listed = (lines, file = "refused.csv") => [
 /** @type {Tab} */
 export const open = (root, { herald }) => {
   let file = new File([], ""), encoding = "", ended = false;
-  /** @type {Record<string, string>} What somebody says that it is, by Herald's name. */
+  /** @type {Record<string, string>} Maps a Herald field to the column that the user selected for it. */
   let chosen = {};
   const about = make("p", "soft");
   const body = make("div", { className: "form", "aria-live": "polite" });
@@ -104,7 +107,8 @@ export const open = (root, { herald }) => {
     await look();
   };
 
-  // One piece after the other. What was done and not answered is done again, and finds them here.
+  // Imports the file in batches. A batch whose response was lost is resent, and its users then count as
+  // already existing.
 
   /** @param {Read} seen @param {HTMLElement} place */
   const work = async (seen, place) => {

@@ -1,12 +1,13 @@
-// Lists out of the server: what is typed is looked for at once, and 100 rows are shown at a time.
+// Paginated lists with search as you type. They load 100 rows at a time.
 import { button, fill, icon, inRow, make } from "./dom.js";
 import { panel } from "./panel.js";
 
-const MOST = 1000; // rows; who has not found it by then looks for more letters
+// Maximum number of rows shown. Beyond that, the user must refine the search.
+const MOST = 1000;
 
 /** @typedef {{rows: any[], next: string | null}} Part */
 
-// Where somebody is: #people?begins=car&open=UUID
+// Builds the URL fragment of a view, such as #people?begins=car&open=UUID.
 /** @param {string} tab @param {Record<string, string>} query */
 export function address(tab, query) {
   const text = new URLSearchParams(Object.entries(query).filter(([, value]) => value)).toString();
@@ -19,7 +20,8 @@ export const date = (time) => new Date(time).toLocaleDateString(undefined, { dat
 /** @param {number} count */
 export const people = (count) => (count === 1 ? "1 user" : `${count.toLocaleString()} users`);
 
-// A link to rows as a file. A spreadsheet is not to compute what somebody wrote: an apostrophe, as in src/lists/row.c.
+// Returns a link that downloads rows as CSV. A leading apostrophe prevents formula injection, as in
+// src/lists/row.c.
 /** @param {string} download @param {string[][]} rows */
 export function sheet(download, rows, text = "") {
   const field = (/** @type {string} */ one) => `"${one.replace(/^(?='*[=+@-]|[\t\r])/, "'").replaceAll('"', '""')}"`;
@@ -27,7 +29,7 @@ export function sheet(download, rows, text = "") {
   return make("a", { href: URL.createObjectURL(file), download }, text);
 }
 
-// Numbers within names by their value: 7b, 10a.
+// Compares names in natural order, so that 7b sorts before 10a.
 export const byName = new Intl.Collator(undefined, { numeric: true }).compare;
 
 /** @param {Person} a @param {Person} b */
@@ -37,9 +39,9 @@ export const byLogin = (a, b) => byName(a.login, b.login);
 const opens = (link) => link?.hash.match(/open=[^&]*/)?.[0];
 
 /**
- * The rows that `ask` gives, in `body`; it is given the piece of the query that asks for what follows. `load` asks anew, one question at a time: of what is wanted meanwhile, the last.
+ * Renders the rows from `ask` into `body`. `ask` receives the query parameter for the next page. `load` reloads the list; calls during a request are merged into one further request.
  * @param {HTMLElement} body @param {(after: string) => Promise<Part>} ask @param {(row: any) => HTMLElement} show
- * @param {(count: number) => Content} end What stands below the last row.
+ * @param {(count: number) => Content} end Returns the footer of a complete list.
  */
 export function list(body, ask, show, end) {
   const foot = make("div", { className: "foot soft", role: "status" });
@@ -57,7 +59,8 @@ export function list(body, ask, show, end) {
       count = rows.length + (after ? count : 0);
       const shown = rows.map(show);
       body.append(...shown);
-      if (after) shown[0]?.querySelector("a")?.focus(); // who pressed More goes on there
+      // After "More", move the focus to the first new row.
+      if (after) shown[0]?.querySelector("a")?.focus();
       else if (focus) Array.from(body.querySelectorAll("a")).find((one) => opens(one) === focus)?.focus();
       if (!next) fill(foot, ...end(count));
       else if (count < MOST) fill(foot, `Showing the first ${count}`, button("More", () => run(next)));
@@ -77,7 +80,7 @@ export function list(body, ask, show, end) {
     }
     busy = null;
   };
-  // Done when the answer to the last question is shown.
+  // Resolves when the response to the latest request has been rendered.
   const run = (after = "") => {
     again = !!busy;
     return (busy ??= all(after));
@@ -86,10 +89,10 @@ export function list(body, ask, show, end) {
 }
 
 /**
- * A page of two columns: a list, and what is open of it; on a phone one in the place of the other. Gives what shows
- * something there, or leads back to an element of the list.
- * @param {HTMLElement} root @param {string} title @param {string} about @param {Node[]} tools Beside the title.
- * @param {Node[]} above The list. @param {Node[]} content Of the list. @param {() => void} close What is open.
+ * Lays out a list and a detail panel side by side, or one at a time on a phone. Returns a function that shows a
+ * panel or, given null, closes it and returns the focus to the list.
+ * @param {HTMLElement} root @param {string} title @param {string} about @param {Node[]} tools Shown beside the title.
+ * @param {Node[]} above Shown above the list. @param {Node[]} content The list. @param {() => void} close Closes the panel.
  */
 export function columns(root, title, about, tools, above, content, close) {
   const side = make("div", { className: "side", onkeydown: (/** @type {KeyboardEvent} */ { key }) => {
@@ -104,15 +107,17 @@ export function columns(root, title, about, tools, above, content, close) {
   return async (/** @type {Promise<HTMLElement> | null} */ made, /** @type {HTMLElement} */ back) => {
     last = made;
     const content = await made?.catch((why) => panel(close, make("span", "wrong", why.message)));
-    if (last !== made) return; // another one meanwhile
+    // Another panel was requested while this one was loading.
+    if (last !== made) return;
     fill(side, content);
     const heading = /** @type {HTMLElement | null} */ (side.querySelector("h2[tabindex]"));
-    if (heading || !matchMedia("(max-width: 48rem)").matches) (heading || back).focus(); // a phone would show its keyboard
+    // On a phone, do not focus the search field, which would open the keyboard.
+    if (heading || !matchMedia("(max-width: 48rem)").matches) (heading || back).focus();
   };
 }
 
 /**
- * The field above a list. `/` leads to it, the arrows from it into the links of `body` and back.
+ * Creates the search field of a list. `/` focuses it, and the arrow keys move between it and the links in `body`.
  * @param {string} label @param {string} hint @param {HTMLElement} body @param {(text: string) => void} typed
  */
 export function search(label, hint, body, typed, symbol = "search") {
@@ -129,7 +134,8 @@ export function search(label, hint, body, typed, symbol = "search") {
   };
   /** @param {KeyboardEvent} event */
   const back = (event) => {
-    if (!input.isConnected) removeEventListener("keydown", back); // signed out
+    // The field is removed when the user signs out.
+    if (!input.isConnected) removeEventListener("keydown", back);
     const writes = /** @type {HTMLElement} */ (event.target).closest("input:not([type=checkbox]), textarea, select, dialog");
     if (event.key !== "/" || writes || !input.offsetParent) return;
     event.preventDefault();

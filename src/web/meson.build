@@ -1,4 +1,4 @@
-# The page, packed into heraldd. What is not named here is not served.
+# The web UI, embedded in heraldd. Only the files listed here are served.
 web_packed = custom_target('web.c',
   input: files(
     'index.html',

@@ -1,6 +1,6 @@
-"""pack.py OUT FILE...: writes the files as a table in C (src/http/ops/web.h); the first is the page itself.
+"""pack.py OUT FILE...: embeds the web UI's files in a C table (src/http/ops/web.h). The first file is the HTML page.
 
-The page's scripts are sent without comment lines, inline types and indentation. Everything else, including the line numbers,
+Scripts are served without comment lines, inline types and indentation. Everything else, including the line numbers,
 is the same as in the source."""
 
 import hashlib
@@ -16,7 +16,7 @@ TYPE = re.compile(rb"/\*\* @type \{[^*\n]*\} \*/ ")
 
 
 def content(file: pathlib.Path) -> bytes:
-    """herald.js is whole: others take it from a server for their own pages."""
+    """Returns the bytes to serve. herald.js is not stripped, because applications load it from the server as a library."""
     whole = file.read_bytes()
     if file.suffix != ".js" or file.name == "herald.js":
         return whole

@@ -1,4 +1,4 @@
-// What is open beside a list: something of the roll, which others may be changing, too.
+// The detail panel beside a list, and the editing of a record that other admins may change concurrently.
 import { box, closer, form, make, when } from "./dom.js";
 import { Refused } from "./herald.js";
 
@@ -6,7 +6,7 @@ import { Refused } from "./herald.js";
 export const panel = (close, ...title) => make("aside", "sheet form", make("div", "row",
   make("h2", { className: "grow row", tabIndex: -1 }, ...title), make("button", { className: "bare", "aria-label": "Close", onclick: close }, "✕")));
 
-/** Something of the roll as it was last read. Only that version of it is changed. */
+/** A user or group as last read from the server. save() uses its ETag to detect concurrent edits. */
 export class Entry {
   /** @type {Record<string, any>} */
   now = {};
@@ -39,8 +39,8 @@ export class Entry {
   }
 
   /**
-   * What was typed. Who saved something else meanwhile is not overwritten before that was seen.
-   * @param {Record<string, string>} values @param {Record<string, string>} names What the fields are called.
+   * Saves the changed fields. If someone else edited the record, throws an error that describes their changes.
+   * @param {Record<string, string>} values @param {Record<string, string>} names The display names of the fields.
    */
   async save(values, names) {
     const before = this.now;
@@ -56,8 +56,8 @@ export class Entry {
   }
 
   /**
-   * Deletes it for good, once its name was typed.
-   * @param {string} name @param {Node[]} words @param {() => void} done @param {Node[]} more Other ways, beside the button.
+   * Deletes the record after the user types its name to confirm.
+   * @param {string} name @param {Node[]} words @param {() => void} done @param {Node[]} more Alternative actions, shown beside the button.
    */
   remove(name, words, done, ...more) {
     const dialog = box(`Delete ${name}?`, ...words, when(form([{ name: "typed", label: `Type “${name}” to confirm` }], "Delete", async () => {

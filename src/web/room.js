@@ -1,5 +1,5 @@
-// One room, or Everybody: what is said there, and the place to say something there. Each has its own, from first to last, and
-// knows its group by the uuid: so nothing that is typed gets into another one.
+// The view of one room or of the public stream: its messages and its composer. Each room has its own
+// instance, bound to its group's UUID, so that a draft can never be posted to another room.
 import { box, button, closer, fill, form, hour, icon, make, name } from "./dom.js";
 import { Flow } from "./flow.js";
 import { Refused } from "./herald.js";
@@ -7,9 +7,10 @@ import { address, people } from "./list.js";
 import { shield } from "./avatar.js";
 import { waiting, writing } from "./write.js";
 
-const MOST = 100; // people in the list at the side
+// Maximum number of senders in the sidebar.
+const MOST = 100;
 
-// Show only…, and who was heard: one choice in two places.
+// Creates the search field and the sidebar of senders, which control the same filter.
 /** @param {Flow} flow */
 function choosing(flow) {
   const search = make("input", { type: "search", placeholder: "Show only…", "aria-label": "Show only what has" });
@@ -21,7 +22,7 @@ function choosing(flow) {
     for (const [one, { button }] of heard) button.ariaPressed = `${one === login}`;
     flow.rows.only({ login, text });
   };
-  /** @param {string} login Once more: everybody again. */
+  /** @param {string} login Choosing the same user again clears the filter. */
   const choose = (login) => {
     search.value = search.value === login ? "" : login;
     show(search.value, "");
@@ -48,11 +49,12 @@ function choosing(flow) {
   return { search: make("div", { className: "search", role: "search" }, icon("search"), search), people: [since, list], count };
 }
 
-// Who speaks in a room is a group. For "Only I speak" it is one of this name, with nobody else in it.
+// Posting in a room is restricted by naming a group of speakers. Returns the name of the one-member group
+// that lets only this user post.
 /** @param {Me} me */
 export const ownGroup = ({ login }) => `${Array.from(login).slice(0, 58).join("")} alone`;
 
-/** @param {Herald} herald @returns {Promise<string>} Its uuid. */
+/** @param {Herald} herald @returns {Promise<string>} The group's UUID. */
 async function makeOwnGroup(herald) {
   const me = /** @type {Me} */ (herald.me), title = ownGroup(me);
   const { uuid } = await herald.request("GET", `/v1/groups?name=${encodeURIComponent(title)}`).catch((why) => {
@@ -66,9 +68,11 @@ async function makeOwnGroup(herald) {
 }
 
 export class Room {
-  name = ""; // as it was last known
+  // The last known name of the room.
+  name = "";
   /** @type {Group | undefined} */
-  group; // while we are in it
+  // Set only while the user is a member.
+  group;
   #fresh = make("span", "number");
   #title = make("div", "title");
   #why = make("p", { className: "why soft", role: "status", hidden: true });
@@ -76,7 +80,7 @@ export class Room {
   #drawn = "";
   #latest = 0;
 
-  /** @param {Page} page @param {string} uuid Empty: Everybody. @param {() => Promise<void>} changed By us, in the roll. */
+  /** @param {Page} page @param {string} uuid Empty for the public stream. @param {() => Promise<void>} changed Reloads the user's groups. */
   constructor(page, uuid, changed) {
     const { herald } = page;
     this.herald = herald;
@@ -90,7 +94,7 @@ export class Room {
     const { search, people, count } = choosing(flow);
     this.count = count;
 
-    // What was read before a reload, or yesterday, is not new.
+    // Store the time of the last read message, so that it does not count as unread after a reload.
     const key = `read ${herald.me?.uuid} ${uuid}`, read = Number(localStorage.getItem(key));
     flow.counted = (unshown, before) => {
       const count = before + unshown.filter(({ at, activity }) => at > read && activity.authenticated_user !== herald.me?.login).length;
@@ -126,7 +130,8 @@ export class Room {
     this.flow.take(heard);
   }
 
-  // Why we may not speak here, or who else may not. The server has the last word: what it refuses comes back.
+  // Describes the room's posting restriction. This is only a hint: the server enforces it, and a rejected
+  // message returns to the composer.
   /** @param {Group[]} ours */
   #reason(ours) {
     const stays = "What you type stays here.";
@@ -147,12 +152,13 @@ export class Room {
     const members = async () => {
       const { membersOf } = await import("./groups.js");
       const dialog = box(`Who is in ${this.title}`, membersOf(herald, uuid, this.changed), closer("Close"));
-      addEventListener("hashchange", () => dialog.close(), { once: true }); // a name leads to People
+      // Close the dialog when a member's link navigates to the Users page.
+      addEventListener("hashchange", () => dialog.close(), { once: true });
     };
     return [button("Mute…", members), button(group?.speakers ? "Let all speak" : "Only I speak", speakers)];
   }
 
-  /** @param {Group[] | null} ours The groups that we are in. Null: not known yet. */
+  /** @param {Group[] | null} ours The user's groups, or null if they have not loaded yet. */
   draw(ours) {
     const group = (this.group = ours?.find(({ uuid }) => uuid === this.uuid));
     this.name = group?.name || this.name;

@@ -1,12 +1,13 @@
-// What was said, as lines of the page: who, when, what. At most 300 are kept.
+// Renders messages as rows with sender, time and text. At most 300 rows are kept.
 import { read } from "./activity.js";
 import { day, fill, hour, icon, make, name } from "./dom.js";
 import { called, shield } from "./avatar.js";
 
 const MOST = 300;
-const TOGETHER_MS = 5 * 60_000; // lines of one person that stand together
+// Consecutive messages from one sender within this interval are grouped.
+const TOGETHER_MS = 5 * 60_000;
 
-// Addresses become links; all else stays as it was written.
+// Turns URLs into links and leaves all other text unchanged.
 /** @param {string} text */
 export function linked(text) {
   const whole = make("bdi");
@@ -20,7 +21,7 @@ export function linked(text) {
   return whole;
 }
 
-// The frame of a line.
+// Creates a message row with avatar, sender and time.
 /** @param {string} login @param {number} at @param {Content} content @param {Content} beside @param {Content} behind */
 export function line(login, at, content, beside = [], ...behind) {
   const when = { dateTime: new Date(at).toISOString(), title: new Date(at).toLocaleString() };
@@ -35,9 +36,9 @@ export class Rows {
   #rows = [];
   #only = { login: "", text: "" };
   none = make("p", { className: "quiet", role: "status", hidden: true }, "No line here has that. Empty the field above to see all of them.");
-  /** @type {(login: string) => boolean} Whether what this one said may be deleted here. */
+  /** @type {(login: string) => boolean} Whether the current user may delete this sender's messages. */
   may = () => false;
-  /** @type {(row: Row) => void} Somebody wants to delete it. */
+  /** @type {(row: Row) => void} Called when a row's delete button is pressed. */
   remove = () => {};
 
   /** @param {HTMLOListElement} list */
@@ -83,7 +84,7 @@ export class Rows {
     return [kind && make("span", "kind", name(kind)), linked(text), ...(before.length ? [" ", more] : [])];
   }
 
-  // A word between lines.
+  // Appends a separator with a notice.
   /** @param {string} text @param {number} at @returns {HTMLElement} */
   rule(text, at) {
     const item = make("li", "rule", text);
@@ -91,8 +92,8 @@ export class Rows {
     return item;
   }
 
-  // It was deleted: its place stays, so that nothing moves.
-  /** @param {string} gone Its name. */
+  // Removes a deleted message. An emptied row becomes a placeholder, so that other rows do not move.
+  /** @param {string} gone The message ID. */
   gone(gone) {
     const row = this.#rows.find(({ said }) => said.some(({ name }) => name === gone));
     if (!row) return;
@@ -107,7 +108,7 @@ export class Rows {
     fill(/** @type {Element} */ (row.item.querySelector("p")), make("span", "soft", "Deleted."));
   }
 
-  // Shows only lines of that login, or those that have the text in them; it hides, and forgets nothing.
+  // Filters rows by sender or by text. Other rows are hidden, not removed.
   /** @param {{login: string, text: string}} only */
   only(only) {
     this.#only = only;
@@ -120,7 +121,7 @@ export class Rows {
     return !this.#only.text || login !== "" && `${login} ${as} ${kind} ${text}`.toLowerCase().includes(this.#only.text.toLowerCase());
   }
 
-  /** After lines have come: drops the oldest, and decides which stand together. */
+  /** Drops the oldest rows, applies the filter, and groups consecutive rows by sender. */
   arrange() {
     for (const { item } of this.#rows.splice(0, this.#rows.length - MOST)) item.remove();
     /** @type {Row | null} */

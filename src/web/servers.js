@@ -1,4 +1,4 @@
-// The servers, for admins: the tree, what is wrong, and what to do about it.
+// The Servers admin page: shows the cluster or federation topology, any problems, and how to fix them.
 import { box, button, byId, closer, fill, form, inRow, make, name, pause, toast, when } from "./dom.js";
 import { Herald, Refused } from "./herald.js";
 import { address, columns } from "./list.js";
@@ -10,7 +10,8 @@ const STATES = { coordinator: "coordinator", follower: "follower", joining: "joi
 /** @param {string[]} names */
 const listed = (names, word = "or") => names.join(", ").replace(/, ([^,]*)$/, ` ${word} $1`);
 
-// What is wrong (empty: nothing yet), what works all the same, and the cure. Null: all is well.
+// Returns [problem, consequence, remedy], or null if the cluster is healthy. The problem is empty if there is
+// only a risk.
 
 /** @param {Cluster | null} cluster @returns {[string, string, string] | null} */
 function trouble(cluster) {
@@ -23,7 +24,8 @@ function trouble(cluster) {
   const there = deciding.filter(({ state }) => state !== "away").map((one) => one.name);
   const spare = there.length - Math.floor(deciding.length / 2) - 1;
   const ill = cluster.trouble || cluster.members.find((one) => one.trouble)?.trouble;
-  if (ill) return [ill, "", ""]; // with its cure
+  // The server's message already includes the remedy.
+  if (ill) return [ill, "", ""];
   if (away.length) {
     return [`${listed(away, "and")} ${away.length > 1 ? "are" : "is"} offline.`,
       spare > 0 ? "The cluster still works." : `The cluster still works. If ${listed(there)} also fails, accounts become read-only.`,
@@ -32,7 +34,7 @@ function trouble(cluster) {
   return spare > 0 ? null : ["", `If ${listed(there)} fails, accounts become read-only.`, "Add a node: a cluster of three tolerates one failure."];
 }
 
-// What is not there is null.
+// Converts a 404 response to null.
 
 /** @template T @param {Promise<T>} asked */
 const perhaps = (asked) => asked.catch((why) => {
@@ -40,10 +42,11 @@ const perhaps = (asked) => asked.catch((why) => {
   throw why;
 });
 
-/** @param {Herald} herald @returns {Promise<Cluster | null>} Null: it is by itself. */
+/** @param {Herald} herald @returns {Promise<Cluster | null>} Null if the server is not in a cluster. */
 const clusterOf = (herald) => perhaps(herald.request("GET", "/v1/cluster"));
 
-// How things stand. What is red under Servers marks its tab, and so does a server that cannot be asked.
+// Fetches the state of all servers. Flags the Servers tab if there is a problem or this server is
+// unreachable.
 
 /** @param {Herald} herald */
 async function survey(herald) {
@@ -59,10 +62,12 @@ async function survey(herald) {
   }
 }
 
-// For the mark alone, from any tab. A Herald of its own has the browser's cookie, and asks nobody for a password.
+// Updates the Servers tab's flag from any tab. It uses a separate client, which shares the session cookie but
+// never prompts for a password.
 export const glance = () => survey(new Herald(new URL("..", import.meta.url).href)).catch(() => {});
 
-// As `herald cluster transfer` does it: a rule that names this one, until it has taken over.
+// Makes a node the coordinator, like `herald cluster transfer`: puts it first in the election rule, waits for
+// it to take over, and restores the rule if that was "stable".
 
 /** @param {Herald} herald @param {string} who */
 async function coordinate(herald, who) {
@@ -97,9 +102,9 @@ function remove(herald, who, close) {
     }, closer("Cancel")), (field) => field("name") === who));
 }
 
-// Looks, and again and again while the tab is seen.
+// Returns a function that calls `look` and repeats it every `each` ms while the tab is visible.
 
-/** @param {HTMLElement} root @param {HTMLElement} place That says what is wrong. @param {() => Promise<void>} look @param {number} each ms */
+/** @param {HTMLElement} root @param {HTMLElement} place Shows errors. @param {() => Promise<void>} look @param {number} each ms */
 export function watch(root, place, look, each) {
   let soon = 0;
   const run = async () => {
@@ -122,7 +127,7 @@ export const open = (root, { herald }) => {
   /** @type {Cluster | null} */
   let cluster = null;
   let opened = "";
-  // Nothing moves under the finger: a place is drawn anew when it has something else to tell.
+  // Redraw an element only when its data has changed, so that it does not move under the pointer.
   /** @param {HTMLElement} place @param {unknown} what */
   const changed = (place, what) => place.dataset.told !== (place.dataset.told = JSON.stringify(what));
   const more = button("Add node…", async () => cluster && letIn(herald, cluster), { hidden: true });

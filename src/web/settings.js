@@ -1,4 +1,5 @@
-// Shared texts, for admins: the settings of the roll, which programs read. Nobody overwrites what they have not seen.
+// The Settings admin page: edits key-value settings. Writes are conditional, so that concurrent edits are not
+// lost.
 import { box, button, closer, fill, form, inRow, make, toast } from "./dom.js";
 import { Refused } from "./herald.js";
 import { address, columns, date, list, search } from "./list.js";
@@ -7,7 +8,7 @@ import { panel } from "./panel.js";
 /** @type {Stored} */
 const NOTHING = { bytes: null, text: "", tag: "" };
 
-// What Herald itself reads, and what may stand there.
+// Help for the settings that Herald itself reads.
 /** @type {Record<string, string>} */
 const KNOWN = {
   "cluster.election": "How the coordinator is elected: stable, bully, random, rank, or chain followed by node names in order of preference, such as: chain s2 s1 s3",
@@ -34,16 +35,16 @@ async function read(herald, key) {
   }
 }
 
-// The lines of a text, with those marked that the other one has not.
+// Renders `text`, highlighting the lines that are not in `other`.
 /** @param {string} text @param {string} other */
 function compared(text, other) {
   const known = new Set(other.split("\n"));
   return make("pre", { tabIndex: 0 }, ...text.split("\n").map((line) => make(known.has(line) ? "span" : "mark", {}, `${line}\n`)));
 }
 
-/** @type {Map<string, {text: string, there: Stored}>} What was typed and not saved, by key. */
+/** @type {Map<string, {text: string, there: Stored}>} Unsaved edits, by key. */
 const drafts = new Map();
-/** @type {Map<string, Stored>} What stood there before it was changed here. */
+/** @type {Map<string, Stored>} Previous values by key, for Undo. */
 const before = new Map();
 
 /**
@@ -56,10 +57,10 @@ async function editor({ herald }, key, on) {
   const heading = whole.children[0];
   const wrong = make("p", { className: "wrong", role: "alert" });
   const area = make("textarea", { rows: 14, spellcheck: false, translate: false, "aria-label": `Value of ${key}`, value: draft?.text ?? there.text });
-  // A text area has only bare ends of lines; what had others keeps them.
+  // A textarea normalizes line endings to LF, so restore CRLF if the stored value used it.
   const lines = () => (there.text?.includes("\r\n") ? area.value.replaceAll("\n", "\r\n") : area.value);
 
-  /** @param {BlobPart | null} bytes Null: there shall be none. @param {Stored} [old] What is replaced. */
+  /** @param {BlobPart | null} bytes Null deletes the setting. @param {Stored} [old] The version to replace. */
   const put = async (bytes, old = there) => {
     wrong.textContent = "";
     /** @type {Record<string, string>} */
@@ -81,7 +82,7 @@ async function editor({ herald }, key, on) {
     }
   };
 
-  // Somebody else was quicker.
+  // Shows both versions side by side after an edit conflict.
   /** @param {Stored} now */
   const both = (now) => {
     const what = now.bytes === null ? "Someone else deleted this setting" : "Someone else changed this setting";
@@ -127,7 +128,8 @@ async function editor({ herald }, key, on) {
 /** @type {Tab} */
 export const open = (root, page) => {
   const { herald, about } = page;
-  drafts.clear(); // of whoever was signed in before
+  // Discard the previous user's drafts and undo history.
+  drafts.clear();
   before.clear();
   const at = { begins: "", open: "" };
   const close = () => (location.hash = address("texts", { begins: at.begins }));

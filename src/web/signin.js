@@ -1,4 +1,5 @@
-// Signing in, making an account, setting a password by a link; and signing in again, over what is being done.
+// Forms for signing in, creating an account and using a password reset link, and the dialog for an expired
+// session.
 import { box, byId, closer, form, icon, make, name } from "./dom.js";
 
 const LOGIN = { name: "login", label: "Username", autocomplete: "username" };
@@ -10,8 +11,8 @@ const KEEP = { name: "keep", label: "Keep me signed in on this device", type: "c
 const link = (text, onclick) => make("button", { className: "link", onclick }, text);
 
 /**
- * Until somebody is signed in, or only reads.
- * @param {Page} page @param {string} secret Of a link that lets in once; empty: there is none.
+ * Shows the sign-in screen. Resolves when the user has signed in or continues as a guest.
+ * @param {Page} page @param {string} secret The token of a password reset link, or empty.
  * @returns {Promise<void>}
  */
 export function gate(page, secret) {
@@ -55,7 +56,7 @@ export function gate(page, secret) {
   });
 }
 
-// The server does not know us any more. True: now it does.
+// Asks for the password after the session has ended. Resolves to true if the user signed in again.
 /** @param {Page} page @returns {Promise<boolean>} */
 export function signInAgain({ herald }) {
   const login = herald.me?.login || "";

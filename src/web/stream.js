@@ -1,11 +1,13 @@
-// The stream: the list of rooms, Everybody first, and the one that is open. The address tells which: #stream?room=UUID
+// The Chat page: the room list, with the public stream first, and the open room. The URL fragment selects the
+// room: #stream?room=UUID.
 import { fill, hour, make } from "./dom.js";
 import { byName } from "./list.js";
 import { ownGroup, Room } from "./room.js";
 import { drafted, remember } from "./write.js";
 
 const NOWHERE = "00000000-0000-0000-0000-000000000000";
-const ASK_MS = 5000; // between two questions for our groups: following the change log would hold a second connection
+// Polling interval for the user's groups. Following the change feed would need a second connection.
+const ASK_MS = 5000;
 
 /** @param {{count?: number}[]} lost */
 function lossOf(lost) {
@@ -13,7 +15,8 @@ function lossOf(lost) {
   return count === 1 ? "One thing that was said is lost." : count ? `${count} things that were said are lost.` : "Something may be missing.";
 }
 
-// Not connected: says so, and afterwards, at its place, what came of it.
+// Shows a banner while disconnected. After reconnecting, inserts a notice that reports whether messages were
+// lost.
 /** @param {(where: "common" | "rooms", words: string, at: number) => void} rule */
 function cuts(rule) {
   const element = make("p", { className: "state", role: "status", hidden: true });
@@ -42,7 +45,8 @@ function cuts(rule) {
       element.hidden = true;
       if (!from) return;
       to = Date.now();
-      setTimeout(settle, 3000); // by then it is known what is lost
+      // Allow three seconds for the server to report any gaps.
+      setTimeout(settle, 3000);
     },
     /** @param {{id: string, count?: number}[]} these */
     missed: (these) => lose("common", lossOf(these)),
@@ -59,7 +63,8 @@ export const open = (root, page) => {
   /** @type {Group[] | null} */
   let ours = me ? null : [];
   /** @type {{words: string, at: number}[]} */
-  const early = []; // for all rooms, before we knew which there are
+  // Notices for all rooms that arrived before the room list was loaded.
+  const early = [];
   /** @type {Room | undefined} */
   let here;
 
@@ -72,7 +77,7 @@ export const open = (root, page) => {
     room.draw(ours);
     return room;
   };
-  // A room that we are not in stays as long as it is open, or has something that was typed.
+  // A room that the user is not a member of stays listed while it is open or has a draft.
   const draw = () => {
     for (const group of ours || []) if (!me || group.members > 1 || group.name !== ownGroup(me)) roomOf(group.uuid);
     for (const room of rooms.values()) room.draw(ours);
@@ -90,7 +95,8 @@ export const open = (root, page) => {
     if (!me || document.hidden) return;
     const number = ++asked;
     pending++;
-    const answer = await herald.request("GET", `/v1/identities/${me.uuid}/groups?limit=1000`).catch(() => null); // a cut is told above
+    // Ignore errors, because the banner already reports a lost connection.
+    const answer = await herald.request("GET", `/v1/identities/${me.uuid}/groups?limit=1000`).catch(() => null);
     pending--;
     if (!answer || number < answered) return;
     [answered, ours] = [number, answer.groups];
@@ -114,7 +120,8 @@ export const open = (root, page) => {
       cut.settle();
       room.hear(word);
       if (room.name === word.to) return;
-      room.name = word.to; // new to us, or renamed
+      // The room is new to this client or was renamed.
+      room.name = word.to;
       ask();
     } : undefined,
     /** @param {[string, number]} origin */
@@ -124,7 +131,7 @@ export const open = (root, page) => {
   root.className = "stream alone";
   root.append(make("nav", { className: "beside rooms scroll", "aria-label": "Rooms" }, make("h2", {}, "Your rooms"), list,
     me?.admin && make("p", "small", make("a", { href: "#groups", className: "soft" }, "Who is in which…"))), talk, side);
-  // A browser has six connections to a server for all of its tabs, so who is not looked at lets go.
+  // Browsers allow six connections per server across all tabs, so a hidden tab disconnects and resumes later.
   let place = "", stop = herald.hear(listener);
   let hears = true;
   const look = () => {
@@ -140,7 +147,8 @@ export const open = (root, page) => {
   const timer = setInterval(() => !pending && cut.element.hidden && ask(), ASK_MS);
   return {
     shown: (query) => {
-      const wanted = query.get("room") ?? ""; // a name would be taken for whichever group has it when the word is said
+      // Accept only UUIDs. A name could refer to a different group by the time a message is sent.
+      const wanted = query.get("room") ?? "";
       const room = roomOf(!query.has("room") || /^[0-9a-f-]{36}$/.test(wanted) ? wanted : NOWHERE), left = here;
       here = room;
       if (room !== left) {

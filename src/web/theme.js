@@ -1,4 +1,4 @@
-// Light or dark: as was chosen here (account.js), else as the device says. Before anything is drawn.
+// Applies the theme chosen in account.js, or else the system theme. Runs before the first paint.
 function theme() {
   const dark = /** @type {HTMLLinkElement} */ (document.getElementById("dark"));
   dark.media = { light: "not all", dark: "all" }[localStorage.getItem("theme") || ""] || "(prefers-color-scheme: dark)";

@@ -1,4 +1,4 @@
-// What several files of the page know by name. Only for who checks them: no browser sees this.
+// Types shared by the web UI's modules. This file is only for the type checker and is not served.
 type Herald = import("./herald.js").Herald;
 type Heard = import("./herald.js").Heard;
 type Word = import("./herald.js").Word;
@@ -6,7 +6,7 @@ type Activity = import("./herald.js").Activity;
 type Me = import("./herald.js").Me;
 type Refused = import("./herald.js").Refused;
 
-// What each tab is given, and gives.
+// The context that each tab receives, and the callbacks that it returns.
 interface Page {
   herald: Herald;
   about: { name: string; version: string; registration: string; anonymous: string; max_message: number; has_admin: boolean };
@@ -16,17 +16,18 @@ interface Page {
 type About = Page["about"];
 type Tab = (root: HTMLElement, page: Page) => Opened;
 interface Opened {
-  shown?: (query: URLSearchParams) => void; // each time it comes into view
+  // Called each time the tab is shown.
+  shown?: (query: URLSearchParams) => void;
   close?: () => void;
 }
 
-// What an element has in it; what is empty is left out.
+// The children of an element. Falsy values are skipped.
 type Content = (Node | string | false | 0 | null | undefined)[];
 
-// More: properties of the input.
+// A form field. Any further properties are set on the input element.
 type Field = { name: string; label: string; hint?: string } & Record<string, any>;
 
-// What the server answers (docs/openapi.yaml).
+// API responses (docs/openapi.yaml).
 interface Session { id: string; client: string; address: string; since: string; self: boolean }
 interface Group { uuid: string; name: string; members: number; speakers?: string; muted?: true }
 interface Person {
@@ -38,20 +39,22 @@ interface Server { id: string; parent: string; name: string; state: string; addr
 interface Member { name: string; role: string; state: string; address: string; lag_ms: number; trouble?: string }
 interface Cluster { coordinator: string; members: Member[]; trouble?: string }
 
-// Of a list of people in a file.
+// The response of the import endpoint.
 interface Line { line: number; login: string; why: string }
 interface Read {
   separator?: string; columns: { name: string; is?: string }[]; first: any[];
   made: number; present: number; refused: number; no_password: number; lines: Line[]; next: string | null; trouble?: string;
   disabled: number; joined: number; notes: Line[];
 }
-interface Step { [number: string]: number } // `at`, and what GET /v1/load names
+// A load sample: `at` and the metrics that GET /v1/load names.
+interface Step { [number: string]: number }
 
-// A line of the stream, or a rule between lines; then `login` is empty.
+// A chat row, or a separator if `login` is empty.
 interface Row {
   item: HTMLLIElement; login: string; as: string; kind: string;
-  said: { text: string; at: number; name: string }[]; // the latest first: a device that repeats itself has one line
+  // Newest first. Consecutive messages of the same type from one sender share a row.
+  said: { text: string; at: number; name: string }[];
 }
 
-// A shared text. `bytes`: null if there is none; `text`: null if it is no text.
+// A setting's value. `bytes` is null if the setting does not exist, and `text` is null if it is not UTF-8.
 interface Stored { bytes: BlobPart | null; text: string | null; tag: string }

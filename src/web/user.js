@@ -1,4 +1,4 @@
-// One person, beside the list: who they are, what they may, where they are signed in.
+// The detail panel of a user: profile, permissions, groups and sessions.
 import { signedIn } from "./account.js";
 import { box, button, closer, form, inRow, make, name, toast, when } from "./dom.js";
 import { date } from "./list.js";
@@ -13,17 +13,18 @@ export function newPassword() {
   return digits.join("").replace(/....(?=.)/g, "$&-");
 }
 
-// A secret that nobody will see again.
+// Shows a password or reset link that cannot be retrieved again.
 /** @param {string} title @param {Content} words @param {string} secret */
 export function once(title, words, secret) {
-  const copy = navigator.clipboard ? [button("Copy", () => navigator.clipboard.writeText(secret))] : []; // none without TLS
+  // The Clipboard API is available only in secure contexts.
+  const copy = navigator.clipboard ? [button("Copy", () => navigator.clipboard.writeText(secret))] : [];
   const done = closer("Done");
   done.className = "main";
   box(title, make("p", {}, ...words), make("p", {}, make("code", { className: "secret", translate: false }, secret)),
     make("p", "soft", "Copy it now. It will not be shown again."), inRow(done, ...copy));
 }
 
-// Refused, without a word, unless they say yes.
+// Asks for confirmation before granting admin rights. Rejects with an empty error if the dialog is cancelled.
 /** @param {Record<string, any>} who @returns {Promise<void>} */
 const mayBeAdmin = ({ login, name: real }) => new Promise((yes, no) => {
   const [sure, cancel] = [closer("Make admin"), closer("Cancel")];
@@ -34,7 +35,8 @@ const mayBeAdmin = ({ login, name: real }) => new Promise((yes, no) => {
   cancel.focus();
 });
 
-// A tick that holds at once. `is`: what somebody is who has it.
+// Creates a checkbox that saves immediately. `is` describes the checked state in the notification, such as
+// "an admin".
 /** @param {Entry} entry @param {Node | string} label @param {string} hint @param {string} is @param {boolean} checked @param {(wanted: boolean) => Promise<unknown>} set */
 function tick(entry, label, hint, is, checked, set) {
   const wrong = make("small", { className: "wrong", role: "alert" });
@@ -55,7 +57,7 @@ function tick(entry, label, hint, is, checked, set) {
 const FIELDS = { login: "username", name: "full name", email: "email" };
 
 /**
- * @param {Page} page @param {string} uuid @param {Group[]} groups All that there are.
+ * @param {Page} page @param {string} uuid @param {Group[]} groups All groups on the server.
  * @param {{close: () => void, changed: () => void}} on
  */
 export async function person({ herald }, uuid, groups, on) {
@@ -92,7 +94,8 @@ export async function person({ herald }, uuid, groups, on) {
   "Save", async (values) => {
     const { login } = entry.now;
     await entry.save(values, FIELDS);
-    if (self && values.login !== login) location.reload(); // all of the page has the old one
+    // Reload after renaming the current user, because the old username appears throughout the UI.
+    if (self && values.login !== login) location.reload();
     changed();
     toast("Saved.");
   }, make("button", { onclick: reset }, "Reset password…")), (field) => whole.classList.toggle("unsaved", Object.keys(FIELDS).some((key) => !entry.has(key, field(key)))));
@@ -103,7 +106,8 @@ export async function person({ herald }, uuid, groups, on) {
     await change({ admin: wanted });
   });
   const disabled = tick(entry, "Disabled", "Cannot sign in; account data is kept", "disabled", !!entry.now.disabled, (wanted) => change({ disabled: wanted }));
-  admin.input.disabled = disabled.input.disabled = self; // or nobody is left to take it back
+  // Admins cannot demote or disable themselves, which could leave the server without an admin.
+  admin.input.disabled = disabled.input.disabled = self;
 
   const remove = () => {
     const { login, name: real } = entry.now;

@@ -1,10 +1,10 @@
-// People, for admins: found by the first letters of login or real name, or by their group.
+// The Users admin page: finds users by a prefix of their username or full name, or by group.
 import { button, form, box, closer, make, name, toast } from "./dom.js";
 import { address, byLogin, byName, columns, list, search, sheet } from "./list.js";
 import { newPassword, once, person } from "./user.js";
 import { called, shield } from "./avatar.js";
 
-// As the server compares them: words without case and accents.
+// Splits text into words as the server's search does, ignoring case and accents.
 /** @param {string} text */
 const words = (text) => text.normalize("NFKD").replace(/\p{M}/gu, "").toLowerCase().split(/[^\p{L}\p{N}]+/u).filter(Boolean);
 
@@ -14,7 +14,7 @@ function begins(text, one) {
   return words(text).every((word) => of.some((whole) => whole.startsWith(word)));
 }
 
-// All but those that nobody would find in a choice: by name.
+// Returns the first 1,000 groups, sorted by name.
 /** @param {Herald} herald @returns {Promise<Group[]>} */
 export async function allGroups(herald) {
   const { groups } = await herald.request("GET", "/v1/groups?limit=1000");
@@ -26,12 +26,13 @@ export const marks = (one) => [one.admin && "admin", one.disabled && "disabled",
   .map((text) => make("span", "mark", /** @type {string} */ (text)));
 
 /**
- * A new person. `at`: what was looked for.
+ * Opens the "Add user" dialog, prefilled from the current search `at`.
  * @param {Page} page @param {{begins: string, group: string}} at @param {Group | undefined} group @param {(uuid: string) => void} made
  */
 function create({ herald }, at, group, made) {
   const real = /\s/.test(at.begins.trim());
-  let key = newPassword(); // if an answer was lost, the same again is done once
+  // The idempotency key makes it safe to resubmit after a lost response.
+  let key = newPassword();
   const fields = form([{ name: "login", label: "Username", value: real ? "" : at.begins.trim() },
     { name: "name", label: "Full name", value: real ? at.begins.trim() : "", required: false, autocapitalize: "words" },
     { name: "password", label: "Password", hint: "Randomly generated. You can type a different one.", value: newPassword() },
@@ -48,14 +49,15 @@ function create({ herald }, at, group, made) {
   const dialog = box("Add user", fields);
 }
 
-// "7b; choir", as src/lists/row.c writes it: a name that an import would cut or change is spelled as LDAP does.
+// Formats group names as a CSV cell, such as "7b; choir", like src/lists/row.c. A name that an import would
+// split or alter is escaped in LDAP syntax.
 /** @param {string[]} names */
 function cell(names) {
   const text = names.map((one) => (/;|^\/|^cn=|^[\da-f-]{36}$/i.test(one) ? `cn=${one.replace(/[;,|\\]/g, (sign) => `\\${sign.charCodeAt(0).toString(16)}`)}` : one)).join("; ");
   return /^[^;]*[,|][^;]*$/.test(text) ? `${text};` : text;
 }
 
-// Everybody, whatever is looked for; a file only when it is whole.
+// Exports all users regardless of the current search. The download starts only after all pages have loaded.
 /** @param {Herald} herald */
 async function exportAll(herald) {
   const rows = [["login", "name", "email", "groups", "disabled"]];
@@ -81,7 +83,7 @@ export const open = (root, page) => {
   const here = (/** @type {Partial<typeof at>} */ change = {}) => address("people", { ...at, ...change });
   const ours = () => groups.find(({ uuid }) => uuid === at.group);
 
-  // A group is read whole, for it has no search; it is a class, not a town.
+  // The members endpoint has no search, so filter here. Groups are expected to be small.
   /** @type {Person | null} */
   let first = null;
   const ask = async (/** @type {string} */ after) => {
@@ -91,7 +93,7 @@ export const open = (root, page) => {
     }
     const looked = at.begins.trim() && `&begins=${encodeURIComponent(at.begins)}`;
     const { identities, next } = await herald.request("GET", `/v1/identities?groups=true&limit=100${looked}${after}`);
-    // A hundred others may have been there before the one who is called so.
+    // Put an exact username match first, because it may not be among the first 100 results.
     if (!after) first = looked && next && await herald.request("GET", `/v1/identities?groups=true&login=${encodeURIComponent(at.begins.trim())}`).catch(() => null);
     const rows = identities.filter((/** @type {Person} */ { uuid }) => uuid !== first?.uuid);
     return { rows: first && !after ? [first, ...rows] : rows, next };
@@ -108,7 +110,8 @@ export const open = (root, page) => {
     const where = ours() ? [" in ", name(ours()?.name || "")] : [];
     const whose = text ? [" matching “", name(text), "”"] : [];
     if (count) return [make("span", {}, count === 1 ? "1 user" : `All ${count} users`, ...where, ...whose)];
-    // Who looks for a class finds it, and makes no person of its name.
+    // If the search matches a group name, offer that group instead of offering to create a user with that
+    // name.
     const meant = at.group || !text ? [] : groups.filter((one) => words(text).some((word) => words(one.name).some((of) => of.startsWith(word)))).slice(0, 3);
     return [make("span", "grow", "No users", ...where, ...whose),
       ...meant.map((one) => button(`Show group ${one.name}`, async () => (location.hash = address("people", { group: one.uuid })), { className: "main" })),
@@ -121,7 +124,8 @@ export const open = (root, page) => {
     at.begins = text;
     history.replaceState(null, "", here());
     await people.load();
-    // Who is open beside a list of others is taken for one of them. What was typed there keeps it open.
+    // Close the panel if its user is no longer listed, so that it is not mistaken for a result. Unsaved edits
+    // keep it open.
     if (!open || open !== at.open || root.hidden || root.querySelector(`.unsaved, [data-uuid="${CSS.escape(open)}"]`)) return;
     at.open = "";
     history.replaceState(null, "", here());
@@ -148,7 +152,8 @@ export const open = (root, page) => {
       const left = at.open;
       Object.assign(at, next);
       table.classList.toggle("one-group", at.group !== "");
-      if (!seen || !moved || !same) { // it came into view, or something else is looked for
+      // Reload when the tab is shown or the search changes.
+      if (!seen || !moved || !same) {
         groups = await allGroups(herald).catch(() => groups);
         choice.replaceChildren(...[{ uuid: "", name: "All groups" }, ...groups].map((one) =>
           make("option", { value: one.uuid, selected: one.uuid === at.group }, one.name)));

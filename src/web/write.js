@@ -1,9 +1,10 @@
-// Saying something: the draft of each room, and what waits to be said. Both outlive a reload; not the tab, for others may use
-// this computer, too. `room` is the uuid of a group, or empty for everybody.
+// The message composer, each room's draft, and the outbox of unsent messages. Drafts and the outbox survive a
+// reload, but not closing the tab, because the computer may be shared. `room` is a group's UUID, or empty for
+// the public stream.
 import { hour, make, toast } from "./dom.js";
 import { linked, line } from "./rows.js";
 
-// What somebody has typed here and not yet said; forgotten when they sign out, and not given to who signs in next.
+// Returns an accessor for a sessionStorage entry. Entries are keyed by user and cleared at sign-out.
 /** @param {Herald} herald @param {string} what */
 function kept({ me }, what) {
   const key = `${me?.uuid} ${what}`;
@@ -13,14 +14,14 @@ function kept({ me }, what) {
   };
 }
 
-// The rooms that have a draft.
+// Returns the rooms that have a draft.
 /** @param {Herald} herald */
 export function drafted(herald) {
   const { key } = kept(herald, "draft ");
   return Object.keys(sessionStorage).filter((one) => one.startsWith(key)).map((one) => one.slice(key.length));
 }
 
-// Keeps what waits, and says again what waited before a reload.
+// Persists the outbox, and resends the messages that were pending before a reload.
 /** @param {Herald} herald @param {(room: string, activity: Activity) => void} say @param {() => void} changed */
 export function remember(herald, say, changed) {
   const store = kept(herald, "waiting");
@@ -34,8 +35,8 @@ export function remember(herald, say, changed) {
   for (const [room, activity] of words) say(room, activity);
 }
 
-// What waits, below what was said.
-/** @param {Herald} herald @param {string} room @param {(text: string) => void} giveBack What was taken back. */
+// Renders a room's pending messages below the delivered ones.
+/** @param {Herald} herald @param {string} room @param {(text: string) => void} giveBack Receives the text of a cancelled message. */
 export function waiting(herald, room, giveBack) {
   const list = make("ol", { "aria-label": "What waits to be said" });
   const draw = () => list.replaceChildren(...herald.waiting.filter(({ to = "" }) => to === room).map(({ activity, posted }) => {
@@ -49,7 +50,7 @@ export function waiting(herald, room, giveBack) {
   return { list, draw };
 }
 
-// Where one types.
+// Creates a room's message composer.
 /** @param {Herald} herald @param {string} room @param {() => void} said @param {() => void} refused */
 export function writing(herald, room, said, refused) {
   const draft = kept(herald, `draft ${room}`);
@@ -58,7 +59,8 @@ export function writing(herald, room, said, refused) {
   let whom = "";
   const form = make("form", "write", area, make("button", "main", "Post"));
 
-  const fit = () => { // as high as what is in it
+  // Resizes the textarea to fit its content.
+  const fit = () => {
     area.style.height = "auto";
     area.style.height = `${area.scrollHeight + 2}px`;
   };
@@ -68,14 +70,15 @@ export function writing(herald, room, said, refused) {
     draft.set(text);
     fit();
   };
-  /** @param {string} text Comes back: what was typed meanwhile stands behind it. */
+  /** @param {string} text Is put back into the composer, before anything typed since. */
   const giveBack = (text) => {
     put([text, area.value].filter(Boolean).join("\n"));
     area.focus();
   };
   /** @param {string | Activity} what */
   const say = (what) => herald.say(what, room || undefined).catch((why) => {
-    if (!herald.me) return; // signed out
+    // The user has signed out.
+    if (!herald.me) return;
     wrong.textContent = `Not posted at ${hour(Date.now())}: ${why.message}`;
     wrong.hidden = false;
     giveBack(typeof what === "string" ? what : what.object.content);
@@ -104,7 +107,8 @@ export function writing(herald, room, said, refused) {
     call: (/** @type {string} */ name) => (area.ariaLabel = area.placeholder = `Say something to ${(whom = name)}`),
     shown: () => {
       fit();
-      if (!matchMedia("(pointer: coarse)").matches) area.focus(); // a phone would cover half of itself with a keyboard
+      // Do not focus on touch devices, where the keyboard would cover half the screen.
+      if (!matchMedia("(pointer: coarse)").matches) area.focus();
     },
   };
 }
