@@ -299,7 +299,7 @@ static void a_hello_in_crumbs_is_refused(void **state) {
     open_world(&pair, *state);
     assert_int_equal(greet_with(&pair, "\x16\x03\x01\x00\x02\x01\x00", 7), 0);
     assert_int_equal(greet_with(&pair, "\x16\x03", 2), -1);
-    assert_string_equal(pair.server.err.text, "TLS: the ClientHello comes in crumbs");
+    assert_string_equal(pair.server.err.text, "TLS: the first record of the ClientHello is too short");
     pair_close(&pair);
 }
 
