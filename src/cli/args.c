@@ -107,7 +107,7 @@ static bool find_command(struct str typed, bool forms, enum cli_command *found) 
 static int unknown_option(struct walk *walk, struct str typed) {
     char name[NEAREST_MAX];
     const char *meant = NULL;
-    str_copy(is_suspect(walk) ? STR("the word after the secret") : typed, name, sizeof name);
+    str_copy(is_suspect(walk) ? STR("the argument after the password") : typed, name, sizeof name);
     struct nearest nearest = nearest_to(typed);
     enum cli_command other; // whose form it is, and nobody has mistyped it
     bool mistyped = !find_command(typed, true, &other);
@@ -116,24 +116,24 @@ static int unknown_option(struct walk *walk, struct str typed) {
         if (form && nearest_offer(&nearest, form)) meant = form;
     }
     bool value = walk->args->command == CLI_settings && walk->word_count == 2;
-    const char *cure = walk->args->command == CLI_post ? "write -- before a text that begins with -"
-                       : value                         ? "write -- before a value that begins with -"
+    const char *cure = walk->args->command == CLI_post ? "put -- before a message that starts with -"
+                       : value                         ? "put -- before a value that starts with -"
                                                        : NULL;
-    if (meant && cure) return wrong(walk, name, "unknown option; did you mean %s? Else %s", meant, cure);
+    if (meant && cure) return wrong(walk, name, "unknown option; did you mean %s? Otherwise %s", meant, cure);
     if (meant) return wrong(walk, name, "unknown option; did you mean %s?", meant);
     if (cure) return wrong(walk, name, "unknown option; %s", cure);
-    return wrong(walk, name, "unknown option; herald --help lists them");
+    return wrong(walk, name, "unknown option; herald --help lists the options");
 }
 
 static int take_number(struct walk *walk, const char *name, const char *value, uint64_t *number) {
     if (text_parse_u64(str_of(value), number) && *number > 0) return 0;
-    return wrong(walk, name, "needs a number from 1 on, such as 10");
+    return wrong(walk, name, "needs a positive integer, such as 10");
 }
 
 static int take_time(struct walk *walk, const char *value) {
     uint64_t *time = &walk->args->timeout_ms;
     if (text_parse_duration(str_of(value), time) && *time > 0 && *time <= INT32_MAX) return 0;
-    return wrong(walk, "--timeout", "needs a time, such as 500ms, 30s or 5m");
+    return wrong(walk, "--timeout", "needs a duration, such as 500ms, 30s or 5m");
 }
 
 // Cursors begin so.
@@ -143,7 +143,7 @@ static int take_since(struct walk *walk, const char *value) {
     bool has_unit = len > 0 && !strchr("0123456789", value[len - 1]);
     walk->args->since = value;
     if (value[0] == 'A' || (has_unit && text_parse_duration(str_of(value), &time) && time > 0)) return 0;
-    return wrong(walk, "--since", "needs a time, such as 30s, 5m or 2h, or a cursor");
+    return wrong(walk, "--since", "needs a duration, such as 30s, 5m or 2h, or a cursor");
 }
 
 // What is heard names its group, and has no UUID.
@@ -162,14 +162,15 @@ static int take_port(struct walk *walk, const char *name, const char *value, con
     uint64_t port;
     *text = value;
     if (text_parse_u64(str_of(value), &port) && port > 0 && port <= 65535) return 0;
-    return wrong(walk, name, "needs a port, 1 to 65535");
+    return wrong(walk, name, "needs a port number from 1 to 65535");
 }
 
 static int take_fingerprint(struct walk *walk, const char *value) {
     walk->args->fingerprint = value;
     walk->args->tls = true;
     if (strlen(value) == HTTP_KEY_SIZE - 1 && strncmp(value, "SHA256:", 7) == 0) return 0;
-    return wrong(walk, "--tls-fingerprint", "needs what heraldd prints at its start, SHA256: and 44 letters");
+    return wrong(walk, "--tls-fingerprint",
+                 "needs the fingerprint that heraldd prints at startup: SHA256: and 44 characters");
 }
 
 // The password of a messaging command. `--secret=-` gives the password "-".
@@ -181,7 +182,7 @@ static int take_secret(struct walk *walk, const char *name, char *value) {
     args->secret_on_stdin = value && !literal && strcmp(value, "-") == 0;
     if (args->ask_secret || args->secret_on_stdin) return 0;
     int status = args_set_secret(args, str_of(value));
-    if (!value[0]) return wrong(walk, name, "must not be empty; leave it out to be asked for it");
+    if (!value[0]) return wrong(walk, name, "must not be empty; omit the value to be prompted for it");
     secret_wipe(value, strlen(value)); // ps shows argv
     walk->suspect = walk->at;
     return status ? wrong(walk, name, "out of memory") : 0;
@@ -189,12 +190,12 @@ static int take_secret(struct walk *walk, const char *name, char *value) {
 
 static int take_password(struct walk *walk, const char *name, char *value, struct args_password *password) {
     if (password->given || password->ask || password->line || password->file)
-        return wrong(walk, name, "there can be one only");
+        return wrong(walk, name, "can be given only once");
     if (!value) {
         password->ask = true;
         return 0;
     }
-    if (!value[0]) return wrong(walk, name, "must not be empty; leave it out to be asked for it");
+    if (!value[0]) return wrong(walk, name, "must not be empty; omit the value to be prompted for it");
     if (strcmp(value, "-") == 0) {
         password->line = true;
         return 0;
@@ -208,7 +209,7 @@ static int take_password(struct walk *walk, const char *name, char *value, struc
 static int take_password_file(struct walk *walk, const char *name, const char *value,
                               struct args_password *password) {
     if (password->given || password->ask || password->line || password->file)
-        return wrong(walk, name, "there can be one password only");
+        return wrong(walk, name, "only one password can be given");
     password->file = value;
     return 0;
 }
@@ -241,15 +242,15 @@ static int take_columns(struct walk *walk, const char *value) {
 static int take_expected(struct walk *walk, const char *value) {
     walk->args->expects = true;
     if (text_parse_u64(str_of(value), &walk->args->expected)) return 0;
-    return wrong(walk, "--expect", "needs a version, as settings get --json shows it");
+    return wrong(walk, "--expect", "needs a version number, as shown by settings get --json");
 }
 
 static int add_server(struct walk *walk, struct str server) {
     struct args *args = walk->args;
     if (args->server_count == ARGS_SERVERS)
-        return wrong(walk, "--server", "no more than %d are possible", ARGS_SERVERS);
+        return wrong(walk, "--server", "at most %d servers are allowed", ARGS_SERVERS);
     if (!str_copy(server, args->servers[args->server_count], sizeof args->servers[0]))
-        return wrong(walk, "--server", "is longer than a host and a port can be");
+        return wrong(walk, "--server", "the address is too long");
     args->server_count++;
     return 0;
 }
@@ -263,13 +264,13 @@ static int add_servers(struct walk *walk, const char *value) {
         if (!*from) break;
     }
     if (walk->args->server_count > 0) return 0;
-    return wrong(walk, "--server", "needs a server, such as 127.0.0.1:%s",
+    return wrong(walk, "--server", "needs a server address, such as 127.0.0.1:%s",
                  CLI_IN_HTTP & (1u << walk->args->command) ? "3781" : "3780");
 }
 
 static int take_choice(struct walk *walk, const char *name, const char *value, const char **choice) {
     bool yes = strcmp(value, "yes") == 0;
-    if (!yes && strcmp(value, "no") != 0) return wrong(walk, name, "is yes or no");
+    if (!yes && strcmp(value, "no") != 0) return wrong(walk, name, "must be yes or no");
     *choice = yes ? "true" : "false";
     return 0;
 }
@@ -417,11 +418,11 @@ static int take_command(struct walk *walk, const char *word) {
         const char *name = cli_command((enum cli_command)i)->name;
         if (nearest_offer(&nearest, name)) meant = name;
     }
-    if (is_suspect(walk)) return wrong(walk, "the word after the secret", "unknown command");
+    if (is_suspect(walk)) return wrong(walk, "the argument after the password", "unknown command");
     const char *line = habit_of(str_of(word));
-    if (line) return wrong(walk, word, "unknown command; use: %s", line);
+    if (line) return wrong(walk, word, "unknown command; try: %s", line);
     if (meant) return wrong(walk, word, "unknown command; did you mean %s?", meant);
-    return wrong(walk, word, "unknown command; herald --help lists them");
+    return wrong(walk, word, "unknown command; herald --help lists the commands");
 }
 
 static int take_word(struct walk *walk, char *word) {
@@ -437,10 +438,10 @@ static int check_words(struct walk *walk) {
     args->words = walk->words;
     args->word_count = walk->word_count;
     if (row->most >= 0 && args->word_count > (size_t)row->most)
-        return wrong(walk, walk->suspect ? "the word after the secret" : args->words[row->most],
-                     "is too much; use: herald %s %s", row->name, row->words);
+        return wrong(walk, walk->suspect ? "the argument after the password" : args->words[row->most],
+                     "unexpected argument; use: herald %s %s", row->name, row->words);
     if (args->word_count < (size_t)row->least)
-        return wrong(walk, row->name, "something is missing; use: herald %s %s", row->name, row->words);
+        return wrong(walk, row->name, "missing argument; use: herald %s %s", row->name, row->words);
     if (args->command == CLI_modify && args->word_count == 2) {
         if (args->login) return wrong(walk, "--login", "is given twice");
         args->login = args->words[1];
@@ -459,8 +460,8 @@ static int check_options(struct walk *walk, const char *const *given) {
         if (i == CLI_OPTION_password && CLI_IN_SESSION & (1u << walk->args->command))
             return wrong(walk, given[i], "is not available here; use --password");
         if (walk->args->command == CLI_course)
-            return wrong(walk, given[i], "needs a command; herald --help lists them");
-        return wrong(walk, given[i], "is not for %s; see herald %s --help", row->name, row->name);
+            return wrong(walk, given[i], "needs a command; herald --help lists the commands");
+        return wrong(walk, given[i], "is not an option of %s; see herald %s --help", row->name, row->name);
     }
     return 0;
 }
@@ -469,11 +470,12 @@ static int check_options(struct walk *walk, const char *const *given) {
 static int check_servers(struct walk *walk) {
     const struct args *args = walk->args;
     if (args->fingerprint && args->ca)
-        return wrong(walk, "--tls-fingerprint", "says whom to trust, and so does --ca; give one of them");
+        return wrong(walk, "--tls-fingerprint", "cannot be combined with --ca; use only one of them");
     if (args->discover && args->ca)
-        return wrong(walk, "--discover", "goes by keys, and not by --ca; give --tls-fingerprint");
+        return wrong(walk, "--discover", "cannot be combined with --ca; use --tls-fingerprint");
     if (args->discover && (args->server_count > 0 || walk->host || walk->port || walk->numport))
-        return wrong(walk, "--discover", "finds a server, and another option names one; give one of them");
+        return wrong(walk, "--discover",
+                     "cannot be combined with an option that names a server; use only one of them");
     return 0;
 }
 
@@ -504,7 +506,7 @@ int args_parse(struct args *args, int argc, char **argv, const char *servers, st
     if (args->help || args->version) return 0;
     if (check_words(&walk) || check_options(&walk, given) || check_servers(&walk)) return -1;
     if (args->to && args_is_anonymous(args))
-        return wrong(&walk, "--to", "anonymous is in no group; say who you are with -u USER");
+        return wrong(&walk, "--to", "anonymous users cannot use rooms; log in with -u USER");
     args->servers_given = args->server_count > 0 || walk.host || walk.port || walk.numport || args->discover;
     if (args->discover) return 0;
     return args_settle_servers(args, walk.host, walk.port, walk.numport, servers, err);

@@ -61,15 +61,15 @@ static int make_url(char server[MOST], const char *default_port, bool sealed, st
         return wrong(err, server,
                      "has an invalid path; use letters, digits and -._~, as in https://example.org/herald");
     if (!split(from + scheme, host, &port))
-        return wrong(err, server, "is no server; write such as http://127.0.0.1:" HTTP_PORT);
+        return wrong(err, server, "invalid server address; use a URL such as http://127.0.0.1:" HTTP_PORT);
     if (*port && (!text_parse_u64(str_of(port), &number) || number == 0 || number > 65535))
-        return wrong(err, server, "has a port that is none; it is 1 to 65535");
+        return wrong(err, server, "invalid port; use a number from 1 to 65535");
     if (!*port && (scheme == 0 || default_port)) port = default_port ? default_port : HTTP_PORT;
     for (size_t i = 0; i < scheme; i++)
         if (from[i] >= 'A' && from[i] <= 'Z') from[i] = (char)(from[i] - 'A' + 'a');
     const bool plain = !sealed && is_here(host);
     if (sealed && scheme == 7)
-        return wrong(err, server, "has no TLS, and so no --tls-fingerprint; write https://");
+        return wrong(err, server, "does not use TLS, which --tls-fingerprint needs; use https://");
     int len = snprintf(url, sizeof url, "%.*s%s%s%s%s",
                        scheme  ? (int)scheme
                        : plain ? 7
@@ -78,15 +78,15 @@ static int make_url(char server[MOST], const char *default_port, bool sealed, st
                        : plain ? "http://"
                                : "https://",
                        host, *port ? ":" : "", port, path);
-    if (len >= MOST) return wrong(err, server, "is longer than a server can be");
+    if (len >= MOST) return wrong(err, server, "the server address is too long");
     memcpy(server, url, (size_t)len + 1);
     return 0;
 }
 
 static int add(struct args *args, struct str server, struct err *err) {
-    if (args->server_count == ARGS_SERVERS) return wrong(err, "HERALD_SERVERS", "names too many servers");
+    if (args->server_count == ARGS_SERVERS) return wrong(err, "HERALD_SERVERS", "lists too many servers");
     if (!str_copy(server, args->servers[args->server_count], sizeof args->servers[0]))
-        return wrong(err, "HERALD_SERVERS", "names one that is longer than a server can be");
+        return wrong(err, "HERALD_SERVERS", "contains a server address that is too long");
     args->server_count++;
     return 0;
 }
@@ -111,10 +111,10 @@ static int add_environment(struct args *args, const char *servers, bool http, st
     }
     for (at = servers; !some && of_environment(&at, &server);) {
         if (!str_copy(server, text, sizeof text))
-            return wrong(err, "HERALD_SERVERS", "names one that is too long");
+            return wrong(err, "HERALD_SERVERS", "contains an address that is too long");
         const char *rest = after_scheme(text);
         if (rest) cut_path(text, path);
-        if (!split(rest ? rest : text, host, &port)) return wrong(err, text, "is no server");
+        if (!split(rest ? rest : text, host, &port)) return wrong(err, text, "invalid server address");
         bool whole = !http || (*port && strcmp(port, STREAM_PORT) != 0);
         if (add(args, whole ? server : str_of(host), err)) return -1;
     }
@@ -126,7 +126,7 @@ static int add_course(struct args *args, const char *host, const char *port, str
     uint64_t number;
     if (!text_parse_u64(str_of(port ? port : STREAM_PORT), &number) ||
         !address_join(str_of(host ? host : "localhost"), (unsigned)number, both, sizeof both))
-        return wrong(err, "-rh", "is longer than a host can be");
+        return wrong(err, "-rh", "the host name is too long");
     return add(args, str_of(both), err);
 }
 

@@ -10,106 +10,108 @@
 // takes, how many of them at least and at most (-1: any number), what it does, what else there is to know of
 // it. The one without a name is last.
 #define CLI_COMMANDS(X)                                                                                      \
-    X(create, account_create, "create", "--create", "-c", "LOGIN [REAL NAME]", 1, -1, "make an identity",    \
-      "The real name is your own when it is left out. Without --password or --password-file it has no\n"     \
-      "password, and only an administrator can change or delete it. Who is there already is refused; a\n"    \
-      "script that may run again uses herald import, which leaves them as they are.")                        \
-    X(lookup, account_lookup, "lookup", "--lookup", "-l", "LOGIN", 1, 1,                                     \
-      "show the identity with this login", "")                                                               \
+    X(create, account_create, "create", "--create", "-c", "LOGIN [REAL NAME]", 1, -1,                        \
+      "create a user account",                                                                               \
+      "The real name defaults to your own. Without --password or --password-file the account has no\n"       \
+      "password, and only an admin can change or delete it. The command fails if the login is taken; in\n"   \
+      "a script that may run again, use herald import, which skips existing users.")                         \
+    X(lookup, account_lookup, "lookup", "--lookup", "-l", "LOGIN", 1, 1, "show the user with this login",    \
+      "")                                                                                                    \
     X(reverse_lookup, account_reverse_lookup, "reverse-lookup", "--reverse-lookup", "-r", "UUID", 1, 1,      \
-      "show the identity with this UUID", "")                                                                \
+      "show the user with this UUID", "")                                                                    \
     X(modify, account_modify, "modify", "--modify", "-m", "LOGIN [NEW LOGIN]", 1, 2,                         \
-      "change an identity: login, real name, password, e-mail, who may log in",                              \
-      "NEW LOGIN is short for --login. It needs the identity's password, which is asked for when it is\n"    \
-      "not given, an admin token, or an admin's --user and --password. Whoever is logged in as it is\n"      \
-      "logged out by a new login or password, and by --disabled yes.")                                       \
-    X(delete, account_delete, "delete", "--delete", "-d", "LOGIN", 1, 1, "delete an identity",               \
-      "It needs the identity's password, which is asked for when it is not given, an admin token, or an\n"   \
+      "change a user's login, real name, password, e-mail or status",                                        \
+      "NEW LOGIN is short for --login. The command needs the user's password (it prompts if none is\n"       \
+      "given), an admin token, or an admin's --user and --password. A new login, a new password or\n"        \
+      "--disabled yes logs the user out everywhere.")                                                        \
+    X(delete, account_delete, "delete", "--delete", "-d", "LOGIN", 1, 1, "delete a user account",            \
+      "The command needs the user's password (it prompts if none is given), an admin token, or an\n"         \
       "admin's --user and --password.")                                                                      \
     X(list, account_list, "list", "--get", "-g", "users | uuids | all [WORD...]", 1, -1,                     \
-      "list identities, oldest first",                                                                       \
-      "With words only those whose login, or words of whose name, begin so: herald list users car")          \
+      "list users, oldest first",                                                                            \
+      "Each WORD filters by the start of the login or of a word in the name: herald list users car")         \
     X(group, group_run, "group", NULL, NULL,                                                                 \
       "list [GROUP] | add GROUP [LOGIN...] | remove GROUP LOGIN... | rename GROUP NAME | delete GROUP | "    \
       "mute GROUP LOGIN... | unmute GROUP LOGIN... | speakers GROUP [OTHER]",                                \
-      1, -1, "see and say who belongs together",                                                             \
-      "add makes the group when there is none. Members see their groups, with --user; the rest needs an\n"   \
-      "admin token, or an admin's --user and --password.\n"                                                  \
-      "A group is a room, too: herald chat --to GROUP. All its members speak there, but for who is muted;\n" \
-      "after speakers GROUP OTHER only those who are in OTHER as well, until speakers GROUP ''.")            \
+      1, -1, "manage groups and their members",                                                              \
+      "add creates the group if it does not exist. Members can list their own groups with --user. The\n"     \
+      "other actions need an admin token, or an admin's --user and --password.\n"                            \
+      "Every group is also a chat room: herald chat --to GROUP. All members can post unless muted.\n"        \
+      "speakers GROUP OTHER limits posting to members who are also in OTHER; speakers GROUP '' undoes it.")  \
     X(link, account_link, "link", NULL, NULL, "LOGIN", 1, 1,                                                 \
-      "make an address at which somebody sets their password",                                               \
-      "It is good once, for 7 days: for who is new, or has forgotten it. It needs an admin token, or an\n"   \
-      "admin's --user and --password; for an admin, those.")                                                 \
+      "create a link to set or reset a user's password",                                                     \
+      "The link works once and expires in 7 days. The command needs an admin token, or an admin's --user\n"  \
+      "and --password. An admin token cannot create a link for an admin.")                                   \
     X(import, import_run, "import", NULL, NULL, "FILE.csv | FILE.jsonl | FILE.ldif | -", 1, 1,               \
-      "make identities from a file",                                                                         \
-      "FILE is a list of users in one of these formats: CSV, xlsx, ods, JSON, LDIF or htpasswd. What is\n"   \
-      "there already with the same name stays as it is. Given again after an end before its time, it\n"      \
-      "goes on where it was. For many people it needs an admin token (herald help admin), or an admin's\n"   \
-      "--user and --password.\n\n"                                                                           \
-      "  herald import people.csv --dry-run                    see what would be done\n"                     \
-      "  herald import people.csv --passwords logins.csv       make accounts, and a list to print\n"         \
-      "  herald import next.csv --update --disable-missing     next year: who is new, other, or gone")       \
+      "create users from a file",                                                                            \
+      "FILE is a list of users in one of these formats: CSV, xlsx, ods, JSON, LDIF or htpasswd. Existing\n"  \
+      "users with the same login and name are skipped. To resume an interrupted import, run the same\n"      \
+      "command again. A large import needs an admin token (herald help admin), or an admin's --user and\n"   \
+      "--password.\n\n"                                                                                      \
+      "  herald import people.csv --dry-run                    preview the changes\n"                        \
+      "  herald import people.csv --passwords logins.csv       create accounts and a password list\n"        \
+      "  herald import next.csv --update --disable-missing     add, update and disable users")               \
     X(export, export_run, "export", NULL, NULL, "[FILE.csv | FILE.jsonl]", 0, 1,                             \
-      "write all identities to a file",                                                                      \
-      "Without a file: to standard output, as JSON lines. Imported elsewhere with an admin token, it\n"      \
-      "gives the same identities, without their passwords: herald backup has those.")                        \
+      "write all users to a file",                                                                           \
+      "Without a file, JSON Lines goes to standard output. Importing the file on another server with an\n"   \
+      "admin token recreates the same users. Password hashes are included only with --with-secrets.")        \
     X(mirror, mirror_run, "mirror", NULL, NULL, "DIR", 1, 1,                                                 \
-      "keep identities and settings as files, up to date",                                                   \
-      "DIR gets accounts.jsonl and accounts.csv, as herald export writes them, and each setting as a file\n" \
-      "in settings. They follow each change, are always whole, and go on where they were, at whichever\n"    \
-      "server. Ctrl-C ends it.")                                                                             \
+      "keep users and settings synced to a directory",                                                       \
+      "DIR gets accounts.jsonl and accounts.csv, in the format of herald export, and one file for each\n"    \
+      "setting in DIR/settings. Files are replaced atomically after each change. After a restart, the\n"     \
+      "mirror resumes from any of the servers. Press Ctrl-C to stop.")                                       \
     X(backup, backup_run, "backup", NULL, NULL, "FILE | -", 1, 1,                                            \
-      "save the whole roll, while the server goes on working",                                               \
-      "It needs an admin token. FILE is there when it is whole, and is replaced then; it holds password\n"   \
-      "hashes. A standard output (-) that is cut short ends with another status than 0.")                    \
-    X(restore, restore_run, "restore", NULL, NULL, "FILE | -", 1, 1, "make a data directory from a backup",  \
-      "It asks no server. A directory that has a roll is left as it is. What was changed after the backup\n" \
-      "is lost; clients and other servers need not be told.")                                                \
+      "back up the account database while the server runs",                                                  \
+      "The command needs an admin token. FILE is created or replaced only when the backup is complete.\n"    \
+      "It contains password hashes. With - (standard output), an incomplete backup exits nonzero.")          \
+    X(restore, restore_run, "restore", NULL, NULL, "FILE | -", 1, 1,                                         \
+      "create a data directory from a backup",                                                               \
+      "The command contacts no server and never overwrites an existing database. Changes made after the\n"   \
+      "backup are lost. Clients and other servers need no reconfiguration.")                                 \
     X(settings, setting_run, "settings", NULL, NULL,                                                         \
       "get KEY | set KEY VALUE | delete KEY | list [PREFIX] | watch [PREFIX]", 1, 3,                         \
       "read, write and watch settings",                                                                      \
-      "Settings are keys with values of up to 64 KiB, the same on every server. With --file, or VALUE -,\n"  \
-      "the value is read from a file or from standard input. Writing them needs an admin token.")            \
+      "Settings are keys with values of up to 64 KiB, the same on every node. With --file, or VALUE -,\n"    \
+      "the value is read from a file or from standard input. Writing a setting needs an admin token.")       \
     X(admin, admin_run, "admin", NULL, NULL,                                                                 \
       "link [LOGIN] | add LOGIN | remove LOGIN | token add LABEL | token list | token revoke ID", 1, 3,      \
-      "make admins and admin tokens, on the server's machine",                                               \
-      "It talks to the server through control.sock in its data directory: run it as the server's user.\n"    \
-      "link prints an address at which LOGIN (admin) sets a password, once; the account is made when\n"      \
-      "there is none, and is an admin's: for the first one, and for who is locked out.\n"                    \
+      "manage admins and admin tokens, on the server's machine",                                             \
+      "The command uses control.sock in the server's data directory, so run it as the server's user.\n"      \
+      "link prints a one-time link that sets the password of LOGIN (default: admin). It creates the\n"       \
+      "account if needed and makes it an admin. Use it for the first admin, or after a lockout.\n"           \
       "An account that link promotes loses its password and sessions; add keeps both.\n"                     \
-      "A token is shown once, when it is made. Give it to other commands in HERALD_TOKEN or --token-file.")  \
+      "A token is shown only once. Pass it to other commands in HERALD_TOKEN or --token-file.")              \
     X(cluster, cluster_run, "cluster", NULL, NULL,                                                           \
       "status | events | token | remove MEMBER | transfer MEMBER | leave | recover | conflicts", 1, 2,       \
-      "see who is in a cluster, let machines in and take them out",                                          \
-      "A token, given to heraldd --join-file, lets one machine in. A member that leaves, or is removed,\n"   \
-      "keeps its copy of the roll, and serves no longer. transfer lets another member coordinate, and\n"     \
-      "ends when it does. All but status and events need an admin token. recover, on the machine of a\n"     \
-      "member, goes on with what that one has when most members are lost for good; conflicts, on\n"          \
-      "another one that has come back, lists what it had and the cluster has not.")                          \
-    X(top, top_run, "top", NULL, NULL, "", 0, 0, "see how a server is, live",                                \
-      "Ctrl-C ends it. Where the output is no terminal: what happened within a second, once.")               \
+      "show the cluster's status, and add or remove nodes",                                                  \
+      "token prints a join token for one node (heraldd --join-file). A node that leaves or is removed\n"     \
+      "keeps its copy of the database and stops serving. transfer makes another node the coordinator and\n"  \
+      "waits for the handover. These actions need an admin token; status and events do not.\n"               \
+      "Run recover on a surviving node to restart the cluster from its data after quorum is lost for\n"      \
+      "good. Run conflicts on a node that rejoined later to list its changes that the cluster lacks.")       \
+    X(top, top_run, "top", NULL, NULL, "", 0, 0, "show live server statistics",                              \
+      "Press Ctrl-C to stop. If the output is not a terminal, one sample of one second is printed.")         \
     X(register, enter_register, "register", NULL, NULL, "[USER]", 0, 1,                                      \
-      "make an account for the activity stream",                                                             \
-      "Without a password, one is made and printed, once. --save keeps it for later commands.")              \
-    X(login, enter_login, "login", NULL, NULL, "[USER]", 0, 1, "try out whether one can log in",             \
-      "Logs in, prints where and as whom, and logs out. Without a user: as anonymous.\n"                     \
-      "Every other command logs in by itself.")                                                              \
-    X(post, post_run, "post", NULL, NULL, "TEXT... | - | --file FILE", 0, -1, "post activities",             \
-      "TEXT becomes the Create of a Note. A file holds one activity in JSON. Of the lines on standard\n"     \
-      "input (-), those that are a JSON object are activities, and others become notes; what cannot be\n"    \
-      "posted is named and left out.\n"                                                                      \
-      "Ends with 0 only when the server has taken everything and closed its side. With - it goes on after\n" \
-      "a server was lost. What was a mistake is taken back by /undo in herald chat --since 1h.")             \
-    X(follow, follow_run, "follow", NULL, NULL, "", 0, 0, "print what everyone posts, as it comes",          \
-      "Goes on after a server was lost. Ctrl-C ends it, or a limit: timeout 1m herald follow -n 1")          \
-    X(chat, chat_run, "chat", NULL, NULL, "", 0, 0, "see what everyone posts, and type what to post",        \
-      "Needs a terminal. /help in it lists what can be typed; /quit, Ctrl-D and Ctrl-C end it.")             \
+      "create an account over the message stream",                                                           \
+      "If you give no password, one is generated and printed once. --save stores it for later commands.")    \
+    X(login, enter_login, "login", NULL, NULL, "[USER]", 0, 1, "check that a user can log in",               \
+      "Logs in, prints the user and the server, and logs out. The default user is anonymous.\n"              \
+      "You do not need to run this first: every other command logs in by itself.")                           \
+    X(post, post_run, "post", NULL, NULL, "TEXT... | - | --file FILE", 0, -1, "post messages",               \
+      "TEXT is posted as an Activity Streams Create of a Note. FILE contains one message (activity) in\n"    \
+      "JSON. With -, each JSON object on standard input is posted as it is, and other lines become notes.\n" \
+      "Invalid lines are reported and skipped, and the command reconnects if the connection is lost.\n"      \
+      "The exit status is 0 only if the server accepted everything and closed the connection.\n"             \
+      "To delete a message, type /undo in herald chat --since 1h.")                                          \
+    X(follow, follow_run, "follow", NULL, NULL, "", 0, 0, "print messages as they arrive",                   \
+      "Reconnects automatically. Stop it with Ctrl-C or a limit: timeout 1m herald follow -n 1")             \
+    X(chat, chat_run, "chat", NULL, NULL, "", 0, 0, "read and post messages interactively",                  \
+      "Needs a terminal. Type /help to list the chat commands. Exit with /quit, Ctrl-D or Ctrl-C.")          \
     X(logout, enter_logout, "logout", NULL, NULL, "[USER]", 0, 1, "forget a saved password",                 \
-      "No connection outlives its command, so there is nothing to end at a server.")                         \
+      "No connection stays open between commands, so this command does not contact a server.")               \
     X(course, chat_course, "", NULL, NULL, "", 0, 0, "",                                                     \
-      "On a terminal this is herald chat; else lines on standard input are posted and activities printed.\n" \
-      "A user without a password is registered first.")
+      "On a terminal, herald runs chat. Otherwise it posts standard input and prints incoming messages.\n"   \
+      "If the user has no given or saved password, the user is registered first.")
 
 enum cli_command {
 #define CLI_COMMAND_ENUM(name, run, typed, long_form, short_form, words, least, most, does, more) CLI_##name,

@@ -68,22 +68,22 @@ static void help_commands(unsigned which, struct buf *out) {
 
 static void help_all(struct buf *out) {
     buf_append_text(
-        out, "herald keeps the roll of identities, and carries your activity to everyone who listens.\n\n"
+        out, "herald is the command-line client for Herald, a server for user accounts and messaging.\n\n"
              "use: herald COMMAND [OPTION...]\n"
              "     herald [-u USER [-s PASSWORD]] [-rh HOST] [-rp PORT]\n\n"
-             "Identities and settings:\n");
+             "Accounts and administration:\n");
     help_commands(CLI_IN_ROLL, out);
-    buf_append_text(out, "\nThe activity stream:\n");
+    buf_append_text(out, "\nMessaging:\n");
     help_commands(CLI_IN_STREAM & ~CLI_IN(course), out);
     buf_printf(out, "\nWithout a command:\n%s\n\nOptions:\n", commands[CLI_course].more);
     help_options(CLI_course, true, out);
     help_options(CLI_course, false, out);
-    buf_append_text(out,
-                    "Further ones belong to a command: herald help COMMAND.\n\n"
-                    "Servers: --server, else HERALD_SERVERS (with commas), else 127.0.0.1: port 3781 for\n"
-                    "identities and settings, port 3780 for the stream. A URL works for every command.\n"
-                    "Exit status: 0 done, 1 refused, 2 wrong options, 3 no server reachable, "
-                    "4 outcome unknown.\n");
+    buf_append_text(
+        out, "For the options of a command, run herald help COMMAND.\n\n"
+             "Servers: --server, then HERALD_SERVERS (comma-separated), then 127.0.0.1, with port 3781 for\n"
+             "accounts and settings and port 3780 for messaging. A URL works for every command.\n"
+             "Exit status: 0 done, 1 refused, 2 wrong options, 3 no server reachable, "
+             "4 outcome unknown.\n");
 }
 
 void cli_help(enum cli_command command, struct buf *out) {
@@ -102,8 +102,8 @@ void cli_help(enum cli_command command, struct buf *out) {
     help_options(command, false, out);
     help_options(command, true, out);
     if (command == CLI_import) {
-        buf_append_text(out,
-                        "\nColumns and members, by any of these names, without regard to case and blanks:\n");
+        buf_append_text(
+            out, "\nColumns and JSON fields are recognized by these names, ignoring case and whitespace:\n");
         columns_help(out);
     }
 }

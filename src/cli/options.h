@@ -8,31 +8,31 @@
 // has both.
 #define CLI_OPTIONS(X)                                                                                       \
     X(server, "--server", NULL, "SERVER", ONE, CLI_IN_STREAM,                                                \
-      "a URL, or HOST:PORT of the stream; repeat it or use commas")                                          \
+      "URL or HOST:PORT of the stream; repeat it or use commas")                                             \
     X(url, "--server", "-s", "SERVER", ONE, CLI_IN_HTTP,                                                     \
-      "a URL, or HOST:PORT of the HTTP API; repeat it or use commas")                                        \
-    X(numport, "--numport", "-n", "PORT", ONE, CLI_IN_HTTP, "the port of --server when it has none (3781)")  \
+      "URL or HOST:PORT of the HTTP API; repeat it or use commas")                                           \
+    X(numport, "--numport", "-n", "PORT", ONE, CLI_IN_HTTP, "port for a --server that has none (3781)")      \
     X(stream_port, "--numport", NULL, "PORT", ONE, CLI_IN_STREAM,                                            \
-      "the port of --server when it has none (3780)")                                                        \
+      "port for a --server that has none (3780)")                                                            \
     X(ca, "--ca", NULL, "FILE", ONE, CLI_IN_HTTP,                                                            \
-      "who vouches for servers (PEM); else they are known by their keys")                                    \
+      "CA certificates (PEM); without it, unknown keys are trusted on first use")                            \
     X(fingerprint, "--tls-fingerprint", NULL, "SHA256:...", ONE, CLI_IN_HTTP | CLI_IN_STREAM,                \
-      "speak TLS; the key that servers must have, as heraldd prints it")                                     \
+      "use TLS and require this server key, as printed by heraldd")                                          \
     X(discover, "--discover", NULL, NULL, NONE, CLI_IN_HTTP | CLI_IN_SESSION,                                \
-      "find a cluster on this network: known, or by --tls-fingerprint")                                      \
-    X(remote_host, NULL, "-rh", "HOST", ONE, CLI_IN_STREAM, "the host of --server (localhost)")              \
-    X(remote_port, NULL, "-rp", "PORT", ONE, CLI_IN_STREAM, "the port of --server (3780)")                   \
+      "find a cluster on this network; first use needs --tls-fingerprint")                                   \
+    X(remote_host, NULL, "-rh", "HOST", ONE, CLI_IN_STREAM, "server host (localhost)")                       \
+    X(remote_port, NULL, "-rp", "PORT", ONE, CLI_IN_STREAM, "server port (3780)")                            \
     X(tls, "--tls", NULL, NULL, NONE, CLI_IN_HTTP | CLI_IN_STREAM,                                           \
-      "speak TLS; unknown servers are known by their keys")                                                  \
-    X(authority, "--ca", NULL, "FILE", ONE, CLI_IN_STREAM, "speak TLS; who vouches for servers (PEM)")       \
-    X(user, "--user", "-u", "USER", ONE, CLI_IN_STREAM, "who to be; else anonymous")                         \
-    X(asker, "--user", "-u", "LOGIN", ONE, CLI_IN_ASKING, "whose password it is: who looks up, or an admin") \
+      "use TLS; an unknown server's key is trusted on first use")                                            \
+    X(authority, "--ca", NULL, "FILE", ONE, CLI_IN_STREAM, "use TLS and trust these CA certificates (PEM)")  \
+    X(user, "--user", "-u", "USER", ONE, CLI_IN_STREAM, "user to log in as; the default is anonymous")       \
+    X(asker, "--user", "-u", "LOGIN", ONE, CLI_IN_ASKING, "user to authenticate as, such as an admin")       \
     X(password, "--password", "-p", "[PASSWORD]", MAYBE, CLI_IN_PASSWORD,                                    \
-      "asked for when it is left out; -: a line of standard input")                                          \
+      "omit the value to be prompted; - reads a line of standard input")                                     \
     X(stream_password, "--password", NULL, "[PASSWORD]", MAYBE, CLI_IN_SESSION,                              \
-      "asked for when it is left out; -: a line of standard input")                                          \
+      "omit the value to be prompted; - reads a line of standard input")                                     \
     X(password_file, "--password-file", NULL, "FILE", ONE, CLI_IN_PASSWORD | CLI_IN_SESSION,                 \
-      "file that holds the password; mode 0600")                                                             \
+      "read the password from FILE, which must have mode 0600")                                              \
     X(secret, "--secret", "-s", "[PASSWORD]", MAYBE, CLI_IN_SESSION, "the same as --password")               \
     X(http_secret, "--secret", NULL, "[PASSWORD]", MAYBE, CLI_IN_PASSWORD, "the same as --password")         \
     X(secret_file, "--secret-file", NULL, "FILE", ONE, CLI_IN_PASSWORD | CLI_IN_SESSION,                     \
@@ -40,47 +40,49 @@
     X(login, "--login", NULL, "NEW", ONE, CLI_IN(modify), "the new login")                                   \
     X(name, "--name", NULL, "NAME", ONE, CLI_IN(modify), "the new real name")                                \
     X(email, "--email", NULL, "ADDRESS", ONE, CLI_IN(modify), "the new e-mail address; '' for none")         \
-    X(disabled, "--disabled", NULL, "yes|no", ONE, CLI_IN(modify), "whether it is let in nowhere")           \
-    X(is_admin, "--admin", NULL, "yes|no", ONE, CLI_IN(modify), "whether it may look after the others")      \
+    X(disabled, "--disabled", NULL, "yes|no", ONE, CLI_IN(modify), "disable or enable the account")          \
+    X(is_admin, "--admin", NULL, "yes|no", ONE, CLI_IN(modify), "grant or revoke the admin role")            \
     X(new_password, "--new-password", NULL, "[PASSWORD]", MAYBE, CLI_IN(modify),                             \
-      "the new password; asked for, or -, as of --password")                                                 \
+      "the new password; omit the value or use -, as with --password")                                       \
     X(new_password_file, "--new-password-file", NULL, "FILE", ONE, CLI_IN(modify),                           \
-      "file that holds the new password; mode 0600")                                                         \
+      "read the new password from FILE, which must have mode 0600")                                          \
     X(token_file, "--token-file", NULL, "FILE", ONE, CLI_IN_HTTP,                                            \
-      "file that holds an admin token; mode 0600")                                                           \
+      "read an admin token from FILE, which must have mode 0600")                                            \
     X(data, "--data", NULL, "DIR", ONE, CLI_IN(admin) | CLI_IN(restore) | CLI_IN(cluster),                   \
-      "the server's data directory (cluster: of recover and conflicts)")                                     \
-    X(yes, "--yes", NULL, NULL, NONE, CLI_IN(cluster), "recover: go on, whatever may be missing")            \
+      "the server's data directory (cluster: for recover and conflicts)")                                    \
+    X(yes, "--yes", NULL, NULL, NONE, CLI_IN(cluster), "recover: proceed even if changes may be lost")       \
     X(save, "--save", NULL, NULL, NONE, CLI_IN(register) | CLI_IN(login) | CLI_IN(course),                   \
-      "keep the password in ~/.config/herald/secrets")                                                       \
+      "save the password in ~/.config/herald/secrets")                                                       \
     X(timeout, "--timeout", NULL, "TIME", ONE, CLI_IN_SESSION,                                               \
-      "how long to look for a server, such as 30s; else each is tried once")                                 \
-    X(once, "--once", NULL, NULL, NONE, CLI_IN(mirror), "write the files as they are to be now, and end")    \
-    X(both_ways, "--both-ways", NULL, NULL, NONE, CLI_IN(mirror), "set what is edited in DIR/settings, too") \
-    X(exec, "--exec", NULL, "COMMAND", ONE, CLI_IN(mirror), "have sh run this when files have changed")      \
+      "how long to retry connecting, such as 30s; default: one try per server")                              \
+    X(once, "--once", NULL, NULL, NONE, CLI_IN(mirror), "update the files once and exit")                    \
+    X(both_ways, "--both-ways", NULL, NULL, NONE, CLI_IN(mirror), "also upload edits made in DIR/settings")  \
+    X(exec, "--exec", NULL, "COMMAND", ONE, CLI_IN(mirror), "run this shell command after files change")     \
     X(with_key, "--with-key", NULL, NULL, NONE, CLI_IN(backup),                                              \
-      "save the TLS key, too, that the server has made itself")                                              \
+      "include the TLS key that the server generated")                                                       \
     X(deadline, "--timeout", NULL, "TIME", ONE, CLI_IN(backup),                                              \
-      "how long it may take, such as 1h; else it may take for ever")                                         \
+      "time limit, such as 1h; the default is no limit")                                                     \
     X(patience, "--timeout", NULL, "TIME", ONE, CLI_IN_ROLL & ~(CLI_IN(backup) | CLI_IN(restore)),           \
-      "how long to wait in all, such as 1m (15s; import: 30s without anything done)")                        \
+      "total time limit, such as 1m (15s; import: 30s without progress)")                                    \
     X(forget, "--forget", NULL, NULL, NONE, CLI_IN_HTTP,                                                     \
-      "forget what was seen of these servers before: their data was replaced")                               \
+      "forget the last seen revision; use after the servers' data was replaced")                             \
     X(json, "--json", NULL, NULL, NONE, CLI_IN(register) | CLI_IN(login) | CLI_IN(follow) | CLI_IN(course),  \
-      "print JSON, one object a line; activities as they came")                                              \
+      "print one JSON object per line; messages are printed as received")                                    \
     X(objects, "--json", NULL, NULL, NONE,                                                                   \
       CLI_IN_ROLL & ~(CLI_IN(export) | CLI_IN(mirror) | CLI_IN(backup) | CLI_IN(restore) | CLI_IN(top)),     \
-      "print JSON, one object a line")                                                                       \
+      "print one JSON object per line")                                                                      \
     X(format, "--format", NULL, "csv|jsonl", ONE, CLI_IN(import) | CLI_IN(export),                           \
-      "what the file is (import: also ldif); else its name's ending says so")                                \
+      "file format (import: also ldif); default: from the file extension")                                   \
     X(encoding, "--encoding", NULL, "NAME", ONE, CLI_IN(import),                                             \
-      "of the file, such as windows-1252; without it, Unicode")                                              \
+      "character encoding, such as windows-1252; the default is Unicode")                                    \
     X(columns, "--columns", NULL, "LIST", ONE, CLI_IN(import),                                               \
-      "which column is what, such as login=Email,name='Full name'")                                          \
-    X(table, "--columns", NULL, "LIST", ONE, CLI_IN(export), "which, of CSV, such as login,email,groups")    \
-    X(dry_run, "--dry-run", NULL, NULL, NONE, CLI_IN(import), "tell what would be done, and do nothing")     \
+      "map fields to columns, such as login=Email,name='Full name'")                                         \
+    X(table, "--columns", NULL, "LIST", ONE, CLI_IN(export),                                                 \
+      "CSV columns to write, such as login,email,groups")                                                    \
+    X(dry_run, "--dry-run", NULL, NULL, NONE, CLI_IN(import),                                                \
+      "show what would change without changing anything")                                                    \
     X(update, "--update", NULL, NULL, NONE, CLI_IN(import),                                                  \
-      "also change who is there already: name, e-mail, groups, who may log in")                              \
+      "also update existing users: name, e-mail, groups and status")                                         \
     X(replace_groups, "--replace-groups", NULL, NULL, NONE, CLI_IN(import),                                  \
       "--update, and remove listed users from groups not on their line")                                     \
     X(enable_listed, "--enable-listed", NULL, NULL, NONE, CLI_IN(import),                                    \
@@ -88,27 +90,28 @@
     X(reassign, "--reassign", NULL, NULL, NONE, CLI_IN(import),                                              \
       "--update, even for a new owner; ends the old password and sessions")                                  \
     X(disable_missing, "--disable-missing", NULL, NULL, NONE, CLI_IN(import),                                \
-      "then disable who is not in the file; tells who, and needs --yes")                                     \
-    X(sure, "--yes", NULL, NULL, NONE, CLI_IN(import), "do what --disable-missing has told")                 \
+      "list users who are not in the file; with --yes, disable them")                                        \
+    X(sure, "--yes", NULL, NULL, NONE, CLI_IN(import), "confirm --disable-missing")                          \
     X(passwords, "--passwords", NULL, "LIST.csv", ONE, CLI_IN(import),                                       \
-      "make passwords for new accounts, and a list of them to print")                                        \
+      "generate passwords for new accounts and write them to this file")                                     \
     X(with_secrets, "--with-secrets", NULL, NULL, NONE, CLI_IN(export),                                      \
-      "also what is kept of passwords; needs an admin token")                                                \
+      "include password hashes; needs an admin token")                                                       \
     X(with_settings, "--settings", NULL, NULL, NONE, CLI_IN(export),                                         \
       "also settings, mutes, speakers and empty groups; JSON Lines only")                                    \
-    X(file, "--file", NULL, "FILE", ONE, CLI_IN(post), "post the activity that FILE holds")                  \
-    X(value_file, "--file", NULL, "FILE", ONE, CLI_IN(settings), "set: the value is what FILE holds")        \
+    X(file, "--file", NULL, "FILE", ONE, CLI_IN(post), "post the JSON message in FILE")                      \
+    X(value_file, "--file", NULL, "FILE", ONE, CLI_IN(settings), "set: read the value from FILE")            \
     X(expect, "--expect", NULL, "VERSION", ONE, CLI_IN(settings),                                            \
-      "set, delete: only if this is its version; 0: if it is not there")                                     \
-    X(raw, "--raw", NULL, NULL, NONE, CLI_IN(post), "make no notes: end at the first line that is no JSON")  \
+      "set, delete: require this version; 0 means the key must not exist")                                   \
+    X(raw, "--raw", NULL, NULL, NONE, CLI_IN(post),                                                          \
+      "accept only JSON objects; stop at the first other line")                                              \
     X(to, "--to", NULL, "GROUP", ONE, CLI_IN(post) | CLI_IN(follow) | CLI_IN(chat),                          \
-      "be in this group's room alone: its members hear, nobody else")                                        \
-    X(count, "--count", "-n", "N", ONE, CLI_IN(follow), "end after N activities")                            \
+      "use only this group's room, which is private to its members")                                         \
+    X(count, "--count", "-n", "N", ONE, CLI_IN(follow), "exit after N messages")                             \
     X(since, "--since", NULL, "TIME", ONE, CLI_IN(follow) | CLI_IN(chat),                                    \
-      "begin with what was said since then: 5m ago, or a cursor")                                            \
+      "first replay messages since a time ago, such as 5m, or a cursor")                                     \
     X(cursor_file, "--cursor-file", NULL, "FILE", ONE, CLI_IN(follow) | CLI_IN(chat),                        \
-      "begin where the last one ended; FILE keeps the place")                                                \
-    X(help, "--help", "-h", NULL, NONE, CLI_IN_ALL, "print this; of a command, after its name")              \
+      "save the position in FILE and resume from it on the next run")                                        \
+    X(help, "--help", "-h", NULL, NONE, CLI_IN_ALL, "print this help, or a command's help after its name")   \
     X(version, "--version", NULL, NULL, NONE, CLI_IN_ALL, "print the version")
 
 enum cli_option {

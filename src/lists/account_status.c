@@ -149,8 +149,9 @@ enum column account_status_suspect(const char *heading) {
 // --- rows ---------------------------------------------------------------------------------------------------
 
 static int unclear(struct err *err, const char *column, const char *wanted) {
-    return err_set(err, ERR_INVALID, "its %s is %s; mend it, or say --columns %s= and it does not count",
-                   column, wanted, column);
+    return err_set(err, ERR_INVALID,
+                   "the %s value is %s; correct it, or ignore the column with --columns %s=", column, wanted,
+                   column);
 }
 
 int account_status_of(const struct str texts[COLUMN_COUNT], bool loose, enum account_status *standing,
@@ -162,7 +163,7 @@ int account_status_of(const struct str texts[COLUMN_COUNT], bool loose, enum acc
     if (deleted < 0) return unclear(err, "deleted", "neither yes nor no");
     if (enabled < 0) return unclear(err, "enabled", "neither yes nor no");
     if (read_status(texts[COLUMN_STATUS], loose, standing))
-        return unclear(err, "status", "no word that tells whether it may log in");
+        return unclear(err, "status", "not a known account status");
     if (deleted) *standing = ACCOUNT_STATUS_DELETED;
     if ((disabled || !enabled) && *standing == ACCOUNT_STATUS_FREE) *standing = ACCOUNT_STATUS_DISABLED;
     return 0;

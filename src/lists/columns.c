@@ -182,7 +182,7 @@ static int find(const char *wanted, const struct headings *all, size_t *at, stru
         if (!has_form(all->forms[i], wanted)) continue;
         if (*at != COLUMN_ABSENT)
             return err_set(err, ERR_INVALID,
-                           "the column \"%.*s\" is there twice, as number %zu and %zu; give one another name",
+                           "duplicate column \"%.*s\" at positions %zu and %zu; rename one of them",
                            (int)all->texts[i].len, all->texts[i].ptr, *at + 1, i + 1);
         *at = i;
     }
@@ -195,7 +195,7 @@ static int find_chosen(enum column column, struct str chosen, const struct headi
     if (chosen.len == 0) return 0;
     if (find(wanted.text, all, at, err)) return -1;
     if (*at != COLUMN_ABSENT) return 0;
-    return err_set(err, ERR_ABSENT, "there is no column \"%.*s\" that could be the %s (--columns)",
+    return err_set(err, ERR_ABSENT, "there is no column \"%.*s\" to use as the %s; check --columns",
                    (int)chosen.len, chosen.ptr, known[column].key);
 }
 
@@ -275,7 +275,7 @@ static int find_weak_login(const struct headings *all, size_t *at, struct err *e
         if (*at != COLUMN_ABSENT)
             return err_set(
                 err, ERR_INVALID,
-                "which column is the login, \"%.*s\" or \"%.*s\"? Say it with --columns login=NAME",
+                "either \"%.*s\" or \"%.*s\" could be the login column; choose one with --columns login=NAME",
                 (int)names[*at].len, names[*at].ptr, (int)names[other].len, names[other].ptr);
         *at = other;
     }
@@ -387,7 +387,7 @@ static int find_columns(const struct columns_choice *args, const struct headings
     find_suspects(args, all, columns);
     return columns->at[COLUMN_LOGIN] != COLUMN_ABSENT
                ? 0
-               : err_set(err, ERR_ABSENT, "no column is the login; choose one with --columns login=NAME");
+               : err_set(err, ERR_ABSENT, "no login column found; choose one with --columns login=NAME");
 }
 
 int columns_find(const struct columns_choice *args, const struct str *names, size_t count,
@@ -497,7 +497,8 @@ static enum column column_of(struct str text) {
 static int unknown_column(struct err *err) {
     struct buf keys = {0};
     for (size_t i = 0; i < COLUMN_COUNT; i++) buf_printf(&keys, "%s%s", i > 0 ? ", " : "", known[i].key);
-    err_set(err, ERR_INVALID, "needs what is what, such as login=Email,name='Full name'; there are: %.*s",
+    err_set(err, ERR_INVALID,
+            "needs FIELD=COLUMN pairs, such as login=Email,name='Full name'; the fields are: %.*s",
             (int)keys.len, keys.data);
     buf_free(&keys);
     return -1;
@@ -517,7 +518,7 @@ int columns_choose(const char *text, struct columns_choice *args, struct err *er
         enum column next = equals ? column_of((struct str){at, (size_t)(equals - at)}) : COLUMN_COUNT;
         if (next != COLUMN_COUNT) {
             if (args->given[next])
-                return err_set(err, ERR_INVALID, "says twice what the %s is", known[next].key);
+                return err_set(err, ERR_INVALID, "the field %s is given twice", known[next].key);
             column = next;
             at = equals + 1;
             args->given[column] = true;

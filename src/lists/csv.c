@@ -40,7 +40,7 @@ static int take_quoted(const struct csv_form *form, struct str record, size_t *a
                        struct err *err) {
     for (;;) {
         const char *from = record.ptr + *at, *quote = memchr(from, form->quote, record.len - *at);
-        if (!quote) return err_set(err, ERR_INVALID, "a quoted field does not end");
+        if (!quote) return err_set(err, ERR_INVALID, "a quoted field has no closing quote");
         if (buf_append(&row->text, from, (size_t)(quote - from))) return out_of_memory(err);
         *at = (size_t)(quote - record.ptr) + 1;
         if (*at == record.len || record.ptr[*at] != form->quote) break;
@@ -49,7 +49,7 @@ static int take_quoted(const struct csv_form *form, struct str record, size_t *a
     }
     skip_blanks(form, record, at);
     if (*at < record.len && record.ptr[*at] != form->separator)
-        return err_set(err, ERR_INVALID, "something follows the end of a quoted field");
+        return err_set(err, ERR_INVALID, "unexpected text after a closing quote");
     return 0;
 }
 
@@ -58,7 +58,7 @@ static int take_plain(const struct csv_form *form, struct str record, size_t *at
     const char *from = record.ptr + *at, *end = memchr(from, form->separator, record.len - *at);
     size_t len = end ? (size_t)(end - from) : record.len - *at;
     if (form->quote == '"' && memchr(from, '"', len))
-        return err_set(err, ERR_INVALID, "a quote stands within a field that has none around it");
+        return err_set(err, ERR_INVALID, "unexpected quote in an unquoted field");
     *at += len;
     while (form->spaced && len > 0 && from[len - 1] == ' ') len--;
     return buf_append(&row->text, from, len) ? out_of_memory(err) : 0;

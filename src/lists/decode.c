@@ -16,7 +16,7 @@ static int set_encoding(struct decode *decode, const char *encoding, struct err 
     decode->converter = iconv_open("UTF-8", encoding);
     if (decode->converter == (iconv_t)-1)
         return err_set(err, ERR_INVALID,
-                       "--encoding %s: is not known here; windows-1252 is, and what iconv --list names",
+                       "--encoding %s: unknown encoding; use windows-1252 or a name from iconv --list",
                        encoding);
     decode->encoding = encoding;
     return 0;
@@ -60,12 +60,12 @@ bool decode_is_zip(struct str text) {
 
 static int refuse_other_files(struct str text, struct err *err) {
     static const struct sign signs[] = {
-        {"PK\x03\x04", 4, "it is a spreadsheet; save it as CSV, and take that"},
+        {"PK\x03\x04", 4, "the file is a spreadsheet; save it as CSV and import that file"},
         {"\xd0\xcf\x11\xe0", 4,
          "this is an xls spreadsheet or a password-protected one; save it as xlsx without a password, or as "
          "CSV"},
-        {"\x1f\x8b", 2, "it is compressed; gunzip it first"},
-        {"%PDF", 4, "it is a PDF, and text is wanted"},
+        {"\x1f\x8b", 2, "the file is compressed; run gunzip on it first"},
+        {"%PDF", 4, "the file is a PDF; import a text file such as CSV"},
     };
     const char *why = find_sign(text, signs, sizeof signs / sizeof *signs);
     return why ? err_set(err, ERR_INVALID, "%s", why) : 0;
@@ -131,7 +131,7 @@ static int read_more(struct decode *decode, struct err *err) {
     ssize_t got;
     do got = read(decode->fd, decode->raw.data + decode->raw.len, READ_SIZE);
     while (got < 0 && (errno == EINTR || (errno == EAGAIN && is_awaited(decode->fd))));
-    if (got < 0) return err_system(err, errno, "cannot read on");
+    if (got < 0) return err_system(err, errno, "cannot read the rest of the file");
     decode->ended = got == 0;
     decode->raw.len += (size_t)got;
     decode->in += (size_t)got;

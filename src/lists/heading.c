@@ -84,7 +84,7 @@ static int tell(struct list *reader, const struct str *names) {
     if (!status && words->len > 0 && (reader->tries > 0 || columns.len > 0))
         status = buf_append_text(words, "; ");
     if (!status && reader->tries > 0)
-        status = buf_printf(words, "line %llu names the columns, and what stands above it is left out%s",
+        status = buf_printf(words, "line %llu is the header; the lines above it are skipped%s",
                             (unsigned long long)reader->line, columns.len > 0 ? "; " : "");
     if (!status) status = buf_append_str(words, buf_str(&columns));
     buf_free(&columns);
@@ -107,17 +107,18 @@ static int begin(struct list *reader, struct str text, char separator, struct er
 }
 
 static void remember_fault(struct list *reader, struct str text, const struct err *why) {
-    static const char rule[] = "the first line must name the columns, login among them: login,name,password";
+    static const char rule[] =
+        "the first line must be a header with a login column, such as login,name,password";
     size_t len = text.len < 80 ? text.len : 80;
     while (len > 0 && strchr("\r\n", text.ptr[len - 1])) len--;
     if (!text_is_utf8(text))
         err_set(&reader->headless, ERR_INVALID,
-                "%s; it is not UTF-8: is it from Windows? --encoding windows-1252", rule);
+                "%s; the file is not UTF-8; for a Windows file, try --encoding windows-1252", rule);
     else if (columns_chosen(reader->chosen))
         reader->headless = *why;
     else
         err_set(&reader->headless, ERR_INVALID,
-                "%s; if the login has another name, say --columns login=NAME; found: %.*s", rule, (int)len,
+                "%s; if that column has another name, use --columns login=NAME; found: %.*s", rule, (int)len,
                 text.ptr);
 }
 

@@ -66,7 +66,7 @@ static int cut(struct str line, struct buf *room, struct str *name, struct str *
     const char *colon = line.len > 0 ? memchr(line.ptr, ':', line.len) : NULL;
     size_t start = room->len;
     if (line.len == 0 || line.ptr[0] == '#') return 0;
-    if (!colon) return err_set(err, ERR_INVALID, "it has a line without a colon");
+    if (!colon) return err_set(err, ERR_INVALID, "the entry has a line without a colon");
     *name = (struct str){line.ptr, (size_t)(colon - line.ptr)};
     *value = (struct str){colon + 1, line.len - name->len - 1};
     bool coded = value->len > 0 && value->ptr[0] == ':';
@@ -76,8 +76,8 @@ static int cut(struct str line, struct buf *room, struct str *name, struct str *
     if (value->len > LIST_RECORD_MAX) return 0; // pictures, certificates
     if (!coded) return 1;
     if (base64_decode(*value, room))
-        return err_set(err, ERR_INVALID, "its %.*s is no base 64", (int)(name->len < 64 ? name->len : 64),
-                       name->ptr);
+        return err_set(err, ERR_INVALID, "the value of %.*s is not valid base64",
+                       (int)(name->len < 64 ? name->len : 64), name->ptr);
     *value = (struct str){room->data + start, room->len - start};
     return 1;
 }
@@ -167,7 +167,7 @@ static int take(struct list *reader, struct str name, struct str value, struct m
         about->dn = value;
     } else if (is_named(name, "changetype") && !is_named(value, "add")) {
         return err_set(err, ERR_INVALID,
-                       "it is a change and no entry; what ldapsearch or slapcat write is read");
+                       "LDIF change records are not supported; import the output of ldapsearch or slapcat");
     } else if (is_named(name, "objectClass")) {
         int person = person_of(value);
         about->classed = true;
@@ -198,7 +198,7 @@ static int take_all(struct list *reader, struct str entry, struct members *membe
         if (is < 0 || (is > 0 && take(reader, name, value, members, record, about, err))) return -1;
     }
     if (!about->named && members->count > 0 && !about->result && !about->referral)
-        return err_set(err, ERR_INVALID, "it has no dn; is there a blank line within an entry?");
+        return err_set(err, ERR_INVALID, "the entry has no dn; check for a blank line inside an entry");
     return 0;
 }
 

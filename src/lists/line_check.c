@@ -18,10 +18,10 @@ bool line_is_admin(const struct list_record *record) {
 
 static int check_name(struct str name, struct err *err) {
     if (name.len > CHANGE_NAME_MAX)
-        return err_set(err, ERR_INVALID, "name: it is longer than %u bytes", (unsigned)CHANGE_NAME_MAX);
+        return err_set(err, ERR_INVALID, "name: must not be longer than %u bytes", (unsigned)CHANGE_NAME_MAX);
     for (size_t i = 0; i < name.len; i++)
         if ((unsigned char)name.ptr[i] < 0x20 || name.ptr[i] == 0x7f)
-            return err_set(err, ERR_INVALID, "name: it contains control characters");
+            return err_set(err, ERR_INVALID, "name: must not contain control characters");
     return 0;
 }
 

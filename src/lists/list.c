@@ -55,7 +55,7 @@ static int begin(struct list *reader, const struct list_source *source, struct p
     if (!reader->format && (source->fd < 0 || (fstat(source->fd, &file) == 0 && S_ISREG(file.st_mode))))
         detect_once(reader);
     if (reader->format || reader->failure.code) return 0;
-    return err_set(err, ERR_INVALID, "%s: say what it is with --format csv, jsonl or ldif", source->name);
+    return err_set(err, ERR_INVALID, "%s: unknown file type; use --format csv, jsonl or ldif", source->name);
 }
 
 static int take_record(struct list *reader, struct str *record, struct err *err);
@@ -208,12 +208,11 @@ static size_t most_of(const struct list *reader, struct str left) {
 }
 
 static int is_too_long(const struct list *reader, struct err *err) {
-    return err_set(
-        err, ERR_LIMIT, "line %llu: longer than %u bytes; %s", (unsigned long long)reader->lines + 1,
-        LIST_RECORD_MAX,
-        reader->format == LIST_CSV
-            ? "does a field begin with a quote that is not closed? If not, is it what --format says?"
-            : "is it what --format says?");
+    return err_set(err, ERR_LIMIT, "line %llu: longer than %u bytes; %s",
+                   (unsigned long long)reader->lines + 1, LIST_RECORD_MAX,
+                   reader->format == LIST_CSV
+                       ? "check for an unclosed quote, and that the file matches --format"
+                       : "check that the file matches --format");
 }
 
 // Where it begins and what it ends. Of an array the commas and line ends before an element come with it.
@@ -273,11 +272,11 @@ static int check_fields(const struct list *reader, struct err *err) {
     if (reader->converted) return 0; // The cells of a sheet cannot slip into another column.
     for (size_t i = 0; i < COLUMN_COUNT; i++)
         if (reader->columns.at[i] != COLUMN_ABSENT && reader->columns.at[i] >= reader->row.count)
-            return err_set(err, ERR_INVALID, "it has fewer fields than the first line");
+            return err_set(err, ERR_INVALID, "the line has fewer fields than the header");
     if (is_empty(&reader->row, reader->fields)) return 0;
     return err_set(
         err, ERR_INVALID,
-        "it has %zu fields, and the first line names %zu; a field with a %s in it needs quotes around it",
+        "the line has %zu fields, but the header has %zu; put quotes around a field that contains a %s",
         reader->row.count, reader->fields,
         reader->form.separator == ','   ? "comma"
         : reader->form.separator == ';' ? "semicolon"
@@ -331,7 +330,7 @@ static enum list_result read_record(struct list *reader, struct list_record *rec
         bool nobody = taken == 0 && reader->document.kind == DOCUMENT_INSIDE && reader->line == 0;
         if (nobody)
             err_set(err, ERR_ABSENT,
-                    "there are no people where exports have them: users, value, results, data");
+                    "no users found; expected them in a JSON field named users, value, results or data");
         if (nobody) return LIST_FAILED;
         if (taken == 0 && reader->tries > 0 && !reader->headed) *err = reader->headless;
         if (taken == 0) return reader->tries > 0 && !reader->headed ? LIST_FAILED : LIST_END;

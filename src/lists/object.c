@@ -13,7 +13,7 @@
 int members_add(struct members *members, struct str name, const struct value *value, struct str text,
                 struct err *err) {
     if (members->count == MEMBERS_MOST)
-        return err_set(err, ERR_LIMIT, "it has more than %u members", MEMBERS_MOST);
+        return err_set(err, ERR_LIMIT, "the object has more than %u fields", MEMBERS_MOST);
     members->names[members->count] = name;
     members->values[members->count] = value;
     members->texts[members->count] = text;
@@ -142,12 +142,13 @@ static int take_member(enum column column, const struct members *members, size_t
         if (kind == VALUE_BOOL) text = value_is_true(value) ? STR("1") : STR("0");
         if (kind == VALUE_ARRAY || kind == VALUE_OBJECT) {
             if (column == COLUMN_EMAIL) return 0;
-            return err_set(err, ERR_INVALID, "its %s must be true or false", record_thing(column));
+            return err_set(err, ERR_INVALID, "the %s must be true or false", record_thing(column));
         }
     } else if (kind != VALUE_TEXT) {
-        return err_set(err, ERR_INVALID, "its %s must be a text", record_thing(column));
+        return err_set(err, ERR_INVALID, "the %s must be a string", record_thing(column));
     } else if (members->several[at] && (column == COLUMN_LOGIN || column == COLUMN_PASSWORD)) {
-        return err_set(err, ERR_INVALID, "it has more than one %s; which counts?", record_thing(column));
+        return err_set(err, ERR_INVALID, "the record has more than one %s; keep only one",
+                       record_thing(column));
     }
     record_add(texts, column, text, true);
     return 0;
@@ -257,7 +258,7 @@ static enum list_result take_setting(struct list *reader, const struct value *ob
     if (!setting_key_valid(key) ||
         (value_kind(value_member(object, "value")) == VALUE_TEXT) == (coded != NULL) ||
         (coded && base64_decode(value_text(coded), &record->body) != 0)) {
-        err_set(err, ERR_INVALID, "a setting has a key of 1 to 255 characters, and value or base64");
+        err_set(err, ERR_INVALID, "a setting needs a key of 1 to 255 characters and a value or base64 field");
         return LIST_WRONG;
     }
     if (buf_append_str(&record->login, key) || buf_append_str(&record->body, text) ||
@@ -268,7 +269,8 @@ static enum list_result take_setting(struct list *reader, const struct value *ob
         seen_add(&reader->seen, buf_str(&record->name), buf_str(&record->body), reader->line, &same);
     if (before < 0) return record_no_memory(err);
     if (before == 0) return LIST_RECORD;
-    err_set(err, ERR_EXISTS, same ? "is the same as line %lld" : "its key is that of line %lld, which counts",
+    err_set(err, ERR_EXISTS,
+            same ? "duplicate of line %lld" : "same key as line %lld, which takes precedence",
             (long long)before);
     return same ? LIST_AGAIN : LIST_WRONG;
 }
@@ -298,7 +300,7 @@ enum list_result record_take_object(struct list *reader, struct str text, struct
     record->setting =
         value_kind(value_member(object, "setting")) == VALUE_TEXT && !value_member(object, "login");
     if (!text_is_utf8(text))
-        err_set(err, ERR_INVALID, "it is not UTF-8; is the file from Windows? --encoding windows-1252");
+        err_set(err, ERR_INVALID, "the line is not UTF-8; for a Windows file, try --encoding windows-1252");
     else if (value_member(object, "group_settings") && !value_member(object, "login"))
         result = take_group_settings(text, record, err);
     else if (other)

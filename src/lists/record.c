@@ -95,9 +95,10 @@ static int check_utf8(const struct list *reader, const struct texts *texts, stru
     for (size_t i = 0; i < COLUMN_COUNT; i++) {
         if (text_is_utf8(texts->of[i])) continue;
         if (encoding)
-            return err_set(err, ERR_INVALID, "its %s is not %s", record_thing((enum column)i), encoding);
+            return err_set(err, ERR_INVALID, "the %s is not valid %s", record_thing((enum column)i),
+                           encoding);
         return err_set(err, ERR_INVALID,
-                       "its %s is not UTF-8; is the file from Windows? --encoding windows-1252",
+                       "the %s is not UTF-8; for a Windows file, try --encoding windows-1252",
                        record_thing((enum column)i));
     }
     return 0;
@@ -112,10 +113,10 @@ static int settle_password(struct list *reader, struct texts *texts, struct err 
     enum password_kind hash_kind = password_field_classify(&hash, PASSWORD_COLUMN_HASH);
     if (kind == PASSWORD_HASH && !mixed)
         return err_set(err, ERR_INVALID,
-                       "its password is a hash; that column is to be called password_hash, or say --columns "
+                       "the password is a hash; rename the column to password_hash, or use --columns "
                        "password_hash=NAME");
     if (kind == PASSWORD_CLEAR && hash_kind >= PASSWORD_HASH)
-        return err_set(err, ERR_INVALID, "it has a password and a hash of one; which counts?");
+        return err_set(err, ERR_INVALID, "the record has both a password and a password hash; keep only one");
     if (hash_kind >= PASSWORD_HASH || kind == PASSWORD_EMPTY) {
         kind = hash_kind;
         password = hash;
@@ -155,11 +156,10 @@ static int settle_time(struct texts *texts, enum column column, struct err *err)
         texts->of[column] = str_of(whole);
         if (clock_parse(texts->of[column], &ms)) return 0;
     }
-    return err_set(
-        err, ERR_INVALID,
-        "its %s is no time as 2026-01-31 23:59: has a spreadsheet saved the file? Format that column so, or "
-        "leave it out: --columns created_at=,modified_at=",
-        record_thing(column));
+    return err_set(err, ERR_INVALID,
+                   "the %s is not a time such as 2026-01-31 23:59; a spreadsheet may have reformatted it. "
+                   "Use that format, or ignore the times with --columns created_at=,modified_at=",
+                   record_thing(column));
 }
 
 // --- groups -------------------------------------------------------------------------------------------------
@@ -336,9 +336,9 @@ static enum list_result check_once(struct list *reader, const struct list_record
     if (before < 0) return record_no_memory(err);
     if (before == 0) return LIST_RECORD;
     err_set(err, ERR_EXISTS,
-            same ? "is the same as line %lld%s" : "its login is that of line %lld, which counts%s",
+            same ? "duplicate of line %lld%s" : "same login as line %lld, which takes precedence%s",
             (long long)before,
-            !same && record->groups.len > 0 ? "; several groups stand in one field: \"7b; choir\"" : "");
+            !same && record->groups.len > 0 ? "; put several groups in one field: \"7b; choir\"" : "");
     return same ? LIST_AGAIN : LIST_WRONG;
 }
 
@@ -351,10 +351,10 @@ static int settle(struct list *reader, struct texts *texts, enum account_status 
     if (*standing == ACCOUNT_STATUS_DELETED) return 0;
     if (*standing == ACCOUNT_STATUS_FREE && texts->suspect)
         return cells_refuse_suspect(reader, texts->suspect, err);
-    if (texts->of[COLUMN_LOGIN].len == 0) return err_set(err, ERR_INVALID, "it has no login");
+    if (texts->of[COLUMN_LOGIN].len == 0) return err_set(err, ERR_INVALID, "the login is missing");
     if (is_shortened(texts->of[COLUMN_LOGIN]))
         return err_set(err, ERR_INVALID,
-                       "its login is a number that a spreadsheet has shortened; format that column as text");
+                       "the login is a number that a spreadsheet has shortened; format that column as text");
     if (settle_password(reader, texts, err) || settle_time(texts, COLUMN_CREATED, err) ||
         settle_time(texts, COLUMN_MODIFIED, err))
         return -1;

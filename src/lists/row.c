@@ -59,14 +59,13 @@ int row_choose(const char *list, struct row_columns *columns, struct err *err) {
         const char *column = find(name);
         if (!column || columns->count == ROW_COLUMNS_MOST)
             return err_set(err, ERR_INVALID,
-                           "%.*s is no column; there are login, name, uuid, created_at, modified_at, "
-                           "created_from, email, "
-                           "email_verified, disabled, admin, groups",
+                           "unknown column %.*s; use login, name, uuid, created_at, modified_at, "
+                           "created_from, email, email_verified, disabled, admin, groups",
                            (int)name.len, name.ptr);
         columns->names[columns->count++] = column;
         at += name.len;
     }
-    return columns->count > 0 ? 0 : err_set(err, ERR_INVALID, "name a column, such as login");
+    return columns->count > 0 ? 0 : err_set(err, ERR_INVALID, "name at least one column, such as login");
 }
 
 int row_heading(struct buf *out, const struct row_columns *columns) {

@@ -14,7 +14,7 @@
 
 void workbook_damaged(struct workbook *book) {
     if (!book->err.code)
-        err_set(&book->err, ERR_INVALID, "the file is damaged or is no xlsx or ods spreadsheet" WAY_OUT);
+        err_set(&book->err, ERR_INVALID, "the file is damaged or is not an xlsx or ods spreadsheet" WAY_OUT);
 }
 
 static void too_large(struct workbook *book, const char *what, unsigned limit) {

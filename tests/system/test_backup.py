@@ -391,13 +391,13 @@ def test_a_server_that_is_lost_in_the_middle_leaves_the_old_file(backup, start, 
     assert (done.returncode, done.stderr) == (0, "") and file.read_bytes() == backup and beside(file) == ["roll"]
     giver.amounts = [900000]
     done = herald_run(home, "backup", "-", "--server", f"http://{giver.address}", "--timeout", "60s", HERALD_TOKEN="t")
-    assert done.returncode == 1 and "lost in the middle" in done.stderr
+    assert done.returncode == 1 and "lost during the download" in done.stderr
 
 
 def test_what_was_damaged_on_its_way_is_no_backup(backup, start, home, tmp_path):
     damaged = bytearray(backup)
     damaged[len(damaged) // 2] ^= 1
-    for body, words in ((bytes(damaged), "damaged"), (b"<html>" + b" " * 600, "damaged"), (backup[:-48], "is that a Herald")):
+    for body, words in ((bytes(damaged), "damaged"), (b"<html>" + b" " * 600, "damaged"), (backup[:-48], "check that this is a Herald server")):
         giver = start.keep(Giver(body))
         done = herald_run(home, "backup", tmp_path / "roll", "--server", f"http://{giver.address}", HERALD_TOKEN="t")
         assert done.returncode == 1 and words in done.stderr, done
@@ -434,7 +434,7 @@ def test_a_terminal_and_what_is_no_file_are_refused(server, home, start):
     window = start.keep(Window(home, f"{herald()} backup -; echo status $?; sleep 60", HERALD_TOKEN=server.token,
                                HERALD_SERVERS=url(server)))
     window.wait("status 2")
-    assert window.seen("no text for a terminal")
+    assert window.seen("refusing to write a backup to a terminal")
     done = herald_run(home, "backup", "/dev/null", HERALD_TOKEN=server.token, HERALD_SERVERS=url(server))
     assert done.returncode == 2 and "no file" in done.stderr
 

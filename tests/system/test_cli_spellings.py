@@ -57,7 +57,7 @@ def test_an_https_url_uses_tls_with_the_pinned_key_on_the_stream(start, home):
     server = start(tls="auto")
     succeeds(home, "list", "users", "--tls", "--server", f"127.0.0.1:{server.http_port}")
     login = ("login", "--server", f"https://127.0.0.1:{server.http_port}")
-    assert "is new here" not in succeeds(home, *login).stderr
+    assert "first connection to" not in succeeds(home, *login).stderr
     known = home / ".config/herald/known_servers"
     api_line, stream_line = known.read_text().splitlines()
     assert stream_line == f"{server.address} {api_line.split()[1]}"

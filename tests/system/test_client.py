@@ -91,7 +91,7 @@ def test_help_that_cannot_be_written_is_refused(run, home):
 
 
 WRONG = [
-    (["folow"], "did you mean follow?"), (["follow", "--jsno"], "did you mean --json?"), (["follow", "me"], "too much"),
+    (["folow"], "did you mean follow?"), (["follow", "--jsno"], "did you mean --json?"), (["follow", "me"], "unexpected argument"),
     (["follow", "--count", "none"], "--count"), (["post"], "herald post --help"), (["post", "a", "--file", "b"], "post"),
     (["post", "--raw", "text"], "--raw"), (["login", "--timeout", "soon"], "--timeout"), (["-rp", "0"], "-rp"),
     (["follow", "--server", "a:b:c:1"], "a:b:c:1"), (["follow", "--server", "h:99999"], "h:99999"),
@@ -703,7 +703,7 @@ def at_a_terminal(home, words, answers, **changes):
 def test_a_server_that_may_be_a_password_is_asked_about_before_anybody_else_is(home):
     """`-s` is the secret of some commands and the server of others."""
     status, seen = at_a_terminal(home, ["create", "scrooge", "-s", "invalid"], [("y or n: ", "n\r")])
-    assert status == USAGE and "a password is given with -p" in seen, seen
+    assert status == USAGE and "use -p to give a password" in seen, seen
 
 
 def test_a_secret_is_asked_for_without_echo(home, shared):
@@ -718,7 +718,7 @@ def test_a_new_secret_is_asked_for_twice(home, shared):
     ask = f"secret of {name}: "
     status, seen = at_a_terminal(home, ["register", name, "-s"], [(ask, secret + "\r"), ("again: ", "another\r")],
                                  HERALD_SERVERS=shared.address)
-    assert status == USAGE and "not the same" in seen
+    assert status == USAGE and "do not match" in seen
     status, seen = at_a_terminal(home, ["register", name, "-s"], [(ask, secret + "\r"), ("again: ", secret + "\r")],
                                  HERALD_SERVERS=shared.address)
     assert status == DONE and secret not in seen
@@ -727,4 +727,4 @@ def test_a_new_secret_is_asked_for_twice(home, shared):
 @pytest.mark.parametrize("key", ["\x03", "\x04", "\r"], ids=["Ctrl-C", "Ctrl-D", "Enter"])
 def test_who_gives_no_secret_gives_up(home, shared, key):
     status, seen = at_a_terminal(home, ["login", "alice", "-s"], [("secret of alice: ", key)], HERALD_SERVERS=shared.address)
-    assert status == USAGE and "no secret" in seen
+    assert status == USAGE and "no password was given" in seen

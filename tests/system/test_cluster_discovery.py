@@ -128,7 +128,7 @@ def test_a_client_finds_its_cluster_by_the_fingerprint_and_remembers_it(start, t
 
         def found(*words):
             return herald_run(home, *words, "--discover")
-        eventually(lambda: found("create", "alice").stderr.count("answers, and is not known") == 2, "both say where they are")
+        eventually(lambda: found("create", "alice").stderr.count(", not yet trusted") == 2, "both say where they are")
         new = found("create", "alice")
         assert new.returncode == USAGE and "--tls-fingerprint" in new.stderr
         assert found("create", "alice", "--tls-fingerprint", ours_print).returncode == DONE
@@ -138,7 +138,7 @@ def test_a_client_finds_its_cluster_by_the_fingerprint_and_remembers_it(start, t
         assert found("login").stdout == f"logged in as anonymous at {ours.host}:3780\n"
         assert found("list", "users", "--tls-fingerprint", theirs_print).stdout == ""
         several = found("lookup", "alice")
-        assert several.returncode == USAGE and "these are several clusters" in several.stderr
+        assert several.returncode == USAGE and "found several clusters" in several.stderr
         assert ours_print in several.stderr and theirs_print in several.stderr
 
 
@@ -158,7 +158,7 @@ def test_a_client_tells_nothing_to_another_cluster_that_answers(start, tmp_path,
         assert ask(theirs, "GET", "/v1/identities")[1]["identities"] == []
         theirs.stop()
         nobody = herald_run(home, "create", "bob", "--discover")
-        assert nobody.returncode == UNREACHABLE and "no server answers on this network" in nobody.stderr
+        assert nobody.returncode == UNREACHABLE and "no server found on this network" in nobody.stderr
 
 
 def test_a_client_finds_a_cluster_on_its_own_machine_without_a_fingerprint(start, tmp_path, home):

@@ -57,7 +57,7 @@ def test_the_role_is_given_by_a_command_and_the_rule_stays(cluster, home):
             return http.get("/v1/settings/cluster.election", token=token).body.decode()
     for name in ("s3", "s3", "s1"):
         done = transfer(name)
-        assert (done.returncode, done.stdout) == (DONE, f"{name} coordinates\n"), done.stderr
+        assert (done.returncode, done.stdout) == (DONE, f"{name} is the coordinator\n"), done.stderr
         await_coordinator(cluster, name)
         assert "setting_absent" in rule()
     assert elect(cluster, "chain s1 s2 s3").status == 201
@@ -68,8 +68,8 @@ def test_the_role_is_given_by_a_command_and_the_rule_stays(cluster, home):
     refused = transfer("s2")
     assert refused.returncode == REFUSED and "cluster.election is rank" in refused.stderr and rule() == "rank"
     cluster.kill(cluster.number_of("s3"))
-    eventually(lambda: "s3 is away" in transfer("s3").stderr, "it cannot coordinate")
-    assert "s4 is no member" in transfer("s4").stderr
+    eventually(lambda: "s3 is offline" in transfer("s3").stderr, "it cannot coordinate")
+    assert "s4 is not in the cluster" in transfer("s4").stderr
 
 
 def test_a_chain_of_servers_fails_over_and_back_and_loses_nothing(cluster):

@@ -231,7 +231,7 @@ def test_admins_make_links_and_only_a_person_to_an_admin(start):
 def test_herald_makes_a_link_for_who_is_new(http, shared, home):
     _, user = make(http)
     done = herald_run(home, "link", user[0].upper(), HERALD_SERVERS=url(shared), HERALD_TOKEN=admin(shared))
-    assert done.returncode == DONE and "once, within 7 days" in done.stderr
+    assert done.returncode == DONE and "works once and expires in 7 days" in done.stderr
     assert done.stdout.startswith(f"http://127.0.0.1:{shared.http_port}/#link=herald_")
     assert use_link(http, done.stdout.strip(), new_secret()).json["login"] == user[0]
     told = herald_run(home, "link", user[0], "--json", HERALD_SERVERS=url(shared), HERALD_TOKEN=admin(shared))

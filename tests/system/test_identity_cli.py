@@ -255,7 +255,7 @@ def test_a_password_is_asked_for_without_echo(home, shared, run):
     terminal.type(secret + "\n")
     assert terminal.end() == DONE and secret.encode() not in terminal.seen
     terminal = Terminal(home, "modify", name, "--new-password", HERALD_SERVERS=url(shared))
-    terminal.wait(f"password of {name}: ")  # it is not given: asked for
+    terminal.wait(f"password for {name}: ")  # it is not given: asked for
     terminal.type(secret + "\n")
     terminal.wait("new password: ")
     terminal.type("new-" + secret + "\n")
@@ -269,7 +269,7 @@ def test_who_has_no_password_to_type_is_told_of_tokens(home, shared, run):
     name = new_name()
     assert run("create", name, "-p", new_secret()).stderr == ""
     terminal = Terminal(home, "delete", name, HERALD_SERVERS=url(shared))
-    terminal.wait(f"password of {name}: ")
+    terminal.wait(f"password for {name}: ")
     terminal.type("\n")
     assert terminal.end() == USAGE and b"no password was given" in terminal.seen and b"--token-file" in terminal.seen
     assert found(run, name)
@@ -282,7 +282,7 @@ def test_two_answers_that_differ_are_no_password(home, shared, run):
     terminal.type("one\n")
     terminal.wait("again: ")
     terminal.type("two\n")
-    assert terminal.end() == USAGE and b"not the same" in terminal.seen
+    assert terminal.end() == USAGE and b"do not match" in terminal.seen
     assert found(run, name) is None
 
 
@@ -327,8 +327,8 @@ def test_every_refusal_says_what_to_do_next(run, shared):
         (["lookup", new_name()], "User not found", "herald list"),
         (["reverse-lookup", "7c9e6679-7425-40de-944b-e07fc1f90ae7"], "User not found", "herald list"),
         (["modify", name, "--login", other, "-p", secret], "taken", "choose another"),
-        (["modify", name, "--name", "x", "-p", new_secret()], "wrong", "administrator"),
-        (["delete", other, "-p", new_secret()], "wrong", "administrator"),
+        (["modify", name, "--name", "x", "-p", new_secret()], "wrong", "an admin can reset"),
+        (["delete", other, "-p", new_secret()], "wrong", "an admin can reset"),
         (["settings", "set", "k", "v"], "credentials", "herald admin token add"),
         (["settings", "get", "no-such-key"], "Setting not found", "herald settings list"),
     ]
@@ -368,7 +368,7 @@ def test_an_unknown_token_is_refused(run):
 
 
 WRONG = [
-    (["create"], "LOGIN"), (["lookup"], "LOGIN"), (["lookup", "a", "b"], "too much"), (["reverse-lookup", "alice"], "UUID"),
+    (["create"], "LOGIN"), (["lookup"], "LOGIN"), (["lookup", "a", "b"], "unexpected argument"), (["reverse-lookup", "alice"], "UUID"),
     (["list", "everything"], "users, uuids or all"), (["modify", "alice", "-p", "x"], "--new-password"),
     (["lookup", "alice", "--password", "x"], "--user"), (["lookup", "alice", "--server", "http://h/path"], "h/path"),
     (["lookup", "alice", "--ca", "/no/such"], "/no/such"), (["lookup", "alice", "-n", "0"], "--numport"),
@@ -428,7 +428,7 @@ def test_where_only_administrators_create_a_token_is_needed(start, home):
 def test_an_admin_token_is_made_used_and_revoked(run, shared):
     data = ["--data", shared.directory]
     done = run("admin", "token", "add", "the backup", *data)
-    assert done.returncode == DONE and "not shown again" in done.stderr
+    assert done.returncode == DONE and "shown only once" in done.stderr
     token = done.stdout.strip()
     name = created(run)
     assert run("modify", name, "--name", "x", HERALD_TOKEN=token).returncode == DONE

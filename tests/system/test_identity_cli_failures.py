@@ -237,7 +237,7 @@ def test_a_server_that_lags_is_asked_last(at, start):
 
 def unknown(done):
     assert done.returncode == UNKNOWN, done.stderr
-    assert "outcome unknown" in done.stderr and "the same command again is safe" in done.stderr
+    assert "outcome unknown" in done.stderr and "it is safe to run the same command again" in done.stderr
 
 
 def test_a_create_without_an_answer_is_made_once(at, start, home):
@@ -287,7 +287,7 @@ def test_with_another_password_it_is_another_wish(at, start):
     server.signal(signal.SIGCONT)
     eventually(lambda: users(at, server) == [name], "it was made after all")
     done = at([server], "create", name, "-p", "second-" + name)
-    assert done.returncode == REFUSED and "earlier command may have done it" in done.stderr
+    assert done.returncode == REFUSED and "earlier command with an unknown outcome may already have made this change" in done.stderr
     assert at([server], "delete", name, "-p", "first-" + name).returncode == DONE
 
 

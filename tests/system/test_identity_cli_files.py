@@ -58,7 +58,7 @@ def test_a_value_may_come_from_a_file_or_standard_input(run, shared, tmp_path):
     assert run("settings", "get", key).stdout == ""
     path.write_bytes(value + b"x")
     done = run("settings", "set", key, "--file", path)
-    assert done.returncode == USAGE and "65536 bytes" in done.stderr and "let several settings share it" in done.stderr
+    assert done.returncode == USAGE and "65536 bytes" in done.stderr and "split it across several settings" in done.stderr
     done = run("settings", "set", key, "-", input=value + b"x")
     assert done.returncode == USAGE and "64 KiB" in done.stderr
 
@@ -112,11 +112,11 @@ def test_settings_are_watched_through_a_restart(start, home):
     change("delete", "a/1")
     watch.wait_out(count=2)
     server.kill()
-    watch.wait_err("it is tried again until a server is there")
+    watch.wait_err("retrying until a server responds")
     server = start.restart(server, http=f"127.0.0.1:{port}")
     change("set", "a/2", "x")
     watch.wait_out(count=3)
-    watch.wait_err(f":{port} answers; it goes on")
+    watch.wait_err(f":{port}; resuming")
     watch.signal(signal.SIGINT)
     watch.expect_exit(DONE)
     assert [line.split(" ", 1)[1] for line in watch.out] == ["set a/1", "deleted a/1", "set a/2"]
@@ -269,7 +269,7 @@ def test_a_quote_within_a_field_refuses_its_line_and_no_other(run, tmp_path):
     path.write_text("login,name\n" + "".join(f"{stem}-{n},{name}\n" for n, name in enumerate(names)))
     done = run("import", path, "--json")
     assert done.returncode == REFUSED and summary(done) == {"created": 3003, "present": 0, "refused": 2}, done.stderr
-    assert re.findall(r"line (\d+): a quote stands within a field", done.stderr) == ["3", "6"]
+    assert re.findall(r"line (\d+): unexpected quote in an unquoted field", done.stderr) == ["3", "6"]
 
 
 def test_a_quote_that_is_left_open_names_all_lines_it_has_taken_along(run, tmp_path):
@@ -278,7 +278,7 @@ def test_a_quote_that_is_left_open_names_all_lines_it_has_taken_along(run, tmp_p
     path.write_text(f'\ufeff"na""me\nof it",login,name\n,{stem}-1,Ann\n,{stem}-2,"Bob\n,{stem}-3,Cid\n,{stem}-4,"Dan"\n,{stem}-5,Eve\n')
     done = run("import", path, "--json")
     assert done.returncode == REFUSED and summary(done) == {"created": 2, "present": 0, "refused": 1}, done.stderr
-    assert "herald: lines 4 to 6: something follows the end of a quoted field\n" in done.stderr
+    assert "herald: lines 4 to 6: unexpected text after a closing quote\n" in done.stderr
 
 
 def test_what_stands_before_the_fault_of_a_file_is_imported_and_counted(run, tmp_path, home):
@@ -289,11 +289,11 @@ def test_what_stands_before_the_fault_of_a_file_is_imported_and_counted(run, tmp
     done = run("import", path, "--json")
     assert done.returncode == REFUSED and summary(done) == {"created": 10, "present": 0, "refused": 0}
     assert json.loads(done.stdout)["whole"] is False
-    assert "line 12: longer than 16384 bytes; does a field begin with a quote that is not closed?" in done.stderr
-    assert "ended behind line 11; once the file is mended, the same command goes on there" in done.stderr
+    assert "line 12: longer than 16384 bytes; check for an unclosed quote" in done.stderr
+    assert "stopped after line 11; correct the file, then run the same command to resume" in done.stderr
     path.write_text(path.read_text().replace('"' + "x" * 20000, "x"))
     done = run("import", path, "--json")
-    assert done.returncode == DONE and "going on behind line 11" in done.stderr
+    assert done.returncode == DONE and "resuming after line 11" in done.stderr
     assert summary(done) == {"created": 11, "present": 0, "refused": 0} and not marks(home)
 
 
@@ -301,7 +301,7 @@ def test_a_file_that_cannot_be_used_is_said_once_and_leaves_nothing_behind(run, 
     path = tmp_path / "people.csv"
     path.mkdir()
     done = run("import", path)
-    assert done.returncode == REFUSED and re.fullmatch(r"herald: \S*people.csv: cannot read on: [\w ]+\n", done.stderr)
+    assert done.returncode == REFUSED and re.fullmatch(r"herald: \S*people.csv: cannot read the rest of the file: [\w ]+\n", done.stderr)
     path.rmdir()
     path.write_text("name\nx\n")
     done = run("import", path)
@@ -351,7 +351,7 @@ def test_an_import_goes_on_after_its_server_was_killed(start, home, tmp_path):
     server = start.restart(server, http=f"127.0.0.1:{port}")
     done = herald_run(home, "import", path, seconds=60, **more)
     assert done.returncode == DONE, done.stderr
-    assert "going on behind line" in done.stderr
+    assert "resuming after line" in done.stderr
     assert sorted(users(home, server)) == sorted(record["login"] for record in records)
     assert not list((home / ".local/state/herald/imports").iterdir())
 
@@ -389,7 +389,7 @@ def test_an_interrupted_import_goes_on_where_it_was(start, home, tmp_path):
     more = interrupt_import(start, server, home, path)
     assert len(users(home, server)) < 1000
     done = herald_run(home, "import", path, seconds=60, **more)
-    assert done.returncode == DONE and "going on behind line" in done.stderr, done.stderr
+    assert done.returncode == DONE and "resuming after line" in done.stderr, done.stderr
     assert sorted(users(home, server)) == sorted(record["login"] for record in records)
 
 
@@ -428,7 +428,7 @@ def test_a_file_that_was_changed_is_imported_from_its_beginning(start, home, tmp
     records[0]["login"] += "-x"
     write_jsonl(path, records)
     done = herald_run(home, "import", path, seconds=60, **more)
-    assert done.returncode == DONE and "beginning with its first line" in done.stderr, done.stderr
+    assert done.returncode == DONE and "starting again from the first line" in done.stderr, done.stderr
     assert len(users(home, server)) == 1001
 
 
@@ -446,7 +446,7 @@ def test_an_import_counts_what_the_same_command_then_goes_on_with(start, home, t
         window.wait(" 555 identities ")
         window.keys("C-c")
         window.wait('^{"created":555,')
-        window.wait("ended behind line 300; the same command goes on there")
+        window.wait("stopped after line 300; run the same command to resume")
     done = herald_run(home, "import", path, "--json", **more)
     assert done.returncode == DONE and summary(done) == {"created": 1000, "present": 0, "refused": 0}, done.stderr
     assert sorted(users(home, server)) == sorted(record["login"] for record in records)
@@ -476,7 +476,7 @@ def test_an_import_into_data_that_were_replaced_begins_with_the_first_line(start
     assert marks(home)
     server = start(http=f"127.0.0.1:{port}")
     done = herald_run(home, "import", path, "--forget", seconds=60, **more | {"HERALD_TOKEN": admin(server)})
-    assert done.returncode == DONE and "going on" not in done.stderr, done.stderr
+    assert done.returncode == DONE and "resuming" not in done.stderr, done.stderr
     assert done.stdout.startswith("created 6,000, there already 0, refused 0; ")
     assert sorted(users(home, server)) == sorted(record["login"] for record in records)
 
@@ -528,7 +528,7 @@ def test_the_limit_of_registrations_is_waited_for_and_told(start, home, tmp_path
     path = tmp_path / "people.jsonl"
     write_jsonl(path, rows(100))
     command = start.keep(Command(home, "import", path, HERALD_SERVERS=url(server)))
-    command.wait_err("an admin token has no such limit")
+    command.wait_err("use an admin token to avoid the limit")
     command.signal(signal.SIGINT)
     command.expect_exit(REFUSED)
     done = herald_run(home, "import", path, HERALD_SERVERS=url(server), HERALD_TOKEN=admin(server))
@@ -566,13 +566,13 @@ def test_an_import_tells_on_a_terminal_that_no_server_answers(start, home, tmp_p
         eventually(lambda: metric(server, "herald_accounts") > 500, "it is under way")
         server.signal(signal.SIGSTOP)  # so that it does not go on between the two
     server.kill()
-    window.wait("no server answers; trying again$")
+    window.wait("no server is responding; retrying$")
     start.restart(server, http=f"127.0.0.1:{port}")
     window.wait(r"^created 1,000, there already 0, refused 0; ", seconds=60)
 
 
 def test_the_help_of_import_says_how_long_it_waits(run):
-    assert re.search(r"--timeout TIME +how long to wait .*import: 30s", run("import", "--help").stdout)
+    assert re.search(r"--timeout TIME +total time limit.*import: 30s", run("import", "--help").stdout)
 
 
 # --- export -----------------------------------------------------------------------------------------------------
@@ -588,7 +588,7 @@ def test_what_is_exported_can_be_imported(start, home, tmp_path):
     for kind in ("csv", "jsonl"):
         out = tmp_path / f"out.{kind}"
         done = herald_run(home, "export", out, HERALD_SERVERS=url(server))
-        assert "without their passwords" in done.stderr
+        assert "passwords are not exported" in done.stderr
         assert done.returncode == DONE and re.search(r"1,200 identities, [\d,]+/s", done.stderr)
         assert out.stat().st_mode & 0o777 == 0o600
         done = herald_run(home, "import", out, "--json", HERALD_SERVERS=url(other), HERALD_TOKEN=second, seconds=60)
@@ -636,7 +636,7 @@ def test_settings_are_exported_when_asked_and_imported(start, home, tmp_path):
     command(other, "settings", "delete", "a/1")
     command(other, "settings", "set", "a/2", "another")
     done = command(other, "import", path)
-    assert done.stdout.startswith("created 1, there already 3, refused 1;") and "with another value" in done.stderr, done
+    assert done.stdout.startswith("created 1, there already 3, refused 1;") and "with a different value" in done.stderr, done
 
 
 def test_an_export_keeps_whose_file_it_is_but_not_who_may_read_secrets(start, home, tmp_path):

@@ -61,7 +61,7 @@ def test_who_is_disabled_is_refused_until_enabled(run):
     name, password = person(run)
     assert run("modify", name, "--disabled", "yes", "--email", "c@example.org").returncode == DONE
     shown = dict(line.split(None, 1) for line in run("lookup", name).stdout.splitlines())
-    assert (shown["e-mail"], shown["disabled"]) == ("c@example.org", "it is let in nowhere")
+    assert (shown["e-mail"], shown["disabled"]) == ("c@example.org", "cannot log in")
     assert run("delete", name, "--user", name, "--password", password).returncode == REFUSED
     assert run("modify", name, "--disabled", "no", "--email", "").returncode == DONE
     assert "e-mail" not in run("lookup", name).stdout
@@ -89,10 +89,10 @@ def test_an_admin_who_is_a_person_imports_and_exports(start, home, tmp_path):
     assert herald_run(home, "create", "tina", "-p", secret, HERALD_SERVERS=url(server), HERALD_TOKEN=token).returncode == DONE
     path.write_text("login,groups\nann,7b\nbob,7b\ncid,7b\n")
     refused = as_tina("import", path)
-    assert refused.returncode == REFUSED and "tina is no admin" in refused.stderr and not refused.stdout
+    assert refused.returncode == REFUSED and "tina is not an admin" in refused.stderr and not refused.stdout
     assert herald_run(home, "admin", "add", "tina", "--data", server.directory).returncode == DONE
     refused = as_tina("import", path, password="wrong")
-    assert refused.returncode == REFUSED and "look at the login and the password" in refused.stderr and not refused.stdout
+    assert refused.returncode == REFUSED and "check the login and the password" in refused.stderr and not refused.stdout
     assert as_tina("import", path).stdout.startswith("created 3,")
     path.write_text("login,groups\nann,8b\nbob,7b\n")
     assert as_tina("import", path, "--update", "--disable-missing", "--yes").returncode == DONE

@@ -48,7 +48,7 @@ def test_a_spreadsheet_from_windows_is_read(run, bring):
     text = f"Schülerliste 7b;;;\r\n;;;\r\nUser name;First name;Last name;Password\r\n{login};Josē;Núñez;{secret}\r\n;;;\r\n"
     counts, said = bring(text.encode("utf-16"), name="PEOPLE.CSV")
     assert counts == (1, 0, 0) and name_of(run, login) == "Josē Núñez" and logs_in(run, login, secret)
-    assert 'PEOPLE.CSV: line 3 names the columns, and what stands above it is left out; login is "User name"\n' in said
+    assert 'PEOPLE.CSV: line 3 is the header; the lines above it are skipped; login is "User name"\n' in said
 
 
 def test_another_encoding_is_asked_for_and_taken(run, bring):
@@ -84,7 +84,7 @@ def test_who_was_deleted_or_renamed_since_is_made_again(run, bring):
     assert run("delete", logins[0]).returncode == run("modify", logins[1], "--login", new_name()).returncode == DONE
     assert run("delete", logins[2]).returncode == run("create", logins[2], "Somebody Else").returncode == DONE
     counts, said = bring(text)
-    assert counts == (2, 1, 1) and "line 4: the login is taken, by an identity with another name" in said
+    assert counts == (2, 1, 1) and "line 4: the login is taken by a user with a different name" in said
     assert all(name_of(run, login) == "Ann" for login in (logins[0], logins[1], logins[3]))
     run("delete", logins[0])
     assert bring(text)[0] == (1, 2, 1) and logs_in(run, logins[0], "hush")
@@ -93,14 +93,14 @@ def test_who_was_deleted_or_renamed_since_is_made_again(run, bring):
 def test_a_login_that_is_there_twice_is_named_with_both_lines(run, bring):
     login = new_name()
     counts, said = bring(f"login,name,password\n{login},A. Smith,Fir-1\n{login.upper()},A. Smith,Yew-2\n")
-    assert counts == (1, 0, 1) and "herald: line 3: its login is that of line 2, which counts\n" in said
+    assert counts == (1, 0, 1) and "herald: line 3: same login as line 2, which takes precedence\n" in said
     assert logs_in(run, login, "Fir-1")
 
 
 def test_what_stands_for_a_password_lets_nobody_in(run, bring):
     logins = [new_name() for _ in range(3)]
     counts, said = bring("login,password,uid,gid,name\n" + "".join(f"{login},x,1001,1001,Maya\n" for login in logins))
-    assert counts == (3, 0, 0) and "herald: line 2 and 2 more: what stands for the password" in said
+    assert counts == (3, 0, 0) and "herald: line 2 and 2 more: the password is a placeholder" in said
     assert not logs_in(run, logins[0], "x") and name_of(run, logins[0]) == "Maya"
 
 
@@ -127,8 +127,8 @@ def test_who_is_blocked_elsewhere_cannot_log_in_here_and_who_is_deleted_is_left_
                          f"{logins[0]},Fir-1,Ann,Lee,ann@example.org,0,0\n{logins[1]},Fir-1,Bob,Ray,,0,1\n"
                          f"{logins[2]},Fir-1,Cid,Fox,,1,0\n")
     assert counts == (2, 0, 0)
-    assert "herald: line 3: may not log in where the list comes from" in said
-    assert "herald: line 4: is deleted where the list comes from, and left out\n" in said
+    assert "herald: line 3: the user is disabled in the file" in said
+    assert "herald: line 4: the user is marked as deleted in the file and is skipped\n" in said
     assert logs_in(run, logins[0], "Fir-1") and not logs_in(run, logins[1], "Fir-1") and name_of(run, logins[2]) is None
 
 
@@ -185,14 +185,14 @@ def test_passwords_are_made_for_new_accounts_and_listed(run, tmp_path):
     people, listed = tmp_path / "people.csv", tmp_path / "list.csv"
     people.write_text("username,password,firstname\n" + "".join(f"{login},changeme,Ann\n" for login in logins))
     done = run("import", people, "--passwords", listed)
-    assert done.returncode == DONE and f"{listed} has the passwords of 29 new accounts" in done.stderr, done
+    assert done.returncode == DONE and f"{listed} contains the passwords of 29 new accounts" in done.stderr, done
     assert listed.stat().st_mode & 0o777 == 0o600 and listed.read_bytes().startswith(b"\xef\xbb\xbf")
     rows = list(csv.DictReader(listed.read_text(encoding="utf-8-sig").splitlines()))
     assert [row["login"] for row in rows] == logins[:7] + logins[8:] and {row["name"] for row in rows} == {"Ann"}
     assert len({row["password"] for row in rows}) == 29
     assert all(re.fullmatch("[2-9]{4}(-[2-9]{4}){4}", row["password"]) for row in rows)
     done = run("import", people, "--passwords", listed)
-    assert done.returncode == USAGE and "is there already, and its passwords may be nowhere else" in done.stderr
+    assert done.returncode == USAGE and "already exists and may hold the only copy of its passwords" in done.stderr
     done = run("import", people, "--passwords", tmp_path / "next.csv")
     assert done.stdout.startswith("created 0, there already 30, ") and not (tmp_path / "next.csv").exists()
     assert logs_in(run, rows[0]["login"], rows[0]["password"])
@@ -221,15 +221,15 @@ def test_who_is_missing_is_told_and_disabled_only_when_that_is_confirmed(start, 
     assert herald_run(home, "import", people, **more).returncode == DONE
     people.write_text("login,name\nAnn,Ann\n")
     done = herald_run(home, "import", people, "--disable-missing", **more)
-    assert done.returncode == REFUSED and f"herald: 1 of 2 who are there are not in {people}: bob\n" in done.stderr, done
-    assert "nobody of them was disabled; with --yes they are" in done.stderr
+    assert done.returncode == REFUSED and f"herald: 1 of 2 existing users are not in {people}: bob\n" in done.stderr, done
+    assert "no user was disabled; add --yes to disable these users" in done.stderr
     path = tmp_path / "wrong.csv"
     path.write_text("login,name\nAnn,Ann\nbob,Bob,x\n")
     done = herald_run(home, "import", path, "--disable-missing", "--yes", **more)
-    assert "nobody was disabled: who is in the lines that were refused is not known" in done.stderr
+    assert "no user was disabled: the refused lines could be about any user" in done.stderr
     path.write_text("login,name\n")
     done = herald_run(home, "import", path, "--disable-missing", "--yes", **more)
-    assert "nobody was disabled: the list has nobody in it" in done.stderr
+    assert "no user was disabled: the file contains no users" in done.stderr
     changes = ["modify", "bob", "--name", "Bob", "-p", "Fir-1"]
     assert herald_run(home, *changes, HERALD_SERVERS=url(server)).returncode == DONE
     done = herald_run(home, "import", people, "--disable-missing", "--yes", **more)
@@ -252,7 +252,7 @@ def test_groups_come_along_and_are_made_where_there_are_none(run, bring, tmp_pat
         assert run("import", path, "--forget").returncode == DONE
         assert sorted(run("group", "list", group).stdout.split()) == sorted([first, second])
     wrong = run("export", tmp_path / "x.csv", "--columns", "login,age")
-    assert wrong.returncode == USAGE and "age is no column" in wrong.stderr
+    assert wrong.returncode == USAGE and "unknown column age" in wrong.stderr
 
 
 def members(run, group):
@@ -270,11 +270,11 @@ def test_next_year_people_leave_the_groups_that_the_list_has_for_others(run, bri
     assert run("import", path).returncode == DONE
     path.write_text(people + f"{ann},{seven}\n")
     done = run("import", path, "--update")
-    assert done.returncode == REFUSED and "nobody was taken out of a group" in done.stderr, done
+    assert done.returncode == REFUSED and "no user was removed from a group" in done.stderr, done
     assert members(run, seven) == {ann, bob, cid, teacher}
     path.write_text(people)
     done = run("import", path, "--update")
-    assert done.returncode == DONE and "taken out of a group that the list has without them: 1\n" in done.stderr, done
+    assert done.returncode == DONE and "memberships removed because the file lists the group without the user: 1\n" in done.stderr, done
     assert [members(run, group) for group in (seven, eight, choir)] == [{bob, cid, teacher}, {ann}, {ann}]
 
 
@@ -305,19 +305,19 @@ def test_groups_of_ldif_are_read_from_a_file_and_told_of_in_a_pipe(run, bring):
     login, group = new_name(), new_name("staff")
     text = f"dn: uid={login}\nuid: {login}\n\ndn: cn={group}\ncn: {group}\nmemberUid: {login}\n"
     done = run("import", "-", "--format", "ldif", input=text)
-    assert done.returncode == DONE and "line 4: is a group that names its members" in done.stderr, done
+    assert done.returncode == DONE and "line 4: this group entry lists its members" in done.stderr, done
     counts, said = bring(text, name="people.ldif")
-    assert counts == (0, 1, 0) and "is a group" not in said and members(run, group) == {login}
+    assert counts == (0, 1, 0) and "this group entry" not in said and members(run, group) == {login}
 
 
 def test_a_dry_run_tells_of_a_wrong_address_and_of_what_may_be_a_hash(bring):
     digest = hashlib.sha1(b"Fir-1").hexdigest()
     counts, said = bring(f"login,email,password\n{new_name()},nobody,\n{new_name()},,{digest}\n", "--dry-run")
-    assert counts == (1, 0, 1) and "line 2: an e-mail address must look like" in said and "line 3: the password may be a hash" in said
+    assert counts == (1, 0, 1) and "line 2: an e-mail address must look like" in said and "line 3: the password looks like a hash" in said
 
 
 def test_without_an_admin_token_groups_are_told_of_and_left(run, tmp_path):
     path = tmp_path / "people.csv"
     path.write_text(f"login,groups\n{new_name()},choir\n")
     done = run("import", path, HERALD_TOKEN=None)
-    assert done.returncode == DONE and "line 2: is in groups, which only an admin takes along" in done.stderr
+    assert done.returncode == DONE and "line 2: the user's groups are ignored, because only an admin can import groups" in done.stderr

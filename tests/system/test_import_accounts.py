@@ -113,7 +113,7 @@ def test_reassigning_ends_the_password_the_sessions_and_the_links(site, source):
     assert site.request("GET", "/v1/sessions/self", headers=cookie).status == 200
 
     done = site.load(text, "--reassign", *(["--passwords", sheet] if source == "generated" else []))
-    assert done.returncode == DONE and "a new owner" in done.stderr, done
+    assert done.returncode == DONE and ": new owner" in done.stderr, done
     assert site.groups(login) == {group} and not site.accepts(login, OLD)
     assert site.request("GET", "/v1/sessions/self", headers=cookie).status == 401
     assert site.request("POST", "/v1/sessions", {"link": link, "password": OLD}, headers=SAME_ORIGIN).status == 401
@@ -143,7 +143,7 @@ def test_other_renames_are_reported_and_keep_the_password(site):
     group = new_name("class")
     login = site.add([group], name="Ida Roth", email="ida@example.org", password=OLD)
     done = site.load(f"login,name,email,groups\n{login},Ida Kern,kern@example.org,{group.upper()}\n", "--update")
-    assert done.returncode == DONE and f'line 2: {login}, "Ida Roth" to "Ida Kern": a new name' in done.stderr, done
+    assert done.returncode == DONE and f'line 2: {login}, "Ida Roth" to "Ida Kern": the name changes' in done.stderr, done
     assert site.accepts(login, OLD)
 
 

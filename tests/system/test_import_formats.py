@@ -166,7 +166,7 @@ def test_an_xlsx_workbook_is_imported(importer):
         f'<row>{inline(kay)}<c r="C5" s="1"><v>46053</v></c></row>'
         f'<row r="9">{inline("", "No Login")}</row>',
         '<si><r><t>Ida &quot;I&quot;\n</t></r><r><t>Möß</t></r><rPh><t>hint</t></rPh></si>'))
-    assert not accepted and "line 9: it has no login" in report
+    assert not accepted and "line 9: the login is missing" in report
     assert importer.way == "http" or "only the first of 2 sheets" in report
     user = importer.user(ida)
     assert (user["name"], user["groups"], bool(user.get("disabled"))) == ('Ida "I" Möß', ["00042"], False)
@@ -199,7 +199,7 @@ def test_a_damaged_or_oversized_workbook_creates_no_account(shared, home, tmp_pa
         (ods(rows, prolog='<!DOCTYPE d [<!ENTITY e "text">]>'), "damaged"),
         (ods(rows)[:-30], "damaged"),
         (xlsx(f'<row>{inline("login")}</row><row>{inline(login)}</row><row><c t="s"><v>7</v></c></row>'), "damaged"),
-        (archive({"word/document.xml": "<document/>"}), "no xlsx or ods"),
+        (archive({"word/document.xml": "<document/>"}), "not an xlsx or ods"),
         (ods(""), "is empty"),
     ):
         accepted, report = importer("class.ods", content)

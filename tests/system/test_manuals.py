@@ -294,13 +294,13 @@ def test_herald_1_has_every_form_of_the_course_and_no_other(helps):
         if form := re.findall(rf"(?m)^     herald (-\S+) .*\[OPTION...\]$", helps[command]):
             said[command] = tuple(form)
     written = {}
-    for line in parts("herald.1")["DESCRIPTION/Identities and settings"]:
+    for line in parts("herald.1")["DESCRIPTION/Accounts and administration"]:
         if match := re.fullmatch(r" +(--[a-z-]+), (-[a-z]) .* ([a-z-]+)", line):
             written[match[3]] = match.groups()[:2]
     assert said and written == said
 
 
-GROUPS = {"OPTIONS/Of the commands for identities and settings": ROLL, "OPTIONS/Of the commands for the activity stream": ["", *STREAM]}
+GROUPS = {"OPTIONS/Options for accounts and administration": ROLL, "OPTIONS/Options for messaging": ["", *STREAM]}
 
 
 @pytest.mark.parametrize("place, commands", GROUPS.items(), ids=["identities", "stream"])
@@ -308,7 +308,7 @@ def test_herald_1_has_every_option_and_no_other(helps, place, commands):
     """Of both kinds of commands apart, for some forms mean different things. What --help has in parentheses at the end, a
     default, is said."""
     manual = parts("herald.1")
-    assert {forms(tag)[0] for tag, _ in items(manual["OPTIONS/Of all commands"], "-")} == ALL
+    assert {forms(tag)[0] for tag, _ in items(manual["OPTIONS/Options for all commands"], "-")} == ALL
     written = {forms(tag)[0]: (bool(forms(tag)[1]), body) for tag, body in items(manual[place], "-")}
     said = {}
     for command in commands:
@@ -328,7 +328,7 @@ def test_herald_1_has_every_option_and_no_other(helps, place, commands):
 def test_herald_1_has_every_name_of_a_column_and_no_other(helps):
     rows = re.sub(r",\n +", ", ", helps["import"].partition("\nColumns ")[2])  # a row may go on in the next line
     listed = re.findall(r"(?m)^  (\w*) +(.*)$", rows)
-    written = re.findall(r"(?m)^ {6}(\w+) {2,}(.*)$", "\n".join(parts("herald.1")["LISTS OF PEOPLE"]))
+    written = re.findall(r"(?m)^ {6}(\w+) {2,}(.*)$", "\n".join(parts("herald.1")["IMPORT FILES"]))
     names = {what: names.replace("; otherwise:", ",") for what, names in written}
     assert names == {what: names for what, names in listed if what} | {"login": f"{listed[0][1]}, {listed[-1][1]}"}
 

@@ -74,17 +74,17 @@ def test_what_happens_in_the_cluster_is_told_also_when_the_member_that_told_it_d
     people = start.keep(Command(home, "cluster", "events", HERALD_SERVERS=told))
     program = start.keep(Command(home, "cluster", "events", "--json", HERALD_SERVERS=told))
     for command in (people, program):
-        command.wait_err("3 members; s1 coordinates")
+        command.wait_err("3 nodes; coordinator: s1")
     cluster.kill(0)
-    people.wait_out("^....-..-.. ..:..:..  s1 is away$")
-    people.wait_out("  s[23] coordinates now$")
+    people.wait_out("^....-..-.. ..:..:..  s1 is offline$")
+    people.wait_out("  s[23] is now the coordinator$")
     cluster.back(0)
-    people.wait_out("  s1 is back$")
+    people.wait_out("  s1 is back online$")
     done = herald_run(home, "settings", "set", "cluster.election", "rank", HERALD_SERVERS=told,
                       HERALD_TOKEN=admin(cluster.members[1]))
     assert done.returncode == DONE, done.stderr
-    people.wait_out("decided by: rank$")
-    people.wait_out("  s1 coordinates now$")
+    people.wait_out("election rule is now: rank$")
+    people.wait_out("  s1 is now the coordinator$")
 
     def told_too():
         return [(event["event"], event.get("member")) for event in map(json.loads, program.out)]

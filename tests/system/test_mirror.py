@@ -391,7 +391,7 @@ def test_a_file_keeps_its_owner_and_a_link_its_end(roll, tmp_path, ways):
         roll.do("settings", "set", key, "new")
     done = roll.run(directory, "--once", *ways, HERALD_TOKEN=roll.token)
     assert done.returncode == REFUSED, done
-    assert "link that somebody else has made" in done.stderr and "others than root may write in" in done.stderr
+    assert "which another user created" in done.stderr and "other users can write to" in done.stderr
     for name, text in (("accounts.csv", "alice"), ("settings/kept", "new")):
         there = (directory / name).stat()
         assert (there.st_uid, there.st_gid, there.st_mode & 0o777) == (12, 34, 0o640) and text in read(directory / name)
@@ -656,9 +656,9 @@ def test_edits_that_a_server_refuses_are_named_and_the_rest_goes_on(roll, tmp_pa
     mirror = roll.mirror(directory, "--both-ways")
     mirror.wait_err("0 settings")
     (directory / "settings/long").write_bytes(b"x" * 65537)
-    mirror.wait_err("long: was not set: a value has at most 64 KiB")
+    mirror.wait_err("long: was not set: a value can be at most 64 KiB")
     (directory / "settings/longer").write_bytes(b"x" * (1 << 21))
-    mirror.wait_err("longer: was not set: a value has at most 64 KiB")
+    mirror.wait_err("longer: was not set: a value can be at most 64 KiB")
     (directory / "settings/short").write_text("x")
     eventually(lambda: "short" in roll.do("settings", "list"), "the other one is set")
     assert "long" not in roll.do("settings", "list") and len(read(directory / "settings/long")) == 65537

@@ -93,8 +93,8 @@ def test_a_column_of_passwords_with_hashes_in_it_is_refused_by_its_lines(run, sh
     done = run("import", path)
     assert done.returncode == REFUSED and done.stdout.startswith("created 2, there already 0, refused 2;"), done
     for line in (2, 4):
-        assert f"herald: line {line}: its password is a hash; that column is to be called password_hash" in done.stderr
-    assert "line 5: what stands for the password" in done.stderr
+        assert f"herald: line {line}: the password is a hash; rename the column to password_hash" in done.stderr
+    assert "line 5: the password is a placeholder" in done.stderr
     done = run("import", path, "--columns", "password_hash=password")
     assert done.returncode == REFUSED and "line 3: password_hash: unsupported password hash" in done.stderr, done
     assert let_in(shared, (logins[0], PASSWORD)) and let_in(shared, (logins[2], PASSWORD))

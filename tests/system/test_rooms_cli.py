@@ -174,8 +174,8 @@ def test_without_a_user_or_a_name_nothing_is_posted(start, home, words):
 
 def test_a_member_is_muted_and_speaks_again(school):
     assert school.group("mute", "7b", "carla") == "7b: carla is muted\n"
-    assert "otto is no member of 7b" in school.group("mute", "7b", "otto", status=REFUSED)
-    assert "otto is no member of 7b" in school.group("unmute", "7b", "otto", status=REFUSED)
+    assert "otto is not a member of 7b" in school.group("mute", "7b", "otto", status=REFUSED)
+    assert "otto is not a member of 7b" in school.group("unmute", "7b", "otto", status=REFUSED)
     school.group("add", "7b", "carla")  # as next year's list does
     assert school.group("list", "7b") == "tina\ncarla (muted)\n"
     assert "herald group unmute" in school.post("carla", "--to", "7b", "but", status=REFUSED)
@@ -186,7 +186,7 @@ def test_a_member_is_muted_and_speaks_again(school):
 def test_only_the_speakers_of_a_group_speak(school):
     everybody, teachers = "7b: all members speak\n", "7b: only those speak who are also in teachers\n"
     assert school.group("speakers", "7b") == everybody
-    assert "there is no group teacher;" in school.group("speakers", "7b", "teacher", status=REFUSED)
+    assert "group teacher does not exist;" in school.group("speakers", "7b", "teacher", status=REFUSED)
     assert school.group("speakers", "7b", "Teachers") == school.group("speakers", "7b") == teachers
     school.post("tina", "--to", "7b", "quiet")
     school.post("carla", "--to", "7b", "but", status=REFUSED)

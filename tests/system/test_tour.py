@@ -208,8 +208,8 @@ IDENTITIES = {
                  "modified  "],
     "rename": ["modified ebenezer: ", "alice", "ebenezer", "deleted ebenezer"],
     # Only a terminal is given a line's end behind a value.
-    "admin": ["not shown again", "herald admin token revoke", "set gates/north, version ", "opens at six",
-              "without their passwords", "created 0, there already 1, refused 0"],
+    "admin": ["shown only once", "herald admin token revoke", "set gates/north, version ", "opens at six",
+              "passwords are not exported", "created 0, there already 1, refused 0"],
 }
 
 ACTIONS = {

@@ -82,7 +82,7 @@ def test_a_server_is_told_of_in_a_few_lines(start, home):
     assert done.returncode == 0 and not done.stderr, done
     assert "\033" not in done.stdout
     assert re.match(rf"{url(server)}  ready  up 0 min \d+ s\n\nstream    activities 0/s  deliveries 0/s", done.stdout), done
-    assert re.search(r"(?m)^clients   1 listen  .*  0 linked servers$", done.stdout), done
+    assert re.search(r"(?m)^clients   1 subscribed  .*  0 linked servers$", done.stdout), done
     assert re.search(r"(?m)^accounts  3  changes 0/s", done.stdout), done
     server.stop()
     assert herald_run(home, "top", "--server", url(server)).returncode == 3
@@ -96,7 +96,7 @@ def test_a_window_shows_what_happens_also_after_a_new_start(start, home):
         assert http.post("/v1/identities", {"login": new_name()}).status == 201
     window.wait("^accounts  1  ")
     server.stop()
-    window.wait("  does not answer  ")
+    window.wait("  not responding  ")
     start.restart(server, http=url(server).split("//")[1])
     window.wait("  ready  up 0 min")
     window.keys("C-c")

@@ -38,7 +38,7 @@ int work_open(struct import *import, struct err *err) {
                              .accounts = {account_exists, &import->api},
                              .chosen = args->chosen};
     if (import->source.fd < 0 && list_format_of(path, args->format) == LIST_ANY)
-        return err_set(err, ERR_INVALID, "cannot read %s; is it FILE.csv, or something else, with --format?",
+        return err_set(err, ERR_INVALID, "cannot detect the format of %s; name it FILE.csv, or use --format",
                        path);
     if (import->source.fd < 0) return err_system(err, errno, "cannot read %s", path);
     return list_open(&import->reader, &import->source, import->api.parser, err);
@@ -63,10 +63,10 @@ bool work_resume(struct import *import, struct err *err) {
         import->mark = mark;
         import->resumed = true;
         import->refused_earlier = mark.refused > 0;
-        say("going on behind line %" PRIu64 ", where it ended before", mark.lines);
+        say("resuming after line %" PRIu64 ", where the previous import stopped", mark.lines);
         return true;
     }
-    say("%s is not as it was when it was imported in part; beginning with its first line", args->words[0]);
+    say("%s has changed since it was partly imported; starting again from the first line", args->words[0]);
     list_close(&import->reader);
     update_forget(import);
     buf_truncate(&import->deferred, 0);
@@ -119,8 +119,9 @@ static enum exits identify(struct api *api) {
     if (!api_authorization(api)) api_warn_plain(api); // the file may hold passwords
     enum exits outcome = api_find_admin(api, user);
     if (outcome != EXIT_DONE || api->is_admin || !user) return outcome;
-    say("%s is no admin, and nothing was imported; an admin changes that: herald modify %s --admin yes", user,
-        user);
+    say("%s is not an admin, so nothing was imported; an admin can grant the role: herald modify %s --admin "
+        "yes",
+        user, user);
     return EXIT_REFUSED;
 }
 

@@ -45,7 +45,7 @@ void work_say_lines(struct import *import, uint64_t from, uint64_t to, const cha
         say("lines %" PRIu64 " to %" PRIu64 ": %s", from, to, why);
     else
         say("line %" PRIu64 ": %s", from, why);
-    if (import->said == SAID_MOST) say("further lines are only counted");
+    if (import->said == SAID_MOST) say("further refused lines are counted but not shown");
 }
 
 void work_stop(struct import *import, enum exits outcome) {
@@ -334,13 +334,13 @@ static void interrupt(struct import *import) {
         work_rest(import, slot);
     }
     progress_hide(&import->progress);
-    if (!again && import->busy > 0) say("interrupted; waiting for %u that were asked for", import->busy);
+    if (!again && import->busy > 0) say("interrupted; waiting for %u pending requests", import->busy);
 }
 
 static void leave(struct import *import) {
     if (import->busy > 0 && clock_monotonic_ms() < import->leave_ms) return;
     progress_hide(&import->progress);
-    if (import->busy > 0) say("%u more were asked for, and may be made", import->busy);
+    if (import->busy > 0) say("%u requests got no response and may still take effect", import->busy);
     work_stop(import, EXIT_REFUSED);
 }
 

@@ -83,7 +83,7 @@ bool handout_open(struct handout *handout, const char *path, bool goes_on) {
         open(path, O_WRONLY | O_APPEND | O_CLOEXEC | O_NOFOLLOW | (goes_on ? 0 : O_CREAT | O_EXCL), 0600);
     if (handout->fd < 0 && goes_on && errno == ENOENT) return handout_open(handout, path, false);
     if (handout->fd < 0 && errno == EEXIST)
-        say("%s is there already, and its passwords may be nowhere else; name another file", path);
+        say("%s already exists and may hold the only copy of its passwords; choose another file name", path);
     else if (handout->fd < 0)
         say("cannot write %s: %s", path, strerror(errno));
     if (handout->fd < 0) return false;
@@ -99,15 +99,15 @@ bool handout_open(struct handout *handout, const char *path, bool goes_on) {
 void handout_add(struct handout *handout, const struct slot *slot) {
     if (handout->fd < 0 || !slot->password[0]) return;
     if (add_row(handout, buf_str(&slot->record.login), buf_str(&slot->record.name), str_of(slot->password)))
-        say("out of memory: %.*s has a password that is in no list", (int)slot->record.login.len,
-            slot->record.login.data);
+        say("out of memory: the generated password of %.*s was not saved; reset it with herald link",
+            (int)slot->record.login.len, slot->record.login.data);
     handout->count++;
 }
 
 bool handout_write(struct handout *handout) {
     if (handout->fd < 0 || handout->lines.len == 0) return true;
     bool written = say_raw(handout->fd, buf_str(&handout->lines)) == 0 && fdatasync(handout->fd) == 0;
-    if (!written) say("cannot write the list of passwords: %s", strerror(errno));
+    if (!written) say("cannot write the password list: %s", strerror(errno));
     buf_truncate(&handout->lines, 0);
     return written;
 }
@@ -120,6 +120,6 @@ void handout_close(struct handout *handout, const char *path) {
     handout->fd = -1;
     if (handout->count == 0 && handout->fresh) (void)unlink(path);
     if (handout->count > 0)
-        say("%s has the passwords of %llu new accounts: print it, and delete it then", path,
+        say("%s contains the passwords of %llu new accounts; print it, then delete it", path,
             (unsigned long long)handout->count);
 }

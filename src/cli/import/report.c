@@ -94,28 +94,27 @@ enum exits work_report(struct import *import) {
     struct import_mark all = count_all(import);
     if (!import->api.args->passwords)
         say_doubt(&import->reader.no_password,
-                  "what stands for the password (x, *, !, NULL, ********) is none, and none "
-                  "was set; herald modify LOGIN --new-password sets one, and import --passwords makes them "
-                  "for new accounts");
+                  "the password is a placeholder (x, *, !, NULL, ********), so no password was set; set one "
+                  "with herald modify LOGIN --new-password, or generate passwords for new accounts with "
+                  "import --passwords");
     say_doubt(&import->reader.blank_password,
-              "the password begins or ends with a blank, which is a part of it");
-    say_doubt(&import->reader.digest_password, "the password may be a hash (MD5, SHA), and is taken for the "
-                                               "password itself; with --columns password= it is left out");
+              "the password starts or ends with whitespace, which is kept as part of the password");
+    say_doubt(&import->reader.digest_password, "the password looks like a hash (MD5, SHA) but is imported as "
+                                               "plain text; use --columns password= to ignore the column");
     say_doubt(&import->reader.groups.unread,
-              "is a group that names its members, which is not read from a pipe; import a file");
-    say_doubt(&import->reader.deleted, "is deleted where the list comes from, and left out");
-    say_doubt(
-        &import->reader.disabled,
-        import->plain
-            ? "may not log in where the list comes from; this server has no disabled accounts, and it is "
-              "left out"
-            : "may not log in where the list comes from, and is disabled here");
+              "this group entry lists its members, which cannot be read from a pipe; import from a file");
+    say_doubt(&import->reader.deleted, "the user is marked as deleted in the file and is skipped");
+    say_doubt(&import->reader.disabled, import->plain
+                                            ? "the user is disabled in the file and is skipped, because this "
+                                              "server does not support disabled accounts"
+                                            : "the user is disabled in the file and is imported as disabled");
     if (import->no_groups || !import->api.is_admin)
-        say_doubt(&import->reader.grouped, import->no_groups
-                                               ? "is in groups; this server has none"
-                                               : "is in groups, which only an admin takes along");
+        say_doubt(&import->reader.grouped,
+                  import->no_groups
+                      ? "the user's groups are ignored, because this server does not support groups"
+                      : "the user's groups are ignored, because only an admin can import groups");
     if (import->reader.others > 0)
-        say("entries that are no people, and get no account: %" PRIu64, import->reader.others);
+        say("entries skipped because they are not users: %" PRIu64, import->reader.others);
     say_existing(import);
     bool shown = print_counts(import, &all);
     // Where the same command cannot go on, nothing will tell these later.
@@ -128,9 +127,9 @@ enum exits work_report(struct import *import) {
         import_mark_forget(import->name); // there is nothing to go on from
     } else {
         import_mark_write(import->name, &import->mark);
-        say("ended behind line %" PRIu64 "; %sthe same command %s", import->mark.lines,
-            import->faulty ? "once the file is mended, " : "",
-            import->name[0] ? "goes on there" : "again does nothing twice");
+        say("stopped after line %" PRIu64 "; %srun the same command %s", import->mark.lines,
+            import->faulty ? "correct the file, then " : "",
+            import->name[0] ? "to resume" : "again, which creates no duplicates");
     }
     if (import->stopped) return import->outcome;
     return all.refused > 0 || !shown ? EXIT_REFUSED : EXIT_DONE;

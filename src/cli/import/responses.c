@@ -27,11 +27,12 @@ static void ask_again(struct import *import, struct slot *slot, uint64_t pause_m
 // A limit comes to its end by itself: it is waited for however long that takes.
 static void wait_limit(struct import *import, struct slot *slot) {
     unsigned seconds = slot->ask.retry_after_s ? slot->ask.retry_after_s : 1;
-    (void)snprintf(import->pause, sizeof import->pause, "waiting %u s, as the server asks", seconds);
+    (void)snprintf(import->pause, sizeof import->pause, "waiting %u s, as the server requested", seconds);
     import->note = import->pause;
     if (!import->api.is_token && !import->limited) {
         progress_hide(&import->progress);
-        say("the server limits how many are made from here; an admin token has no such limit");
+        say("the server rate-limits account creation from this address; use an admin token to avoid the "
+            "limit");
     }
     import->limited = true;
     work_moved(import, clock_monotonic_ms() + seconds * UINT64_C(1000));
@@ -58,8 +59,7 @@ static void try_again(struct import *import, struct slot *slot) {
     if (pause > work_timeout(import) - idle)
         pause = work_timeout(import) - idle; // once more before that is over
     bool answered = slot->ask.end == ASK_ANSWERED;
-    import->note =
-        answered ? "the server cannot take more just now; trying again" : "no server answers; trying again";
+    import->note = answered ? "the server is busy; retrying" : "no server is responding; retrying";
     ask_again(import, slot, pause);
 }
 
@@ -100,7 +100,7 @@ static void take_setting(struct import *import, struct slot *slot) {
     } else if (str_equal(buf_str(&slot->ask.answer), value)) {
         work_finish(import, slot, import->resumed || slot->doubt ? CREATED : PRESENT);
     } else {
-        work_refuse(import, slot, "there is such a setting, with another value");
+        work_refuse(import, slot, "the setting already exists with a different value");
     }
 }
 
@@ -166,12 +166,12 @@ static void take_difference(struct import *import, const struct value *identity,
         return;
     }
     if (existing_is_renamed(identity, slot))
-        say_rename(
-            import, identity, slot,
-            !new_owner ? "a new name; the password stays"
-            : slot->record.has_password || slot->password[0]
-                ? "a new owner and a new password; the old sessions end"
-                : "a new owner; the old password and sessions end, and herald link lets them set a password");
+        say_rename(import, identity, slot,
+                   !new_owner ? "the name changes; the password is kept"
+                   : slot->record.has_password || slot->password[0]
+                       ? "new owner with a new password; the old sessions end"
+                       : "new owner; the old password and sessions end; use herald link to let the user set "
+                         "a password");
     existing_note(import, identity, slot);
     if (slot->change.len == 0)
         work_finish(import, slot, PRESENT);
@@ -242,7 +242,7 @@ static void take_existing(struct import *import, struct slot *slot) {
         existing_note(import, identity, slot);
         work_finish(import, slot, PRESENT);
     } else {
-        work_refuse(import, slot, "the login is taken, by an identity with another name");
+        work_refuse(import, slot, "the login is taken by a user with a different name");
     }
 }
 

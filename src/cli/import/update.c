@@ -186,7 +186,9 @@ static enum exits leave_all(const struct moves *moves) {
         (void)next_text(&moves->leaving, &at);
         outcome = leave(moves->import, uuid, next_text(&moves->leaving, &at));
     }
-    if (done > 0) say("taken out of a group that the list has without them: %llu", (unsigned long long)done);
+    if (done > 0)
+        say("memberships removed because the file lists the group without the user: %llu",
+            (unsigned long long)done);
     return outcome;
 }
 
@@ -204,9 +206,8 @@ enum exits update_groups(struct import *import) {
     if (import->listed.groups.count == 0 || !import->api.is_admin || import->no_groups) return EXIT_DONE;
     enum exits outcome = pages_write(&pages);
     if (moves.leaving.len > 0 && (import->unread > 0 || import->refused_earlier)) {
-        say("nobody was taken out of a group, because it is not known which users the refused lines are "
-            "about; "
-            "correct those lines and import again");
+        say("no user was removed from a group, because the refused lines could be about any user; correct "
+            "those lines and import again");
         buf_truncate(&moves.leaving, 0);
         import->incomplete = true;
     }
@@ -253,7 +254,7 @@ static void tell(const struct import *import, const struct missing *missing) {
     if (!status && missing->count > NAMED_MOST)
         status = buf_printf(&names, " and %llu more", (unsigned long long)(missing->count - NAMED_MOST));
     if (!status)
-        say("%llu of %llu who are there are not in %s: %.*s", (unsigned long long)missing->count,
+        say("%llu of %llu existing users are not in %s: %.*s", (unsigned long long)missing->count,
             (unsigned long long)missing->all, import->api.args->words[0], (int)names.len, names.data);
     buf_free(&names);
 }
@@ -271,7 +272,7 @@ static enum exits disable(struct import *import, struct missing *missing) {
         ask.patient = true;
         bool gone = api_wait(&import->api, &ask) && ask.status == 404;
         bool old = ask.end == ASK_ANSWERED && ask.status == 422;
-        if (old) say("this server has no disabled accounts");
+        if (old) say("this server does not support disabled accounts");
         if (old)
             outcome = EXIT_REFUSED;
         else if (!gone && (ask.end != ASK_ANSWERED || ask.status != 200))
@@ -296,9 +297,8 @@ enum exits update_missing(struct import *import) {
                                 .add = add_missing,
                                 .context = &missing};
     if (import->unread > 0 || import->reader.seen.count == 0) {
-        say("nobody was disabled: %s", import->unread > 0
-                                           ? "who is in the lines that were refused is not known"
-                                           : "the list has nobody in it");
+        say("no user was disabled: %s",
+            import->unread > 0 ? "the refused lines could be about any user" : "the file contains no users");
         return EXIT_REFUSED;
     }
     enum exits outcome = pages_write(&pages);
@@ -307,7 +307,7 @@ enum exits update_missing(struct import *import) {
         if (import->api.args->yes && !import->api.args->dry_run) {
             outcome = disable(import, &missing);
         } else {
-            say("nobody of them was disabled; with --yes they are");
+            say("no user was disabled; add --yes to disable these users");
             outcome = import->api.args->dry_run ? EXIT_DONE : EXIT_REFUSED;
         }
     }

@@ -59,7 +59,7 @@ int prompt_secret(const char *question, const char *instead, struct buf *answer,
     int terminal = open("/dev/tty", O_RDWR | O_CLOEXEC | O_NOCTTY);
     if (terminal < 0 || tcgetattr(terminal, &before) != 0) {
         if (terminal >= 0) close(terminal);
-        return err_set(err, ERR_ABSENT, "there is no terminal to ask at; use %s", instead);
+        return err_set(err, ERR_ABSENT, "cannot prompt without a terminal; use %s", instead);
     }
     int signals = signals_open(ends, sizeof ends / sizeof *ends);
     quiet = before;
@@ -75,7 +75,7 @@ int prompt_secret(const char *question, const char *instead, struct buf *answer,
     close(signals);
     close(terminal);
     if (!status && answer->len > 0) return 0;
-    return err_set(err, ERR_INVALID, "no secret was given");
+    return err_set(err, ERR_INVALID, "no password was given");
 }
 
 // --- where it comes from ----------------------------------------------------------------------------------
@@ -98,7 +98,7 @@ int password_file(const char *path, const char *what, struct buf *line) {
     strip(line);
     if (line->len > 0 && !memchr(line->data, '\n', line->len) && !memchr(line->data, '\0', line->len))
         return 0;
-    say("%s: %s must hold one line%s", what, path, is_secret(what) ? ", the secret" : "");
+    say("%s: %s must hold one line%s", what, path, is_secret(what) ? ", the password" : "");
     return -1;
 }
 
@@ -113,7 +113,7 @@ static int read_line(const char *option, struct buf *line) {
     }
     strip(line);
     if (line->len > 0 && line->len <= MOST && byte != '\0') return 0;
-    say("%s -: standard input must hold it in one line", option);
+    say("%s -: standard input must contain the value on one line", option);
     return -1;
 }
 
@@ -128,7 +128,7 @@ int password_ask(const char *option, const char *question, bool twice, struct bu
     if (status && err.code == ERR_INVALID && !is_secret(option))
         err_set(&err, ERR_INVALID, "no password was given");
     if (!status && twice && !str_equal(buf_str(answer), buf_str(&again)))
-        status = err_set(&err, ERR_INVALID, "the two are not the same; try again");
+        status = err_set(&err, ERR_INVALID, "the passwords do not match; try again");
     buf_wipe(&again);
     if (status) say("%s", err.text);
     return status;

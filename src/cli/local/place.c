@@ -24,7 +24,7 @@ static int make_directories(char *path, struct err *err) {
     for (char *slash = strchr(path + 1, '/'); slash; slash = strchr(slash + 1, '/')) {
         *slash = '\0';
         int failed = mkdir(path, 0700) != 0 && errno != EEXIST;
-        if (failed) err_system(err, errno, "cannot make %s", path);
+        if (failed) err_system(err, errno, "cannot create %s", path);
         *slash = '/';
         if (failed) return -1;
     }
@@ -39,7 +39,7 @@ static int path_of(const char *variable, const char *fallback, const char *name,
         len = snprintf(path, PLACE_MAX, "%s/herald/%s", base, name);
     else if (home())
         len = snprintf(path, PLACE_MAX, "%s/%s/herald/%s", home(), fallback, name);
-    if (len < 0) return err_set(err, ERR_ABSENT, "there is no home directory; set HOME");
+    if (len < 0) return err_set(err, ERR_ABSENT, "cannot find the home directory; set HOME");
     if (len >= PLACE_MAX) return err_set(err, ERR_INVALID, "the path of the home directory is too long");
     return make ? make_directories(path, err) : 0;
 }
@@ -60,16 +60,16 @@ int place_data(int make, char path[PLACE_MAX], struct err *err) {
 
 static int check_mode(int fd, const char *path, struct err *err) {
     struct stat stat;
-    if (fstat(fd, &stat) != 0) return err_system(err, errno, "cannot look at %s", path);
+    if (fstat(fd, &stat) != 0) return err_system(err, errno, "cannot access %s", path);
     if (!S_ISREG(stat.st_mode) || !(stat.st_mode & 077))
         return 0; // a pipe is as private as its maker makes it
-    return err_set(err, ERR_INVALID, "others can read %s; do: chmod 600 %s", path, path);
+    return err_set(err, ERR_INVALID, "other users can read %s; run: chmod 600 %s", path, path);
 }
 
 int place_read(const char *path, size_t most, int secret, struct buf *out, struct err *err) {
     size_t start = out->len;
     int status = -1, fd = open(path, O_RDONLY | O_CLOEXEC);
-    if (fd < 0 && errno == ENOENT) return err_set(err, ERR_ABSENT, "there is no file %s", path);
+    if (fd < 0 && errno == ENOENT) return err_set(err, ERR_ABSENT, "%s does not exist", path);
     if (fd < 0) return err_system(err, errno, "cannot read %s", path);
     if (secret && check_mode(fd, path, err)) goto out;
     for (;;) {
@@ -107,14 +107,13 @@ static int check_directories(const char *target, struct err *err) {
     char *slash = strrchr(directory, '/');
     if (slash) slash[slash == directory] = '\0';
     if (!realpath(slash ? directory : ".", real))
-        return err_system(err, errno, "cannot follow the link to %s", target);
+        return err_system(err, errno, "cannot follow the symbolic link to %s", target);
     for (char *end;; *end = '\0') {
-        if (lstat(real[0] ? real : "/", &stat) != 0) return err_system(err, errno, "cannot look at %s", real);
+        if (lstat(real[0] ? real : "/", &stat) != 0) return err_system(err, errno, "cannot access %s", real);
         if (stat.st_uid != 0 || (stat.st_mode & 022 && !(stat.st_mode & S_ISVTX)))
             return err_set(err, ERR_INVALID,
-                           "%s is behind a link, and others than root may write in %s: as root it is not "
-                           "followed; run this as "
-                           "who owns it",
+                           "refusing to follow the symbolic link %s as root, because other users can write "
+                           "to %s; run this as the owner",
                            target, real);
         end = strrchr(real, '/');
         if (!end || !real[0]) return 0;
@@ -130,11 +129,11 @@ static int follow(const char *path, char target[PLACE_MAX], struct err *err) {
             return links > 0 && geteuid() == 0 ? check_directories(target, err) : 0;
         if (link.st_uid != 0 && link.st_uid != geteuid())
             return err_set(err, ERR_INVALID,
-                           "%s is a link that somebody else has made, and is not followed; remove it",
+                           "refusing to follow the symbolic link %s, which another user created; remove it",
                            target);
         ssize_t len = readlink(target, to, sizeof to - 1);
         if (len < 0 || links == LINKS_MOST)
-            return err_system(err, len < 0 ? errno : ELOOP, "cannot follow the link %s", path);
+            return err_system(err, len < 0 ? errno : ELOOP, "cannot follow the symbolic link %s", path);
         to[len] = '\0';
         (void)str_copy(str_of(target), from, sizeof from);
         const char *slash = strrchr(from, '/');
@@ -345,11 +344,11 @@ enum exits place_output(struct atomic_file *whole, const char *path) {
     *whole = (struct atomic_file){.fd = STDOUT_FILENO};
     if (!path || strcmp(path, "-") == 0) return EXIT_DONE;
     if (strlen(path) > PLACE_MAX) {
-        say("%s: is too long", path);
+        say("%s: the path is too long", path);
         return EXIT_USAGE;
     }
     if (stat(path, &there) == 0 && !S_ISREG(there.st_mode)) { // it would be replaced: /dev/null, too
-        say("%s is there, and no file; for standard output give -", path);
+        say("%s is not a regular file; use - for standard output", path);
         return EXIT_USAGE;
     }
     if (place_begin(whole, path, NULL, &err) == 0) return EXIT_DONE;

@@ -90,7 +90,7 @@ static int renew(void *context, struct str old, struct buf *fresh) {
 
 int saved_keep(const struct args *args, struct str secret, struct err *err) {
     if (memchr(secret.ptr, '\n', secret.len) || strpbrk(args->user, " \n"))
-        return err_set(err, ERR_INVALID, "a secret of several lines cannot be saved");
+        return err_set(err, ERR_INVALID, "cannot save a password that contains a line break");
     struct renewal renewal = {.args = args, .secret = secret};
     return place_edit(PLACE_CONFIG, FILE_NAME, renew, &renewal, err);
 }

@@ -29,7 +29,7 @@ static int add_own(struct buf *line, const struct value *identity) {
                                      (verified && buf_append_text(line, " (verified)"))
                                : 0;
     if (!status && value_is_true(value_member(identity, "disabled")))
-        status = buf_append_text(line, "\ndisabled  it is let in nowhere");
+        status = buf_append_text(line, "\ndisabled  cannot log in");
     if (!status && value_is_true(value_member(identity, "admin")))
         status = buf_append_text(line, "\nadmin     yes");
     return status;
@@ -134,7 +134,8 @@ static enum exits create(struct api *api, struct buf *body) {
     enum exits outcome = api_change(api, &ask, &intent, password_text(&args->password));
     if (outcome == EXIT_DONE) outcome = show_done(api, &ask, "created ");
     if (outcome == EXIT_DONE && !args->password.given && !api->is_token && !args->json)
-        say("it has no password: only an administrator can change or delete it; --password asks for one");
+        say("the account has no password, so only an admin can change or delete it; use --password to set "
+            "one");
     ask_fini(&ask);
     return outcome;
 }
@@ -182,7 +183,7 @@ enum exits account_lookup(struct args *args) {
 enum exits account_reverse_lookup(struct args *args) {
     struct uuid uuid;
     if (uuid_parse(str_of(args->words[0]), &uuid)) return look_up(args, IDENTITIES "/");
-    say("%s is no UUID, such as 7c9e6679-7425-40de-944b-e07fc1f90ae7; herald list all shows them",
+    say("%s is not a UUID, such as 7c9e6679-7425-40de-944b-e07fc1f90ae7; herald list all shows the UUIDs",
         args->words[0]);
     return EXIT_USAGE;
 }
@@ -286,7 +287,7 @@ enum exits account_modify(struct args *args) {
     enum exits outcome;
     bool renews = is_chosen(&args->new_password);
     if (!args->login && !args->name && !args->email && !args->disabled && !args->is_admin && !renews) {
-        say("nothing is to be changed; give --login NEW, --name NAME or --new-password");
+        say("nothing to change; use --login NEW, --name NAME or --new-password");
         return EXIT_USAGE;
     }
     if (!api_open(&api, args, &outcome)) return outcome;
@@ -344,7 +345,8 @@ static enum exits link_to(struct api *api, const char *uuid) {
                                      : plain_append(&line, value_member_text(link, "address"));
         if (!api_print(&line, status)) outcome = EXIT_REFUSED;
         if (outcome == EXIT_DONE && !api->args->json)
-            say("whoever opens it sets the password of %s, once, within 7 days", api->args->words[0]);
+            say("anyone with this link can set the password of %s; it works once and expires in 7 days",
+                api->args->words[0]);
     } else if (outcome == EXIT_DONE) {
         outcome = EXIT_REFUSED;
     }
@@ -432,7 +434,7 @@ enum exits account_list(struct args *args) {
     unsigned columns = 0;
     while (columns <= ALL && strcmp(args->words[0], names[columns]) != 0) columns++;
     if (columns > ALL) {
-        say("%s: list what? herald list users, uuids or all", args->words[0]);
+        say("%s: unknown list; use herald list users, uuids or all", args->words[0]);
         return EXIT_USAGE;
     }
     listing.columns = (enum columns)columns;

@@ -20,9 +20,9 @@ static bool show_added(struct parser *parser, const struct args *args, const str
                             : plain_append(&line, value_member_text(answer, "token"));
     bool shown = api_print(&line, status);
     buf_wipe(&line);
-    if (say_unread()) say("nobody has read the token");
+    if (say_unread()) say("the token was created, but the output was closed before it was read");
     if (!shown || say_unread() || args->json) return shown && !say_unread();
-    say("this token is not shown again; keep it in ~/.config/herald/token (chmod 600), or in HERALD_TOKEN");
+    say("this token is shown only once; save it in ~/.config/herald/token (chmod 600) or in HERALD_TOKEN");
     (void)snprintf(words, sizeof words, "admin token revoke %.*s", (int)id.len, id.ptr);
     control_hint(args, "to revoke it", words);
     return true;
@@ -89,8 +89,8 @@ static bool show_link(struct parser *parser, const struct args *args, const stru
     bool shown = api_print(&line, status);
     buf_wipe(&line);
     if (shown && !args->json)
-        say("open it in a browser: %.*s sets a password there, once, within 7 days", (int)login.len,
-            login.ptr);
+        say("open this link in a browser to set the password of %.*s; it works once and expires in 7 days",
+            (int)login.len, login.ptr);
     return shown;
 }
 
@@ -128,7 +128,7 @@ static enum exits show(const struct action *action, const struct args *args, con
     const struct value *value = parser ? value_read(parser, buf_str(answer), &err) : NULL;
     enum exits outcome = EXIT_REFUSED;
     if (!value) {
-        say("cannot understand the answer: %s", parser ? err.text : "out of memory");
+        say("cannot parse the response: %s", parser ? err.text : "out of memory");
     } else if (value_kind(value_member(value, "error")) == VALUE_TEXT) {
         struct str why = value_member_text(value, "error");
         say("refused: %.*s", (int)why.len, why.ptr);
@@ -157,7 +157,7 @@ enum exits admin_run(struct args *args) {
         say("out of memory");
     else
         outcome = control_ask(args, &line, &answer);
-    if (outcome == EXIT_UNKNOWN) control_hint(args, "look at what it did", "admin token list");
+    if (outcome == EXIT_UNKNOWN) control_hint(args, "to check the result", "admin token list");
     if (outcome == EXIT_DONE) outcome = show(action, args, &answer);
     buf_free(&line);
     buf_wipe(&answer);

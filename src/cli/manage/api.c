@@ -30,7 +30,8 @@ static bool meet(void *context, struct server_known *server, struct err *err) {
     (void)context;
     if (http_client_meet(server->url, SERVERS_CONNECT_MS, key, err)) return false;
     if (known_add(server->url, key, err)) return false;
-    say("%s is new here; from now on it is known by its key, %s; heraldd prints that at its start",
+    say("first connection to %s: trusting its key %s from now on; compare it with the fingerprint that "
+        "heraldd prints at startup",
         server->url, key);
     str_copy(str_of(key), server->key, sizeof server->key);
     return true;
@@ -111,11 +112,11 @@ static bool is_meant(const struct args *args) {
     if (!args->unsure || !isatty(STDIN_FILENO) || getpgrp() != getpid()) return true;
     const char *url = args->servers[args->unsure - 1];
     if (memory_reached(url)) return true;
-    bool meant =
-        buf_printf(&question, "-s names a server here, no password: ask %s? y or n: %c", url, 0) == 0 &&
-        prompt_secret(question.data, "--server", &answer, &err) == 0 &&
-        (answer.data[0] == 'y' || answer.data[0] == 'Y');
-    if (!meant) say("nobody was asked; a password is given with -p");
+    bool meant = buf_printf(&question, "-s is the server here, not the password; connect to %s? y or n: %c",
+                            url, 0) == 0 &&
+                 prompt_secret(question.data, "--server", &answer, &err) == 0 &&
+                 (answer.data[0] == 'y' || answer.data[0] == 'Y');
+    if (!meant) say("nothing was sent; use -p to give a password");
     buf_free(&question);
     buf_free(&answer);
     return meant;
@@ -156,7 +157,7 @@ void api_close(struct api *api) {
 void api_warn_plain(const struct api *api) {
     for (size_t i = 0; i < api->args->server_count; i++) {
         if (strncmp(api->urls[i], "http://", 7) != 0 || known_nodes_is_here(api->urls[i])) continue;
-        say("%s is not encrypted: whoever listens between here and there can read secrets", api->urls[i]);
+        say("%s is not encrypted: anyone on the network path can read passwords and tokens", api->urls[i]);
     }
 }
 
@@ -199,13 +200,13 @@ static bool identify_password(struct api *api, const char *login) {
     struct buf question = {0};
     bool done = false;
     if (!login) {
-        say("whose password is it? name the identity with --user LOGIN");
+        say("the password needs a user; add --user LOGIN");
     } else if (strchr(login, ':')) {
         say("%s: a login with a colon cannot be used with a password over HTTP; use an admin token", login);
-    } else if (buf_printf(&question, "password of %s: %c", login, 0) == 0) {
+    } else if (buf_printf(&question, "password for %s: %c", login, 0) == 0) {
         done = password_settle(password, "--password", question.data, false);
         if (!done && !password->file && !password->line)
-            say("one that has no password is changed with an admin token (--token-file, HERALD_TOKEN)");
+            say("to change an account that has no password, use an admin token (--token-file, HERALD_TOKEN)");
         done = done && basic_header(&api->authorization, str_of(login), str_of(password->text.data)) == 0;
     }
     buf_free(&question);
@@ -304,10 +305,10 @@ enum exits api_settle(struct api *api, const struct ask *ask, struct intent *int
     if (is_done(ask)) return EXIT_DONE;
     enum exits outcome = refusal_say(api, ask);
     if (!known && !kept)
-        say("but this command could not note down what it has asked for; look whether it was done before "
-            "that");
+        say("the request could not be recorded for a safe retry; check whether it took effect before you "
+            "repeat it");
     else if (ask->status == 409 && again)
-        say("an earlier command may have done it: its outcome was not known");
+        say("an earlier command with an unknown outcome may already have made this change");
     return outcome;
 }
 
@@ -344,7 +345,7 @@ const struct value *api_value(struct api *api, const struct ask *ask) {
     struct err err = {0};
     const struct value *value = value_read(api->parser, buf_str(&ask->answer), &err);
     if (value_kind(value) == VALUE_OBJECT) return value;
-    say("%s: cannot understand the answer; is it a Herald?", api->urls[ask->server]);
+    say("%s: cannot parse the response; check that this is a Herald server", api->urls[ask->server]);
     return NULL;
 }
 
@@ -362,18 +363,18 @@ bool api_print(struct buf *line, int status) {
 static const struct {
     const char *code, *next;
 } advice[] = {
-    {"identity_absent", "who is there: herald list users"},
-    {"setting_absent", "what is there: herald settings list"},
-    {"login_taken", "whose it is: herald lookup LOGIN"},
-    {"version_mismatch", "the version it has now: herald settings get KEY --json"},
-    {"changes_gone", "what there is now: herald settings list"},
-    {"no_such_resource", "the server may be older than this command: herald --version"},
+    {"identity_absent", "to list the users: herald list users"},
+    {"setting_absent", "to list the settings: herald settings list"},
+    {"login_taken", "to see who has this login: herald lookup LOGIN"},
+    {"version_mismatch", "to see the current version: herald settings get KEY --json"},
+    {"changes_gone", "to see the current settings: herald settings list"},
+    {"no_such_resource", "the server may be older than this client; compare with herald --version"},
 };
 // By who has asked.
-static const char wrong_password[] = "look at the login and the password; a forgotten one is replaced by an "
-                                     "administrator: herald modify LOGIN --new-password";
+static const char wrong_password[] = "check the login and the password; an admin can reset a forgotten "
+                                     "password: herald modify LOGIN --new-password";
 static const char no_password[] =
-    "give --user LOGIN --password, or an admin token with --token-file or HERALD_TOKEN";
+    "use --user LOGIN --password, or an admin token with --token-file or HERALD_TOKEN";
 
 // The server speaks to everybody who uses its API. What names a header or an address there is for programs: it is left out, from
 // where its part of the sentence begins.
@@ -401,7 +402,7 @@ const char *refusal_words(struct parser *parser, const struct ask *ask, struct b
     if (ask->status == 422 && field.len > 0 && detail.len > 0) title = field;
     int status;
     if (title.len == 0)
-        status = buf_printf(room, "it answered with status %u, and is perhaps no Herald", ask->status);
+        status = buf_printf(room, "unexpected HTTP status %u; this may not be a Herald server", ask->status);
     else
         status = buf_append_str(room, title) || (detail.len > 0 && buf_append_text(room, ": ")) ||
                  buf_append_str(room, detail);
@@ -415,8 +416,8 @@ static const char *clock_of(const struct ask *ask) {
 
 // Nobody has answered, and that may be for the clock.
 static void say_held(const struct ask *ask) {
-    say("a server waits for what was seen before here (up to %s), 5 s at most; if its data was replaced, add "
-        "--forget, else let --timeout be longer",
+    say("a server waits up to 5 s to reach the last revision that this client saw (%s); if its data was "
+        "replaced, add --forget; otherwise increase --timeout",
         clock_of(ask));
 }
 
@@ -425,19 +426,20 @@ static void say_next(const struct api *api, const struct ask *ask) {
     const struct value *problem = value_read(api->parser, buf_str(&ask->answer), &err);
     struct str code = value_member_text(problem, "code");
     if (str_equal_text(code, "clock_not_reached")) {
-        say("no server has what was seen before here (up to %s); if its data was replaced, add --forget",
+        say("no server has reached the last revision that this client saw (%s); if the data was replaced, "
+            "add --forget",
             clock_of(ask));
         return;
     }
-    if (ask->retry_after_s > 0) say("it can be tried again in %u s", ask->retry_after_s);
+    if (ask->retry_after_s > 0) say("retry in %u s", ask->retry_after_s);
     bool admin = strcmp(ask->method, "GET") != 0 || api->args->command == CLI_backup;
     bool missing = str_equal_text(code, "credentials_missing"),
          wrong = str_equal_text(code, "credentials_wrong");
     if (missing && !admin) say("%s", no_password);
     if (wrong && !api->is_token) say("%s", wrong_password);
-    if (missing && admin) say("give an admin token with --token-file or HERALD_TOKEN");
+    if (missing && admin) say("pass an admin token with --token-file or HERALD_TOKEN");
     if ((missing && admin) || (wrong && api->is_token) || str_equal_text(code, "forbidden"))
-        say("an admin token is made on the server's machine: %s",
+        say("create an admin token on the server's machine: %s",
             control_token(known_nodes_is_here(api->urls[ask->server])));
     for (size_t i = 0; i < sizeof advice / sizeof *advice; i++)
         if (str_equal_text(code, advice[i].code)) say("%s", advice[i].next);
@@ -446,20 +448,21 @@ static void say_next(const struct api *api, const struct ask *ask) {
 static void say_strangers(const struct api *api, const struct ask *ask) {
     char path[PLACE_MAX];
     if (ask->misnamed)
-        say("nothing was sent. Ask for it by a name or address that its certificate has, or let it have a "
-            "certificate with this name");
+        say("nothing was sent; connect with a name or address that is in the server's certificate, or add "
+            "this name to the certificate");
     if (!ask->strange) return;
     if (api->args->ca) {
-        say("--ca must name the file of who vouches for it; without --ca it is known by its key");
+        say("--ca must name the CA that signed the server's certificate; without --ca, the server's key is "
+            "trusted on first use");
         return;
     }
     if (api->args->fingerprint) {
-        say("nothing was sent. heraldd prints at its start what --tls-fingerprint must be");
+        say("nothing was sent; --tls-fingerprint must match the fingerprint that heraldd prints at startup");
         return;
     }
     if (known_path(path, NULL) == 0)
-        say("nothing was sent. Somebody may be listening in. If its key was changed on purpose, take its "
-            "line out of %s",
+        say("nothing was sent; the connection may be intercepted. If the server's key was changed on "
+            "purpose, remove its line from %s",
             path);
 }
 
@@ -478,7 +481,7 @@ enum exits refusal_say(const struct api *api, const struct ask *ask) {
         return EXIT_REFUSED;
     case ASK_UNKNOWN:
         say("outcome unknown: %s", api->interrupted ? "interrupted" : why);
-        say("the same command again is safe: nothing is done twice");
+        say("it is safe to run the same command again: the change is applied only once");
         if (ask->held) say_held(ask);
         return EXIT_UNKNOWN;
     case ASK_UNREACHED: break;
@@ -487,8 +490,8 @@ enum exits refusal_say(const struct api *api, const struct ask *ask) {
         say("interrupted");
         return EXIT_REFUSED;
     }
-    say("no server reached: %s", why[0] ? why : "no time was left");
+    say("no server reached: %s", why[0] ? why : "timed out");
     if (ask->held) say_held(ask);
-    say("start one with heraldd, or name another with --server URL");
+    say("start a server with heraldd, or choose another with --server URL");
     return EXIT_UNREACHABLE;
 }

@@ -36,7 +36,7 @@ static bool begin_anew(struct saving *saving) {
     if (saving->progress.done == 0) return true;
     saving->progress.done = saving->progress.count = 0;
     if (!saving->out.path[0])
-        saving->wrong = "the server was lost in the middle of it";
+        saving->wrong = "the connection was lost during the download";
     else if (lseek(saving->out.fd, 0, SEEK_SET) != 0 || ftruncate(saving->out.fd, 0) != 0)
         saving->wrong = strerror(errno);
     return !saving->wrong;
@@ -79,7 +79,7 @@ static enum exits fetch(struct saving *saving) {
         api->interrupted = signals_take(api->signals) != 0;
         if (api->interrupted) return give_up(saving, "interrupted");
         if (saving->until_ms && now >= saving->until_ms)
-            return give_up(saving, "it has not come within --timeout");
+            return give_up(saving, "the download did not finish within --timeout");
     }
     progress_hide(&saving->progress);
     if (saving->wrong) {
@@ -99,7 +99,7 @@ static enum exits check(struct saving *saving) {
     int sealed = store_backup_check(saving->out.fd, &size, &err);
     if (sealed == 1) return EXIT_DONE;
     say("%s: %s", saving->api.args->words[0],
-        sealed < 0 ? err.text : "what came is no backup; is that a Herald?");
+        sealed < 0 ? err.text : "the response is not a backup; check that this is a Herald server");
     return EXIT_REFUSED;
 }
 
@@ -115,7 +115,7 @@ static enum exits save(struct saving *saving) {
     saving->ask.context = saving;
     saving->until_ms = args->timeout_ms ? now + args->timeout_ms : 0;
     progress_begin(&saving->progress, "MiB", now);
-    saving->progress.note = "the server makes it";
+    saving->progress.note = "the server is preparing the backup";
     enum exits outcome = fetch(saving);
     return outcome == EXIT_DONE ? check(saving) : outcome;
 }
@@ -124,7 +124,7 @@ enum exits backup_run(struct args *args) {
     static struct saving saving;
     enum exits outcome;
     if (strcmp(args->words[0], "-") == 0 && isatty(STDOUT_FILENO)) {
-        say("a backup is no text for a terminal: give a FILE, or send standard output to one");
+        say("refusing to write a backup to a terminal; name a FILE, or redirect standard output");
         return EXIT_USAGE;
     }
     if (!api_open(&saving.api, args, &outcome)) return outcome;
@@ -132,7 +132,7 @@ enum exits backup_run(struct args *args) {
     if (outcome == EXIT_DONE) {
         outcome = place_deliver(&saving.out, true, save(&saving));
         if (outcome == EXIT_DONE && saving.progress.visible)
-            say("%s: %" PRIu64 " MiB, the roll at %s", args->words[0], saving.progress.count,
+            say("%s: %" PRIu64 " MiB, database revision %s", args->words[0], saving.progress.count,
                 saving.ask.request.clock);
         ask_fini(&saving.ask);
     }
@@ -163,12 +163,12 @@ static void report(const char *directory, const struct store_restored *restored)
     struct buf count = {0};
     clock_rfc3339(restored->at_ms, at);
     if (progress_number(&count, restored->accounts) == 0)
-        say("%s: %.*s identities, as they were at %s", directory, (int)count.len, count.data, at);
+        say("%s: restored %.*s accounts at revision %s", directory, (int)count.len, count.data, at);
     buf_free(&count);
     if (restored->tokens > 0)
-        say("admin tokens that were revoked since then hold again: herald admin token list");
-    if (restored->stay) say("the TLS key that was there stays; that of the backup is not used");
-    say("start it: heraldd --data %s", directory);
+        say("admin tokens that were revoked after the backup are valid again; check herald admin token list");
+    if (restored->stay) say("kept the existing TLS key; the key in the backup is not used");
+    say("start the server: heraldd --data %s", directory);
 }
 
 static enum exits restore(int from, const char *path, const char *directory) {

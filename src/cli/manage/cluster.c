@@ -62,7 +62,7 @@ int cluster_write(const struct value *cluster, struct buf *out) {
              plain_append_after(out, ", epoch ", value_member_text(cluster, "epoch")) ||
              plain_append_after(out, ", clock ", value_member_text(cluster, "clock")) ||
              (coordinator.len > 0 ? plain_append_after(out, ", coordinator ", coordinator)
-                                  : buf_append_text(out, ", nobody coordinates")) ||
+                                  : buf_append_text(out, ", no coordinator")) ||
              (value_member(cluster, "election") &&
               (plain_append_after(out, " (", value_member_text(cluster, "election")) ||
                buf_append_text(out, ")"))) ||
@@ -103,8 +103,8 @@ static enum exits token(struct api *api) {
         outcome = print_answer(api, answer);
     } else if (answer) {
         outcome = printed(api_print(&line, plain_append(&line, value_member_text(answer, "token"))));
-        say("it lets one machine in, within an hour: heraldd --join-file FILE, where FILE (mode 0600) holds "
-            "it");
+        say("this token lets one node join within an hour: save it in FILE (mode 0600) and run heraldd "
+            "--join-file FILE");
     } else if (outcome == EXIT_DONE) {
         outcome = EXIT_REFUSED;
     }
@@ -122,7 +122,7 @@ static enum exits take_out(struct api *api, const char *path, const char *tail, 
         int rc = api->args->json
                      ? buf_append_text(&line, "{\"leaving\":") || value_write_text(&line, str_of(said)) ||
                            buf_append_text(&line, "}")
-                     : plain_append(&line, str_of(said)) || buf_append_text(&line, " leaves the cluster");
+                     : plain_append(&line, str_of(said)) || buf_append_text(&line, " is leaving the cluster");
         outcome = printed(api_print(&line, rc));
     }
     buf_free(&line);
@@ -168,7 +168,7 @@ static enum exits ask(const struct args *args, const char *command, struct heard
     heard->parser = parser_open(CONTROL_ANSWER_MOST + 65536, 8);
     heard->value = heard->parser ? value_read(heard->parser, buf_str(&heard->text), &err) : NULL;
     struct str why = value_member_text(heard->value, "error");
-    if (!heard->value) say("cannot understand the answer: %s", heard->parser ? err.text : "out of memory");
+    if (!heard->value) say("cannot parse the response: %s", heard->parser ? err.text : "out of memory");
     if (why.len > 0) say("refused: %.*s", (int)why.len, why.ptr);
     return heard->value && why.len == 0 ? EXIT_DONE : EXIT_REFUSED;
 }
@@ -183,16 +183,17 @@ static uint64_t number_of(const struct value *object, const char *name) {
 static void tell_losses(const struct value *losses) {
     uint64_t clock = number_of(losses, "clock");
     const struct value *other;
-    say("this server has everything up to clock %" PRIu64, clock);
+    say("this node has all changes up to revision %" PRIu64, clock);
     struct value_walk walk = value_walk(value_member(losses, "others"));
     while ((other = value_next(&walk))) {
         struct str name = value_member_text(other, "name");
         uint64_t theirs = number_of(other, "clock");
         if (theirs > clock)
-            say("%.*s had come to %" PRIu64 ": what this server's own log does not have of that is lost",
+            say("%.*s had reached revision %" PRIu64
+                "; any of those changes that are not in this node's log will be lost",
                 (int)name.len, name.ptr, theirs);
     }
-    say("the last changes of a moment before the others were lost may be missing, too");
+    say("changes made just before the other nodes failed may also be missing");
 }
 
 // Until it is there, or the time is over.
@@ -206,15 +207,14 @@ static enum exits await_generation(const struct args *args) {
         uint64_t generation = number_of(heard.value, "generation");
         forget(&heard);
         if (there) {
-            say("the cluster goes on from this server, as generation %" PRIu64, generation);
-            say("other machines join it with cluster.token in its data directory; members that come back do "
-                "so by "
-                "themselves");
+            say("the cluster was recovered from this node as generation %" PRIu64, generation);
+            say("new nodes can join with cluster.token from this node's data directory; returning nodes "
+                "rejoin automatically");
             return EXIT_DONE;
         }
         if (outcome != EXIT_DONE) return outcome;
         if (clock_monotonic_ms() > end_ms) {
-            say("outcome unknown: it is still under way; the server's log tells what is wrong");
+            say("outcome unknown: recovery is still in progress; check the server's log");
             return EXIT_UNKNOWN;
         }
         (void)nanosleep(&pause, NULL);
@@ -228,8 +228,7 @@ static enum exits recover_run(struct args *args) {
     forget(&losses);
     if (outcome != EXIT_DONE) return outcome;
     if (!args->yes) {
-        control_hint(args, "nothing was changed; to go on with what this server has",
-                     "cluster recover --yes");
+        control_hint(args, "nothing was changed; to recover from this node's data", "cluster recover --yes");
         return EXIT_REFUSED;
     }
     outcome = ask(args, "cluster_recover", &begun);

@@ -16,18 +16,18 @@ enum kind { RECOVERED, LEFT, JOINED, BACK, AWAY, READY, VOTER, STANDBY, COORDINA
 static const struct {
     const char *name, *what, *before, *after;
 } kinds[] = {
-    [RECOVERED] = {"recovered", "epoch", "the cluster was recovered, and goes on in epoch ", ""},
+    [RECOVERED] = {"recovered", "epoch", "the cluster was recovered; the new epoch is ", ""},
     [LEFT] = {"left", "member", "", " has left the cluster"},
     [JOINED] = {"joined", "member", "", " has joined"},
-    [BACK] = {"back", "member", "", " is back"},
-    [AWAY] = {"away", "member", "", " is away"},
+    [BACK] = {"back", "member", "", " is back online"},
+    [AWAY] = {"away", "member", "", " is offline"},
     [READY] = {"ready", "member", "", " has caught up"},
-    [VOTER] = {"voter", "member", "", " decides now, as a voter"},
-    [STANDBY] = {"standby", "member", "", " is a standby now"},
-    [COORDINATOR] = {"coordinator", "member", "", " coordinates now"},
-    [ELECTION] = {"election", "election", "who coordinates is now decided by: ", ""},
-    [LOST] = {"majority_lost", NULL, "no majority is there: nothing can be changed", ""},
-    [FOUND] = {"majority_back", NULL, "a majority is there again", ""},
+    [VOTER] = {"voter", "member", "", " is now a voter"},
+    [STANDBY] = {"standby", "member", "", " is now a standby"},
+    [COORDINATOR] = {"coordinator", "member", "", " is now the coordinator"},
+    [ELECTION] = {"election", "election", "the election rule is now: ", ""},
+    [LOST] = {"majority_lost", NULL, "quorum lost: writes are unavailable", ""},
+    [FOUND] = {"majority_back", NULL, "quorum restored", ""},
 };
 
 struct page {
@@ -166,7 +166,7 @@ static bool look(struct watch *watch, bool first, struct scene *now, enum exits 
     bool seen = scene_read(cluster, now);
     if (seen) known_nodes_take(api, cluster, ask.server);
     if (first && answered && !seen) {
-        say("%s: cannot understand the answer; is it a Herald?", api->urls[ask.server]);
+        say("%s: cannot parse the response; check that this is a Herald server", api->urls[ask.server]);
         *outcome = EXIT_REFUSED;
     }
     // Another one is asked next, if there is one.
@@ -193,13 +193,12 @@ enum exits cluster_watch(struct api *api) {
     struct scene now;
     enum exits outcome;
     if (!look(&watch, true, &watch.scene, &outcome)) return outcome;
-    say("%zu members; %s coordinates; Ctrl-C ends this", watch.scene.count,
-        watch.scene.coordinator[0] ? watch.scene.coordinator : "nobody");
+    say("%zu nodes; coordinator: %s; press Ctrl-C to stop", watch.scene.count,
+        watch.scene.coordinator[0] ? watch.scene.coordinator : "none");
     while (!api_rest(api, LOOK_MS)) {
         bool seen = look(&watch, false, &now, &outcome);
         if (api->interrupted) break;
-        if (seen == watch.apart)
-            say(seen ? "a member answers again" : "no member answers; it is tried again");
+        if (seen == watch.apart) say(seen ? "a node is responding again" : "no node is responding; retrying");
         watch.apart = !seen;
         if (seen)
             watch.pause_ms = 0;

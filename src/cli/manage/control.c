@@ -73,11 +73,12 @@ static void say_sudo(const struct args *args, const char *why) {
 static enum exits cannot_connect(const struct args *args, const char *path, int number) {
     say("cannot reach a server at %s: %s", path, strerror(number));
     if (number == EACCES)
-        say_sudo(args, "it is for the server's own user and root");
+        say_sudo(args, "only the server's user and root have access");
     else if (!args->data && is_service_here())
-        say_sudo(args, "the installed service is asked by root");
+        say_sudo(args, "the installed service needs root");
     else
-        say("this is for the machine of a server that runs; its data directory is named with --data DIR");
+        say("run this command on the machine of a running server, and name its data directory with --data "
+            "DIR");
     return number == EACCES ? EXIT_REFUSED : EXIT_UNREACHABLE;
 }
 
@@ -111,7 +112,7 @@ static enum exits await(int fd, uint64_t patience_ms, struct buf *answer) {
         answer->len += (size_t)got;
         if (answer->data[answer->len - 1] == '\n') return EXIT_DONE;
     }
-    say("outcome unknown: the server has not answered");
+    say("outcome unknown: the server did not respond");
     return EXIT_UNKNOWN;
 }
 

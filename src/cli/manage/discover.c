@@ -109,17 +109,16 @@ static enum exits say_choice(const struct find *finds, size_t count, bool known)
     for (size_t i = 0; i < count; i++) {
         const struct find *find = &finds[i];
         if (known && !find->here && !find->known[0]) continue;
-        say("%s answers, %s%s", find->server,
-            !known       ? "and is not known here"
+        say("found %s, %s%s", find->server,
+            !known       ? "not yet trusted"
             : find->here ? "on this machine"
-                         : "known by its key, ",
+                         : "trusted by its key, ",
             known ? find->known : "");
     }
-    say(known
-            ? "these are several clusters; choose one with --tls-fingerprint SHA256:..., or name a server "
-              "with --server"
-            : "give the fingerprint that heraldd prints at its start: --tls-fingerprint SHA256:...; a server "
-              "without TLS can only be named, with --server");
+    say(known ? "found several clusters; choose one with --tls-fingerprint SHA256:..., or name a server with "
+                "--server"
+              : "pass the fingerprint that heraldd prints at startup: --tls-fingerprint SHA256:...; for a "
+                "server without TLS, use --server");
     return EXIT_USAGE;
 }
 
@@ -159,13 +158,12 @@ enum exits discover_servers(struct args *args) {
     } else if (hearing->count > 0) {
         outcome = discover_choose(args, hearing->finds, hearing->count);
     } else if (hearing->closed) {
-        say("a cluster answers on this network, and serves clients on its own machines only: start its "
-            "members "
-            "with --http, --listen and --tls auto");
+        say("found a cluster that accepts only local clients; start its nodes with --http, --listen and "
+            "--tls auto");
     } else {
-        say("no server answers on this network%s%s", err.text[0] ? ": " : "", err.text);
-        say("members of a cluster do that are started with --discover, where UDP port %d is open; others are "
-            "named with --server",
+        say("no server found on this network%s%s", err.text[0] ? ": " : "", err.text);
+        say("discovery finds cluster nodes that run with --discover and have UDP port %d open; for other "
+            "servers, use --server",
             BEACON_PORT);
     }
     parser_close(hearing->parser);

@@ -156,7 +156,7 @@ static enum exits begin(struct export *export, const char *path, enum list_forma
     const char *chosen = export->api.args->columns;
     struct err err = {0};
     if (chosen && !export->csv) {
-        say("JSON Lines have all there is; --columns is for CSV (FILE.csv, or --format csv)");
+        say("--columns applies only to CSV (FILE.csv or --format csv); JSON Lines includes every field");
         return EXIT_USAGE;
     }
     if (chosen && row_choose(chosen, &export->columns, &err) != 0) {
@@ -164,11 +164,11 @@ static enum exits begin(struct export *export, const char *path, enum list_forma
         return EXIT_USAGE;
     }
     if (export->csv && export->api.args->with_settings) {
-        say("settings are no people: write JSON Lines (FILE.jsonl, or --format jsonl)");
+        say("settings cannot be exported as CSV; use JSON Lines (FILE.jsonl or --format jsonl)");
         return EXIT_USAGE;
     }
     if (path && strcmp(path, "-") != 0 && !format) {
-        say("%s: say what it is to be with --format csv or --format jsonl", path);
+        say("%s: unknown file type; use --format csv or --format jsonl", path);
         return EXIT_USAGE;
     }
     return place_output(&export->out, path);
@@ -180,7 +180,8 @@ static void report(struct export *export, const char *path) {
     if (progress_number(&line, export->progress.count) == 0 && buf_append_text(&line, " identities, ") == 0 &&
         progress_number(&line, progress_rate(&export->progress, now)) == 0)
         say("%s: %.*s/s", path, (int)line.len, line.data);
-    if (!export->api.args->with_secrets) say("without their passwords: those are in herald backup");
+    if (!export->api.args->with_secrets)
+        say("passwords are not exported; use --with-secrets or herald backup to include their hashes");
     buf_free(&line);
 }
 

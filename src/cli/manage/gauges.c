@@ -151,7 +151,7 @@ static void write_stream(struct page *page) {
     put_spread(page, "  ", &before->fanout, &now->fanout);
     put(page, "\nclients   ");
     put_number(page, now->listeners);
-    put(page, " listen  ");
+    put(page, " subscribed  ");
     put_number(page, now->connections);
     put(page, " connections  ");
     put_number(page, now->links);
@@ -159,15 +159,15 @@ static void write_stream(struct page *page) {
     put(page, "\nslowest   ");
     if (now->behind > 0) {
         put_bytes(page, now->behind_bytes);
-        page->rc |= buf_printf(page->out, " behind, %.0f%% of what it may be  ",
+        page->rc |= buf_printf(page->out, " behind, %.0f%% of the limit  ",
                                now->behind_limit > 0 ? now->behind_bytes / now->behind_limit * 100 : 0);
         put_number(page, now->behind);
-        put(page, now->behind == 1 ? " takes nothing just now" : " take nothing just now");
+        put(page, now->behind == 1 ? " client stalled" : " clients stalled");
     } else {
-        put(page, "nobody is behind");
+        put(page, "no client is behind");
     }
     if (now->lapped > 0) {
-        put(page, "  closed so far ");
+        put(page, "  total dropped ");
         put_number(page, now->lapped);
     }
 }
@@ -179,11 +179,11 @@ static void write_roll(struct page *page) {
     put_number(page, now->accounts);
     put_rate(page, "  changes ", before->changes, now->changes);
     put_rate(page, "  failed ", before->changes_failed + before->changes_unknown, wrong);
-    put_spread(page, "  on the disk ", &before->apply, &now->apply);
+    put_spread(page, "  disk commit ", &before->apply, &now->apply);
     put(page, "\nlogins    ");
     put_rate(page, "right ", before->logins, now->logins);
     put_rate(page, "  wrong ", before->logins_failed, now->logins_failed);
-    put_rate(page, "  held back ", before->logins_delayed, now->logins_delayed);
+    put_rate(page, "  throttled ", before->logins_delayed, now->logins_delayed);
     put(page, "  waiting ");
     put_number(page, now->hash_waiting);
     put_rate(page, "\nrequests  ", before->requests, now->requests);
@@ -192,7 +192,7 @@ static void write_roll(struct page *page) {
 
 static void write_machine(struct page *page) {
     const struct gauges *before = page->before, *now = page->now;
-    put(page, "\nstorage   roll ");
+    put(page, "\nstorage   database ");
     put_bytes(page, now->roll);
     put(page, "  free ");
     put_bytes(page, now->disk_free);

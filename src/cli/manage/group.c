@@ -59,7 +59,7 @@ static int find_group(struct talk *talk, const char *name, char uuid[64]) {
 
 static enum exits need_named(struct talk *talk, const char *name, char uuid[64]) {
     int found = find_group(talk, name, uuid);
-    if (found == 0) say("there is no group %s; herald group list shows those that there are", name);
+    if (found == 0) say("group %s does not exist; herald group list shows the groups", name);
     return found == 1 ? EXIT_DONE : EXIT_REFUSED;
 }
 
@@ -161,7 +161,8 @@ static enum exits need_member(struct talk *talk, const char *login, const char *
     talk->is_in = false;
     enum exits outcome = pages_write(&pages);
     if (outcome != EXIT_DONE || talk->is_in) return outcome;
-    say("%s is no member of %s; herald group list GROUP shows who is", login, talk->api.args->words[1]);
+    say("%s is not a member of %s; herald group list GROUP shows the members", login,
+        talk->api.args->words[1]);
     return EXIT_REFUSED;
 }
 
@@ -242,7 +243,7 @@ static enum exits tell_speakers(struct talk *talk, const struct ask *group) {
         outcome = refusal_say(&talk->api, &ask);
     } else if (ask.status == 404) {
         outcome =
-            tell(talk, NULL, "only those speak who are in a group that is deleted, or hidden from you", json);
+            tell(talk, NULL, "only members of a group that is deleted or hidden from you can post", json);
     } else {
         struct str name = value_member_text(api_value(&talk->api, &ask), "name");
         bool failed = plain_append_after(&words, "only those speak who are also in ", name) ||

@@ -11,7 +11,7 @@ int pages_add(const struct pages *pages, const struct value *page, struct buf *o
     const struct value *thing;
     int status = 0;
     if (following.len > 0 && str_equal(following, buf_str(next))) { // it would never end
-        say("the list goes on where it has been before; is that a Herald?");
+        say("the server returned the same page twice; check that this is a Herald server");
         return -1;
     }
     while (!status && (thing = value_next(&walk))) status = pages->add(pages->context, out, thing);
@@ -28,7 +28,7 @@ static enum exits ask_page(const struct pages *pages, struct ask *ask, const str
     if (next->len > 0) {
         int len = snprintf(path, sizeof path, "%s&after=", ask->path);
         if (len < 0 || (size_t)len + 3 * next->len >= sizeof path) {
-            say("the list is asked for in too many words to go on; choose a shorter prefix");
+            say("the request for the next page is too long; use a shorter prefix");
             return EXIT_REFUSED;
         }
         api_fill(pages->api, ask, "GET", path, buf_str(next));

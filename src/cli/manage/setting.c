@@ -82,7 +82,7 @@ static enum exits take_value(const struct args *args, struct buf *value) {
     struct err err = {0};
     int status;
     if ((args->word_count == 3) == (args->file != NULL)) {
-        say("which value? herald settings set KEY VALUE, or KEY --file FILE, or KEY - for standard input");
+        say("missing value; use herald settings set KEY VALUE, KEY --file FILE, or KEY - for standard input");
         return EXIT_USAGE;
     }
     if (args->file)
@@ -234,7 +234,7 @@ static bool take_change(void *context, const struct value *change) {
 
 static void hear(void *context) {
     struct watch *watch = context;
-    if (watch->apart) say("%s answers; it goes on", watch->changes.api->urls[watch->changes.ask.server]);
+    if (watch->apart) say("connected to %s; resuming", watch->changes.api->urls[watch->changes.ask.server]);
     watch->heard = true;
     watch->apart = false;
     watch->pause_ms = 0;
@@ -248,7 +248,7 @@ static enum exits take_over(struct watch *watch, const struct ask *over) {
     if (watch->apart && !lasts) return EXIT_DONE;
     enum exits outcome = refusal_say(watch->changes.api, over);
     if (lasts || !watch->heard) return outcome;
-    say("it is tried again until a server is there; no change is missed");
+    say("retrying until a server responds; no change will be missed");
     watch->apart = true;
     return EXIT_DONE;
 }
@@ -303,7 +303,8 @@ enum exits setting_run(struct args *args) {
         return EXIT_USAGE;
     }
     if (!actions[i].admin && (args->file || args->expects)) {
-        say("%s is for settings set%s", args->file ? "--file" : "--expect", args->file ? "" : " and delete");
+        say("%s applies only to settings set%s", args->file ? "--file" : "--expect",
+            args->file ? "" : " and delete");
         return EXIT_USAGE;
     }
     if (!api_open(&api, args, &outcome)) return outcome;

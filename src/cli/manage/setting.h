@@ -5,7 +5,7 @@
 #include "cli/say.h"
 
 #define SETTING_MOST      (64u * 1024) // bytes of a value
-#define SETTING_TOO_LARGE "a value has at most 64 KiB: let several settings share it"
+#define SETTING_TOO_LARGE "a value can be at most 64 KiB; split it across several settings"
 
 struct setting_change {
     const char *method, *key; // PUT or DELETE

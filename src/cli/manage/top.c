@@ -43,7 +43,8 @@ static bool look(struct top *top, enum exits *outcome) {
         api_wait(api, &ask); // it may come back
     bool fresh = *outcome == EXIT_DONE && ask.end == ASK_ANSWERED && ask.status == 200;
     if (fresh && !gauges_read(buf_str(&ask.answer), clock_monotonic_ms(), &now)) {
-        say("%s: cannot understand its metrics; is it a Herald of this version?", api->urls[ask.server]);
+        say("%s: cannot parse the metrics; check that the server is the same Herald version",
+            api->urls[ask.server]);
         *outcome = EXIT_REFUSED;
         fresh = false;
     }
@@ -79,9 +80,9 @@ static int add_heading(const struct top *top, bool fresh, struct buf *out) {
     double since_s = (double)clock_wall_ms() / 1000 - top->now.started;
     unsigned up_s = since_s > 0 && since_s < 1e9 ? (unsigned)since_s : 0;
     unsigned minutes = up_s / 60;
-    const char *state = !fresh               ? "does not answer"
+    const char *state = !fresh               ? "not responding"
                         : top->now.ready > 0 ? "ready"
-                                             : "not ready: it changes nothing just now, and its log says why";
+                                             : "not ready: writes are unavailable; see the server's log";
     int rc = buf_printf(out, "%s  %s  up ", top->api.urls[top->server], state);
     if (minutes >= 24 * 60)
         rc |= buf_printf(out, "%u d %u h", minutes / (24 * 60), minutes / 60 % 24);

@@ -42,9 +42,10 @@ static enum exits look(struct transfer *transfer) {
     struct str state = value_member_text(member, "state");
     transfer->absent = cluster && !member;
     transfer->leads = str_equal_text(value_member_text(cluster, "coordinator"), transfer->name);
-    transfer->why = !member                         ? "%s is no member; herald cluster status lists them"
-                    : str_equal_text(state, "away") ? "%s is away; only a member that is there can coordinate"
-                    : str_equal_text(state, "joining") ? "%s has not caught up yet; try again when it has"
+    transfer->why = !member ? "%s is not in the cluster; herald cluster status lists the nodes"
+                    : str_equal_text(state, "away")
+                        ? "%s is offline; only an online node can be the coordinator"
+                    : str_equal_text(state, "joining") ? "%s has not caught up yet; try again later"
                                                        : NULL;
     ask_fini(&ask);
     return outcome == EXIT_DONE && !cluster ? EXIT_REFUSED : outcome;
@@ -58,9 +59,9 @@ static enum exits await(struct transfer *transfer, bool role, uint64_t patience_
     while ((outcome = look(transfer)) == EXIT_DONE && (role ? !transfer->leads : transfer->why != NULL)) {
         if (!transfer->absent) (void)api_rest(api, LOOK_MS);
         if (!transfer->absent && !api->interrupted && clock_monotonic_ms() < end_ms) continue;
-        say(api->interrupted ? "interrupted: %s does not coordinate yet"
+        say(api->interrupted ? "interrupted: %s is not the coordinator yet"
             : transfer->why  ? transfer->why
-                             : "%s has not taken the role in time; herald cluster status shows who is there",
+                             : "%s did not become the coordinator in time; check herald cluster status",
             transfer->name);
         return EXIT_REFUSED;
     }
@@ -142,9 +143,10 @@ static enum exits transfer_by_rule(struct transfer *transfer) {
     bool stable = rule.len == 0 || str_equal_text(rule, "stable");
     if (stable && transfer->leads) return EXIT_DONE;
     if (stable || str_equal_text(rule, "chain")) return hand_over(transfer, stable);
-    say("refused: the setting " ELECTION " is %.*s, which says itself who coordinates", (int)rule.len,
+    say("refused: the setting " ELECTION " is %.*s, a rule that chooses the coordinator automatically",
+        (int)rule.len,
         rule.ptr); // plain: servers take no other words
-    say("let it be stable, or a chain of names: herald settings set " ELECTION " stable");
+    say("change the rule to stable or to a chain of node names: herald settings set " ELECTION " stable");
     return EXIT_REFUSED;
 }
 
@@ -159,7 +161,7 @@ enum exits transfer_run(struct api *api) {
             api->args->json
                 ? buf_append_text(&line, "{\"coordinator\":") ||
                       value_write_text(&line, str_of(transfer.name)) || buf_append_text(&line, "}")
-                : plain_append(&line, str_of(transfer.name)) || buf_append_text(&line, " coordinates");
+                : plain_append(&line, str_of(transfer.name)) || buf_append_text(&line, " is the coordinator");
         outcome = api_print(&line, status) ? EXIT_DONE : EXIT_REFUSED;
     }
     buf_free(&line);

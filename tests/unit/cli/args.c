@@ -108,23 +108,23 @@ static void help_is_given_whatever_else_is_wrong(void **state) {
 static void a_mistake_names_what_was_meant(void **state) {
     (void)state;
     assert_wrong("herald folow", "folow: unknown command; did you mean follow?");
-    assert_wrong("herald xyzzy", "xyzzy: unknown command; herald --help lists them");
+    assert_wrong("herald xyzzy", "xyzzy: unknown command; herald --help lists the commands");
     assert_wrong("herald follow --cuont 3", "--cuont: unknown option; did you mean --count?");
-    assert_wrong("herald follow --nonsense", "--nonsense: unknown option; herald --help lists them");
-    assert_wrong("herald post -5 degrees", "-5: unknown option; write -- before a text that begins with -");
+    assert_wrong("herald follow --nonsense", "--nonsense: unknown option; herald --help lists the options");
+    assert_wrong("herald post -5 degrees", "-5: unknown option; put -- before a message that starts with -");
     assert_wrong("herald settings set zero -5",
-                 "-5: unknown option; write -- before a value that begins with -");
+                 "-5: unknown option; put -- before a value that starts with -");
     assert_wrong(
         "herald settings set theme --dark",
-        "--dark: unknown option; did you mean --data? Else write -- before a value that begins with -");
+        "--dark: unknown option; did you mean --data? Otherwise put -- before a value that starts with -");
     assert_wrong("herald follow -n", "--count: needs a value: --count N");
-    assert_wrong("herald follow -n 0", "--count: needs a number from 1 on, such as 10");
+    assert_wrong("herald follow -n 0", "--count: needs a positive integer, such as 10");
     assert_wrong("herald follow --json=yes", "--json: takes no value");
-    assert_wrong("herald post x --count 3", "--count: is not for post; see herald post --help");
-    assert_wrong("herald chat -n 3", "-n: is not for chat; see herald chat --help");
-    assert_wrong("herald --count 3", "--count: needs a command; herald --help lists them");
-    assert_wrong("herald login a b", "b: is too much; use: herald login [USER]");
-    assert_wrong("herald login a --timeout soon", "--timeout: needs a time, such as 500ms, 30s or 5m");
+    assert_wrong("herald post x --count 3", "--count: is not an option of post; see herald post --help");
+    assert_wrong("herald chat -n 3", "-n: is not an option of chat; see herald chat --help");
+    assert_wrong("herald --count 3", "--count: needs a command; herald --help lists the commands");
+    assert_wrong("herald login a b", "b: unexpected argument; use: herald login [USER]");
+    assert_wrong("herald login a --timeout soon", "--timeout: needs a duration, such as 500ms, 30s or 5m");
     parse("herald follow --since 2h");
     assert_string_equal(args.since, "2h");
     parse("herald chat --since AQ1zL0aJ");
@@ -132,11 +132,11 @@ static void a_mistake_names_what_was_meant(void **state) {
     for (size_t i = 0; i < sizeof since / sizeof *since; i++) {
         char line[60];
         (void)snprintf(line, sizeof line, "herald follow --since %s", since[i]);
-        assert_wrong(line, "--since: needs a time, such as 30s, 5m or 2h, or a cursor");
+        assert_wrong(line, "--since: needs a duration, such as 30s, 5m or 2h, or a cursor");
     }
-    assert_wrong("herald -rp 0", "-rp: needs a port, 1 to 65535");
-    assert_wrong("herald --server ,", "--server: needs a server, such as 127.0.0.1:3780");
-    assert_wrong("herald follow \033[2J", "\\u001b[2J: is too much; use: herald follow ");
+    assert_wrong("herald -rp 0", "-rp: needs a port number from 1 to 65535");
+    assert_wrong("herald --server ,", "--server: needs a server address, such as 127.0.0.1:3780");
+    assert_wrong("herald follow \033[2J", "\\u001b[2J: unexpected argument; use: herald follow ");
 }
 
 static void no_mistake_gives_a_secret_away(void **state) {
@@ -161,8 +161,8 @@ static void a_room_has_a_name_and_somebody_who_is_in_it(void **state) {
     assert_wrong("herald follow -u ann --to 0190a1b2-0000-7000-8000-000000000001",
                  "--to: needs the group's name here, not its UUID");
     assert_wrong("herald post -u ann --to '' hello", "--to: needs a group's name, such as 7b");
-    assert_wrong("herald follow --to 7b", "--to: anonymous is in no group; say who you are with -u USER");
-    assert_wrong("herald -u ann --to 7b", "--to: needs a command; herald --help lists them");
+    assert_wrong("herald follow --to 7b", "--to: anonymous users cannot use rooms; log in with -u USER");
+    assert_wrong("herald -u ann --to 7b", "--to: needs a command; herald --help lists the commands");
 }
 
 int main(void) {

@@ -78,13 +78,13 @@ static void short_forms_mean_what_the_command_has_them_mean(void **state) {
 
 static void a_form_of_another_command_is_no_option(void **state) {
     (void)state;
-    assert_wrong("herald post -d text", "-d: unknown option; write -- before a text that begins with -");
-    assert_wrong("herald lookup --create alice", "--create: unknown option; herald --help lists them");
+    assert_wrong("herald post -d text", "-d: unknown option; put -- before a message that starts with -");
+    assert_wrong("herald lookup --create alice", "--create: unknown option; herald --help lists the options");
     assert_wrong("herald lookup alice --new-password x",
-                 "--new-password: is not for lookup; see herald lookup --help");
-    assert_wrong("herald lookup alice --raw", "--raw: is not for lookup; see herald lookup --help");
-    assert_wrong("herald lookup", "lookup: something is missing; use: herald lookup LOGIN");
-    assert_wrong("herald lookup alice bob", "bob: is too much; use: herald lookup LOGIN");
+                 "--new-password: is not an option of lookup; see herald lookup --help");
+    assert_wrong("herald lookup alice --raw", "--raw: is not an option of lookup; see herald lookup --help");
+    assert_wrong("herald lookup", "lookup: missing argument; use: herald lookup LOGIN");
+    assert_wrong("herald lookup alice bob", "bob: unexpected argument; use: herald lookup LOGIN");
     assert_wrong("herald modify a b --login c", "--login: is given twice");
 }
 
@@ -140,7 +140,7 @@ static void words_of_other_tools_are_answered_with_the_line_to_type(void **state
         for (char *word; (word = strsep(&left, " "));) {
             (void)snprintf(typed, sizeof typed, "herald %s x", word);
             assert_int_equal(parse_in(typed, NULL, &err), -1);
-            (void)snprintf(expected, sizeof expected, "%s: unknown command; use: %s", word, rows[i][1]);
+            (void)snprintf(expected, sizeof expected, "%s: unknown command; try: %s", word, rows[i][1]);
             assert_string_equal(err.text, expected);
         }
         assert_true(str_copy(str_of(rows[i][1]), copy, sizeof copy));
@@ -198,10 +198,10 @@ static void a_password_left_out_is_asked_for(void **state) {
     parse("herald create alice --password-file f");
     assert_string_equal(args.password.file, "f");
     assert_wrong("herald create alice -p --password-file f",
-                 "--password-file: there can be one password only");
-    assert_wrong("herald create alice -p x -p y", "--password: there can be one only");
+                 "--password-file: only one password can be given");
+    assert_wrong("herald create alice -p x -p y", "--password: can be given only once");
     assert_wrong("herald create alice --password=",
-                 "--password: must not be empty; leave it out to be asked for it");
+                 "--password: must not be empty; omit the value to be prompted for it");
 }
 
 static void no_mistake_gives_a_password_away(void **state) {
@@ -264,7 +264,7 @@ static void every_command_accepts_each_way_to_name_a_server(void **state) {
     assert_wrong("herald lookup x --server http://h --tls",
                  "http://h: does not use TLS; write https://, or leave out --tls");
     assert_wrong("herald follow --server http://h:0",
-                 "http://h:0: has a port that is none; it is 1 to 65535");
+                 "http://h:0: invalid port; use a number from 1 to 65535");
 }
 
 static int finish(void **state) {

@@ -52,12 +52,12 @@ static void each_change_is_a_line(void **state) {
     now = scene;
     assert_told(&now, false, "");
     now = look("s1 away voter, s2 coordinator voter, s3 joining standby", GOOD ",\"coordinator\":\"\"");
-    assert_told(&now, false, AT "s1 is away\n" AT "s3 has joined\n");
+    assert_told(&now, false, AT "s1 is offline\n" AT "s3 has joined\n");
     now = look("s1 joining voter, s2 coordinator voter, s3 follower voter",
                "\"majority\":true,\"epoch\":1,\"election\":\"bully\",\"coordinator\":\"s2\"");
     assert_told(&now, false,
-                AT "s1 is back\n" AT "s3 has caught up\n" AT "s3 decides now, as a voter\n" AT
-                   "who coordinates is now decided by: bully\n" AT "s2 coordinates now\n");
+                AT "s1 is back online\n" AT "s3 has caught up\n" AT "s3 is now a voter\n" AT
+                   "the election rule is now: bully\n" AT "s2 is now the coordinator\n");
     now = look("s2 coordinator voter, s3 follower standby",
                "\"majority\":true,\"epoch\":2,\"election\":\"bully\",\"coordinator\":\"s2\"");
     assert_told(&now, true,
@@ -71,7 +71,7 @@ static void who_reaches_no_majority_knows_nothing_of_the_others(void **state) {
     struct scene now;
     scene = look("s1 coordinator voter, s2 follower voter", GOOD ",\"coordinator\":\"s1\"");
     now = look("s1 follower voter, s2 away voter", "\"majority\":false,\"epoch\":1,\"coordinator\":\"\"");
-    assert_told(&now, false, AT "no majority is there: nothing can be changed\n");
+    assert_told(&now, false, AT "quorum lost: writes are unavailable\n");
     assert_told(&now, true, "");
     now = look("s1 coordinator voter, s2 follower voter", GOOD ",\"coordinator\":\"s1\"");
     assert_told(&now, true, "{\"time\":\"2025-11-20T14:46:40Z\",\"event\":\"majority_back\"}\n");

@@ -63,12 +63,12 @@ static void it_shows_what_happened_in_between(void **state) {
     assert_true(gauges_read(str_of(now), 5000, &later));
     assert_shown(&earlier, &later,
                  "stream    activities 2,500/s  deliveries 1.5/s\n"
-                 "clients   10 listen  12 connections  1 linked server\n"
-                 "slowest   1.0 MiB behind, 25% of what it may be  2 take nothing just now  closed so far 3\n"
-                 "accounts  1,000,000  changes 5/s  failed 1/s  on the disk 99% within 10 ms\n"
-                 "logins    right 2/s  wrong 0/s  held back 0/s  waiting 1\n"
+                 "clients   10 subscribed  12 connections  1 linked server\n"
+                 "slowest   1.0 MiB behind, 25% of the limit  2 clients stalled  total dropped 3\n"
+                 "accounts  1,000,000  changes 5/s  failed 1/s  disk commit 99% within 10 ms\n"
+                 "logins    right 2/s  wrong 0/s  throttled 0/s  waiting 1\n"
                  "requests  10/s\n"
-                 "storage   roll 2.0 GiB  free 500 B (50%)\n"
+                 "storage   database 2.0 GiB  free 500 B (50%)\n"
                  "process   CPU 50%  memory 1.5 MiB  files 30 of 1,024\n");
 }
 

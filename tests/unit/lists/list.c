@@ -94,11 +94,11 @@ static void any_separator_is_read(void **state) {
 static void any_line_end_is_read(void **state) {
     (void)state;
     CSV("login,name,password\rmokafor,Maya Okafor,Tulip-4471\rjnunez,José Núñez,Lily-20", MAYA JOSE);
-    CSV("login,name\r\rx,\"a\rb\"\ry\rz",
-        "{\"login\":\"x\",\"name\":\"a b\"}\n5: it has fewer fields than the first "
-        "line\n6: it has fewer fields than the first line\n");
+    CSV("login,name\r\rx,\"a\rb\"\ry\rz", "{\"login\":\"x\",\"name\":\"a b\"}\n"
+                                          "5: the line has fewer fields than the header\n"
+                                          "6: the line has fewer fields than the header\n");
     JSONL("{\"login\":\"x\"}\r{\"login\":7}\r\r{\"login\":\"y\"}",
-          "{\"login\":\"x\"}\n2: its login must be a text\n{\"login\":\"y\"}\n");
+          "{\"login\":\"x\"}\n2: the login must be a string\n{\"login\":\"y\"}\n");
 }
 
 static void blank_rows_are_passed_over(void **state) {
@@ -110,19 +110,18 @@ static void blank_rows_are_passed_over(void **state) {
 static void a_title_stands_above_the_heading(void **state) {
     (void)state;
     CSV("School roll 2026,,\n\"7b\", ,\nlogin,name,password\nmokafor,Maya Okafor,Tulip-4471\n",
-        "(line 3 names the columns, and what stands above it is left out)\n" MAYA);
+        "(line 3 is the header; the lines above it are skipped)\n" MAYA);
 }
 
 // A person among others may be called as a column is.
 static void a_list_without_names_is_refused(void **state) {
     (void)state;
     CSV("mokafor,Maya Okafor\nlogin,name\njnunez,José Núñez\n",
-        "failed: the first line must name the columns, login among them: login,name,password; if the login "
-        "has "
-        "another name, say --columns login=NAME; found: mokafor,Maya Okafor\n");
-    CSV("mokafor\nlogin\njnunez\n", "failed: the first line must name the columns, login among them: "
-                                    "login,name,password; if the login has "
-                                    "another name, say --columns login=NAME; found: mokafor\n");
+        "failed: the first line must be a header with a login column, such as login,name,password; if that "
+        "column has another name, use --columns login=NAME; found: mokafor,Maya Okafor\n");
+    CSV("mokafor\nlogin\njnunez\n",
+        "failed: the first line must be a header with a login column, such as login,name,password; if that "
+        "column has another name, use --columns login=NAME; found: mokafor\n");
 }
 
 static void what_a_file_says_of_its_encoding_counts(void **state) {
@@ -148,13 +147,13 @@ static void what_is_not_utf8_is_refused_with_a_way_out(void **state) {
                            "ez;Lily-20\r\n";
     const struct given said = {.format = LIST_CSV, .encoding = "windows-1252"};
     assert_bytes(windows, sizeof windows - 1, &csv,
-                 MAYA "3: its name is not UTF-8; is the file from Windows? --encoding windows-1252\n");
+                 MAYA "3: the name is not UTF-8; for a Windows file, try --encoding windows-1252\n");
     assert_bytes(windows, sizeof windows - 1, &said, MAYA JOSE);
     const char undefined[] = "login,name\na,\x81\nb,\x80\n"; // 0x81 is nothing there
     assert_bytes(undefined, sizeof undefined - 1, &said,
-                 "2: its name is not windows-1252\n{\"login\":\"b\",\"name\":\"€\"}\n");
+                 "2: the name is not valid windows-1252\n{\"login\":\"b\",\"name\":\"€\"}\n");
     JSONL("{\"login\":\"a\",\"name\":\"\xe9\"}\n",
-          "1: it is not UTF-8; is the file from Windows? --encoding windows-1252\n");
+          "1: the line is not UTF-8; for a Windows file, try --encoding windows-1252\n");
 }
 
 static void an_encoding_that_nobody_knows_is_said(void **state) {
@@ -162,17 +161,16 @@ static void an_encoding_that_nobody_knows_is_said(void **state) {
     struct decode decode;
     struct err err = {0};
     assert_int_equal(decode_open(&decode, -1, "windows-12520", &err), -1);
-    assert_string_equal(err.text,
-                        "--encoding windows-12520: is not known here; windows-1252 is, and what iconv "
-                        "--list names");
+    assert_string_equal(
+        err.text, "--encoding windows-12520: unknown encoding; use windows-1252 or a name from iconv --list");
     decode_close(&decode);
 }
 
 static void what_is_no_text_is_named(void **state) {
     (void)state;
-    CSV("PK\x03\x04rest", "failed: the file is damaged or is no xlsx or ods spreadsheet; save the sheet as "
-                          "CSV and import that file\n");
-    JSONL("\x1f\x8b\x08rest", "failed: it is compressed; gunzip it first\n");
+    CSV("PK\x03\x04rest", "failed: the file is damaged or is not an xlsx or ods spreadsheet; save the sheet "
+                          "as CSV and import that file\n");
+    JSONL("\x1f\x8b\x08rest", "failed: the file is compressed; run gunzip on it first\n");
 }
 
 // --- columns --------------------------------------------------------------------------------------------
@@ -198,8 +196,7 @@ static void the_names_of_other_products_are_known(void **state) {
         "(login is \"Email Address [Required]\", email is \"Email Address [Required]\")\n" MAYA);
     CSV("version:v1.0,,\nName [displayName] Required,User name [userPrincipalName] Required,Initial password "
         "[passwordProfile] Required\nMaya Okafor,mokafor,Tulip-4471\n",
-        "(line 2 names the columns, and what stands above it is left out; login is \"User name "
-        "[userPrincipalName] "
+        "(line 2 is the header; the lines above it are skipped; login is \"User name [userPrincipalName] "
         "Required\", password is \"Initial password [passwordProfile] Required\")\n" MAYA);
     CSV("ID,user_login,user_pass,display_name\n7,mokafor,Tulip-4471,Maya Okafor\n",
         "(login is \"user_login\", name is \"display_name\", password is \"user_pass\"; not used: "
@@ -212,16 +209,14 @@ static void the_names_of_other_products_are_known(void **state) {
 static void what_could_be_two_things_is_asked(void **state) {
     (void)state;
     CSV("login,name,password,class,name\nmokafor,Maya Okafor,Tulip-4471,7b,Class 7b\n",
-        "failed: the column \"name\" is there twice, as number 2 and 5; give one another name\n");
-    CSV("id,email,name\n7,m@x.example,Maya\n",
-        "failed: which column is the login, \"id\" or \"email\"? Say it with "
-        "--columns login=NAME\n");
+        "failed: duplicate column \"name\" at positions 2 and 5; rename one of them\n");
+    CSV("id,email,name\n7,m@x.example,Maya\n", "failed: either \"id\" or \"email\" could be the login "
+                                               "column; choose one with --columns login=NAME\n");
     CSV("name,uid,gid\nmaya,1001,1001\n", // a number, and no login
-        "failed: the first line must name the columns, login among them: login,name,password; if the login "
-        "has "
-        "another name, say --columns login=NAME; found: name,uid,gid\n");
+        "failed: the first line must be a header with a login column, such as login,name,password; if that "
+        "column has another name, use --columns login=NAME; found: name,uid,gid\n");
     JSONL("{\"login\":\"a\",\"login\":\"b\"}\n",
-          "1: the column \"login\" is there twice, as number 1 and 2; give one another name\n");
+          "1: duplicate column \"login\" at positions 1 and 2; rename one of them\n");
 }
 
 static void a_person_says_which_column_is_what(void **state) {
@@ -233,7 +228,7 @@ static void a_person_says_which_column_is_what(void **state) {
                  "{\"login\":\"mokafor\",\"name\":\"Maya Okafor\"}\n");
     said.columns = "login=Mail";
     assert_bytes(text, sizeof text - 1, &said,
-                 "failed: there is no column \"Mail\" that could be the login (--columns)\n");
+                 "failed: there is no column \"Mail\" to use as the login; check --columns\n");
 }
 
 // --- records --------------------------------------------------------------------------------------------
@@ -241,15 +236,16 @@ static void a_person_says_which_column_is_what(void **state) {
 static void lines_with_more_fields_than_the_first_are_refused(void **state) {
     (void)state;
     CSV("login,name,password\nmokafor,Okafor, Maya,Tulip-4471\njnunez,José Núñez,Lily-20,,\n",
-        "2: it has 4 fields, and the first line names 3; a field with a comma in it needs quotes around "
-        "it\n" JOSE);
+        "2: the line has 4 fields, but the header has 3; put quotes around a field that contains a "
+        "comma\n" JOSE);
 }
 
 static void a_login_is_in_a_file_once(void **state) {
     (void)state;
     CSV("login,name\nasmith,A. Smith\nASmith,B. Smith\nasmith,A. Smith\n",
-        "{\"login\":\"asmith\",\"name\":\"A. Smith\"}\n3: its login is that of line 2, which counts\n"
-        "4: is the same as line 2\n");
+        "{\"login\":\"asmith\",\"name\":\"A. Smith\"}\n"
+        "3: same login as line 2, which takes precedence\n"
+        "4: duplicate of line 2\n");
 }
 
 static void blanks_around_names_are_no_part_of_them(void **state) {
@@ -261,11 +257,10 @@ static void blanks_around_names_are_no_part_of_them(void **state) {
 static void a_number_that_lost_its_digits_is_no_login(void **state) {
     (void)state;
     CSV("login\n1,23457E+11\n",
-        "2: it has 2 fields, and the first line names 1; a field with a comma in it needs "
-        "quotes around it\n");
+        "2: the line has 2 fields, but the header has 1; put quotes around a field that contains a comma\n");
     CSV("login;name\n1,23457E+11;x\n1.2E+3x;x\n12e5;x\n",
-        "2: its login is a number that a spreadsheet has shortened; format that column as text\n"
-        "3: its login is a number that a spreadsheet has shortened; format that column as text\n"
+        "2: the login is a number that a spreadsheet has shortened; format that column as text\n"
+        "3: the login is a number that a spreadsheet has shortened; format that column as text\n"
         "{\"login\":\"12e5\",\"name\":\"x\"}\n");
 }
 
@@ -273,8 +268,9 @@ static void a_list_in_one_json_array_is_read(void **state) {
     (void)state;
     JSONL(" [\n  {\"login\": \"a\",\n   \"name\": \"x ] } \\\" [\"},\n  {\"login\": 7}, 8,\n  {\"login\": "
           "\"c\"}\n]\n",
-          "{\"login\":\"a\",\"name\":\"x ] } \\\" [\"}\n4: its login must be a text\n4: a line must be a "
-          "JSON object\n"
+          "{\"login\":\"a\",\"name\":\"x ] } \\\" [\"}\n"
+          "4: the login must be a string\n"
+          "4: a line must be a JSON object\n"
           "{\"login\":\"c\"}\n");
     JSONL("[]", "");
 }
@@ -284,8 +280,7 @@ static void a_list_in_one_json_array_is_read(void **state) {
 #define WORDPRESS  "$P$BzAxmple1lEcVoK.bB10KoHmYHdSHD0"
 #define WITH(hash) "{\"login\":\"a\",\"password_hash\":\"" hash "\"}\n"
 #define IS_A_HASH                                                                                            \
-    "its password is a hash; that column is to be called password_hash, or say --columns "                   \
-    "password_hash=NAME\n"
+    "the password is a hash; rename the column to password_hash, or use --columns password_hash=NAME\n"
 
 static void hashes_of_passwords_have_a_column_of_their_own(void **state) {
     (void)state;
@@ -317,7 +312,7 @@ static void a_locked_account_has_no_password(void **state) {
     CSV("login,password,password_hash\na,x," WORDPRESS "\nb,x,!\nc,x,!" WORDPRESS "\nd,x,*\ne,,!!\n",
         WITH(WORDPRESS) "{\"login\":\"b\"}\n{\"login\":\"c\"}\n{\"login\":\"d\"}\n{\"login\":\"e\"}\n");
     CSV("login,password,password_hash\na,Fir-1," WORDPRESS "\n",
-        "2: it has a password and a hash of one; which counts?\n");
+        "2: the record has both a password and a password hash; keep only one\n");
 }
 
 // --- what Herald exports --------------------------------------------------------------------------------
@@ -339,8 +334,8 @@ static void who_was_exported_is_the_same_for_an_admin(void **state) {
     assert_bytes(
         saved, sizeof saved - 1, &admin,
         "{\"login\":\"a\"," PAST
-        "3: its created_at is no time as 2026-01-31 23:59: has a spreadsheet saved the file? Format that "
-        "column so, or leave it out: --columns created_at=,modified_at=\n");
+        "3: the created_at is not a time such as 2026-01-31 23:59; a spreadsheet may have reformatted it. "
+        "Use that format, or ignore the times with --columns created_at=,modified_at=\n");
     assert_bytes(
         all, sizeof all - 1, &csv,
         "(not used: \"uuid\", \"created_at\", \"modified_at\", \"created_from\")\n{\"login\":\"a\"}\n");
@@ -354,8 +349,13 @@ static void settings_come_with_people(void **state) {
         "{\"login\":\"a\"}\n{\"setting\":\"a\",\"value\":\"x\"}\n{\"setting\":\"b\",\"base64\":\"eQ==\"}\n"
         "{\"setting\":\"b\",\"base64\":\"eQ==\"}\n{\"setting\":\"b\",\"value\":\"z\"}\n{\"setting\":\"c\"}\n"
         "{\"login\":\"c\",\"setting\":\"c\"}\n",
-        "{\"login\":\"a\"}\nx\ny\n4: is the same as line 3\n5: its key is that of line 3, which counts\n"
-        "6: a setting has a key of 1 to 255 characters, and value or base64\n{\"login\":\"c\"}\n");
+        "{\"login\":\"a\"}\n"
+        "x\n"
+        "y\n"
+        "4: duplicate of line 3\n"
+        "5: same key as line 3, which takes precedence\n"
+        "6: a setting needs a key of 1 to 255 characters and a value or base64 field\n"
+        "{\"login\":\"c\"}\n");
 }
 
 static void what_stands_for_no_password_is_none(void **state) {

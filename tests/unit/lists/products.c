@@ -63,18 +63,17 @@ static void moodle(void **state) {
 
 static void canvas(void **state) {
     (void)state;
-    assert_list(
-        "canvas.csv", NULL,
-        "user_id,login_id,password,first_name,last_name,full_name,email,status\n"
-        "0117,ann,,Ann,Lee,Ann Lee,ann@x.example,active\n"
-        "0118,bob,,Bob,Ray,Bob Ray,bob@x.example,suspended\n"
-        "0119,cid,,Cid,Fox,Cid Fox,cid@x.example,deleted\n"
-        "0120,dot,,Dot,Elm,Dot Elm,dot@x.example,on leave\n",
-        "{\"login\":\"ann\",\"name\":\"Ann Lee\",\"email\":\"ann@x.example\"}\n"
-        "{\"login\":\"bob\",\"name\":\"Bob Ray\",\"email\":\"bob@x.example\",\"disabled\":true} off\n"
-        "4: deleted\n"
-        "5: its status is no word that tells whether it may log in; mend it, or say --columns status= and "
-        "it does not count\n");
+    assert_list("canvas.csv", NULL,
+                "user_id,login_id,password,first_name,last_name,full_name,email,status\n"
+                "0117,ann,,Ann,Lee,Ann Lee,ann@x.example,active\n"
+                "0118,bob,,Bob,Ray,Bob Ray,bob@x.example,suspended\n"
+                "0119,cid,,Cid,Fox,Cid Fox,cid@x.example,deleted\n"
+                "0120,dot,,Dot,Elm,Dot Elm,dot@x.example,on leave\n",
+                "{\"login\":\"ann\",\"name\":\"Ann Lee\",\"email\":\"ann@x.example\"}\n"
+                "{\"login\":\"bob\",\"name\":\"Bob Ray\",\"email\":\"bob@x.example\",\"disabled\":true} off\n"
+                "4: deleted\n"
+                "5: the status value is not a known account status; correct it, or ignore the column with "
+                "--columns status=\n");
 }
 
 static void google(void **state) {
@@ -118,8 +117,10 @@ static void entra(void **state) {
         "vorlage.csv", NULL,
         "Benutzername [userPrincipalName] Erforderlich;Anmeldung blockieren (Ja/Nein) [accountEnabled] "
         "Erforderlich\nann@x.example;Nein\nbob@x.example;Ja\ncid@x.example;vielleicht\n",
-        "{\"login\":\"ann@x.example\"}\n{\"login\":\"bob@x.example\",\"disabled\":true} off\n"
-        "4: its disabled is neither yes nor no; mend it, or say --columns disabled= and it does not count\n");
+        "{\"login\":\"ann@x.example\"}\n"
+        "{\"login\":\"bob@x.example\",\"disabled\":true} off\n"
+        "4: the disabled value is neither yes nor no; correct it, or ignore the column with --columns "
+        "disabled=\n");
     assert_list("exportUsers.csv", NULL,
                 "userPrincipalName,displayName,surname,mail,givenName,id,userType,accountEnabled,state\n"
                 "ann@x.example,Ann Lee,Lee,ann.lee@x.example,Ann,0f0f1f0e,Member,True,Ohio\n"
@@ -174,7 +175,7 @@ static void keycloak(void **state) {
         "  }, {\n    \"username\" : 7\n  } ],\n  \"clients\" : [ { \"clientId\" : \"x\" } ]\n}\n",
         "{\"login\":\"ann\",\"name\":\"Ann Lee\",\"email\":\"ann@x.example\",\"email_verified\":true} staff\n"
         "{\"login\":\"bob\",\"disabled\":true} off\n"
-        "19: its login must be a text\n");
+        "19: the login must be a string\n");
 }
 
 #define CREDENTIAL(secret, about)                                                                            \
@@ -225,8 +226,9 @@ static void a_document_without_people_is_refused(void **state) {
     assert_int_equal(buf_append_text(&text, "{\n\"clients\": [\n"), 0);
     while (text.len < 2 * LIST_RECORD_MAX) assert_int_equal(buf_append_text(&text, "{\"id\": \"7\"},\n"), 0);
     assert_int_equal(buf_append(&text, "{}]}", 5), 0);
-    assert_list("clients.json", NULL, text.data,
-                "failed: there are no people where exports have them: users, value, results, data\n");
+    assert_list(
+        "clients.json", NULL, text.data,
+        "failed: no users found; expected them in a JSON field named users, value, results or data\n");
     buf_free(&text);
 }
 
@@ -267,11 +269,11 @@ static void openldap(void **state) {
         "dn: cn=staff,ou=groups,dc=x,dc=example\nobjectClass: groupOfNames\ncn: staff\nmail: s@x.example\n\n"
         "uid: cid\ncn: Cid\n\n"
         "dn: uid=dot,dc=x\nchangetype: delete\n\n# search result\nsearch: 2\nresult: 0 Success\n",
-        "{\"login\":\"ann\",\"name\":\"Ann Lée\",\"password_hash\":\"{SSHA}W6ph5Mm5Pz8GgiULbPgzG37mj9g=\","
-        "\"email\":\"ann@x.example\"} staff\n"
-        "21: it has more than one login; which counts?\n"
-        "31: it has no dn; is there a blank line within an entry?\n"
-        "34: it is a change and no entry; what ldapsearch or slapcat write is read\n"
+        "{\"login\":\"ann\",\"name\":\"Ann "
+        "Lée\",\"password_hash\":\"{SSHA}W6ph5Mm5Pz8GgiULbPgzG37mj9g=\",\"email\":\"ann@x.example\"} staff\n"
+        "21: the record has more than one login; keep only one\n"
+        "31: the entry has no dn; check for a blank line inside an entry\n"
+        "34: LDIF change records are not supported; import the output of ldapsearch or slapcat\n"
         "others: 3\n");
 }
 
@@ -327,8 +329,9 @@ static void a_line_for_each_group_is_not_taken_for_the_same_line(void **state) {
     (void)state;
     assert_list(
         "people.csv", NULL, "login,group\nann,7b\nann,7b\nann,choir\n",
-        "{\"login\":\"ann\"} 7b\n3: is the same as line 2\n"
-        "4: its login is that of line 2, which counts; several groups stand in one field: \"7b; choir\"\n");
+        "{\"login\":\"ann\"} 7b\n"
+        "3: duplicate of line 2\n"
+        "4: same login as line 2, which takes precedence; put several groups in one field: \"7b; choir\"\n");
 }
 
 // --- general rules ------------------------------------------------------------------------------------------
@@ -359,8 +362,8 @@ static void status_columns_are_recognized_by_their_words(void **state) {
                 "cid,0,no,2\n",
                 "{\"login\":\"ann\"}\n"
                 "{\"login\":\"bob\",\"disabled\":true} off\n"
-                "4: its status is no word that tells whether it may log in; mend it, or say --columns "
-                "status= and it does not count\n");
+                "4: the status value is not a known account status; correct it, or ignore the column with "
+                "--columns status=\n");
 }
 
 static void an_unknown_column_that_suggests_a_block_refuses_the_row(void **state) {
@@ -406,7 +409,7 @@ static void an_internal_id_is_the_login_only_if_nothing_better_exists(void **sta
                 "s17,ann\n"
                 "s18,\n",
                 "{\"login\":\"ann\"}\n"
-                "3: it has no login\n");
+                "3: the login is missing\n");
     assert_list("a.ldif", NULL,
                 "dn: uid=1027\n"
                 "uid: 1027\n"
@@ -455,9 +458,9 @@ static void a_bulk_export_wraps_its_users(void **state) {
 static void only_an_object_of_names_becomes_a_list(void **state) {
     (void)state;
     assert_list("a.json", NULL, "{\"error\":\"Bad token\",\"hint\":\"Sign in again\"}",
-                "1: no column is the login; choose one with --columns login=NAME\n");
+                "1: no login column found; choose one with --columns login=NAME\n");
     assert_list("a.json", NULL, "{\"ann\":\"Fir-1\",\"bob\":\"Fir-2\"}",
-                "1: no column is the login; choose one with --columns login=NAME\n");
+                "1: no login column found; choose one with --columns login=NAME\n");
     assert_list("a.json", "login=key", "{\"ann\":\"Ann\",\"bob\":\"Bob\"}",
                 "{\"login\":\"ann\",\"name\":\"Ann\"}\n"
                 "{\"login\":\"bob\",\"name\":\"Bob\"}\n");
