@@ -1,7 +1,7 @@
-// The command line: argv, word by word, against the tables of cli/commands.h and cli/options.h.
+// Parses argv, one argument at a time, against the tables in cli/commands.h and cli/options.h.
 //
 //   herald -u alice post --server a:1 hello world
-//          └option─┘ └command        └─ words ──┘   options stand anywhere, until `--`
+//          └option─┘ └command        └─ words ──┘   options can appear anywhere before `--`
 #include "cli/args.h"
 
 #include "base/nearest.h"
@@ -16,16 +16,16 @@
 #include <string.h>
 #include <strings.h>
 
-// Where in argv we are.
+// The parser's state while it walks through argv.
 struct walk {
     struct args *args;
     struct err *err;
     char **at, **end;
-    char **words; // what is no option is gathered here, from argv + 1 on
+    char **words; // positional arguments, collected in place from argv + 1
     size_t word_count;
-    bool named;      // the command was
+    bool named;      // the command name has been seen
     bool only_words; // after `--`
-    char **suspect;  // the word after a secret, perhaps a part of it: it is not shown
+    char **suspect;  // the argument after a password; never printed, as it may be part of the password
     const char *host, *port, *numport;
 };
 
@@ -33,7 +33,7 @@ static bool is_suspect(const struct walk *walk) {
     return walk->suspect && walk->suspect == walk->at - 1;
 }
 
-// "WHAT: sentence", WHAT made plain.
+// Sets the error to "WHAT: message", with control characters in WHAT escaped.
 __attribute__((format(printf, 3, 4))) static int wrong(struct walk *walk, const char *what,
                                                        const char *format, ...) {
     struct buf plain = {0};
@@ -79,7 +79,7 @@ static bool is_form(struct str typed, const char *long_form, const char *short_f
            (short_form && str_equal_text(typed, short_form));
 }
 
-// The option of this command; else one of another, so that it can be said which.
+// Finds the option for this command. Falls back to another command's option, so that the error can name it.
 static bool find_option(struct str typed, enum cli_command command, enum cli_option *found) {
     bool any = false;
     for (unsigned i = 0; i < CLI_OPTION_COUNT; i++) {
@@ -109,7 +109,7 @@ static int unknown_option(struct walk *walk, struct str typed) {
     const char *meant = NULL;
     str_copy(is_suspect(walk) ? STR("the argument after the password") : typed, name, sizeof name);
     struct nearest nearest = nearest_to(typed);
-    enum cli_command other; // whose form it is, and nobody has mistyped it
+    enum cli_command other; // if the option is a command's alias, it is not a typo
     bool mistyped = !find_command(typed, true, &other);
     for (unsigned i = 0; i < CLI_OPTION_COUNT && mistyped; i++) {
         const char *form = cli_option((enum cli_option)i)->long_form;
@@ -136,7 +136,7 @@ static int take_time(struct walk *walk, const char *value) {
     return wrong(walk, "--timeout", "needs a duration, such as 500ms, 30s or 5m");
 }
 
-// Cursors begin so.
+// Parses the value of --since, which is a duration or a cursor. A cursor is recognized by its prefix.
 static int take_since(struct walk *walk, const char *value) {
     uint64_t time;
     size_t len = strlen(value);
@@ -146,7 +146,8 @@ static int take_since(struct walk *walk, const char *value) {
     return wrong(walk, "--since", "needs a duration, such as 30s, 5m or 2h, or a cursor");
 }
 
-// What is heard names its group, and has no UUID.
+// Parses the value of --to. Only `post` accepts a UUID, because received messages identify their group by
+// name.
 static int take_room(struct walk *walk, const char *value) {
     struct login name;
     struct uuid uuid;
@@ -183,7 +184,7 @@ static int take_secret(struct walk *walk, const char *name, char *value) {
     if (args->ask_secret || args->secret_on_stdin) return 0;
     int status = args_set_secret(args, str_of(value));
     if (!value[0]) return wrong(walk, name, "must not be empty; omit the value to be prompted for it");
-    secret_wipe(value, strlen(value)); // ps shows argv
+    secret_wipe(value, strlen(value)); // argv is visible in ps
     walk->suspect = walk->at;
     return status ? wrong(walk, name, "out of memory") : 0;
 }
@@ -201,7 +202,7 @@ static int take_password(struct walk *walk, const char *name, char *value, struc
         return 0;
     }
     int status = args_set_password(password, str_of(value));
-    secret_wipe(value, strlen(value)); // ps shows argv
+    secret_wipe(value, strlen(value)); // argv is visible in ps
     walk->suspect = walk->at;
     return status ? wrong(walk, name, "out of memory") : 0;
 }
@@ -256,7 +257,7 @@ static int add_server(struct walk *walk, struct str server) {
 }
 
 static int add_servers(struct walk *walk, const char *value) {
-    assert(value); // the option's row says that there is one
+    assert(value); // the option table says that this option has a value
     for (const char *from = value;; from++) {
         size_t len = strcspn(from, ", ");
         if (len > 0 && add_server(walk, (struct str){from, len})) return -1;
@@ -355,7 +356,7 @@ static int apply(struct walk *walk, enum cli_option option, const char *name, ch
     }
 }
 
-// Whether `next` is the value of the option before it.
+// Returns true if `next` is the value of the preceding option.
 static bool is_value(enum cli_command command, enum cli_option option, const char *next) {
     if (next[0] != '-') return true;
     if (next[1] != '\0') return false;
@@ -363,7 +364,8 @@ static bool is_value(enum cli_command command, enum cli_option option, const cha
     return command != CLI_post || option != CLI_OPTION_secret;
 }
 
-// `given` gathers what each option was typed as; the command is asked about them when it is known.
+// Parses one option. `given` records how each option was spelled, so that the options can be checked once the
+// command is known.
 static int take_option(struct walk *walk, char *argument, const char **given) {
     char *equals = strncmp(argument, "--", 2) == 0 ? strchr(argument, '=') : NULL;
     struct str typed = {argument, equals ? (size_t)(equals - argument) : strlen(argument)};
@@ -387,10 +389,11 @@ static int take_option(struct walk *walk, char *argument, const char **given) {
     return apply(walk, option, name, value);
 }
 
-// --- words ----------------------------------------------------------------------------------------------
+// --- positional arguments ---------------------------------------------------------------------------------
 
-// Which command it will be, for -s, -n and -p mean one thing to those that speak HTTP and another to the
-// others: the first word, or the first of the course's forms. Both have values in the same places.
+// Looks ahead for the command, because -s, -n and -p mean different things to HTTP commands and to messaging
+// commands. The command is the first positional argument or the first option-style alias, such as --create.
+// The lookahead works because those options take a value in both meanings.
 static enum cli_command foresee(char **at, char **end) {
     enum cli_command command = CLI_course;
     for (; at < end && strcmp(*at, "--") != 0; at++) {
@@ -431,7 +434,7 @@ static int take_word(struct walk *walk, char *word) {
     return 0;
 }
 
-// Of the stream's commands a word that is a name is the user.
+// Checks the number of positional arguments. For register, login and logout, the argument is the user name.
 static int check_words(struct walk *walk) {
     struct args *args = walk->args;
     const struct cli_command_row *row = cli_command(args->command);
@@ -466,7 +469,7 @@ static int check_options(struct walk *walk, const char *const *given) {
     return 0;
 }
 
-// Whom to trust, and where it is, is said once.
+// Rejects options that conflict about which server to use or how to verify it.
 static int check_servers(struct walk *walk) {
     const struct args *args = walk->args;
     if (args->fingerprint && args->ca)
@@ -479,7 +482,7 @@ static int check_servers(struct walk *walk) {
     return 0;
 }
 
-// `herald help`, `herald help COMMAND`, `herald version`: what many type before they know any better.
+// Accepts `herald help`, `herald help COMMAND` and `herald version`, which many users try first.
 static int take_question(struct walk *walk) {
     struct args *args = walk->args;
     const char *word = walk->end > walk->at ? *walk->at : "";

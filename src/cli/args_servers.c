@@ -1,4 +1,4 @@
-// Which servers a command talks to: those that were named, or the environment's, or this machine's.
+// Chooses the servers for a command: those named by options, else those in HERALD_SERVERS, else this machine.
 #include "cli/args.h"
 
 #include "base/address.h"
@@ -15,7 +15,7 @@ static int wrong(struct err *err, const char *what, const char *why) {
     return err_set(err, ERR_INVALID, "%.*s: %s", (int)strnlen(what, 80), what, why);
 }
 
-// What stands behind "http://" or "https://"; NULL: it is no URL.
+// Returns the text after "http://" or "https://", or NULL if the server is not a URL.
 static const char *after_scheme(const char *server) {
     if (strncasecmp(server, "http://", 7) == 0) return server + 7;
     if (strncasecmp(server, "https://", 8) == 0) return server + 8;
@@ -26,7 +26,8 @@ bool args_is_url(const char *server) {
     return after_scheme(server) != NULL;
 }
 
-// "[::1]:5" ──► "[::1]" and "5"; "::1" ──► "[::1]" and "". False: it has no host, or what no host has.
+// Splits "[::1]:5" into "[::1]" and "5", and "::1" into "[::1]" and "". Returns false if the host is missing
+// or invalid.
 static bool split(const char *text, char host[MOST], const char **port) {
     struct str name, digits;
     address_cut(str_of(text), &name, &digits);
@@ -48,7 +49,8 @@ static bool is_here(const char *host) {
     return strcasecmp(host, "localhost") == 0 || strncmp(host, "127.", 4) == 0 || strcmp(host, "[::1]") == 0;
 }
 
-// In place. Without a scheme: http to this machine, https to others, and to all that must show a fingerprint.
+// Turns a server address into a URL, in place. The default scheme is http for this machine, and https for
+// other hosts or if `sealed` requires TLS.
 static int make_url(char server[MOST], const char *default_port, bool sealed, struct err *err) {
     char from[MOST], host[MOST], path[MOST] = "", url[MOST + 16];
     const char *port, *rest = after_scheme(server);
@@ -130,7 +132,8 @@ static int add_course(struct args *args, const char *host, const char *port, str
     return add(args, str_of(both), err);
 }
 
-// `-s` is --server here, and elsewhere the secret.
+// Returns true if the value may be a misplaced password: `-s` means --server for HTTP commands but --password
+// for messaging commands.
 static bool is_unsure(const char *server, const char *port) {
     return !port && !strpbrk(server, ".:/[") && !is_here(server);
 }

@@ -1,11 +1,11 @@
-// What lists say of who may log in.
+// Interprets the account status columns of an import file. See account_status.h.
 #include "lists/account_status.h"
 
 #include <string.h>
 #include <strings.h>
 
-#define DISABLED_BIT 2u          // of Active Directory's userAccountControl
-#define CONTROL_MAX  0x10000000u // greater numbers are times
+#define DISABLED_BIT 2u          // in Active Directory's userAccountControl
+#define CONTROL_MAX  0x10000000u // larger numbers are timestamps
 
 static bool is_one_of(struct str text, const char *const *words, size_t count) {
     for (size_t i = 0; i < count; i++)
@@ -14,7 +14,8 @@ static bool is_one_of(struct str text, const char *const *words, size_t count) {
 }
 #define IS_ONE_OF(text, words) is_one_of(text, words, sizeof(words) / sizeof *(words))
 
-// "2026-11-30 08:12", "20261130081244Z"; those of the year 1 or of 1970 are none.
+// Interprets a timestamp such as "2026-11-30 08:12" or "20261130081244Z" as true. A time in the year 1 or
+// 1970 means "never" and is false.
 static int time_truth(struct str text) {
     size_t digits = 0;
     while (digits < text.len && text.ptr[digits] >= '0' && text.ptr[digits] <= '9') digits++;
@@ -26,7 +27,7 @@ static int time_truth(struct str text) {
 }
 
 int account_status_truth(struct str text) {
-    // As spreadsheets write them in their languages, too.
+    // The lists include the translations that localized spreadsheets write.
     static const char *const yes[] = {"1",    "true", "yes",  "y",    "t",         "on",         "x",
                                       "1.0",  "1,0",  "ja",   "oui",  "si",        "s\u00ed",    "sim",
                                       "tak",  "WAHR", "VRAI", "VERO", "VERDADERO", "VERDADEIRO", "WAAR",
@@ -43,9 +44,9 @@ int account_status_truth(struct str text) {
     return time_truth(text);
 }
 
-// 0: `standing`; -1: no word for any.
+// Parses a status word into *standing. Returns -1 if the word is not recognized.
 static int read_status(struct str text, bool loose, enum account_status *standing) {
-    // Of Google, GitLab, Okta, Canvas, Zammad and others.
+    // These words come from Google, GitLab, Okta, Canvas, Zammad and others.
     static const char *const free[] = {
         "active", "enabled", "ok", "normal", "current", "unlocked", "unblocked", "provisioned", "staged",
         "recovery", "password_expired", "aktiv", "actif", "activo",

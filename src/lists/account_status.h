@@ -1,19 +1,20 @@
-// Whether somebody may log in: what lists say of it, in their columns and words.
+// Determines from an import file's columns whether an account is enabled, disabled or deleted.
 #pragma once
 
 #include "lists/columns.h"
 
 enum account_status {
-    ACCOUNT_STATUS_FREE,     // may log in
-    ACCOUNT_STATUS_DISABLED, // may not, just now or any more
-    ACCOUNT_STATUS_DELETED,  // is kept in the list only
+    ACCOUNT_STATUS_FREE,     // the user can log in
+    ACCOUNT_STATUS_DISABLED, // the user is temporarily or permanently blocked
+    ACCOUNT_STATUS_DELETED,  // the user was deleted but is still listed
 };
 
-// "yes", "1", "WAHR", and the time since when it is so: 1; "no", "0", "", and no time: 0; -1: neither.
+// Returns 1 for a true value such as "yes", "1", "WAHR" or a timestamp. Returns 0 for "no", "0", "" or a null
+// timestamp, and -1 for anything else.
 int account_status_truth(struct str text);
 
-// What all the columns say together, whose texts are empty where there are none. `loose`: an unknown status says
-// nothing. -1: `err`: one of them cannot be understood.
+// Combines all status columns of a row. A missing column has an empty text. With `loose`, an unknown status
+// word is ignored. Returns -1 and sets `err` if a value is not recognized.
 int account_status_of(const struct str texts[COLUMN_COUNT], bool loose, enum account_status *standing,
                       struct err *err);
 

@@ -1,4 +1,4 @@
-// What the columns of a list of people are.
+// Recognizes the columns of an import file by their headings. See columns.h.
 #include "lists/columns.h"
 
 #include "base/glyph.h"
@@ -15,7 +15,7 @@
 #define IDS               FIRST_IDS ", identifiant"
 #define TRANSLATED_EMAILS "E-Mail-Adresse, courriel, adresse e-mail, correo electrónico, correo"
 
-// Of each column all names, Herald's own first. The earlier one counts where a file has several.
+// The recognized headings for each column, with Herald's own first. If a file has several, the earlier heading wins.
 // Moodle: username, firstname, lastname. Google: Email Address, First Name, Last Name. Microsoft:
 // userPrincipalName, displayName, givenName, surname, passwordProfile. WordPress: user_login, display_name,
 // user_pass. Canvas: login_id beside user_id, which is a number. Nextcloud: uid, displayname. Keycloak: username,
@@ -56,9 +56,10 @@ static const struct {
     [COLUMN_MODIFIED] = {"modified_at", "modified_at"},
     [COLUMN_FROM] = {"created_from", "created_from"},
 };
-// Passwords in lists that people make for these products, hashes in what the products give.
+// These columns hold plain passwords in handwritten files, and hashes in the products' own exports.
 static const char mixed_passwords[] = "user_pass, user password";
-// Logins only where there is no better one, and none beside another: which of them it is, a person says.
+// These columns are the login only if there is no better column. If a file has several of them, the user must
+// choose.
 static const char weak_logins[] = "id, " EMAILS ", " TRANSLATED_EMAILS;
 // These columns hold the login in some products and an internal ID in others.
 static const char id_logins[] = IDS;
@@ -67,7 +68,7 @@ static const char partial_names[] = "name, nom, nombre";
 // These columns hold a status in some products and a part of the address in others.
 static const char loose_statuses[] = "state, estado";
 
-#define NAME_MAX_BYTES 128 // longer ones are nobody's
+#define NAME_MAX_BYTES 128 // a longer heading matches no column
 
 // --- names ----------------------------------------------------------------------------------------------
 
@@ -75,11 +76,12 @@ struct name {
     char text[NAME_MAX_BYTES + 1];
 };
 
-// What Japanese and Chinese keyboards type as wide as their own characters, as the byte of ASCII that it is; else 0.
+// Returns the ASCII equivalent of a fullwidth character, as typed on Japanese and Chinese keyboards, or 0 for
+// any other character.
 static unsigned char narrow(const struct buf *text, size_t at) {
     const unsigned char *bytes = (const unsigned char *)text->data + at;
     if (text->len - at < 3 || bytes[0] != 0xef || (bytes[1] != 0xbc && bytes[1] != 0xbd)) return 0;
-    unsigned offset = (bytes[1] - 0xbcu) * 64 + (bytes[2] & 0x3fu); // from U+FF00
+    unsigned offset = (bytes[1] - 0xbcu) * 64 + (bytes[2] & 0x3fu); // offset from U+FF00
     return offset >= 0x01 && offset <= 0x5e ? (unsigned char)(offset + 0x20) : 0;
 }
 
@@ -87,7 +89,8 @@ static bool is_plain(unsigned char byte) {
     return byte >= 0x80 || (byte >= '0' && byte <= '9') || (byte >= 'a' && byte <= 'z');
 }
 
-// Most names, without asking for memory: where each record has its own columns, thousands are compared for each.
+// Normalizes an ASCII heading without allocating. This fast path matters when each record has its own fields,
+// which takes thousands of comparisons per record.
 static struct name fold_ascii(struct str text) {
     struct name name;
     size_t len = 0;
@@ -100,7 +103,7 @@ static struct name fold_ascii(struct str text) {
     return name;
 }
 
-// Letters and digits, without case.
+// Normalizes a heading to its case-folded letters and digits.
 static struct name fold(struct str text) {
     if (normal_is_ascii(text)) return fold_ascii(text);
     struct name name = {""};
@@ -121,7 +124,8 @@ static struct name fold(struct str text) {
     return name;
 }
 
-// The names that a column may have: all of it, what stands in its brackets, what stands before them.
+// A heading is matched in three forms: the whole text, the text in brackets, and the text before the
+// brackets.
 #define FORMS 3
 static void forms_of(struct str text, struct name forms[FORMS]) {
     const char *open = text.len > 0 ? memchr(text.ptr, '[', text.len) : NULL;
@@ -141,7 +145,8 @@ struct headings {
     size_t count;
 };
 
-// As "Block sign in (Yes/No) [accountEnabled]" of Microsoft, in any language.
+// Returns true if the heading has `wanted` in brackets, like Microsoft's "Block sign in (Yes/No)
+// [accountEnabled]" in any language.
 static bool is_inside(const struct headings *all, size_t at, const char *wanted) {
     return strcmp(all->forms[at][1].text, wanted) == 0;
 }
@@ -158,7 +163,7 @@ static bool is_named(struct str text, const char *wanted) {
     return has_form(forms, wanted);
 }
 
-// The next name of a list with commas; false: there are no more.
+// Takes the next name from a comma-separated list. Returns false at the end.
 static bool next_name(const char **list, struct name *name) {
     size_t len = strcspn(*list, ",");
     if (!**list) return false;
@@ -174,9 +179,10 @@ static bool is_listed(const struct headings *all, size_t at, const char *list) {
     return false;
 }
 
-// --- which is what --------------------------------------------------------------------------------------
+// --- matching columns -------------------------------------------------------------------------------------
 
-// 0: none, or the one at *at; -1: `err`: there are several.
+// Finds the column with this heading and stores its index in *at, if there is one. Returns -1 and sets `err`
+// if the heading appears twice.
 static int find(const char *wanted, const struct headings *all, size_t *at, struct err *err) {
     for (size_t i = 0; i < all->count; i++) {
         if (!has_form(all->forms[i], wanted)) continue;
@@ -282,7 +288,8 @@ static int find_weak_login(const struct headings *all, size_t *at, struct err *e
     return 0;
 }
 
-// In a list of Unix accounts the uid is a number, beside that of the group.
+// Returns true if this is a numeric Unix uid column, which is recognized by a group ID column in the same
+// file.
 static bool is_number(const struct headings *all, size_t at) {
     return is_listed(all, at, "uid") && find_one("gid", all) != COLUMN_ABSENT;
 }
@@ -315,7 +322,7 @@ static int find_logins(const struct columns_choice *args, const struct headings 
     return 0;
 }
 
-// A column that was said to hold hashes holds no passwords, whatever it is called.
+// A column that --columns names as the hash column is never the password column, whatever its heading.
 static void settle_hashes(const struct columns_choice *args, const struct headings *all,
                           struct column_places *columns) {
     size_t *password = &columns->at[COLUMN_PASSWORD];
@@ -323,7 +330,8 @@ static void settle_hashes(const struct columns_choice *args, const struct headin
     columns->mixed = !args->given[COLUMN_PASSWORD] && is_listed(all, *password, mixed_passwords);
 }
 
-// Others have columns of these names, too, and in other forms: together they are Herald's.
+// Finds the uuid, created_at, modified_at and created_from columns. Other products use these headings with
+// other formats, so the columns count only if all four are present.
 static void find_past(const struct columns_choice *args, const struct headings *all,
                       struct column_places *columns) {
     bool ours = args->moves;
@@ -337,7 +345,8 @@ static void find_past(const struct columns_choice *args, const struct headings *
     if (ours && !args->given[COLUMN_ADMIN]) (void)find_known("admin", all, admin, NULL);
 }
 
-// There Microsoft says yes of who is blocked.
+// Resolves ambiguous status columns. In Microsoft's "Block sign in" column, "yes" means blocked, although the
+// heading also says "accountEnabled".
 static void settle_standing(const struct columns_choice *args, const struct headings *all,
                             struct column_places *columns) {
     size_t *enabled = &columns->at[COLUMN_ENABLED], *disabled = &columns->at[COLUMN_DISABLED];
@@ -412,9 +421,9 @@ unsigned columns_known(const struct column_places *columns) {
     return count;
 }
 
-// --- words ----------------------------------------------------------------------------------------------
+// --- reporting --------------------------------------------------------------------------------------------
 
-#define TOLD_MOST 12 // columns that are named
+#define TOLD_MOST 12 // maximum number of columns named in a message
 
 static int tell_found(const struct column_places *columns, const struct str *names, struct buf *out) {
     for (size_t i = 0; i < COLUMN_COUNT; i++) {
@@ -510,7 +519,7 @@ bool columns_chosen(const struct columns_choice *args) {
     return any;
 }
 
-// A comma ends a name only where the next column follows: names may have commas.
+// A comma ends a heading only if another FIELD= follows, because headings may contain commas.
 int columns_choose(const char *text, struct columns_choice *args, struct err *err) {
     enum column column = COLUMN_COUNT;
     for (const char *at = text;; at++) {

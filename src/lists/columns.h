@@ -1,9 +1,9 @@
-// What the columns of a list of people are: the names that Herald gives them, and those that others do.
+// Maps the headings of an import file, whether Herald's or another product's, to account fields.
 //
 //   "First Name [Required]" ──► firstname ──► COLUMN_FIRST
 //
-// Names are compared without case, blanks, quotes and punctuation. What stands in brackets may be the name, as
-// Microsoft has it, or be no part of it, as Google has it.
+// Headings are compared ignoring case, whitespace, quotes and punctuation. Text in brackets may be the real
+// heading, as in Microsoft's files, or a remark to ignore, as in Google's.
 #pragma once
 
 #include "base/buf.h"
@@ -19,14 +19,14 @@ enum column {
     COLUMN_PASSWORD,
     COLUMN_HASH,
     COLUMN_EMAIL,
-    COLUMN_VERIFIED, // that the address is the person's
-    COLUMN_DISABLED, // who may not log in: any of several columns says so
+    COLUMN_VERIFIED, // whether the e-mail address is verified
+    COLUMN_DISABLED, // a file may have several of these, and any of them can disable the user
     COLUMN_ENABLED,
     COLUMN_DELETED,
-    COLUMN_STATUS, // a word for all that
-    COLUMN_GROUPS, // of several columns
-    COLUMN_ADMIN, // only where Herald has written it, or a person says so: who rules elsewhere may not rule here
-    COLUMN_UUID, // from here on: what herald export tells of an identity, to be the same elsewhere
+    COLUMN_STATUS, // a word such as "active" or "suspended"
+    COLUMN_GROUPS, // a file may have several of these
+    COLUMN_ADMIN,  // used only in Herald's exports or with --columns, so that no admin is created by accident
+    COLUMN_UUID,   // this and the following columns let an exported user be recreated exactly
     COLUMN_CREATED,
     COLUMN_MODIFIED,
     COLUMN_FROM,
@@ -34,7 +34,7 @@ enum column {
 };
 
 #define COLUMN_ABSENT SIZE_MAX
-#define COLUMN_MORE   16u // columns beside the first that say the same
+#define COLUMN_MORE   16u // maximum number of additional columns of a repeatable kind
 
 #define COLUMN_CANDIDATES 32u
 
@@ -51,7 +51,7 @@ struct column_candidate {
     enum candidate_kind kind;
 };
 
-// Which of the columns of a file each one is, from 0.
+// The zero-based position of each kind of column in a file.
 struct column_places {
     size_t at[COLUMN_COUNT];
     struct {
@@ -66,34 +66,35 @@ struct column_places {
     struct column_candidate suspects[COLUMN_MORE];
     size_t suspect_count;
     size_t former_logins[2]; // The columns from which Herald 0.1.0 may have taken the login.
-    bool loose;              // the status may be a part of the country, too, as others call that
-    bool mixed;              // the passwords are in a column where others keep hashes of them, too
+    bool loose;              // the status column may instead hold a state or province
+    bool mixed;              // the password column may also contain hashes
 };
 
-// --columns: which one is what, where the names do not say so. Empty: such a column is not read.
+// The parsed --columns option, which maps fields to headings. An empty heading means that the field is not
+// imported.
 struct columns_choice {
     bool given[COLUMN_COUNT];
-    struct str names[COLUMN_COUNT]; // point into what was read
+    struct str names[COLUMN_COUNT]; // these point into the option's text
     bool prefers_id; // A column "id" is a better candidate for the login than an e-mail address.
-    bool moves;      // an admin asks: who was exported is to be the same
+    bool moves;      // an admin is importing, so exported users keep their UUIDs and timestamps
 };
-// "login=Email,name=Full name". -1: `err`.
+// Parses a value such as "login=Email,name=Full name". Returns -1 and sets `err` if it is invalid.
 int columns_choose(const char *text, struct columns_choice *args, struct err *err);
-bool columns_chosen(const struct columns_choice *args); // anything
+bool columns_chosen(const struct columns_choice *args); // true if any column was chosen
 
-// Finds out what columns with these names are. -1: `err`: there is no login, one that is chosen for is not
-// there, or one that is needed is there twice.
+// Identifies the columns from their headings. Returns -1 and sets `err` if there is no login column, a chosen
+// column is missing, or a needed column appears twice.
 int columns_find(const struct columns_choice *args, const struct str *names, size_t count,
                  struct column_places *columns, struct err *err);
-unsigned columns_known(const struct column_places *columns); // how many were found
+unsigned columns_known(const struct column_places *columns); // returns the number of recognized columns
 const char *columns_key(enum column column);                 // Returns the name that --columns uses.
 
-// Herald's name for what the column at that place is; NULL: it is not used.
+// Returns Herald's name for the column at this position, or NULL if the column is not used.
 const char *columns_is(const struct column_places *columns, size_t at);
 
-// In words: which were found under another name than Herald's, and which are not used. Nothing, if there is
-// nothing to tell. -1: memory is out.
+// Appends a description of the columns that were recognized under another name and of the unused columns, if
+// there are any. Returns -1 if out of memory.
 int columns_tell(const struct column_places *columns, const struct str *names, size_t count, struct buf *out);
 
-// All names that are known, for --help.
+// Appends all recognized headings, for --help.
 void columns_help(struct buf *out);

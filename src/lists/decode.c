@@ -1,4 +1,4 @@
-// The bytes of a text file as UTF-8.
+// Converts a text file to UTF-8. See decode.h.
 #include "lists/decode.h"
 
 #include <errno.h>
@@ -39,7 +39,7 @@ void decode_close(struct decode *decode) {
     *decode = (struct decode){.fd = -1};
 }
 
-// --- what a file says of itself -------------------------------------------------------------------------
+// --- detecting the encoding -------------------------------------------------------------------------------
 
 struct sign {
     const char *bytes;
@@ -71,7 +71,8 @@ static int refuse_other_files(struct str text, struct err *err) {
     return why ? err_set(err, ERR_INVALID, "%s", why) : 0;
 }
 
-// Names and texts begin with a letter, a quote or a bracket of ASCII: beside it UTF-16 has a zero.
+// Detects the encoding. Files start with an ASCII letter, quote or bracket, so a zero byte next to it
+// indicates UTF-16.
 static int begin(struct decode *decode, struct err *err) {
     static const struct sign marks[] = {
         {"\xef\xbb\xbf", 3, "UTF-8"}, {"\xff\xfe\0\0", 4, "UTF-32LE"}, {"\0\0\xfe\xff", 4, "UTF-32BE"},
@@ -87,7 +88,7 @@ static int begin(struct decode *decode, struct err *err) {
     return marked ? set_encoding(decode, marked, err) : 0;
 }
 
-// --- bytes ----------------------------------------------------------------------------------------------
+// --- reading and converting -------------------------------------------------------------------------------
 
 static size_t unit_of(const struct decode *decode) {
     return strncmp(decode->encoding, "UTF-16", 6) == 0   ? 2
@@ -107,7 +108,7 @@ static int convert(struct decode *decode, struct buf *out, struct err *err) {
         int why = failed ? errno : 0;
         out->len = (size_t)(to - out->data);
         at = decode->raw.len - left;
-        if (why == EINVAL && !decode->ended) break; // the rest of a character is still to come
+        if (why == EINVAL && !decode->ended) break; // the rest of the character has not arrived yet
         if (why != EILSEQ && why != EINVAL) continue;
         at += left < unit_of(decode) ? left : unit_of(decode);
         if (buf_append(out, "\xff", 1)) return err_set(err, ERR_MEMORY, "out of memory");
@@ -116,7 +117,8 @@ static int convert(struct decode *decode, struct buf *out, struct err *err) {
     return 0;
 }
 
-// Who shares the descriptor may have made it non-blocking.
+// Waits for input if a read would block. Another process that shares the descriptor may have made it
+// non-blocking.
 static bool is_awaited(int fd) {
     struct pollfd ready = {.fd = fd, .events = POLLIN};
     return poll(&ready, 1, -1) >= 0 || errno == EINTR;
@@ -138,7 +140,8 @@ static int read_more(struct decode *decode, struct err *err) {
     return 0;
 }
 
-// Two letters are no mark; a feed may say no more for hours.
+// Returns true if enough bytes have arrived to detect the encoding. Two ASCII bytes rule out a byte order
+// mark, and a pipe may send nothing more for hours.
 static bool tells_enough(const struct decode *decode) {
     const unsigned char *raw = (const unsigned char *)decode->raw.data;
     return decode->ended || decode->raw.len >= 4 ||

@@ -1,10 +1,10 @@
-// The bytes of a text file as UTF-8, whatever a spreadsheet or Windows has saved it in.
+// Converts a text file to UTF-8 from the encoding that a spreadsheet or Windows saved it in.
 //
-//   file ──► what it says of itself: a byte order mark, zeros between letters ──► iconv ──► UTF-8
-//            else what it was said to be (--encoding), else UTF-8, as it is
+//   file ──► detected encoding (byte order mark, or zeros between letters) ──► iconv ──► UTF-8
+//            otherwise the encoding from --encoding; otherwise UTF-8, unchanged
 //
-// What cannot be decoded becomes a byte that is not UTF-8, so that whoever checks a line can name it. A byte
-// order mark stays, as that of UTF-8.
+// Undecodable input becomes an invalid UTF-8 byte, so that the later validation can report the line. A byte
+// order mark is kept, converted to UTF-8.
 #pragma once
 
 #include "base/buf.h"
@@ -14,26 +14,28 @@
 #include <stdbool.h>
 
 struct decode {
-    int fd;               // not ours; -1: all that there is was in memory
-    const char *encoding; // what it is taken for; NULL: UTF-8
-    iconv_t converter;    // only with an encoding
-    struct buf raw;       // read, and not decoded yet
-    uint64_t in, out;     // bytes taken from the file and given
-    bool begun, ended;    // nothing more comes
+    int fd;               // not owned; -1 if the input is in memory
+    const char *encoding; // the source encoding, or NULL for UTF-8
+    iconv_t converter;    // valid only if `encoding` is set
+    struct buf raw;       // bytes read but not yet decoded
+    uint64_t in, out;     // bytes consumed from the file; bytes produced
+    bool begun, ended;    // the encoding has been detected; the input has ended
     bool passes_zip;      // A ZIP archive is passed on unchanged instead of being refused.
 };
 
-// `encoding`: a name that iconv knows, or NULL. -1: it does not know it; `err`.
+// `encoding` is an iconv name, or NULL. Returns -1 and sets `err` if the encoding is unknown.
 int decode_open(struct decode *decode, int fd, const char *encoding, struct err *err);
-// With a descriptor of -1, the whole file; copied. -1: memory is out; `err`.
+// Supplies a copy of the whole input when the descriptor is -1. Returns -1 and sets `err` if out of memory.
 int decode_put(struct decode *decode, struct str text, struct err *err);
-void decode_close(struct decode *decode); // wipes; zeroed is fine
+void decode_close(struct decode *decode); // wipes the buffer; accepts a zeroed struct
 
-// Reads once, and appends what there is. -1: `err`: it cannot be read, or is no text.
+// Reads once and appends the decoded text. Returns -1 and sets `err` if the input is unreadable or is not
+// text.
 int decode_more(struct decode *decode, struct buf *out, struct err *err);
 
-int decode_whole(struct buf *text, struct err *err); // the same of a file that was read; -1: `text` is empty
+// Decodes a whole file in place. On failure, returns -1 and empties `text`.
+int decode_whole(struct buf *text, struct err *err);
 
 bool decode_is_zip(struct str text); // Returns true if the text begins like a ZIP archive.
 
-struct str decode_unmarked(struct str text); // without the byte order mark that it may begin with
+struct str decode_unmarked(struct str text); // returns the text without a leading byte order mark

@@ -1,14 +1,14 @@
-// The line of a CSV file that names its columns, and how the file is written.
+// Finds the header line of a CSV file and detects the separator.
 //
-//   sep=;                                    Excel's own word for the separator
-//   School roll 2026;;                       a title: fewer fields than the heading
-//   "User name"; "First name"; "Last name"   the heading: one of its columns is the login
+//   sep=;                                    Excel's declaration of the separator
+//   School roll 2026;;                       a title, which has fewer fields than the header
+//   "User name"; "First name"; "Last name"   the header, which has a login column
 #include "lists/list.h"
 
 #include <string.h>
 #include <strings.h>
 
-#define TRIES_MOST 20u // lines that are looked at for the heading
+#define TRIES_MOST 20u // maximum number of lines searched for the header
 
 struct guess {
     char separator;
@@ -25,7 +25,7 @@ static size_t names_of(const struct csv_row *row, struct str names[CSV_FIELDS], 
     return row->count;
 }
 
-// "sep=;", also in quotes, and with separators behind it.
+// Recognizes Excel's "sep=;" line, also when it is quoted or followed by separators.
 static bool take_separator(struct list *reader, struct str text) {
     if (text.len > 0 && text.ptr[0] == '"') text = (struct str){text.ptr + 1, text.len - 1};
     if (text.len < 5 || strncasecmp(text.ptr, "sep=", 4) != 0 || !strchr(CSV_SEPARATORS, text.ptr[4]))
@@ -34,7 +34,7 @@ static bool take_separator(struct list *reader, struct str text) {
     return true;
 }
 
-// Also of a line that names no login: somebody may know which it is.
+// Stores the headings, even if none is the login, so that the user can choose the login column.
 static int keep(struct list *reader, const struct str *names, size_t count) {
     int status = 0;
     buf_truncate(&reader->names, 0);
@@ -43,14 +43,15 @@ static int keep(struct list *reader, const struct str *names, size_t count) {
     return status;
 }
 
-// With this separator, is it a heading? -1: `err`; ERR_ABSENT: no.
+// Tries to parse the line as a header with this separator. Returns -1 and sets `err` on failure; ERR_ABSENT
+// means that the line is not a header.
 static int guess(struct list *reader, struct str text, char separator, struct guess *best, struct err *err) {
     const struct csv_form form = {.separator = separator, .quote = reader->form.quote, .spaced = true};
     struct str names[CSV_FIELDS];
     struct column_places columns;
     size_t filled;
     if (csv_parse(&form, text, &reader->row, err)) {
-        err->code = ERR_ABSENT; // a title may be written in any way
+        err->code = ERR_ABSENT; // a title need not be valid CSV
         return -1;
     }
     size_t count = names_of(&reader->row, names, &filled);
@@ -67,10 +68,10 @@ static int guess(struct list *reader, struct str text, char separator, struct gu
     return 0;
 }
 
-// Is a blank behind each separator?
+// Returns true if every separator is followed by a space.
 static bool is_spaced(struct list *reader, struct str text) {
     const struct csv_form strict = {.separator = reader->form.separator, .quote = reader->form.quote};
-    if (csv_parse(&strict, text, &reader->row, NULL)) return true; // a quote behind a blank
+    if (csv_parse(&strict, text, &reader->row, NULL)) return true; // a quote follows a space
     for (size_t i = 1; i < reader->row.count; i++) {
         struct str name = csv_field(&reader->row, i);
         if (reader->row.quoted[i] || name.len == 0 || name.ptr[0] != ' ') return false;
@@ -137,7 +138,8 @@ int list_heading(struct list *reader, struct str text, struct err *err) {
         if (why.code != ERR_ABSENT) fault = why;
         if (reader->filled > most || !absent.code) absent = why;
     }
-    // Below other lines a heading has more fields than they: a person may be called "login", too.
+    // A header that is not on the first line must have more fields than the lines above it, because a user
+    // may also be named "login".
     if (best.known > (reader->tries > 0 ? 1 : 0) && (reader->tries == 0 || best.fields > above))
         return begin(reader, text, best.separator, err);
     if (fault.code) {

@@ -1,4 +1,4 @@
-// Where the people are in a file of JSON.
+// Locates the user objects in a JSON file. See json_document.h.
 #include "lists/json_document.h"
 
 #include <stdio.h>
@@ -20,7 +20,7 @@ size_t document_measure(struct str text) {
         } else if (!begun && (is_space(byte) || byte == ',' || byte == '[' || byte == ']')) {
             continue;
         } else if (begun && depth == 0 && (byte == ',' || byte == ']')) {
-            return i; // behind a number, a text or a word
+            return i; // the end of a number, string or literal
         } else {
             quoted = byte == '"';
             depth += byte == '{' || byte == '[';
@@ -32,9 +32,10 @@ size_t document_measure(struct str text) {
     return 0;
 }
 
-// --- lists inside -------------------------------------------------------------------------------------------
+// --- nested user lists ------------------------------------------------------------------------------------
 
-// Of Keycloak, Google and Moodle; Microsoft; Authentik; SCIM; lldap; Nextcloud.
+// Returns true inside a user list as exported by Keycloak, Google, Moodle, Microsoft, Authentik, SCIM, lldap
+// or Nextcloud.
 static bool is_list(const struct document *document) {
     static const char *const lists[] = {"users",          "value", "results", "Resources", "data.users",
                                         "ocs.data.users", "data",  "people",  "accounts"};
@@ -83,9 +84,10 @@ size_t document_pass(struct document *document, struct str text) {
     return text.len;
 }
 
-// --- what it is ---------------------------------------------------------------------------------------------
+// --- detecting the layout ---------------------------------------------------------------------------------
 
-// Whether the object that begins here names its login: then it is a person, and no wrapper around a list.
+// Returns true if the object that starts here has a login field. Such an object is a user, not a wrapper
+// around a list.
 static bool is_person(struct str text) {
     static const char *const logins[] = {"user_id", "userid", "username", "login", "uid"};
     struct document inner = {0};
@@ -99,7 +101,8 @@ static bool is_person(struct str text) {
     return false;
 }
 
-// A line that ends within an object, and another object follows: that line is broken, and each has its own.
+// Returns true if a line ends inside an object and the next line starts a new object. The file is then JSON
+// Lines with a truncated line.
 static bool is_broken(struct str text, size_t at) {
     size_t before = at, next = at;
     while (before > 0 && is_space(text.ptr[before])) before--;
@@ -124,7 +127,7 @@ static enum document_kind guess(struct document *document, struct str text, size
         if (document->quoted || (members_follow && is_broken(text, at))) return DOCUMENT_LINES;
         spans = true;
     }
-    if (at > most) return spans || at == text.len ? DOCUMENT_INSIDE : DOCUMENT_LINES; // no person is so long
+    if (at > most) return spans || at == text.len ? DOCUMENT_INSIDE : DOCUMENT_LINES; // too long for one user
     if (at < text.len) return spans ? DOCUMENT_VALUES : DOCUMENT_LINES;
     return last ? DOCUMENT_LINES : DOCUMENT_UNKNOWN;
 }
@@ -139,7 +142,7 @@ void document_begin(struct document *document, struct str text, size_t most, boo
                    memcmp(text.ptr, setting_begins, sizeof setting_begins - 1) == 0;
     if (text.len == 0)
         document->kind = last ? DOCUMENT_LINES : DOCUMENT_UNKNOWN;
-    else if (text.ptr[0] != '{' || setting) // which may be long
+    else if (text.ptr[0] != '{' || setting) // a setting may be long
         document->kind = text.ptr[0] == '[' ? DOCUMENT_VALUES : DOCUMENT_LINES;
     else
         document->kind = guess(document, text, most, last);

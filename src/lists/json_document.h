@@ -1,8 +1,8 @@
-// Where the people are in a file of JSON: one on each line, one value after the other, or somewhere inside one value,
-// as Keycloak, Nextcloud and the answers of most interfaces have them.
+// Locates the user objects in a JSON file. They can be one per line, consecutive values, or nested in one
+// value, as in the exports of Keycloak and Nextcloud and in most API responses.
 //
 //   {"realm": "harbour", "users": [ {"username": "ann", ...}, ... ], "clients": [...]}
-//                                   └── a person ──────────┘
+//                                   └── a user ────────────┘
 //   {"ann": {"user_id": "ann", ...}, ...}
 #pragma once
 
@@ -10,11 +10,11 @@
 
 #include <stdbool.h>
 
-#define DOCUMENT_DEPTH 4u  // how deep a list may lie
-#define DOCUMENT_NAME  16u // bytes of a name that count
+#define DOCUMENT_DEPTH 4u  // maximum nesting depth of a user list
+#define DOCUMENT_NAME  16u // significant bytes of a field name
 
 enum document_kind {
-    DOCUMENT_UNKNOWN, // more of it is needed to tell
+    DOCUMENT_UNKNOWN, // more input is needed to decide
     DOCUMENT_LINES,
     DOCUMENT_VALUES,
     DOCUMENT_INSIDE,
@@ -22,21 +22,23 @@ enum document_kind {
 
 struct document {
     enum document_kind kind;
-    bool keyed; // the outermost object has people as its members
+    bool keyed; // the values of the outermost object are users
     unsigned depth;
     bool quoted, escaped;
     struct {
         bool array;
-        char name[DOCUMENT_NAME]; // of the member that it is
+        char name[DOCUMENT_NAME]; // the field that holds this array or object
     } open[DOCUMENT_DEPTH + 1];
-    char name[DOCUMENT_NAME]; // the text that came last
+    char name[DOCUMENT_NAME]; // the most recent string
     size_t name_len;
 };
 
-// What it is, by its beginning. `last`: nothing more comes; `most`: bytes that a person may have.
+// Detects the layout from the start of the file. `last` means that no more input follows. `most` is the
+// maximum size of one user in bytes.
 void document_begin(struct document *document, struct str text, size_t most, bool last);
-// Inside: how many bytes come before the next person. All: there is none in them.
+// For DOCUMENT_INSIDE, returns the number of bytes before the next user, or text.len if the text has no user.
 size_t document_pass(struct document *document, struct str text);
 
-// One value, with the commas and brackets before it. 0: it does not end here.
+// Returns the length of one value, including the commas and brackets before it, or 0 if the value is
+// incomplete.
 size_t document_measure(struct str text);

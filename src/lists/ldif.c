@@ -1,9 +1,9 @@
-// Entries of LDIF (RFC 2849), as OpenLDAP, 389ds and others export them.
+// Parses LDIF entries (RFC 2849), as exported by OpenLDAP, 389ds and others.
 //
 //   dn: uid=ann,ou=people,dc=example,dc=org
-//   cn:: QW5uw6k=                              base 64
+//   cn:: QW5uw6k=                              base64
 //   description: a line that is
-//     folded                                   goes on behind one blank
+//     folded                                   a continuation line starts with one space
 #include "lists/record.h"
 
 #include "base/base64.h"
@@ -14,7 +14,7 @@
 #include <strings.h>
 
 size_t ldif_measure(struct str text) {
-    bool blank = true, begun = false; // this line, so far; one before it was not
+    bool blank = true, begun = false; // this line is blank so far; an earlier line was not blank
     for (size_t i = 0; i < text.len; i++) {
         if (text.ptr[i] == '\r') continue;
         if (text.ptr[i] == '\n' && blank && begun) return i + 1;
@@ -34,7 +34,8 @@ static bool is_any(struct str name, const char *const *wanted, size_t count) {
     return false;
 }
 
-// What a class says of an entry: 1: a person; -1: none, whatever the others say; 0: nothing.
+// Classifies an objectClass. Returns 1 for a person, -1 for a class that rules out a person regardless of
+// other classes, and 0 otherwise.
 static int person_of(struct str class) {
     static const char *const people[] = {"person",       "inetOrgPerson", "organizationalPerson",
                                          "posixAccount", "account",       "user",
@@ -49,19 +50,20 @@ static struct str without_return(struct str line) {
     return (struct str){line.ptr, line.len - (line.len > 0 && line.ptr[line.len - 1] == '\r')};
 }
 
-// The next line, unfolded, into `room`. False: there is none.
+// Unfolds the next line into the buffer `room`. Returns false at the end of the text.
 static bool next_line(struct str *text, struct buf *room, struct str *line) {
     size_t start = room->len;
     struct str piece;
     if (!text_line(text, &piece)) return false;
-    (void)buf_append_str(room, without_return(piece)); // there is room
+    (void)buf_append_str(room, without_return(piece)); // the space is already reserved
     while (text->len > 0 && text->ptr[0] == ' ' && text_line(text, &piece))
         (void)buf_append_str(room, without_return((struct str){piece.ptr + 1, piece.len - 1}));
     *line = (struct str){room->data + start, room->len - start};
     return true;
 }
 
-// 1: an attribute; 0: none that a list needs; -1: `err`.
+// Splits a line into name and value. Returns 1 for an attribute, 0 for a line that the import ignores, or -1
+// with `err` set.
 static int cut(struct str line, struct buf *room, struct str *name, struct str *value, struct err *err) {
     const char *colon = line.len > 0 ? memchr(line.ptr, ':', line.len) : NULL;
     size_t start = room->len;
@@ -70,10 +72,10 @@ static int cut(struct str line, struct buf *room, struct str *name, struct str *
     *name = (struct str){line.ptr, (size_t)(colon - line.ptr)};
     *value = (struct str){colon + 1, line.len - name->len - 1};
     bool coded = value->len > 0 && value->ptr[0] == ':';
-    if (value->len > 0 && value->ptr[0] == '<') return 0; // what another file holds: pictures
+    if (value->len > 0 && value->ptr[0] == '<') return 0; // a reference to a file, such as a photo
     if (coded) *value = (struct str){value->ptr + 1, value->len - 1};
     *value = record_trim(*value);
-    if (value->len > LIST_RECORD_MAX) return 0; // pictures, certificates
+    if (value->len > LIST_RECORD_MAX) return 0; // photos and certificates
     if (!coded) return 1;
     if (base64_decode(*value, room))
         return err_set(err, ERR_INVALID, "the value of %.*s is not valid base64",
@@ -82,7 +84,7 @@ static int cut(struct str line, struct buf *room, struct str *name, struct str *
     return 1;
 }
 
-// One that was there before is kept, and it is noted that there are several.
+// Adds an attribute. For a repeated attribute, the first value is kept and the repetition is recorded.
 static int add(struct members *members, struct str name, struct str value, struct err *err) {
     for (size_t i = 0; i < members->count; i++) {
         if (members->names[i].len != name.len || strncasecmp(members->names[i].ptr, name.ptr, name.len) != 0)
@@ -93,14 +95,14 @@ static int add(struct members *members, struct str name, struct str value, struc
     return members_add(members, name, NULL, value, err);
 }
 
-// --- groups that name their members -------------------------------------------------------------------------
+// --- groups that list their members -----------------------------------------------------------------------
 
 struct in_group {
-    uint64_t who; // a digest of a dn, or of a uid
-    size_t name;  // its place in `names`
+    uint64_t who; // a hash of the member's dn or uid
+    size_t name;  // the offset of the group's name in `names`
 };
 
-// Without regard to case and blanks, as directories compare them.
+// Hashes a dn or uid, ignoring case and whitespace as directories do.
 static uint64_t digest_of(struct str who) {
     uint64_t digest = UINT64_C(0xcbf29ce484222325); // FNV-1a
     for (size_t i = 0; i < who.len; i++)
@@ -146,8 +148,8 @@ static int add_groups_of(const struct list *reader, struct str who, struct list_
 
 struct about {
     struct str dn, cn, uid;
-    bool listing;                // it names members
-    bool named, classed, result; // it has a dn, and classes; ldapsearch ends with how it went
+    bool listing;                // the entry lists members
+    bool named, classed, result; // it has a dn; it has an objectClass; it is ldapsearch's final result
     bool person, other;
     bool referral;      // The record has a "ref" line, which points to another server.
     struct str outcome; // The value of the "result" line, such as "0 Success".

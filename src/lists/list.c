@@ -1,4 +1,4 @@
-// The records of a list of people. See list.h.
+// Reads the records of an import file. See list.h.
 #include "lists/cells.h"
 #include "lists/detect.h"
 #include "lists/row.h"
@@ -25,7 +25,7 @@ enum list_format list_format_of(const char *path, enum list_format format) {
     return format;
 }
 
-// The digest of no records: of how they are read, when that was said.
+// Initializes the running digest of the records (the "chain") from the options that affect how they are read.
 static void begin_chain(struct list *reader, const struct list_source *source) {
     static const struct secret_key key = {.bytes = "herald import options"};
     if (!source->columns && !source->encoding) return;
@@ -60,8 +60,8 @@ static int begin(struct list *reader, const struct list_source *source, struct p
 
 static int take_record(struct list *reader, struct str *record, struct err *err);
 
-// Groups of LDIF mostly stand behind their members, so it is read for them first, where it can be read twice. What is
-// wrong in it is told the second time.
+// LDIF groups usually follow their members, so a seekable file is first scanned for groups. Errors are
+// reported in the second pass.
 static int gather_groups(struct list *reader, const struct list_source *source, struct err *err) {
     off_t start = source->fd < 0 ? 0 : lseek(source->fd, 0, SEEK_CUR);
     if (start < 0) return 0;
@@ -147,7 +147,7 @@ uint64_t list_position(const struct list *reader, uint64_t offset) {
     return (uint64_t)((double)offset * (double)reader->source.in / (double)reader->source.out);
 }
 
-// --- records out of bytes -------------------------------------------------------------------------------
+// --- splitting the input into records ---------------------------------------------------------------------
 
 static int read_more(struct list *reader, struct err *err) {
     buf_consume(&reader->held, reader->at);
@@ -155,7 +155,7 @@ static int read_more(struct list *reader, struct err *err) {
     return decode_more(&reader->source, &reader->held, err);
 }
 
-// A byte order mark at the beginning of a file is no part of its first record.
+// Strips the byte order mark from the first record of the file.
 static struct str without_mark(const struct list *reader, struct str text) {
     return reader->offset == 0 ? decode_unmarked(text) : text;
 }
@@ -174,7 +174,8 @@ static size_t measure_line(struct str text) {
     return 0;
 }
 
-// How long the next record is; 0: it does not end here. `passed`: it is none, but what stands around people.
+// Returns the length of the next record, or 0 if it is incomplete. Sets *passed if those bytes are only the
+// JSON around the users.
 static size_t measure(struct list *reader, struct str left, bool *passed) {
     struct str text = without_mark(reader, left);
     bool last = reader->source.ended;
@@ -199,7 +200,7 @@ static size_t measure(struct list *reader, struct str left, bool *passed) {
     return len > 0 ? len + (left.len - text.len) : 0;
 }
 
-// Only settings may be as long as their values.
+// Returns the size limit for the next record. Only settings get the larger limit that their values need.
 static size_t most_of(const struct list *reader, struct str left) {
     static const char begin[] = "{\"setting\":";
     bool setting = reader->format == LIST_JSON && left.len >= sizeof begin - 1 &&
@@ -215,7 +216,7 @@ static int is_too_long(const struct list *reader, struct err *err) {
                        : "check that the file matches --format");
 }
 
-// Where it begins and what it ends. Of an array the commas and line ends before an element come with it.
+// Updates the line numbers for a record. An array element includes the commas and line breaks before it.
 static void count_lines(struct list *reader, struct str record, bool passed) {
     bool lines = reader->document.kind < DOCUMENT_VALUES && !passed;
     size_t i = 0;
@@ -226,7 +227,8 @@ static void count_lines(struct list *reader, struct str record, bool passed) {
         reader->lines += (ends_line(record, i) && !reader->converted) || (i + 1 == record.len && lines);
 }
 
-// What is passed over is no part of the chain: its pieces are as long as what was read at once.
+// Consumes a record. Skipped bytes are left out of the running digest, because their boundaries depend on the
+// size of each read.
 static void take(struct list *reader, struct str record, bool passed) {
     count_lines(reader, record, passed);
     if (!passed)
@@ -236,7 +238,7 @@ static void take(struct list *reader, struct str record, bool passed) {
     reader->at += record.len;
 }
 
-// 1: a record; 0: the end; -1: `err`.
+// Returns 1 for a record, 0 at the end of the file, or -1 with `err` set.
 static int take_record(struct list *reader, struct str *record, struct err *err) {
     for (;;) {
         struct str left = {0};
@@ -306,7 +308,7 @@ static enum list_result take_csv(struct list *reader, struct list_record *record
     return record_take(reader, &texts, record, err);
 }
 
-// White space alone, also with what stands between the elements of an array, or between fields above the heading.
+// Returns true if the text has only whitespace, array punctuation, or (above the header) field separators.
 static bool is_blank(const struct list *reader, struct str text) {
     const char *between = reader->document.kind > DOCUMENT_LINES          ? ",[]"
                           : reader->format == LIST_CSV && !reader->headed ? CSV_SEPARATORS "\""

@@ -1,7 +1,7 @@
-// The records of a list of people, one after the other, and where one is in it: a file, or what was sent to a page.
+// Reads user records one at a time from an import file or an upload, and tracks the position.
 //
-//   bytes ──► UTF-8 ──► a record (CSV: also over several lines) ──► what its columns are ──► a request's body
-//                           └─► the chain: a digest of all records so far, by which a file is known again
+//   bytes ──► UTF-8 ──► a record (in CSV, possibly several lines) ──► column mapping ──► a request body
+//                           └─► the chain: a running digest of the records, which identifies the file on resume
 #pragma once
 
 #include "base/secret.h"
@@ -13,12 +13,12 @@
 #include "wire/value.h"
 
 #define LIST_RECORD_MAX  (16u * 1024)       // bytes
-#define LIST_ENTRY_MAX   (4u * 1024 * 1024) // the same of LDIF, with pictures that are passed over
+#define LIST_ENTRY_MAX   (4u * 1024 * 1024) // for an LDIF entry, which may contain photos
 #define LIST_CHECKED_MAX 1000u              // list_open looks up the accounts of this many records.
-#define LIST_SETTING_MAX (512u * 1024) // the same of a setting: each of its 64 KiB may be written with six
+#define LIST_SETTING_MAX (512u * 1024)      // for a setting: 64 KiB, at up to six bytes per escaped byte
 
 enum list_format { LIST_ANY, LIST_CSV, LIST_JSON, LIST_LDIF, LIST_HTPASSWD };
-// What a file is: `format`, or else what the ending of its name says, in any case.
+// Returns `format` if it is set, or else the format of the file extension, ignoring case.
 enum list_format list_format_of(const char *path, enum list_format format);
 
 // Looks up accounts on the server. `exists` returns 1 or 0, or -1 if it cannot tell.
@@ -27,21 +27,21 @@ struct list_accounts {
     void *context;
 };
 
-// Where a list comes from, and what was said of it. All but `text` outlives the reader.
+// The input and its options. Everything except `text` must outlive the reader.
 struct list_source {
-    const char *name; // of the file, whose ending says what it is
-    int fd;           // to be read; not ours; -1: it is `text`
+    const char *name; // the file name, whose extension gives the format
+    int fd;           // not owned; -1 to read `text` instead
     struct str text;
     enum list_format format;
     const char *encoding,
-        *columns;                 // as they were typed, or NULL: a list that is read otherwise is another one
-    bool makes_passwords;         // for who has none: "changeme" is none then, either
-    struct columns_choice chosen; // what `columns` says
+        *columns;                 // as typed, or NULL; different options make a different import
+    bool makes_passwords;         // --passwords is set, so "changeme" counts as no password
+    struct columns_choice chosen; // the parsed form of `columns`
     // If set, list_open refuses a file whose users already exist under the values of another column.
     struct list_accounts accounts;
 };
 
-// What is taken to mean something, and told once, at the end: of how many lines, and which was the first.
+// A warning that is reported once at the end, with the number of affected lines and the first of them.
 struct list_doubt {
     uint64_t count, line;
 };
@@ -56,65 +56,67 @@ struct list {
     const char *undetected; // The name of the file until detect_format has run, and then NULL.
     struct decode source;
     struct buf held;
-    size_t at;       // of `held`: what is not taken yet
-    uint64_t line;   // of the file, where the record that came last begins; from 1
-    uint64_t lines;  // that were taken
-    uint64_t offset; // bytes of UTF-8 that were taken
+    size_t at;       // offset of the unconsumed part of `held`
+    uint64_t line;   // 1-based line on which the last record starts
+    uint64_t lines;  // lines consumed
+    uint64_t offset; // bytes of UTF-8 consumed
     struct secret_digest chain;
     struct csv_form form;
     struct csv_row row;
-    bool headed;                  // the names of the columns are known
-    size_t fields;                // CSV: how many there are
-    struct column_places columns; // which is what
-    struct buf names;             // that `columns` is about, terminated; also where none is the login
-    struct document document;     // JSON: where the people are in it
-    struct buf room;              // LDIF: an entry, decoded; JSON: a hash that was put together
-    struct parser *inner;         // JSON in texts of JSON; NULL: there was none
-    unsigned tries;               // CSV: lines that did not name the columns
-    size_t filled;                // the most fields that one of them had
-    struct err headless;          // what to say if no line does
+    bool headed;                  // the header has been read
+    size_t fields;                // CSV: the number of columns
+    struct column_places columns; // the position of each kind of column
+    struct buf names;             // the headings, NUL-terminated; kept even if there is no login column
+    struct document document;     // JSON: the location of the users
+    struct buf room;              // scratch space for a decoded LDIF entry or an assembled hash
+    struct parser *inner;         // parses JSON nested in strings; NULL until needed
+    unsigned tries;               // CSV: lines rejected as the header
+    size_t filled;                // the largest number of fields in those lines
+    struct err headless;          // the error to report if no header is found
     struct err failure;           // If set, the whole file is refused, and list_next returns LIST_FAILED.
-    struct buf words;             // to be said, once; the caller empties it
+    struct buf words;             // a notice for the user; the caller prints and clears it
     struct list_doubt no_password, blank_password, digest_password;
-    struct list_doubt disabled, deleted, grouped; // who is so where the list comes from
-    uint64_t others;                              // LDIF: entries that are no people
-    struct {                                      // LDIF: groups that name their members, wherever they stand
-        struct buf names, members;                // terminated; of ldif.c
-        bool gathers, gathered;                   // the file is read for them now; it was
-        struct list_doubt unread;                 // it could not be read twice
+    struct list_doubt disabled, deleted, grouped; // users who are disabled, deleted or in groups in the file
+    uint64_t others;                              // LDIF: entries that are not users
+    struct {                       // LDIF: groups that list their members, from anywhere in the file
+        struct buf names, members; // NUL-terminated names and their members; private to ldif.c
+        bool gathers, gathered;    // the scan for groups is running; it has finished
+        struct list_doubt unread;  // groups skipped because the input is not seekable
     } groups;
     struct list_accounts accounts;
     struct seen seen;
-    struct parser *parser; // not ours
+    struct parser *parser; // not owned
 };
 
 struct list_record {
-    bool setting;  // it is one, as herald export --settings writes them: `login` is its key, `body` its value
+    // The record is a setting from `herald export --settings`. `login` is its key, and `body` is its value.
+    bool setting;
     bool of_group; // It is a setting of a group (cli/manage/group_settings.h), and `body` is the whole line.
-    struct buf login, name, email; // the last two may be empty
-    bool named;                    // there was a column or member for the name
-    bool disabled, told;           // who may not log in; the list tells of this one whether it may
-    bool has_password;             // or a hash of one
-    struct buf groups;             // their names, each terminated
-    struct buf body;               // JSON; to be wiped
-    size_t plain;                  // so much of it, with a '}', is what servers of before know
+    struct buf login, name, email; // `name` and `email` may be empty
+    bool named;                    // the record has a column or field for the name
+    bool disabled, told;           // the user is disabled; the record states a status
+    bool has_password;             // the record has a password or a hash
+    struct buf groups;             // group names, each NUL-terminated
+    struct buf body;               // JSON; must be wiped
+    size_t plain; // length of the prefix of `body` that older servers accept, without its '}'
 };
 void list_record_fini(struct list_record *record);
 
-// -1: `err`; to be closed in any case.
+// Returns -1 and sets `err` on failure. The reader must be closed either way.
 int list_open(struct list *reader, const struct list_source *source, struct parser *parser, struct err *err);
 void list_close(struct list *reader);
-// How far into the file itself an offset is.
+// Converts an offset in the decoded text to a position in the original file.
 uint64_t list_position(const struct list *reader, uint64_t offset);
 
 enum list_result { LIST_RECORD, LIST_AGAIN, LIST_DELETED, LIST_END, LIST_WRONG, LIST_FAILED };
-// LIST_AGAIN: the very same record was there before. LIST_DELETED: it says that this one is no more. LIST_WRONG: this one cannot be used, the next may be;
-// `err` says why. LIST_FAILED: nothing more can.
+// Reads the next record. LIST_AGAIN means an exact duplicate of an earlier record. LIST_DELETED means that
+// the user is marked as deleted. LIST_WRONG means that this record is invalid, with the cause in `err`, but
+// reading can continue. LIST_FAILED means that reading cannot continue.
 enum list_result list_next(struct list *reader, struct list_record *record, struct err *err);
 
-// Whether it has had a record of this login so far.
+// Returns true if a record with this login has been read.
 bool list_has(const struct list *reader, struct str login);
 
-// heading.c: takes a record of CSV that comes before the columns are known. 0: go on with the next one,
-// also when this was the heading; -1: `err`.
+// heading.c: processes a CSV record while the header is still unknown. Returns 0 to continue with the next
+// record, also if this record was the header. Returns -1 and sets `err` on failure.
 int list_heading(struct list *reader, struct str record, struct err *err);

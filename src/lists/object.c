@@ -1,4 +1,4 @@
-// Objects of JSON, and entries of LDIF, as people.
+// Converts JSON objects and LDIF entries to user records. In this file, "members" are an object's fields.
 #include "lists/record.h"
 
 #include "base/base64.h"
@@ -8,7 +8,7 @@
 
 #include <string.h>
 
-// --- members ------------------------------------------------------------------------------------------------
+// --- fields -----------------------------------------------------------------------------------------------
 
 int members_add(struct members *members, struct str name, const struct value *value, struct str text,
                 struct err *err) {
@@ -30,7 +30,7 @@ static bool is_repeated(const struct members *members, struct str name, const st
     return false;
 }
 
-// Google, Okta and SCIM have names in an object of their own.
+// Collects the object's fields. Google, Okta and SCIM keep the name fields in a nested object.
 static int read_members(const struct value *object, struct members *members, struct err *err) {
     struct value_walk walk = value_walk(object);
     const struct value *value;
@@ -45,7 +45,7 @@ static int read_members(const struct value *object, struct members *members, str
     return 0;
 }
 
-// A word, and neither a number nor a uuid.
+// Returns true if the value is a string that is neither a number nor a UUID.
 static bool is_word(const struct value *value) {
     struct uuid uuid;
     uint64_t number;
@@ -54,7 +54,8 @@ static bool is_word(const struct value *value) {
            !uuid_parse(text, &uuid);
 }
 
-// lldap and Nextcloud have logins in "id", where others have numbers: those do not count beside an address.
+// Maps the fields to columns. lldap and Nextcloud keep the login in "id". Other products have a number there,
+// so the e-mail address is preferred.
 static int find_columns(struct list *reader, const struct members *members, struct err *err) {
     struct columns_choice choice = *reader->chosen;
     struct str names[MEMBERS_MOST];
@@ -71,7 +72,8 @@ static int find_columns(struct list *reader, const struct members *members, stru
     return again ? columns_find(&choice, names, members->count, &reader->columns, err) : status;
 }
 
-// Keycloak's credentials are no column, and used all the same.
+// Reports the column mapping. Keycloak's "credentials" field is not a column, but it is not reported as
+// unused.
 static int tell_columns(struct list *reader, const struct members *members) {
     struct str names[MEMBERS_MOST];
     for (size_t i = 0; i < members->count; i++)
@@ -81,7 +83,7 @@ static int tell_columns(struct list *reader, const struct members *members) {
     return columns_tell(&reader->columns, names, members->count, &reader->words);
 }
 
-// What the members are is found out when others come than in the line before.
+// Maps the fields again only if their names differ from those of the previous record.
 static int find_members(struct list *reader, const struct members *members, struct err *err) {
     struct buf names = {0};
     int status = 0;
@@ -103,9 +105,9 @@ static int find_members(struct list *reader, const struct members *members, stru
     return status;
 }
 
-// --- what they say ------------------------------------------------------------------------------------------
+// --- field values -----------------------------------------------------------------------------------------
 
-// A line of `herald export`: none of the products that are read has both.
+// Returns true for a line from `herald export`. No other supported product writes both "login" and "uuid".
 static bool is_own(const struct members *members) {
     bool login = false, uuid = false;
     for (size_t i = 0; i < members->count; i++) {
@@ -115,7 +117,7 @@ static bool is_own(const struct members *members) {
     return login && uuid;
 }
 
-// "staff", ["/staff", ...], [{"name": "staff"}, ...]
+// Reads groups in any of these forms: "staff", ["/staff", ...] or [{"name": "staff"}, ...].
 static int take_groups(const struct members *members, size_t at, struct list_record *record) {
     const struct value *value = members->values[at];
     bool own = is_own(members);
@@ -138,7 +140,7 @@ static int take_member(enum column column, const struct members *members, size_t
     enum value_kind kind = value ? value_kind(value) : VALUE_TEXT;
     struct str text = value ? value_text(value) : members->texts[at];
     if (kind == VALUE_NULL) return 0;
-    if (column >= COLUMN_EMAIL && column < COLUMN_UUID) { // words, numbers, and true or false
+    if (column >= COLUMN_EMAIL && column < COLUMN_UUID) { // these accept strings, numbers and booleans
         if (kind == VALUE_BOOL) text = value_is_true(value) ? STR("1") : STR("0");
         if (kind == VALUE_ARRAY || kind == VALUE_OBJECT) {
             if (column == COLUMN_EMAIL) return 0;
@@ -156,8 +158,8 @@ static int take_member(enum column column, const struct members *members, size_t
 
 // --- Keycloak's hashes --------------------------------------------------------------------------------------
 
-// {"type": "password", "secretData": "{\"value\": HASH, \"salt\": SALT}", "credentialData": "{\"algorithm\": ...}"}: JSON
-// in texts of JSON, for which there is a parser of their own.
+// Reads JSON that Keycloak nests in strings, which needs a second parser:
+// {"type": "password", "secretData": "{\"value\": HASH, \"salt\": SALT}", "credentialData": "{\"algorithm\": ...}"}
 static int add_inner(struct list *reader, struct str text, const char *const *names, size_t count,
                      struct buf *out) {
     struct err err;
@@ -249,7 +251,8 @@ enum list_result record_take_members(struct list *reader, const struct members *
 
 // --- JSON ---------------------------------------------------------------------------------------------------
 
-// {"setting":"app/theme","value":"dark"}; of a value that is no text, "base64" in its place.
+// Reads a setting such as {"setting":"app/theme","value":"dark"}. A binary value has "base64" in place of
+// "value".
 static enum list_result take_setting(struct list *reader, const struct value *object,
                                      struct list_record *record, struct err *err) {
     struct str key = value_member_text(object, "setting"), text = value_member_text(object, "value");
@@ -262,8 +265,8 @@ static enum list_result take_setting(struct list *reader, const struct value *ob
         return LIST_WRONG;
     }
     if (buf_append_str(&record->login, key) || buf_append_str(&record->body, text) ||
-        buf_reserve(&record->body, 1) || // there is a body, also of an empty value
-        buf_append_text(&record->name, " ") || buf_append_str(&record->name, key)) // no login begins so
+        buf_reserve(&record->body, 1) || // allocate a body even for an empty value
+        buf_append_text(&record->name, " ") || buf_append_str(&record->name, key)) // cannot match a login
         return record_no_memory(err);
     int64_t before =
         seen_add(&reader->seen, buf_str(&record->name), buf_str(&record->body), reader->line, &same);

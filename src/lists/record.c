@@ -1,4 +1,4 @@
-// What is said of one person, and the body of the request that makes the account.
+// Validates one user's record and builds the body of the request that creates the account.
 #include "lists/record.h"
 
 #include "base/clock.h"
@@ -36,7 +36,7 @@ enum list_result record_no_memory(struct err *err) {
     return LIST_FAILED;
 }
 
-// --- what it says -------------------------------------------------------------------------------------------
+// --- field values -----------------------------------------------------------------------------------------
 
 const char *record_thing(enum column column) {
     static const char *const things[COLUMN_COUNT] = {
@@ -82,7 +82,8 @@ void record_note(struct list_doubt *doubt, uint64_t line) {
     if (doubt->count++ == 0) doubt->line = line;
 }
 
-// "1,23457E+11": digits are lost, and two people have the same.
+// Returns true for a number in scientific notation, such as "1,23457E+11". It has lost digits, so two users
+// could get the same login.
 static bool is_shortened(struct str text) {
     size_t digits = 0;
     while (digits < text.len && text.ptr[digits] && strchr("0123456789.,", text.ptr[digits])) digits++;
@@ -141,7 +142,8 @@ static bool is_hex(struct str text) {
     return i == text.len;
 }
 
-// Times of an export that a spreadsheet has saved again: "2026-01-31 23:59" and the like are still clear.
+// Normalizes a timestamp that a spreadsheet has reformatted, as long as it is unambiguous, like "2026-01-31
+// 23:59".
 static int settle_time(struct texts *texts, enum column column, struct err *err) {
     static const char pattern[] = "0000-00-00T00:00:00.000Z";
     struct str text = texts->of[column];
@@ -168,7 +170,8 @@ static bool is_of_ldap(struct str name) {
     return name.len > 3 && strncasecmp(name.ptr, "cn=", 3) == 0;
 }
 
-// Of "cn=Sales\, North,ou=groups" the first part counts; "\C3\BC" are bytes.
+// Appends the first component of a DN such as "cn=Sales\, North,ou=groups", and decodes escapes such as
+// "\C3\BC".
 static int add_first_part(struct buf *out, struct str name) {
     int status = 0;
     for (size_t i = 3; i < name.len && name.ptr[i] != ',' && !status; i++) {
@@ -184,7 +187,7 @@ static int add_first_part(struct buf *out, struct str name) {
     return status;
 }
 
-// The name that was written from `start` on stays, unless it is empty or was there before.
+// Finishes the group name that begins at `start`, or drops it if it is empty or a duplicate.
 static int end_group(struct buf *groups, size_t start) {
     if (buf_append(groups, "", 1)) return -1;
     bool known = !groups->data[start];
@@ -203,9 +206,9 @@ int record_add_group(struct list_record *record, struct str name) {
     size_t start = record->groups.len;
     struct uuid uuid;
     name = record_trim(name);
-    if (uuid_parse(name, &uuid)) return 0; // Authentik has names beside them
+    if (uuid_parse(name, &uuid)) return 0; // Authentik lists the names separately
     while (name.len > 0 && name.ptr[0] == '/')
-        name = (struct str){name.ptr + 1, name.len - 1}; // Keycloak's paths
+        name = (struct str){name.ptr + 1, name.len - 1}; // Keycloak writes groups as paths
     if (!is_of_ldap(name)) return record_add_own_group(record, name);
     return add_first_part(&record->groups, name) ? -1 : end_group(&record->groups, start);
 }
@@ -245,14 +248,14 @@ int record_add_groups(struct list_record *record, struct str text) {
     return 0;
 }
 
-// --- records into bodies --------------------------------------------------------------------------------
+// --- request bodies ---------------------------------------------------------------------------------------
 
 static int add_member(struct buf *body, const char *name, struct str text) {
     return buf_append_text(body, body->len > 0 ? ",\"" : "{\"") || buf_append_text(body, name) ||
            buf_append_text(body, "\":") || value_write_text(body, text);
 }
 
-// There may be no such column.
+// Appends a text, joining wrapped lines with a space. text.ptr is NULL if the column is missing.
 static int add_text(struct buf *out, struct str text, const struct texts *texts) {
     int status = 0;
     for (size_t i = 0; text.ptr && i < text.len && !status; i++) {
@@ -273,7 +276,8 @@ static int write_name(struct list_record *record, const struct texts *texts) {
            add_text(&record->name, last, texts);
 }
 
-// Also an address that is empty: else it would be that of whoever imports.
+// Writes the UUID, the timestamps and created_from. An empty created_from is also sent, because the server
+// would otherwise record the importer's address.
 static int write_past(struct buf *body, const struct texts *texts) {
     static const char *const members[COLUMN_COUNT] = {[COLUMN_UUID] = "uuid",
                                                       [COLUMN_CREATED] = "created_at",
@@ -286,7 +290,7 @@ static int write_past(struct buf *body, const struct texts *texts) {
     return status;
 }
 
-// What servers of before do not know stands at the end.
+// Writes the fields that older servers do not support. They come last, so that they can be cut off.
 static int write_more(struct list_record *record, const struct texts *texts) {
     struct str email = texts->of[COLUMN_EMAIL];
     struct buf *body = &record->body;
@@ -314,7 +318,7 @@ static int write_body(struct list_record *record, const struct texts *texts) {
            buf_append_text(&record->body, "}");
 }
 
-// As logins are compared; one that is none is told of by the server.
+// Returns the login in its normalized form. An invalid login is left for the server to report.
 static struct str folded(struct str text, struct login *login) {
     return login_parse(text, login, NULL) == 0 ? str_of(login->fold) : text;
 }
@@ -324,7 +328,7 @@ bool list_has(const struct list *reader, struct str login) {
     return seen_has(&reader->seen, folded(login, &parsed));
 }
 
-// A login is in a file once, or it would not be known what was meant.
+// Rejects a login that appeared earlier in the file, because the intended record would be ambiguous.
 static enum list_result check_once(struct list *reader, const struct list_record *record, struct err *err) {
     struct login login;
     bool same;

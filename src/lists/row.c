@@ -1,4 +1,4 @@
-// An identity as a line of a file. See row.h.
+// Formats a user as a CSV row. See row.h.
 #include "lists/row.h"
 
 #include "lists/csv.h"
@@ -9,7 +9,7 @@
 static const char *const all[ROW_COLUMNS_MOST] = {
     "login",         "name",  "uuid",           "created_at", "modified_at", "created_from",
     "password_hash", "email", "email_verified", "disabled",   "admin",       "groups"};
-#define USUAL    6 // of them
+#define USUAL    6 // the number of default columns
 #define OPTIONAL 7 // the first optional column
 
 unsigned row_filled(const struct value *identity) {
@@ -75,7 +75,7 @@ int row_heading(struct buf *out, const struct row_columns *columns) {
     return status || buf_append_text(out, "\r\n") ? -1 : 0;
 }
 
-// Also behind apostrophes: what is written is read as it was.
+// Leading apostrophes are skipped, so that a value that starts with them survives an export and import.
 bool row_is_computed(struct str text) {
     size_t i = 0;
     while (i < text.len && text.ptr[i] == '\'') i++;
@@ -91,7 +91,7 @@ static int write_text(struct buf *out, struct str text, bool first) {
     return status;
 }
 
-// "7b; choir". One that would be taken for two has a semicolon behind it.
+// Writes group names as "7b; choir". A single name that would be split into two gets a trailing semicolon.
 static int write_names(struct buf *out, const struct value *names, bool first) {
     struct value_walk walk = value_walk(names);
     struct buf text = {0};

@@ -1,14 +1,14 @@
-// An identity as a line of a file: what herald export and herald mirror write, and herald import reads.
+// Formats a user as a CSV row, as `herald export` and `herald mirror` write it and `herald import` reads it.
 #pragma once
 
 #include "base/buf.h"
 #include "base/err.h"
 #include "wire/value.h"
 
-// In CSV, with its end of line. -1: memory is out.
+// The functions that append to a buffer return -1 if out of memory. A row includes its line ending.
 #define ROW_COLUMNS_MOST 12
 
-// Which columns, in which order.
+// The columns to write, in order.
 struct row_columns {
     const char *names[ROW_COLUMNS_MOST];
     size_t count;
@@ -21,11 +21,11 @@ int row_names(unsigned set, struct buf *out); // appends "email, groups"; return
 // The default columns: those of every export, the password hash if `secrets` is set, and then the optional columns in `filled`.
 // `admin` is never a default, because an import with an admin token would refuse those lines.
 void row_usual(bool secrets, unsigned filled, struct row_columns *columns);
-// "login,email,groups": any members of an identity. -1: `err`.
+// Parses a list of account fields, such as "login,email,groups". Returns -1 and sets `err` if it is invalid.
 int row_choose(const char *list, struct row_columns *columns, struct err *err);
 
 int row_heading(struct buf *out, const struct row_columns *columns);
-// A text that a spreadsheet would compute (= + - @) begins with an apostrophe.
+// Writes a row. A value that a spreadsheet would treat as a formula (= + - @) gets a leading apostrophe.
 int row_write(struct buf *out, const struct value *identity, const struct row_columns *columns);
-bool row_is_computed(struct str text);  // by a spreadsheet, were it not for the apostrophe
-struct str row_plain(struct str field); // without that apostrophe
+bool row_is_computed(struct str text);  // true if the value needs that apostrophe
+struct str row_plain(struct str field); // removes that apostrophe

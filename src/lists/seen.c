@@ -1,4 +1,4 @@
-// The logins of a file so far.
+// Detects duplicate logins in an import file. See seen.h.
 #include "lists/seen.h"
 
 #include <stdlib.h>
@@ -15,7 +15,7 @@ void seen_fini(struct seen *seen) {
     *seen = (struct seen){0};
 }
 
-// Where this login is, or the empty place where it belongs.
+// Returns the slot that holds this login, or the empty slot where it belongs.
 static struct seen_login *place_of(struct seen_login *logins, size_t places, uint64_t login) {
     size_t at = login & (places - 1);
     while (logins[at].line && logins[at].login != login) at = (at + 1) & (places - 1);

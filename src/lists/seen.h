@@ -1,4 +1,4 @@
-// The logins of a file so far, each with its line: a login is in a file once.
+// Records each login of an import file with its line number, to detect duplicates.
 #pragma once
 
 #include "base/secret.h"
@@ -6,20 +6,21 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-// A table of digests, 24 bytes each: a million logins take 48 MiB at most.
+// An entry of the hash table. It takes 24 bytes, so a million logins need at most 48 MiB.
 struct seen_login {
-    uint64_t login, record; // digests; of all that is said of it
-    uint64_t line;          // 0: an empty place
+    uint64_t login, record; // digests of the login and of the whole record
+    uint64_t line;          // 0 for an empty slot
 };
 struct seen {
     struct seen_login *logins;
-    size_t count, places; // places: a power of two, or 0
+    size_t count, places; // `places` is the capacity: a power of two, or 0
     struct secret_table_key key;
 };
 
 void seen_init(struct seen *seen);
 void seen_fini(struct seen *seen);
-// Notes a login (as logins are compared) with its record and its line. Gives the line where it was before, and
-// leaves that as it is; 0: it is new; -1: memory is out. `same`: the record was the same, too.
+// Adds a normalized login with its record and line. Returns 0 if the login is new, or -1 if out of memory.
+// For a duplicate, it keeps the first entry, returns that entry's line, and sets *same if the records are
+// identical.
 int64_t seen_add(struct seen *seen, struct str login, struct str record, uint64_t line, bool *same);
 bool seen_has(const struct seen *seen, struct str login);

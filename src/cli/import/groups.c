@@ -1,9 +1,9 @@
-// The groups that a list tells of: whoever is made, or there, joins them before their record is done.
+// Adds each imported user to the groups named in the record. A record is finished only after this step.
 //
-//   a name ──GET──► 200: known from here on ──PUT──► a member; the next name
-//                └► 404 ──POST──► 201: made; 409: another record was faster, GET
+//   group name ──GET──► 200: cache the UUID ──PUT──► user added; next group
+//                    └► 404 ──POST──► 201: created; 409: another record created it first, so GET again
 //
-// Each of these may be asked again after a loss: nothing happens twice.
+// Each request is idempotent, so it can be retried after a lost connection.
 #include "cli/import/work.h"
 
 #include "cli/manage/group_settings.h"
@@ -18,7 +18,8 @@ static const char *name_of(const struct slot *slot) {
     return slot->record.groups.data + slot->group_at;
 }
 
-// "UUID\0NAME\0", for each group that was met. Names that differ in case alone are met twice.
+// Looks up a group in the cache, which holds "UUID\0NAME\0" for each group seen so far. Names that differ
+// only in case get separate entries.
 static const char *find_known(const struct import *import, const char *name) {
     if (import->groups.len == 0) return NULL;
     const char *at = import->groups.data, *end = at + import->groups.len;
@@ -53,7 +54,7 @@ void groups_ask(struct import *import, struct slot *slot, unsigned delay_ms) {
     else
         status = buf_append_text(&slot->change, "{");
     if (status || buf_append_text(&slot->change, "}"))
-        buf_truncate(&slot->change, 0); // the server refuses it
+        buf_truncate(&slot->change, 0); // the server will refuse the empty request
     if (slot->joins == JOINS_MAKES)
         (void)snprintf(path, sizeof path, GROUPS);
     else
@@ -101,7 +102,7 @@ bool groups_take(struct import *import, struct slot *slot, const char **why) {
         groups_ask(import, slot, 0);
         return true;
     }
-    if (status == 409 && slot->joins == JOINS_MAKES) { // made by another record, or somebody else
+    if (status == 409 && slot->joins == JOINS_MAKES) { // another record or another client created the group
         slot->joins = JOINS_FINDS;
         groups_ask(import, slot, 0);
         return true;

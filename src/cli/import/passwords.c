@@ -1,9 +1,10 @@
-// Passwords for people who get an account, and the list of them that is printed.
+// Generates passwords for new accounts and writes the printable password list (the "handout").
 //
 //   seed, login ──► 57 bits ──► "4829-7352-9463-2857-3924" ──► the request
-//                                      └──► a row of the list, once the account is there
+//                                      └──► a row of the list, once the account exists
 //
-// The seed is random, of this import alone, and kept until its end: one that goes on makes the same passwords.
+// Each import has its own random seed. The seed is kept until the import ends, so a resumed import generates
+// the same passwords.
 #include "cli/import/work.h"
 
 #include "lists/row.h"
@@ -44,7 +45,7 @@ int handout_make(const struct secret_key *seed, struct slot *slot) {
     secret_digest(seed, name, &digest);
     write_password(&digest, slot->password);
     secret_wipe(&digest, sizeof digest);
-    // Before what servers of before do not know.
+    // Insert the password before the trailing fields that older servers do not support.
     size_t plain = slot->record.plain;
     int status = buf_append(&rest, body->data + plain, body->len - plain);
     buf_truncate(body, plain);
@@ -55,7 +56,8 @@ int handout_make(const struct secret_key *seed, struct slot *slot) {
     return status;
 }
 
-// As spreadsheets do where the user is: commas between fields, unless numbers have them.
+// Returns the CSV separator that spreadsheets expect in the user's locale: a comma, unless the locale uses a
+// decimal comma.
 static char separator_here(void) {
     locale_t here = newlocale(LC_NUMERIC_MASK, "", (locale_t)0);
     char separator = here != (locale_t)0 && nl_langinfo_l(RADIXCHAR, here)[0] == ',' ? ';' : ',';
@@ -89,7 +91,7 @@ bool handout_open(struct handout *handout, const char *path, bool goes_on) {
     if (handout->fd < 0) return false;
     if (goes_on) return true;
     handout->fresh = true;
-    // The mark tells spreadsheets that it is UTF-8.
+    // The byte order mark tells spreadsheets that the file is UTF-8.
     bool headed = buf_append_text(&handout->lines, "\xef\xbb\xbf") == 0 &&
                   add_row(handout, STR("login"), STR("name"), STR("password")) == 0;
     if (!headed) say("out of memory");

@@ -1,11 +1,11 @@
-// What came of an import, in numbers.
+// Prints the final counts and warnings of an import.
 #include "cli/import/work.h"
 
 #include "base/clock.h"
 
 #include <inttypes.h>
 
-#define NAMED_MOST 10u // accounts that one note names
+#define NAMED_MOST 10u // maximum number of accounts named in one warning
 
 struct slot *work_slot(struct import *import, uint64_t number) {
     return &import->slots[number % WINDOW];
@@ -19,7 +19,8 @@ void work_count(struct import_mark *mark, const struct slot *slot) {
     mark->changed += slot->end == CHANGED;
 }
 
-// Of those behind the mark, too, that are done: they were made, though the mark counts them when it is there.
+// Returns the totals, including records that finished out of order and that the checkpoint (`mark`) does not
+// count yet.
 static struct import_mark count_all(struct import *import) {
     struct import_mark all = import->mark;
     for (uint64_t number = import->first; number < import->next; number++)
@@ -27,7 +28,7 @@ static struct import_mark count_all(struct import *import) {
     return all;
 }
 
-// ", changed 7"; what few have is told where there is some.
+// Appends a count such as ", changed 7". A zero count is omitted unless `always` is set.
 static int add_count(struct buf *line, const char *what, uint64_t count, bool always) {
     if (count == 0 && !always) return 0;
     return buf_append_text(line, line->len > 0 ? ", " : "") || buf_append_text(line, what) ||
@@ -117,14 +118,14 @@ enum exits work_report(struct import *import) {
         say("entries skipped because they are not users: %" PRIu64, import->reader.others);
     say_existing(import);
     bool shown = print_counts(import, &all);
-    // Where the same command cannot go on, nothing will tell these later.
+    // If the import cannot be resumed, write these passwords now, because no later run will list them.
     for (uint64_t number = import->first; number < import->next && !import->name[0]; number++)
         if (work_slot(import, number)->done && work_slot(import, number)->end == CREATED)
             handout_add(&import->handout, work_slot(import, number));
     handout_close(&import->handout, import->api.args->passwords);
     bool begun = import->mark.offset > 0 || import->api.args->passwords;
     if (!import->stopped || !begun) {
-        import_mark_forget(import->name); // there is nothing to go on from
+        import_mark_forget(import->name); // there is nothing to resume
     } else {
         import_mark_write(import->name, &import->mark);
         say("stopped after line %" PRIu64 "; %srun the same command %s", import->mark.lines,

@@ -9,7 +9,7 @@
 
 #define PAUSE_MS       300u  // shortest pause before a retry
 #define PAUSE_MOST     5000u // longest pause before a retry, unless the server asks for more
-#define CONFLICTS_MOST 2u    // 409 responses after which a record is still tried again
+#define CONFLICTS_MOST 2u    // number of 409 responses after which a record is still retried
 
 static void ask_again(struct import *import, struct slot *slot, uint64_t pause_ms) {
     if (slot->joins)
@@ -24,7 +24,7 @@ static void ask_again(struct import *import, struct slot *slot, uint64_t pause_m
         work_create(import, slot, (unsigned)pause_ms);
 }
 
-// A limit comes to its end by itself: it is waited for however long that takes.
+// Waits out a rate limit. The limit expires by itself, so the timeout does not apply.
 static void wait_limit(struct import *import, struct slot *slot) {
     unsigned seconds = slot->ask.retry_after_s ? slot->ask.retry_after_s : 1;
     (void)snprintf(import->pause, sizeof import->pause, "waiting %u s, as the server requested", seconds);
@@ -46,8 +46,8 @@ static void give_up(struct import *import, struct slot *slot) {
     work_stop(import, refusal_say(&import->api, &slot->ask));
 }
 
-// No server took it, or none answered. The longer no record has been done the longer is the pause, or the
-// hundreds that are under way would storm a server that cannot take a single one.
+// Retries a request that no server accepted or responded to. The pause grows with the time since the last
+// finished record. Otherwise hundreds of pending requests would flood a server that is already overloaded.
 static void try_again(struct import *import, struct slot *slot) {
     uint64_t now = clock_monotonic_ms(), idle = now > import->moved_ms ? now - import->moved_ms : 0;
     uint64_t pause = idle < PAUSE_MS ? PAUSE_MS : idle < PAUSE_MOST ? idle : PAUSE_MOST;
@@ -57,7 +57,7 @@ static void try_again(struct import *import, struct slot *slot) {
     }
     if (pause < slot->ask.retry_after_s * UINT64_C(1000)) pause = slot->ask.retry_after_s * UINT64_C(1000);
     if (pause > work_timeout(import) - idle)
-        pause = work_timeout(import) - idle; // once more before that is over
+        pause = work_timeout(import) - idle; // try one last time before the timeout
     bool answered = slot->ask.end == ASK_ANSWERED;
     import->note = answered ? "the server is busy; retrying" : "no server is responding; retrying";
     ask_again(import, slot, pause);
@@ -68,15 +68,16 @@ static struct str uuid_in(struct import *import, const struct slot *slot) {
     return value_member_text(value_read(import->api.parser, buf_str(&slot->ask.answer), &err), "uuid");
 }
 
-// It was made before: by this import, which goes on or was not answered then, or by an earlier one. Whoever was
-// deleted or renamed since is not there any more.
+// Handles a replayed response, which means that this import (before a resume or a retry) or an earlier import
+// already created the user. That user may have been deleted or renamed since.
 static void take_replay(struct import *import, struct slot *slot) {
     str_copy(uuid_in(import, slot), slot->made, sizeof slot->made);
     slot->ours = import->resumed || slot->doubt || slot->ask.doubt;
     work_look(import, slot, 0);
 }
 
-// --dry-run: a line for whom something would be done with; in the order of the file.
+// For --dry-run, prepares the line that describes what would happen to this user. The lines are printed in
+// file order.
 static void tell(struct import *import, struct slot *slot, const char *what, struct str more) {
     struct buf *line = &slot->told;
     buf_truncate(line, 0);
@@ -88,13 +89,13 @@ static void tell(struct import *import, struct slot *slot, const char *what, str
         buf_truncate(line, 0);
 }
 
-// One that was there is left as it is, as identities are.
+// Handles the response for a setting. An existing setting is left unchanged, like an existing user.
 static void take_setting(struct import *import, struct slot *slot) {
     struct str value = buf_str(&slot->record.body);
     if (slot->ask.status == 404 && import->api.args->dry_run) {
         tell(import, slot, "set     ", (struct str){0});
         work_finish(import, slot, CREATED);
-    } else if (slot->ask.status == 404) { // deleted since, or meanwhile
+    } else if (slot->ask.status == 404) { // deleted since the earlier request
         work_make_key(import, slot, true);
         work_create(import, slot, 0);
     } else if (str_equal(buf_str(&slot->ask.answer), value)) {
@@ -183,7 +184,7 @@ static void take_change(struct import *import, struct slot *slot) {
     struct buf words = {0};
     if (slot->ask.status == 200)
         work_finish(import, slot, CHANGED);
-    else if (slot->ask.status == 404) // gone meanwhile
+    else if (slot->ask.status == 404) // deleted in the meantime
         work_look(import, slot, 0);
     else
         work_refuse(import, slot, refusal_words(import->api.parser, &slot->ask, &words));
@@ -252,7 +253,7 @@ static bool is_uuid_taken(struct import *import, const struct slot *slot) {
     return str_equal_text(value_member_text(problem, "code"), "uuid_taken");
 }
 
-// The first server of before tells that it is one.
+// Returns true if the server rejected a field as unknown, which identifies an older server.
 static bool is_unknown_member(struct import *import, const struct slot *slot) {
     struct err err;
     const struct value *problem = value_read(import->api.parser, buf_str(&slot->ask.answer), &err);

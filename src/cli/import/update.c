@@ -1,4 +1,5 @@
-// What a list changes in who is there already, and who is there and not in it.
+// Updates existing users from the file (--update), and handles users who are not in the file
+// (--disable-missing).
 #include "cli/import/work.h"
 
 #include "cli/manage/pages.h"
@@ -9,7 +10,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#define NAMED_MOST 10u // of those who are missing
+#define NAMED_MOST 10u // maximum number of missing users named in the report
 
 static int add(struct buf *out, const char *name, struct str text) {
     return buf_append_text(out, out->len > 0 ? ",\"" : "{\"") || buf_append_text(out, name) ||
@@ -34,14 +35,14 @@ int update_find(const struct import *import, const struct value *identity, struc
     return status || (out->len > 0 && buf_append_text(out, "}")) ? -1 : 0;
 }
 
-// --- who is in other groups ---------------------------------------------------------------------------------
+// --- removing users from groups ---------------------------------------------------------------------------
 
-struct pair { // as they are compared: "group\nlogin"
+struct pair { // a membership in normalized form: "group\nlogin"
     char text[2 * sizeof((struct login *)0)->fold];
     struct str group, both;
 };
 
-// False: the server would take none of these names.
+// Builds the normalized pair. Returns false if the login or the group name is invalid.
 static bool pair_of(struct str login, struct str group, struct pair *pair) {
     struct login who, which;
     if (login_parse(login, &who, NULL) != 0 || group_name_parse(group, &which, NULL) != 0) return false;
@@ -102,8 +103,8 @@ void update_forget(struct import *import) {
 
 struct moves {
     struct import *import;
-    struct seen stay;   // pairs that are as the list has them
-    struct buf leaving; // uuid, login and group of each, terminated
+    struct seen stay;   // memberships that the file confirms
+    struct buf leaving; // UUID, login and group of each membership to remove, NUL-terminated
     struct noted kept;  // memberships in groups that the list does not name
 };
 
@@ -158,7 +159,7 @@ static enum exits tell_moves(const struct moves *moves) {
     return shown ? EXIT_DONE : EXIT_REFUSED;
 }
 
-// What has gone meanwhile, the group or its member, is as well.
+// Removes the user from the group. It also counts as success if the group or the membership no longer exists.
 static enum exits leave(struct import *import, struct str uuid, struct str group) {
     struct ask ask = {0};
     char path[160];
@@ -220,15 +221,15 @@ enum exits update_groups(struct import *import) {
     return outcome;
 }
 
-// --- who is missing -----------------------------------------------------------------------------------------
+// --- users who are not in the file ------------------------------------------------------------------------
 
 struct missing {
     const struct list *reader;
-    struct buf people; // uuid and login of each, terminated
+    struct buf people; // UUID and login of each user, NUL-terminated
     uint64_t count, all;
 };
 
-// Who looks after the others is nobody's pupil, and stays.
+// Records an existing user who is not in the file. Admins are skipped, so they are never disabled.
 static int add_missing(void *context, struct buf *out, const struct value *identity) {
     struct missing *missing = context;
     struct str login = value_member_text(identity, "login");

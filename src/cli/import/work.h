@@ -8,43 +8,44 @@
 #include "lists/line_check.h"
 
 #define HANDOUT_PASSWORD 25   // "4829-7352-9463-2857-3924" and the terminator
-#define WINDOW           256u // records under way
+#define WINDOW           256u // maximum number of records in flight
 
 enum record_end { CREATED, PRESENT, REFUSED, LEFT_OUT, CHANGED, DEFERRED };
 
-enum joins { JOINS_NOT, JOINS_FINDS, JOINS_MAKES, JOINS_ENTERS }; // a group: groups.c
+// Steps of adding a user to a group (groups.c).
+enum joins { JOINS_NOT, JOINS_FINDS, JOINS_MAKES, JOINS_ENTERS };
 
 struct slot {
     struct ask ask;
     struct list_record record;
     char key[INTENT_HEADER_SIZE];
     uint64_t line;
-    struct import_mark mark;         // after this record, but for the counts
-    char made[UUID_TEXT_SIZE];       // who an earlier request has made for this record; "": nobody known
-    bool ours;                       // ... and that was this import
-    bool looks;                      // it is looked at what is there already
-    bool previews;                   // --dry-run: the server is checking the record
-    bool changes;                    // who is there is changed (--update)
-    struct buf change;               // how: a JSON object
-    struct buf told;                 // --dry-run: what would be done, a line
-    char password[HANDOUT_PASSWORD]; // that was made; "": none
-    enum joins joins;                // what is asked for just now,
-    size_t group_at;                 // about that one of the record's
-    bool joined;                     // all of them
+    struct import_mark mark;   // the checkpoint after this record, without the counts
+    char made[UUID_TEXT_SIZE]; // UUID of the user that an earlier request created for this record, or ""
+    bool ours;                 // this import created the user in `made`
+    bool looks;                // the current request looks up the existing account
+    bool previews;             // --dry-run: the server is checking the record
+    bool changes;              // the current request updates the existing account (--update)
+    struct buf change;         // the update, as a JSON object
+    struct buf told;           // --dry-run: the line to print for this record
+    char password[HANDOUT_PASSWORD]; // the generated password, or ""
+    enum joins joins;                // the current step of adding the user to a group
+    size_t group_at;                 // position of that group in the record's groups
+    bool joined;                     // all of the record's groups have been handled
     unsigned conflicts;              // 409 responses so far
-    bool doubt;                      // it was asked for once, and not answered
-    bool busy, done;                 // asked for; at its end
-    uint64_t begun_ms, due_ms;       // when it was read; when it is asked for
-    enum record_end end;             // when done
+    bool doubt;                      // an earlier request got no response
+    bool busy, done;                 // a request is in flight; the record is finished
+    uint64_t begun_ms, due_ms;       // when the record was read; when its next request is due
+    enum record_end end;             // the result, once `done` is set
 };
 
-// passwords.c: passwords that were made, on their way to a list that is printed.
+// The list of generated passwords that --passwords writes (passwords.c).
 struct handout {
-    int fd; // -1: none is written
+    int fd; // -1 if no list is written
     char separator;
     struct buf lines;
     uint64_t count;
-    bool fresh; // it was made now
+    bool fresh; // this run created the file
 };
 
 // Accounts that the report names at the end: how many there are, and the first few.
@@ -57,47 +58,46 @@ struct import {
     struct api api;
     struct list_source source;
     struct list reader;
-    struct slot *slots; // WINDOW
+    struct slot *slots; // array of WINDOW slots
     uint64_t first, next;
-    unsigned busy, most; // slots; how many of them may be
-    uint64_t
-        leave_ms; // after a signal nothing more is asked for, and so long is waited for what was; 0: none came
+    unsigned busy, most; // current and maximum number of busy slots
+    uint64_t leave_ms;   // after a signal, the deadline for pending requests; 0 if there was no signal
     struct import_mark mark;
     char name[IMPORT_MARK_NAME];
     uint64_t marked_ms;
-    uint64_t moved_ms; // when a record was last read or done; later, while a limit is waited for
+    uint64_t moved_ms; // time of the last progress; in the future while waiting out a rate limit
     struct secret_key key;
     struct progress progress;
     struct handout handout;
-    struct buf groups; // that were met
-    bool no_groups;    // the server knows none
-    struct {           // --update: which groups the list has, and who is in them there
+    struct buf groups; // cache of the groups seen so far
+    bool no_groups;    // the server does not support groups
+    struct {           // --update: the groups and memberships that the file lists
         struct seen groups, members;
         struct seen refused; // logins of refused lines, whose groups are left alone
-        struct buf pairs;    // --dry-run: the latter as they were written; login and group, terminated
+        struct buf pairs;    // --dry-run: the memberships as written; login and group, NUL-terminated
     } listed;
-    struct buf
-        deferred; // group settings, applied after the accounts: a line number and a terminated line each
+    // Group settings, applied after the accounts: a line number and a terminated line each.
+    struct buf deferred;
     struct seen unique;                                 // --dry-run: see line_check_unique
     struct noted joined, still_disabled, still_enabled; // existing accounts
     bool incomplete;                                    // a group could not be changed as the file asks
     bool refused_earlier;                               // the run that this one resumes has refused lines
-    struct buf words;                                   // of a refusal
-    uint64_t unread;                                    // lines that nobody knows whom they are about
+    struct buf words;                                   // buffer for the text of a refusal
+    uint64_t unread;                                    // refused lines whose user is unknown
     const char *note;
-    char pause[80]; // room for a note
+    char pause[80]; // buffer for a progress note
     bool at_end, stopped, limited;
-    bool plain;         // the server knows of accounts what the first ones did: no address, nobody disabled
-    bool resumed;       // goes on where an earlier one ended
-    bool faulty;        // the file cannot be read on
-    uint64_t said;      // lines that were told of
-    enum exits outcome; // of having stopped
+    bool plain;         // the server is too old to support e-mail addresses and disabled accounts
+    bool resumed;       // this run resumes an earlier import
+    bool faulty;        // the rest of the file cannot be read
+    uint64_t said;      // number of refused lines reported so far
+    enum exits outcome; // the exit status if the import stopped early
 };
 
 struct slot *work_slot(struct import *import, uint64_t number);
-void work_count(struct import_mark *mark, const struct slot *slot); // one that is done
+void work_count(struct import_mark *mark, const struct slot *slot); // counts a finished record
 
-// Asks for something about a record, unless nothing more is to be asked for.
+// Sends a request for a record, unless the import is stopping.
 void work_ask(struct import *import, struct slot *slot, const char *method, const char *path, struct str tail,
               unsigned delay_ms);
 
@@ -108,11 +108,11 @@ void work_look(struct import *import, struct slot *slot, unsigned delay_ms);
 void work_change(struct import *import, struct slot *slot, unsigned delay_ms);
 void work_preview(struct import *import, struct slot *slot, unsigned delay_ms);
 enum importer work_importer(const struct import *import);
-bool work_has_groups(const struct import *import, const struct slot *slot); // that this import will add
+bool work_has_groups(const struct import *import, const struct slot *slot); // the record has groups to add
 // Derives the idempotency key from the record. With `anew` the key is random instead.
 void work_make_key(const struct import *import, struct slot *slot, bool anew);
 
-// import.c: the end of a record, or of the import.
+// import.c: finishing a record or the whole import.
 void work_finish(struct import *import, struct slot *slot, enum record_end end); // adds its groups first
 void work_refuse(struct import *import, struct slot *slot, const char *why);
 void work_rest(struct import *import, struct slot *slot); // the slot has no request in flight any more
@@ -124,37 +124,41 @@ unsigned work_timeout(const struct import *import);     // in milliseconds
 // responses.c: handles the end of the slot's request, with or without a response.
 void response_take(struct import *import, struct slot *slot);
 
-// groups.c. True: it goes on with a group of the record; false: there are no more.
-bool groups_begin(struct import *import, struct slot *slot); // once it was made, or found
+// groups.c: adds the user to the record's groups. Both functions return true if they sent a request for a
+// group, and false if no group is left.
+bool groups_begin(struct import *import, struct slot *slot); // call once the account exists
 void groups_ask(struct import *import, struct slot *slot, unsigned delay_ms);
 bool groups_take(struct import *import, struct slot *slot,
-                 const char **why); // `why` it is not in one; NULL: it is
+                 const char **why); // `why` is the reason for a failure, or NULL
 
-// import.c: asks for all records, until the file is at its end, or nothing more can be done.
+// import.c: sends the requests for all records, until the file ends or the import has to stop.
 void work_run(struct import *import);
 
-// file.c. -1: `err`.
+// file.c: opens the file. Returns -1 and sets `err` on failure.
 int work_open(struct import *import, struct err *err);
-// Goes on where an earlier import of the same file ended, if there was one. False: `err`.
+// Resumes an earlier import of the same file, if there was one. Returns false and sets `err` on failure.
 bool work_resume(struct import *import, struct err *err);
 
 // groups.c. Keeps a line of group settings until all accounts exist. Returns -1 if out of memory.
 int groups_defer(struct import *import, const struct list_record *record);
 enum exits groups_apply_deferred(struct import *import);
 
-// Says what came of all, and notes where to go on.
+// Prints the summary and saves the checkpoint for resuming.
 enum exits work_report(struct import *import);
 void noted_add(struct noted *noted, struct str login, struct str group); // `group` may be empty
 // Prints "WHAT: a, b and 7 more; REMEDY" unless the list is empty, and frees the list.
 void noted_say(struct noted *noted, const char *what, const char *remedy);
 
-// passwords.c. Opens the list; `goes_on`: after an earlier end it is there. False: it was said why not.
+// passwords.c: opens the password list. With `goes_on` (a resumed import), the file may already exist. Prints
+// the cause and returns false on failure.
 bool handout_open(struct handout *handout, const char *path, bool goes_on);
-// Gives the record a password that can be read out, always the same for one seed. -1: memory is out.
+// Gives the record a generated password, which depends only on the seed and the login. Returns -1 if out of
+// memory.
 int handout_make(const struct secret_key *seed, struct slot *slot);
-void handout_add(struct handout *handout, const struct slot *slot); // who has got the account
-bool handout_write(struct handout *handout);                   // what was added. False: it was said why not
-void handout_close(struct handout *handout, const char *path); // says where it is; none is left without lines
+void handout_add(struct handout *handout, const struct slot *slot); // call once the account exists
+// Writes the added rows; prints the cause and returns false on failure.
+bool handout_write(struct handout *handout);
+void handout_close(struct handout *handout, const char *path); // reports the path, or removes an empty list
 
 // existing.c: decides what a record does to the account that already has its login. `identity` is that account.
 bool existing_gains_group(const struct import *import, const struct value *identity, const struct slot *slot);
@@ -168,12 +172,14 @@ void existing_note(struct import *import, const struct value *identity, const st
 bool existing_is_renamed(const struct value *identity, const struct slot *slot);
 bool existing_is_enabled(const struct import *import, const struct value *identity, const struct slot *slot);
 
-// update.c: what --update is to change in who is there, as a JSON object; empty: nothing. -1: memory is out.
+// update.c: builds the JSON object of changes that --update makes to an existing account. It is empty if
+// nothing differs. Returns -1 if out of memory.
 int update_find(const struct import *import, const struct value *identity, struct slot *slot);
-// --update takes who is in the list out of those groups that it has without them; of others it says nothing.
-int update_note(struct import *import, const struct list_record *record);     // -1: memory is out
-void update_refused(struct import *import, const struct list_record *record); // its groups are left alone
-void update_forget(struct import *import);                                    // what was noted
-enum exits update_groups(struct import *import);                              // once all was read
-// --disable-missing, once all was read.
+// --update removes a user in the file from each group that the file lists only for other users. Groups that
+// the file does not mention are left unchanged.
+int update_note(struct import *import, const struct list_record *record);     // returns -1 if out of memory
+void update_refused(struct import *import, const struct list_record *record); // keeps this user's groups
+void update_forget(struct import *import);       // frees the recorded memberships
+enum exits update_groups(struct import *import); // call after the whole file is read
+// Implements --disable-missing. Call it after the whole file is read.
 enum exits update_missing(struct import *import);

@@ -1,6 +1,7 @@
-// backup: the roll, as one server gives it, into a file that is there when it is whole, or to standard output.
+// `herald backup` downloads the account database from one server to a file or to standard output. The file
+// appears only when it is complete.
 //
-// A server that is lost in the middle is asked again, or another one, and gives it from the beginning.
+// If the connection is lost, the download restarts from the beginning, at the same server or another.
 #include "store/backup.h"
 #include "base/clock.h"
 #include "base/secret.h"
@@ -18,7 +19,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define SILENCE_S 3600u // while a server makes it, nothing comes
+#define SILENCE_S 3600u // the server sends nothing while it prepares the backup
 #define TICK_MS   250
 
 struct saving {
@@ -26,11 +27,11 @@ struct saving {
     struct ask ask;
     struct atomic_file out;
     struct progress progress;
-    uint64_t until_ms; // 0: never
-    const char *wrong; // what keeps it from being written; NULL: nothing
+    uint64_t until_ms; // the deadline, or 0 for none
+    const char *wrong; // why the backup cannot be written, or NULL
 };
 
-// --- taking it --------------------------------------------------------------------------------------------
+// --- receiving the download -------------------------------------------------------------------------------
 
 static bool begin_anew(struct saving *saving) {
     if (saving->progress.done == 0) return true;
@@ -90,7 +91,7 @@ static enum exits fetch(struct saving *saving) {
     return over->end == ASK_ANSWERED && over->status == 200 ? EXIT_DONE : refusal_say(api, over);
 }
 
-// --- the whole --------------------------------------------------------------------------------------------
+// --- herald backup ----------------------------------------------------------------------------------------
 
 static enum exits check(struct saving *saving) {
     struct err err = {0};
@@ -109,7 +110,7 @@ static enum exits save(struct saving *saving) {
     uint64_t now = clock_monotonic_ms();
     api_fill(api, &saving->ask, "GET", args->with_key ? "/v1/backup?with=key" : "/v1/backup",
              (struct str){0});
-    saving->ask.timeout_ms = 0; // it takes as long as it takes
+    saving->ask.timeout_ms = 0; // no time limit
     saving->ask.on_bytes = take;
     saving->ask.silence_s = SILENCE_S;
     saving->ask.context = saving;
@@ -140,7 +141,7 @@ enum exits backup_run(struct args *args) {
     return outcome;
 }
 
-// --- restore: a data directory out of a backup. It asks no server ------------------------------------------
+// --- herald restore: creates a data directory from a backup, without a server -----------------------------
 
 struct restoring {
     struct progress progress;
@@ -153,7 +154,8 @@ static bool go_on(void *context, uint64_t copied, const char *doing) {
     if (!doing) progress->done = copied;
     progress->count = progress->done >> 20;
     progress->note = doing;
-    if (doing) progress->shown_ms = progress->shown_ms ? 1 : 0; // a while passes before the next one
+    // Show this note now, as the next update may take a while.
+    if (doing) progress->shown_ms = progress->shown_ms ? 1 : 0;
     progress_show(progress, clock_monotonic_ms());
     return signals_take(restoring->signals) == 0;
 }

@@ -1,7 +1,7 @@
-// Following the change log: an answer that goes on as long as the server does, and then another one from where it was, at whichever
-// server.
+// Follows the change feed. The response streams until the connection ends. The caller then resumes from the
+// last revision, at any server.
 //
-//   changes_begin ──► servers_start, servers_wait ──► take, take, ... ──► the answer is over ──► changes_end, and again
+//   changes_begin ──► servers_start, servers_wait ──► take, take, ... ──► response ends ──► changes_end, repeat
 #pragma once
 
 #include "cli/manage/api.h"
@@ -9,16 +9,16 @@
 
 struct changes {
     struct api *api;
-    void (*heard)(void *context); // a server is there: before what it tells is taken
-    // False: it is enough.
+    void (*heard)(void *context); // called when a server responds, before its first change
+    // Called for each change. Returns false to stop.
     bool (*take)(void *context, const struct value *change);
     void *context;
-    char since[48]; // a clock, behind which it goes on; empty: with what changes from now on
-    bool broken;    // what came is no change log, or it was enough
-    struct ask ask; // to be started
+    char since[48]; // the revision to resume after; empty to start with new changes
+    bool broken;    // the response is not a change feed, or `take` returned false
+    struct ask ask; // the request, which the caller starts
     struct framer framer;
 };
 
 void changes_begin(struct changes *changes);
 void changes_end(struct changes *changes);
-bool changes_refused(const struct ask *over); // it would be answered in the same way again
+bool changes_refused(const struct ask *over); // true if a retry would be refused again

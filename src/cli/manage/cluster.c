@@ -1,4 +1,4 @@
-// The commands for a cluster.
+// The `herald cluster` commands. `status` prints:
 //
 //   cluster 3f0a..., epoch 1, clock 314, coordinator s1 (stable)
 //   s1  coordinator  voter    clock 314            http://192.0.2.1:3781
@@ -40,7 +40,7 @@ static int add_lag(struct buf *line, struct str lag_ms) {
                       : buf_printf(line, ", %u s behind", (unsigned)(ms / 1000));
 }
 
-// On a line of its own, below what it is about.
+// Appends the problem that the cluster or a node reports, on a line of its own.
 static int add_trouble(struct buf *line, const struct value *about) {
     struct str trouble = value_member_text(about, "trouble");
     return trouble.len > 0 && plain_append_after(line, "\n    ", trouble) ? -1 : 0;
@@ -92,7 +92,8 @@ static enum exits status(struct api *api) {
 
 // --- token, remove, leave ---------------------------------------------------------------------------------
 
-// On a line of its own, so that it can be piped into a file; what else there is to say beside it.
+// Prints a join token alone on standard output, so that it can be redirected to a file. The explanation goes
+// to standard error.
 static enum exits token(struct api *api) {
     struct ask ask;
     struct buf line = {0};
@@ -138,12 +139,11 @@ static enum exits leave(struct api *api) {
     return take_out(api, CLUSTER "/members/self", "", "this server");
 }
 
-// --- going on without a majority --------------------------------------------------------------------------
-// The questions are those of src/http/internal/control.c.
+// --- requests to the control socket, which src/http/internal/control.c handles ----------------------------
 
 #define LOOK_MS 100
 
-// An answer, for as long as it is looked at.
+// A parsed response, with the memory that it points into.
 struct heard {
     struct parser *parser;
     struct buf text;
@@ -156,7 +156,7 @@ static void forget(struct heard *heard) {
     *heard = (struct heard){0};
 }
 
-// What is wrong is said.
+// Sends a command to the control socket. Prints the cause on failure.
 static enum exits ask(const struct args *args, const char *command, struct heard *heard) {
     struct buf line = {0};
     struct err err = {0};
@@ -196,7 +196,7 @@ static void tell_losses(const struct value *losses) {
     say("changes made just before the other nodes failed may also be missing");
 }
 
-// Until it is there, or the time is over.
+// Waits until recovery has started the new generation of the cluster, or until the timeout.
 static enum exits await_generation(const struct args *args) {
     uint64_t end_ms = clock_monotonic_ms() + (args->timeout_ms ? args->timeout_ms : API_TIMEOUT_MS);
     struct timespec pause = {.tv_nsec = LOOK_MS * 1000000L};
@@ -271,18 +271,18 @@ static enum exits recover_conflicts(struct args *args) {
     return outcome;
 }
 
-// --- which ------------------------------------------------------------------------------------------------
+// --- dispatch ---------------------------------------------------------------------------------------------
 
 static const struct {
     const char *name;
-    size_t words; // itself included
+    size_t words; // number of arguments, including the action
     bool admin;
     enum exits (*run)(struct api *api);
 } actions[] = {{"status", 1, false, status},        {"events", 1, false, cluster_watch},
                {"token", 1, true, token},           {"remove", 2, true, take_away},
                {"transfer", 2, true, transfer_run}, {"leave", 1, true, leave}};
 
-// These are asked of the server of this machine.
+// Runs `recover` or `conflicts`, which use this machine's control socket. Returns false for other actions.
 static bool runs_here(struct args *args, enum exits *outcome) {
     bool recover = strcmp(args->words[0], "recover") == 0,
          conflicts = strcmp(args->words[0], "conflicts") == 0;

@@ -1,7 +1,7 @@
-// cluster: who is in it, and who comes and goes.
+// `herald cluster`: shows the cluster's status and manages its nodes.
 #pragma once
 
 struct buf;
 struct value;
-// What /v1/cluster tells, in lines for a person. -1: memory is out.
+// Formats the response of /v1/cluster as readable lines. Returns -1 if out of memory.
 int cluster_write(const struct value *cluster, struct buf *out);

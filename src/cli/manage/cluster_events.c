@@ -1,4 +1,4 @@
-// What has happened in a cluster. See cluster_events.h.
+// Derives cluster events from successive status responses. See cluster_events.h.
 #include "cli/manage/cluster_events.h"
 
 #include "base/clock.h"
@@ -12,7 +12,7 @@
 
 enum kind { RECOVERED, LEFT, JOINED, BACK, AWAY, READY, VOTER, STANDBY, COORDINATOR, ELECTION, LOST, FOUND };
 
-// `what`: the member of the JSON object that says who or what.
+// `what` is the name of the JSON field that holds the event's subject.
 static const struct {
     const char *name, *what, *before, *after;
 } kinds[] = {
@@ -54,7 +54,7 @@ static void put(struct page *page, enum kind kind, const char *who) {
                         plain_append(out, str_of(who)) || buf_printf(out, "%s\n", kinds[kind].after);
 }
 
-// --- looking ----------------------------------------------------------------------------------------------
+// --- parsing the status -----------------------------------------------------------------------------------
 
 static bool is(const struct value *value, const char *name, const char *text) {
     return str_equal_text(value_member_text(value, name), text);
@@ -86,7 +86,7 @@ static const struct scene_member *find(const struct scene *scene, const char *na
     return NULL;
 }
 
-// `now` takes over from `before` what cannot be seen of one that is away.
+// Reports how one node changed. If the node is offline, `now` inherits the unobservable fields from `before`.
 static void compare_member(struct page *page, const struct scene_member *before, struct scene_member *now) {
     const struct scene_member none = {0};
     if (!before) put(page, JOINED, now->name);
@@ -109,7 +109,7 @@ static void compare(struct page *page, const struct scene *before, struct scene 
     for (size_t i = 0; i < now->count; i++)
         compare_member(page, find(before, now->members[i].name), &now->members[i]);
     if (strcmp(before->election, now->election) != 0) put(page, ELECTION, now->election);
-    // Between two of them there is none for a moment: that is no news.
+    // During a handover there is briefly no coordinator. That is not reported as an event.
     if (!now->coordinator[0]) memcpy(now->coordinator, before->coordinator, SCENE_NAME);
     if (strcmp(before->coordinator, now->coordinator) != 0) put(page, COORDINATOR, now->coordinator);
 }
@@ -133,11 +133,11 @@ int events_write(struct scene *scene, const struct scene *now, int64_t time_s, b
     return page.status ? -1 : 0;
 }
 
-// --- herald cluster events ----------------------------------------------------------------------------------
-// Looks at the cluster again and again, and tells what has changed.
+// --- herald cluster events --------------------------------------------------------------------------------
+// Polls the cluster's status and prints what changed.
 //
 //   GET /v1/cluster ──► scene_read ──► events_write ──► standard output
-//        ▲                  │ no majority from there, or it is gone: another member
+//        ▲                  │ if that node is offline or has no quorum, try another node
 //        └──── LOOK_MS ◄────┘
 
 #define LOOK_MS 500
@@ -145,12 +145,13 @@ int events_write(struct scene *scene, const struct scene *now, int64_t time_s, b
 struct watch {
     struct api *api;
     struct scene scene;
-    unsigned alone; // looks in a row at members that reach no majority
-    bool apart;     // it was said that none answers
+    unsigned alone; // consecutive polls of nodes that have no quorum
+    bool apart;     // "no node is responding" has been printed
     unsigned pause_ms;
 };
 
-// False: there was nothing to see. *outcome: of the first look, after which it was said why.
+// Polls the status once. Returns false if there is no usable response. If the first poll fails, the cause is
+// printed and *outcome is set.
 static bool look(struct watch *watch, bool first, struct scene *now, enum exits *outcome) {
     struct api *api = watch->api;
     struct ask ask;
@@ -169,18 +170,18 @@ static bool look(struct watch *watch, bool first, struct scene *now, enum exits 
         say("%s: cannot parse the response; check that this is a Herald server", api->urls[ask.server]);
         *outcome = EXIT_REFUSED;
     }
-    // Another one is asked next, if there is one.
+    // Prefer another node for the next poll.
     if (ask.end == ASK_ANSWERED && (!seen || !now->majority)) api->servers.list[ask.server].busy = true;
     ask_fini(&ask);
     return seen;
 }
 
-// False: it cannot be written.
+// Prints the new events. Returns false if the output cannot be written.
 static bool tell(struct watch *watch, const struct scene *now) {
     struct buf lines = {0};
     watch->alone = now->majority ? 0 : watch->alone + 1;
     if (!now->majority && watch->alone <= watch->api->servers.options.count)
-        return true; // others may see more
+        return true; // another node may still have quorum
     int status = events_write(&watch->scene, now, clock_wall_ms() / 1000, watch->api->args->json, &lines);
     if (status == 0 && lines.len > 0) status = say_raw(STDOUT_FILENO, buf_str(&lines));
     buf_free(&lines);

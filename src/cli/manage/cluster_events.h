@@ -1,6 +1,7 @@
-// What has happened in a cluster between two looks at it (GET /v1/cluster), a line each. A pure core.
+// Compares two snapshots ("scenes") of GET /v1/cluster and formats one line for each event. The comparison
+// does no I/O.
 //
-//   2026-12-19 14:03:07  s2 is away
+//   2026-12-19 14:03:07  s2 is offline
 //   {"time":"2026-12-19T14:03:07Z","event":"away","member":"s2"}
 #pragma once
 
@@ -24,13 +25,13 @@ struct scene {
     size_t count;
 };
 
-// False: it is no such answer.
+// Parses a response of /v1/cluster. Returns false if it is malformed.
 bool scene_read(const struct value *cluster, struct scene *scene);
 
-// Appends what is new in `now`, which then is in `scene`. Who reaches no majority knows nothing of the others: then they stay as
-// they were. -1: memory is out.
+// Appends the events between `scene` and `now`, and then updates `scene`. A node without quorum has no
+// reliable view of the other nodes, so their previous state is kept. Returns -1 if out of memory.
 int events_write(struct scene *scene, const struct scene *now, int64_t time_s, bool json, struct buf *out);
 
 // --- herald cluster events ---------------------------------------------------------------------------------
 
-enum exits cluster_watch(struct api *api); // until a signal ends it: DONE
+enum exits cluster_watch(struct api *api); // runs until a signal, then returns EXIT_DONE

@@ -1,4 +1,4 @@
-// Asking a network for servers, and choosing among them. See discover.h.
+// Discovers servers on the local network and chooses among them. See discover.h.
 #include "cli/manage/discover.h"
 
 #include "base/address.h"
@@ -13,12 +13,12 @@
 #include <string.h>
 #include <unistd.h>
 
-#define EARS     16    // interfaces of this machine
-#define CALL_MS  2000u // for an answer
-#define AGAIN_MS 250u  // a datagram may be lost
-#define MORE_MS  100u  // after the first answer, for others
+#define EARS     16    // maximum number of network interfaces
+#define CALL_MS  2000u // how long to wait for a response
+#define AGAIN_MS 250u  // resend interval, because a datagram may be lost
+#define MORE_MS  100u  // how long to wait for more responses after the first
 
-// --- what is heard ----------------------------------------------------------------------------------------
+// --- collecting responses ---------------------------------------------------------------------------------
 
 bool discover_read(const struct args *args, const struct beacon *answer, bool here, struct find *find) {
     bool http = CLI_IN_HTTP & (1u << args->command),
@@ -47,7 +47,7 @@ struct hearing {
     size_t ear_count;
     struct find finds[ARGS_SERVERS];
     size_t count;
-    bool closed; // somebody answers who serves its own machine only
+    bool closed; // a node responded that accepts only clients on its own machine
 };
 
 static void take(struct hearing *hearing, struct str text, bool here) {
@@ -98,7 +98,7 @@ static void ask_all(struct hearing *hearing, struct err *err) {
     buf_free(&text);
 }
 
-// --- whom to ask ------------------------------------------------------------------------------------------
+// --- choosing servers -------------------------------------------------------------------------------------
 
 static bool is_same(const struct find *a, const struct find *b) {
     return a->here == b->here &&

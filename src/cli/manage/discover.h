@@ -1,12 +1,12 @@
-// Servers that are found without an address: members of a cluster that answer on this network (wire/beacon.h).
+// Implements --discover: finds cluster nodes on the local network, without an address (wire/beacon.h).
 //
-//   GETRANK ─► all on this network ─► RANK, several ─► discover_choose ─► args->servers, as if they were named
+//   GETRANK ─► local network ─► RANK responses ─► discover_choose ─► args->servers, as if given by --server
 //
-//  1. An answer says where somebody may be reached, and no more. Who that is shows its key.
-//  2. With --tls-fingerprint, all that answer are asked, and each must have that key.
-//  3. Without it, only those are that this user knows by their keys from earlier.
-//  4. One that answers on this machine, and for it alone, is asked as 127.0.0.1 is: without TLS.
-//  5. What is left by 3 and 4 must be of one cluster: else a person has to choose.
+//  1. A response only gives an address. The server's TLS key establishes its identity.
+//  2. With --tls-fingerprint, every node that responds is used, and each must have that key.
+//  3. Without it, only nodes whose keys this user has already saved are used.
+//  4. A node on this machine that serves only local clients is used without TLS, like 127.0.0.1.
+//  5. The nodes selected by rules 3 and 4 must belong to one cluster. Otherwise the user has to choose.
 #pragma once
 
 #include "cli/args.h"
@@ -15,16 +15,16 @@
 #include "wire/beacon.h"
 
 struct find {
-    char server[ARGS_SERVER_MAX + 1]; // as of --server
-    char known[HTTP_KEY_SIZE];        // the key that it is known by; empty: it is not known
-    char cluster[BEACON_CLUSTER];     // what it says; counts for those that are `here`
-    bool here;                        // rule 4
+    char server[ARGS_SERVER_MAX + 1]; // in the format of --server
+    char known[HTTP_KEY_SIZE];        // the saved key of this server, or empty
+    char cluster[BEACON_CLUSTER];     // the cluster ID that it claims; trusted only if `here` is set
+    bool here;                        // serves only this machine, so it is used without TLS (rule 4)
 };
 
-// Fills args->servers. Else it was said what is wrong, and how it ends.
+// Fills args->servers. On failure, prints the cause and returns the exit status.
 enum exits discover_servers(struct args *args);
 
-// Its parts. What an answer tells of who gave it, `here` when it was heard on this machine alone. False: nothing, for it is no
-// way to a server that this command can ask.
+// Converts one response into a candidate server. `here` means that the response came from this machine only.
+// Returns false if the response has no address that this command can use.
 bool discover_read(const struct args *args, const struct beacon *answer, bool here, struct find *find);
 enum exits discover_choose(struct args *args, const struct find *finds, size_t count);

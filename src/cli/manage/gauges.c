@@ -26,7 +26,7 @@ static bool names(const char *metric, struct str name) {
 
 static void take_bucket(struct spread *spread, const char *bound, double value) {
     if (spread->count == GAUGES_BOUNDS) return;
-    spread->bounds_s[spread->count] = strtod(bound, NULL); // "+Inf", too
+    spread->bounds_s[spread->count] = strtod(bound, NULL); // strtod also parses "+Inf"
     spread->totals[spread->count++] = value;
 }
 
@@ -80,7 +80,7 @@ bool gauges_read(struct str metrics, uint64_t at_ms, struct gauges *gauges) {
     return found > 0 && gauges->started > 0;
 }
 
-// --- showing ----------------------------------------------------------------------------------------------
+// --- formatting -------------------------------------------------------------------------------------------
 
 struct page {
     struct buf *out;
@@ -108,7 +108,7 @@ static void put(struct page *page, const char *text) {
     page->rc |= buf_append_text(page->out, text);
 }
 
-// Since before; a counter that began anew counts from nothing.
+// Returns the increase of a counter. A counter that was reset counts from zero.
 static double grown(double before, double now) {
     return now >= before ? now - before : now;
 }
@@ -128,7 +128,8 @@ static void put_time(struct page *page, double seconds) {
         page->rc |= buf_printf(page->out, "%.3g s", seconds);
 }
 
-// Of what was timed meanwhile, how long 99% took at the most, by the bounds that there are.
+// Appends the 99th percentile of the durations between the two samples, rounded up to a histogram bucket
+// bound.
 static void put_spread(struct page *page, const char *what, const struct spread *before,
                        const struct spread *now) {
     double counts[GAUGES_BOUNDS], all = 0;

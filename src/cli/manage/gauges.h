@@ -1,14 +1,15 @@
-// What `herald top` takes from /metrics, and how it is shown. Pure: text in, text out.
+// Parses /metrics and formats the statistics for `herald top`. This module does no I/O.
 //
 //   /metrics ──gauges_read──► now ─┐
-//              a while before ─────┴─gauges_write──► a few lines
+//             previous sample ─────┴─gauges_write──► a few lines
 #pragma once
 
 #include "base/buf.h"
 
 #include <stdint.h>
 
-// Values, summed over their labels; the name up to the labels, or with one that is to be had alone.
+// The metrics to read. A bare name sums the values of all labels. A name with a label selects only that
+// series.
 #define GAUGES(X)                                                                                            \
     X(ready, "herald_ready")                                                                                 \
     X(started, "process_start_time_seconds")                                                                 \
@@ -50,11 +51,12 @@ struct gauges {
     GAUGES(GAUGES_FIELD)
 #undef GAUGES_FIELD
     struct spread fanout, apply, request;
-    uint64_t at_ms; // by the reader's own clock
+    uint64_t at_ms; // sample time on the client's clock
 };
 
-// False: these are not the metrics of a Herald that has what is shown.
+// Parses the metrics. Returns false if they are not from a compatible Herald server.
 bool gauges_read(struct str metrics, uint64_t at_ms, struct gauges *gauges);
 
-// What happened between the two, of one server, and how it is now. Lines with a newline each. -1: memory is out.
+// Formats the rates between two samples of one server, and its current values. Each line ends with a newline.
+// Returns -1 if out of memory.
 int gauges_write(const struct gauges *before, const struct gauges *now, struct buf *out);

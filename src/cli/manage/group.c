@@ -1,8 +1,8 @@
-// group: who belongs together, and who of them may speak.
+// `herald group`: manages groups, their members, and which members can post.
 //
-//   GROUP ──GET──► its UUID     LOGIN ──GET──► a UUID ──PUT, DELETE──► is a member, or no more
+//   GROUP ──GET──► its UUID     LOGIN ──GET──► a UUID ──PUT, DELETE──► member added or removed
 //
-// What is asked for twice is done once without a key of its own: a group is made when there is none of that name.
+// The requests need no idempotency key, because a group is created only if its name does not exist.
 #include "cli/args.h"
 
 #include "base/uuid.h"
@@ -17,14 +17,14 @@
 
 struct talk {
     struct api api;
-    char uuid[64]; // of the group
-    bool is_in;    // who was asked about last
+    char uuid[64]; // the group's UUID
+    bool is_in;    // the last user that was looked up is a member
 };
 
-// What is done to each of several members.
+// An action to apply to each of several users.
 struct deed {
-    const char *body; // NULL: they are taken out
-    bool of_members;  // alone: the same request would take others in, and they would hear the room
+    const char *body; // NULL removes the user from the group
+    bool of_members;  // only for existing members; the request would otherwise add the user to the room
     const char *words, *json;
 };
 
@@ -33,16 +33,16 @@ static enum exits out_of_memory(void) {
     return EXIT_REFUSED;
 }
 
-// --- asking ---------------------------------------------------------------------------------------------
+// --- requests ---------------------------------------------------------------------------------------------
 
-// The member "uuid" of what was answered.
+// Copies the "uuid" field of the response.
 static enum exits take_uuid(struct api *api, const struct ask *ask, char uuid[64]) {
     const struct value *value = api_value(api, ask);
     if (!value) return EXIT_REFUSED;
     return str_copy(value_member_text(value, "uuid"), uuid, 64) && uuid[0] ? EXIT_DONE : EXIT_REFUSED;
 }
 
-// 1 there, 0 not; -1: it was said what is wrong.
+// Returns 1 if the group exists and 0 if it does not. Prints the cause and returns -1 on failure.
 static int find_group(struct talk *talk, const char *name, char uuid[64]) {
     struct ask ask;
     int found = -1;
@@ -67,7 +67,7 @@ static enum exits need_group(struct talk *talk) {
     return need_named(talk, talk->api.args->words[1], talk->uuid);
 }
 
-// `body` NULL: none.
+// Sends a request. `body` may be NULL.
 static enum exits send(struct talk *talk, const char *method, const char *path, const struct buf *body,
                        struct ask *ask) {
     api_fill(&talk->api, ask, method, path, (struct str){0});
@@ -92,9 +92,10 @@ static enum exits send_name(struct talk *talk, const char *method, const char *p
     return outcome;
 }
 
-// --- saying ---------------------------------------------------------------------------------------------
+// --- output -----------------------------------------------------------------------------------------------
 
-// "7b: carla is a member"; as JSON {"group":"7b","login":"carla","member":true}
+// Prints a result such as "7b: carla is a member", or with --json
+// {"group":"7b","login":"carla","member":true}.
 static enum exits tell(struct talk *talk, const char *login, const char *words, const char *member) {
     const struct args *args = talk->api.args;
     struct buf line = {0};
@@ -113,7 +114,7 @@ static enum exits tell(struct talk *talk, const char *login, const char *words, 
     return shown ? EXIT_DONE : EXIT_REFUSED;
 }
 
-// --- what there is to do ----------------------------------------------------------------------------------
+// --- actions ----------------------------------------------------------------------------------------------
 
 static int add_row(void *context, struct buf *out, const struct value *thing) {
     const struct talk *talk = context;
@@ -185,7 +186,7 @@ static enum exits change_member(struct talk *talk, const char *login, const stru
     return tell(talk, login, deed->words, deed->json);
 }
 
-// All that can be done is; the worst is how it ends.
+// Applies the action to every user, continuing after a refusal. Returns the worst exit status.
 static enum exits change_members(struct talk *talk, const struct deed *deed) {
     const struct args *args = talk->api.args;
     enum exits worst = EXIT_DONE;
@@ -225,7 +226,8 @@ static enum exits unmute(struct talk *talk) {
     return change_within(talk, &(struct deed){"{\"muted\":false}", true, "is not muted", "\"muted\":false"});
 }
 
-// Of a group as it was answered. Its speakers may be a group that is deleted, or that who asks is not in.
+// Prints who can post in the group. The speakers group may be deleted, or hidden from a user who is not its
+// member.
 static enum exits tell_speakers(struct talk *talk, const struct ask *group) {
     struct ask ask = {0};
     struct buf words = {0};
@@ -301,7 +303,7 @@ static enum exits delete_it(struct talk *talk) {
 
 static const struct action {
     const char *word;
-    size_t least, most; // words, with this one
+    size_t least, most; // number of arguments, including the action
     enum exits (*run)(struct talk *talk);
 } actions[] = {
     {"list", 1, 2, list},

@@ -1,4 +1,4 @@
-// The lines of `herald export --settings` that hold what the accounts' own lines cannot say about groups.
+// The lines of `herald export --settings` that hold the group data that is not part of any account's line.
 //
 //   {"group_settings":"next year"}                 The group exists, although it has no members.
 //   {"group_settings":"news","speakers":"leads"}   Only members of "leads" may post. "" stands for a deleted group.

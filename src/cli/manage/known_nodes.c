@@ -1,4 +1,4 @@
-// The other members of a cluster. See known_nodes.h.
+// Caches the other nodes of a cluster for failover. See known_nodes.h.
 #include "cli/manage/known_nodes.h"
 
 #include "base/address.h"
@@ -10,11 +10,11 @@
 #include <stdio.h>
 #include <string.h>
 
-#define MOST     (32u * 1024) // bytes of the file; the oldest lines go
+#define MOST     (32u * 1024) // maximum file size; the oldest lines are dropped
 #define LATELY_S 600
-#define WAIT_MS  1000u // nobody has asked us to know them
+#define WAIT_MS  1000u // short, because the user did not ask for this request
 
-// --- where they are ---------------------------------------------------------------------------------------
+// --- node addresses ---------------------------------------------------------------------------------------
 
 static bool is_loopback(struct str host) {
     return str_equal_text(host, "localhost") || str_equal_text(host, "[::1]") ||
@@ -42,14 +42,14 @@ bool known_nodes_url(const char *teller, struct str http, struct str address,
     if (str_equal_text(host, "0.0.0.0") || str_equal_text(host, "[::]")) host = machine;
     for (size_t i = 0; i < host.len; i++)
         if (!strchr("0123456789abcdefABCDEF.:[]", host.ptr[i])) return false;
-    if (is_loopback(host) && !(is_near && is_loopback(machine))) return false; // another machine's own
+    if (is_loopback(host) && !(is_near && is_loopback(machine))) return false; // loopback of another machine
     if (!sealed && is_loopback(host) != is_near) return false;
     int len = snprintf(url, KNOWN_NODES_URL_SIZE, "%s%.*s:%.*s", sealed ? "https://" : "http://",
                        (int)host.len, host.ptr, (int)port.len, port.ptr);
     return len > 0 && len < KNOWN_NODES_URL_SIZE;
 }
 
-// --- what is remembered -----------------------------------------------------------------------------------
+// --- the cache file ---------------------------------------------------------------------------------------
 
 struct line {
     char server[RANKING_URL_MAX], member[KNOWN_NODES_URL_SIZE];
@@ -80,7 +80,7 @@ static void add(struct known_nodes *members, const char *url, size_t by) {
     (void)str_copy(str_of(url), member->url, sizeof member->url);
 }
 
-// False: it is asked already, or there is no room.
+// Adds a node to the servers to try. Returns false if it is already listed or the list is full.
 static bool ask_also(struct api *api, const char *url, size_t by) {
     size_t count = api->servers.options.count, before = api->members.count;
     if (count == SERVERS_MAX || is_among(url, api->urls, count)) return false;
@@ -111,7 +111,7 @@ struct news {
     const struct known_nodes *found;
 };
 
-// In place of what was known of these servers.
+// Rewrites the cache file, replacing the entries for the current servers.
 static int keep(void *context, struct str old, struct buf *fresh) {
     const struct news *news = context;
     const struct api *api = news->api;
@@ -130,7 +130,7 @@ static int keep(void *context, struct str old, struct buf *fresh) {
     return status;
 }
 
-// --- learning ---------------------------------------------------------------------------------------------
+// --- refreshing the cache ---------------------------------------------------------------------------------
 
 void known_nodes_take(struct api *api, const struct value *cluster, size_t by) {
     struct known_nodes found = {0};

@@ -1,11 +1,13 @@
-// The other members of a cluster: learnt from what one of them answers, and asked when the servers that were named are gone.
-// They are kept in ~/.local/state/herald/members, a line each:
+// Caches the other nodes of a cluster, as reported by one of its nodes. The client fails over to them when
+// the configured servers are unreachable. The cache is ~/.local/state/herald/members, with one line for each
+// node:
 //
 //   http://10.0.0.1:3781 1763650000 http://10.0.0.2:3781
-//   server that was named  when     who is in its cluster, too; `-`: nobody
+//   configured server    time       another node of its cluster, or `-` for none
 //
-// What a server says makes nobody trusted. A member is asked in the way of the server that told of it: with TLS it has to have
-// the same key, or to be vouched for; and in the clear only on this machine, if that one is here, or only elsewhere.
+// A reported node gains no extra trust. It is contacted in the same way as the server that reported it. With
+// TLS, it must have the same key or a trusted certificate. Without TLS, both must be on this machine or both
+// on other machines.
 #pragma once
 
 #include "wire/value.h"
@@ -14,7 +16,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#define KNOWN_NODES_MOST     31 // of a cluster; others are not asked
+#define KNOWN_NODES_MOST     31 // nodes per cluster; any further nodes are ignored
 #define KNOWN_NODES_URL_SIZE 160
 
 struct api;
@@ -22,20 +24,21 @@ struct api;
 struct known_nodes {
     struct member_learnt {
         char url[KNOWN_NODES_URL_SIZE];
-        size_t by; // the server that told of it: its number among those that are asked
+        size_t by; // index of the server that reported this node
     } all[KNOWN_NODES_MOST];
     size_t count;
-    int64_t asked_s; // when, since 1970; 0: never
+    int64_t asked_s; // Unix time of the last refresh, or 0 for never
 };
 
-void known_nodes_recall(
-    struct api *api); // those that are remembered are asked, too, of the servers that were named
-// Asks who is in the cluster now, without a word: once in a while, when a server was reached.
+void known_nodes_recall(struct api *api); // adds the cached nodes to the servers to try
+// Silently refreshes the cache if it is stale and a server has been reached.
 void known_nodes_learn(struct api *api);
-// The same from an answer (GET /v1/cluster) of the server that is asked as number `by`; NULL: it is in none.
+// Refreshes the cache from a response to GET /v1/cluster from the server with index `by`. `cluster` is NULL
+// if that server is not in a cluster.
 void known_nodes_take(struct api *api, const struct value *cluster, size_t by);
 
-// "10.0.0.2:3781" or "0.0.0.0:3781", of a member at `address`, as a URL like that of the server which told of it. False: there is
-// no way to it that we may take.
+// Builds the URL of the node at `address` from its HTTP address, such as "10.0.0.2:3781" or "0.0.0.0:3781".
+// The scheme is that of `teller`, the server that reported the node. Returns false if the node has no address
+// that is safe to use.
 bool known_nodes_url(const char *teller, struct str http, struct str address, char url[KNOWN_NODES_URL_SIZE]);
-bool known_nodes_is_here(const char *url); // on this machine
+bool known_nodes_is_here(const char *url); // true if the URL is on this machine

@@ -1,5 +1,5 @@
-// top: asks a server for its metrics again and again, and shows what happened in between. Where the output is no terminal,
-// once.
+// `herald top` polls a server's metrics and shows the rates between samples. If the output is not a terminal,
+// it prints one sample.
 //
 //   http://127.0.0.1:3781  ready  up 3 d 4 h
 //
@@ -22,14 +22,15 @@
 struct top {
     struct api api;
     struct gauges before, now;
-    size_t server; // whose they are
+    size_t server; // index of the server that the samples came from
     bool window;   // standard output is a terminal
-    bool alone;    // in no cluster
+    bool alone;    // the server is not in a cluster
 };
 
-// --- asking -----------------------------------------------------------------------------------------------
+// --- polling ----------------------------------------------------------------------------------------------
 
-// False: there is nothing new. *outcome not DONE: nor will there be, and it was said why.
+// Fetches a sample. Returns false if there is no new sample. After a permanent failure, the cause is printed
+// and *outcome is not EXIT_DONE.
 static bool look(struct top *top, enum exits *outcome) {
     struct api *api = &top->api;
     struct ask ask;
@@ -40,7 +41,7 @@ static bool look(struct top *top, enum exits *outcome) {
     if (first || !top->window)
         *outcome = api_ask(api, &ask);
     else
-        api_wait(api, &ask); // it may come back
+        api_wait(api, &ask); // the server may come back
     bool fresh = *outcome == EXIT_DONE && ask.end == ASK_ANSWERED && ask.status == 200;
     if (fresh && !gauges_read(buf_str(&ask.answer), clock_monotonic_ms(), &now)) {
         say("%s: cannot parse the metrics; check that the server is the same Herald version",
@@ -49,7 +50,7 @@ static bool look(struct top *top, enum exits *outcome) {
         fresh = false;
     }
     if (fresh) {
-        // Another server, or one that was started again, has nothing to do with what was before.
+        // Samples from another server, or from before a restart, are not comparable.
         bool same = !first && top->server == ask.server && top->now.started == now.started;
         top->before = same ? top->now : now;
         top->now = now;
@@ -59,7 +60,7 @@ static bool look(struct top *top, enum exits *outcome) {
     return fresh;
 }
 
-// Who else is in its cluster, if it is in one.
+// Appends the cluster's nodes, if the server is in a cluster.
 static int add_members(struct top *top, struct buf *out) {
     struct api *api = &top->api;
     struct ask ask;
@@ -74,7 +75,7 @@ static int add_members(struct top *top, struct buf *out) {
     return rc;
 }
 
-// --- showing ----------------------------------------------------------------------------------------------
+// --- display ----------------------------------------------------------------------------------------------
 
 static int add_heading(const struct top *top, bool fresh, struct buf *out) {
     double since_s = (double)clock_wall_ms() / 1000 - top->now.started;
@@ -93,7 +94,7 @@ static int add_heading(const struct top *top, bool fresh, struct buf *out) {
     return rc | buf_append_text(out, "\n\n");
 }
 
-// From the top of the window, over what was there before; what it has no room for is left out.
+// Redraws the terminal from the top. Lines that do not fit are omitted.
 static int add_picture(struct str lines, struct buf *out) {
     struct winsize size;
     bool known = ioctl(STDOUT_FILENO, TIOCGWINSZ, &size) == 0 && size.ws_row > 0 && size.ws_col > 0;
@@ -117,14 +118,14 @@ static enum exits show(struct top *top, bool fresh) {
              (fresh && add_members(top, &lines));
     if (rc == 0 && top->window) rc = add_picture(buf_str(&lines), &picture);
     if (rc == 0) rc = say_raw(STDOUT_FILENO, buf_str(top->window ? &picture : &lines));
-    if (rc != 0 && say_unread()) rc = 0; // a picture is for a terminal, and there is no other one behind this
+    if (rc != 0 && say_unread()) rc = 0; // a closed pipe is not an error, as no more output follows
     if (rc != 0) say("cannot write to standard output");
     buf_free(&lines);
     buf_free(&picture);
     return rc == 0 ? EXIT_DONE : EXIT_REFUSED;
 }
 
-// --- the whole --------------------------------------------------------------------------------------------
+// --- main loop --------------------------------------------------------------------------------------------
 
 static enum exits watch(struct top *top) {
     enum exits outcome;
@@ -136,7 +137,7 @@ static enum exits watch(struct top *top) {
         outcome = show(top, fresh);
         if (outcome != EXIT_DONE || !top->window) break;
     }
-    if (top->window) (void)say_raw(STDOUT_FILENO, STR("\n")); // behind ^C
+    if (top->window) (void)say_raw(STDOUT_FILENO, STR("\n")); // end the line after ^C
     return outcome;
 }
 

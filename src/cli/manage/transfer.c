@@ -1,4 +1,4 @@
-// The role of the coordinator, given to somebody. See transfer.h.
+// Transfers the coordinator role to another node. See transfer.h.
 #include "cli/manage/transfer.h"
 
 #include "base/clock.h"
@@ -12,18 +12,18 @@
 
 #define ELECTION "cluster.election"
 #define LOOK_MS  100
-#define AWAY_MS  3000 // without a word: then it is
+#define AWAY_MS  3000 // a node that is silent for this long is offline
 
 struct transfer {
     struct api *api;
     const char *name;
-    bool leads, absent; // it coordinates; it is no member
-    const char *why;    // ... it cannot; NULL: it can
-    struct buf before;  // the setting; without a version there was none
+    bool leads, absent; // the node is the coordinator; the node is not in the cluster
+    const char *why;    // why the node cannot be the coordinator, or NULL if it can
+    struct buf before;  // the previous election setting; there was none if it has no version
     uint64_t version;
 };
 
-// --- looking ----------------------------------------------------------------------------------------------
+// --- checking the node ------------------------------------------------------------------------------------
 
 static const struct value *find_member(const struct value *cluster, const char *name) {
     struct value_walk walk = value_walk(value_member(cluster, "members"));
@@ -51,7 +51,8 @@ static enum exits look(struct transfer *transfer) {
     return outcome == EXIT_DONE && !cluster ? EXIT_REFUSED : outcome;
 }
 
-// Until it has the role, or could have it: one that is busy may seem to be away for a moment.
+// Waits until the node is the coordinator (if `role` is set) or is eligible. A busy node may briefly appear
+// to be offline.
 static enum exits await(struct transfer *transfer, bool role, uint64_t patience_ms) {
     struct api *api = transfer->api;
     uint64_t end_ms = clock_monotonic_ms() + patience_ms;
@@ -82,12 +83,12 @@ static enum exits read_setting(struct transfer *transfer) {
     return outcome;
 }
 
-// --- changing ---------------------------------------------------------------------------------------------
+// --- changing the election rule ---------------------------------------------------------------------------
 
-// As members read the setting. Empty: there is no other word.
+// Takes the next word of the election rule, split as the nodes split it. Returns an empty string at the end.
 static struct str next_word(struct str *rule) {
     while (rule->len > 0 && strchr(" \t\r\n,", rule->ptr[0])) rule->ptr++, rule->len--;
-    if (rule->len == 0) return *rule; // without a setting there is no text at all
+    if (rule->len == 0) return *rule; // the pointer is NULL if there is no setting
     struct str word = {rule->ptr, 0};
     while (word.len < rule->len && !strchr(" \t\r\n,", word.ptr[word.len])) word.len++;
     rule->ptr += word.len;
@@ -98,13 +99,14 @@ static struct str next_word(struct str *rule) {
 int transfer_chain(struct str rule, const char *name, struct buf *chain) {
     int status = buf_printf(chain, "chain %s", name);
     struct str word;
-    (void)next_word(&rule); // `chain`
+    (void)next_word(&rule); // skip the word "chain"
     while (!status && (word = next_word(&rule)).len > 0)
         if (!str_equal_text(word, name)) status = buf_append_text(chain, " ") || buf_append_str(chain, word);
     return status ? -1 : 0;
 }
 
-// What stands there must be of transfer->version, which is then that of the new value. Without a value: none stands there.
+// Writes the election setting if it still has transfer->version, and then stores the new version there. A
+// null value deletes the setting.
 static enum exits set(struct transfer *transfer, struct str value) {
     struct setting_change change = {.method = value.len > 0 ? "PUT" : "DELETE",
                                     .key = ELECTION,
@@ -133,7 +135,7 @@ static enum exits hand_over(struct transfer *transfer, bool stable) {
     if (outcome != EXIT_DONE) return outcome;
     outcome = await(transfer, true, args->timeout_ms ? args->timeout_ms : API_TIMEOUT_MS);
     if (!stable) return outcome;
-    enum exits restored = set(transfer, before); // rule 2, whatever came of it
+    enum exits restored = set(transfer, before); // restore `stable` even after a failure (rule 2)
     if (restored != EXIT_DONE) say("the setting " ELECTION " is now: chain %s", transfer->name);
     return outcome == EXIT_DONE ? restored : outcome;
 }
@@ -145,7 +147,7 @@ static enum exits transfer_by_rule(struct transfer *transfer) {
     if (stable || str_equal_text(rule, "chain")) return hand_over(transfer, stable);
     say("refused: the setting " ELECTION " is %.*s, a rule that chooses the coordinator automatically",
         (int)rule.len,
-        rule.ptr); // plain: servers take no other words
+        rule.ptr); // safe to print, as servers validate the rule
     say("change the rule to stable or to a chain of node names: herald settings set " ELECTION " stable");
     return EXIT_REFUSED;
 }

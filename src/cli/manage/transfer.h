@@ -1,10 +1,10 @@
-// cluster transfer NAME: that member coordinates from now on.
+// `herald cluster transfer NAME` makes that node the coordinator.
 //
-//  1. Only a member that is there, and has caught up, gets the role.
-//  2. By `stable`, which lets whoever coordinates go on, the role is given by a chain of that member alone; then the setting is as
-//     it was.
-//  3. In a chain it is the first one from now on; the others keep their order.
-//  4. By any other rule, members coordinate for what they are: that is refused, and nothing is changed.
+//  1. Only a node that is online and has caught up can become the coordinator.
+//  2. The election rule `stable` keeps the current coordinator. The transfer therefore sets a chain that contains
+//     only the named node, and then restores the setting.
+//  3. Under a chain rule, the node moves to the front. The other nodes keep their order.
+//  4. Any other rule chooses the coordinator automatically, so the transfer is refused and nothing changes.
 #pragma once
 
 #include "base/buf.h"
@@ -13,4 +13,5 @@
 struct api;
 enum exits transfer_run(struct api *api);
 
-int transfer_chain(struct str rule, const char *name, struct buf *chain); // rule 3; -1: memory is out
+// Builds the chain with `name` at the front (rule 3). Returns -1 if out of memory.
+int transfer_chain(struct str rule, const char *name, struct buf *chain);
