@@ -71,7 +71,7 @@ int atomic_file_begin(struct atomic_file *whole, const char *path, const char *f
     whole->fd = fresh ? open(fresh, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC | O_NOFOLLOW, 0600)
                       : mkostemp(whole->fresh, O_CLOEXEC);
     if (whole->fd >= 0) return 0;
-    (void)err_system(err, errno, fresh ? "cannot write %s" : "cannot create a temporary file for %s",
+    (void)err_system(err, errno, fresh ? "cannot write %s" : "cannot write a temporary file for %s",
                      fresh ? fresh : path);
     return -1;
 }
