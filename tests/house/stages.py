@@ -133,7 +133,7 @@ def build(folder, targets=()):
         if status != 0:
             return Outcome(failed=1, output=output)
         stamp.write_text(key)
-    status, output = run(["ninja", "-C", folder, *targets], log, PATIENCE)
+    status, output = run(["ninja", "-C", folder, "--quiet", "-k", "0", *targets], log, PATIENCE)
     return None if status == 0 else Outcome(failed=1, output=output)
 
 

@@ -10,7 +10,7 @@ test('cluster kill', executable('cluster_kill', 'kill.c', dependencies: [cluster
 test('cluster cache', executable('cluster_cache', 'cache.c', dependencies: [cluster, cmocka]), suite: 'unit', timeout: 240)
 test('cluster token', executable('cluster_token', 'token.c', dependencies: [cluster, cmocka]), suite: 'unit', timeout: 120)
 test('cluster state', # it stops the machine between two writes
-  executable('cluster_state', 'state.c', link_args: ['-Wl,--wrap=whole_write'], dependencies: [cluster, cmocka]),
+  executable('cluster_state', 'state.c', link_args: ['-Wl,--wrap=atomic_file_write'], dependencies: [cluster, cmocka]),
   suite: 'unit', timeout: 120)
 # Between two members there is no network, and time goes as fast as the test says.
 wrapped = []

@@ -50,16 +50,16 @@ static int tear_down(void **state) {
 // --- writes that are cut off --------------------------------------------------------------------------------
 
 // NOLINTBEGIN(bugprone-reserved-identifier): the linker's names
-int __real_whole_write(const char *path, unsigned mode, struct str bytes, struct err *err);
-int __wrap_whole_write(const char *path, unsigned mode, struct str bytes, struct err *err);
+int __real_atomic_file_write(const char *path, unsigned mode, struct str bytes, struct err *err);
+int __wrap_atomic_file_write(const char *path, unsigned mode, struct str bytes, struct err *err);
 // NOLINTEND(bugprone-reserved-identifier)
 
 static int writes_left = -1; // after them the machine has stopped; -1: it does not
 
-int __wrap_whole_write(const char *path, unsigned mode, struct str bytes, struct err *err) {
+int __wrap_atomic_file_write(const char *path, unsigned mode, struct str bytes, struct err *err) {
     if (writes_left == 0) return err_set(err, ERR_SYSTEM, "the machine has stopped");
     if (writes_left > 0) writes_left--;
-    return __real_whole_write(path, mode, bytes, err);
+    return __real_atomic_file_write(path, mode, bytes, err);
 }
 
 // --- helpers ------------------------------------------------------------------------------------------------
@@ -120,7 +120,7 @@ static void assert_refused(const struct place *place, enum err_code code, const 
 }
 
 static void put(const char *path, const char *text) {
-    assert_int_equal(__real_whole_write(path, 0600, str_of(text), NULL), 0);
+    assert_int_equal(__real_atomic_file_write(path, 0600, str_of(text), NULL), 0);
 }
 
 static unsigned mode_of(const char *path) {
@@ -208,7 +208,8 @@ static void what_is_damaged_is_refused_with_what_to_do(void **state) {
         write_state(place, &wanted);
         assert_int_equal(atomic_file_read(paths[i], true, &whole, NULL), 0);
         for (size_t len = 0; len + 1 < whole.len; len++) { // only the newline may be missing, of JSON
-            assert_int_equal(__real_whole_write(paths[i], 0600, (struct str){whole.data, len}, NULL), 0);
+            assert_int_equal(__real_atomic_file_write(paths[i], 0600, (struct str){whole.data, len}, NULL),
+                             0);
             assert_refused(place, ERR_INVALID, "is damaged: move ");
         }
         buf_free(&whole);
@@ -221,7 +222,7 @@ static void what_is_damaged_is_refused_with_what_to_do(void **state) {
     struct buf foreign = {0};
     assert_int_equal(atomic_file_read(place->secret, true, &foreign, NULL), 0);
     write_state(place, &wanted);
-    assert_int_equal(__real_whole_write(place->secret, 0600, buf_str(&foreign), NULL), 0);
+    assert_int_equal(__real_atomic_file_write(place->secret, 0600, buf_str(&foreign), NULL), 0);
     assert_refused(place, ERR_INVALID, "/secret is damaged: move ");
     buf_free(&foreign);
 }
@@ -250,7 +251,7 @@ static void what_does_not_fit_is_damaged(void **state) {
         assert_int_equal(buf_printf(&text, "%.*s%s%s", (int)(at - whole.data), whole.data, changes[i][1],
                                     at + strlen(changes[i][0])),
                          0);
-        assert_int_equal(__real_whole_write(place->member, 0600, buf_str(&text), NULL), 0);
+        assert_int_equal(__real_atomic_file_write(place->member, 0600, buf_str(&text), NULL), 0);
         assert_refused(place, ERR_INVALID, "is damaged: move ");
         buf_free(&text);
     }
