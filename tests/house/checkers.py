@@ -1,5 +1,5 @@
-"""Rules of lint that the usual checkers see to. They look at files that came after them (sources.is_new): C, Python and
-shell. Their settings are in .clang-tidy and setup.cfg, where editors find them, too."""
+"""Lint rules that run external checkers. The C, Python and shell checkers examine only "new" files, which are those that
+before.txt does not list (sources.is_new). Their settings are in .clang-tidy and setup.cfg, where editors also find them."""
 
 import concurrent.futures
 import hashlib
@@ -14,14 +14,14 @@ from sources import CODE, ROOT, files, includes, is_named, is_new, lines
 Fault = tuple[pathlib.Path | str, int, str]
 
 SCRIPTS = ("scripts", ".ci", "packaging")
-TIDY = ROOT / "build-test" / "tidy"  # a build folder that is only set up: it tells how each file is compiled
-# The analyzer gives up on a function after so many steps along its paths, the short ones first: its time grows with them.
+TIDY = ROOT / "build-test" / "tidy"  # configured but never built; provides the compile commands
+# max-nodes bounds the analyzer's time per function. The analyzer explores short paths first.
 TIDY_WORDS = ["-Wno-pragma-once-outside-header", "-Xclang", "-analyzer-config", "-Xclang", "max-nodes=10000"]
 SAID = re.compile(r"^(\S+?):(\d+):(?:\d+:)? (?:fatal )?(?:warning|error|note): (.*)$", re.M)
 
 
 def _say(run: subprocess.CompletedProcess[str], name: str, only: str = "") -> Iterator[Fault]:
-    """Its faults, of those that mention `only`; or its words, when it could not do its work."""
+    """Yields a checker's findings that contain `only`, or its whole output if it failed without a finding."""
     found = [match for match in SAID.finditer(run.stdout) if only in match[0]]
     for match in found:
         yield match[1], int(match[2]), match[3]
@@ -37,7 +37,7 @@ def _run(*command: str | pathlib.Path, **environment: str) -> subprocess.Complet
 
 
 def _closure(path: pathlib.Path) -> set[pathlib.Path]:
-    """It, and what it includes of ours."""
+    """Returns the file and all project headers that it includes, directly or indirectly."""
     found, waiting = set(), [path]
     while waiting:
         one = waiting.pop()
@@ -50,7 +50,7 @@ def _closure(path: pathlib.Path) -> set[pathlib.Path]:
 
 
 def _stamp(path: pathlib.Path) -> pathlib.Path:
-    """The file that is there when it was found good as it is now."""
+    """Returns the path of the marker file that exists if the current contents have passed clang-tidy."""
     digest = hashlib.sha256(str(path.relative_to(ROOT)).encode())
     for one in [ROOT / ".clang-tidy", *sorted(_closure(path))]:
         digest.update(one.read_bytes())
@@ -68,7 +68,7 @@ def _tidy_one(path: pathlib.Path) -> list[Fault]:
 
 
 def tidy() -> Iterator[Fault]:
-    """clang-tidy finds nothing in new C. It sees a header in what includes it, or by itself where nothing new does."""
+    """clang-tidy finds nothing in new C. A header is checked on its own only if no new source file includes it."""
     (TIDY / "good").mkdir(parents=True, exist_ok=True)
     sources = [path for path in files(CODE, ".c") if is_new(path) and is_named(path)]
     seen = set().union(*map(_closure, sources))
@@ -82,14 +82,14 @@ def tidy() -> Iterator[Fault]:
         yield "meson", 0, (setup.stdout + setup.stderr).strip()
         return
     with concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as pool:
-        yield from dict.fromkeys(fault for found in pool.map(_tidy_one, waiting) for fault in found)  # each once
+        yield from dict.fromkeys(fault for found in pool.map(_tidy_one, waiting) for fault in found)  # no duplicates
 
 
 # --- Python -----------------------------------------------------------------------------------------------------
 
 
 def _pythons(*folders: str) -> list[pathlib.Path]:
-    """New Python under the folders; scripts have no suffix but say so in their first line."""
+    """Returns the new Python files in the folders, including scripts with a Python shebang line."""
     return [path for path in files(folders) if is_new(path) and is_named(path) and
             (path.suffix == ".py" or not path.suffix and re.match("#!.*python", (lines(path) or [""])[0]))]
 
@@ -104,7 +104,7 @@ def flake8() -> Iterator[Fault]:
 def mypy() -> Iterator[Fault]:
     """New Python has type annotations, and mypy finds nothing in it. Tests need none."""
     new = _pythons("tests/house", "bench", *SCRIPTS)
-    for folder in sorted({path.parent for path in new}):  # one at a time: names of modules may come again in another
+    for folder in sorted({path.parent for path in new}):  # separately, because folders may reuse module names
         here = [path for path in new if path.parent == folder]
         run = _run("mypy", "--cache-dir", ROOT / "build-test" / "mypy" / folder.relative_to(ROOT), "--no-error-summary",
                    "--scripts-are-modules", *here, MYPYPATH=str(folder))
@@ -126,7 +126,7 @@ def shellcheck() -> Iterator[Fault]:
 
 
 def scripts() -> Iterator[Fault]:
-    """The scripts of the page keep to the types in their comments."""
+    """The web UI's JavaScript matches the types in its comments."""
     if not any(map(is_named, files(["src/web"]))):
         return
     run = _run("tsc", "--pretty", "false", "-p", ROOT / "src" / "web" / "jsconfig.json")

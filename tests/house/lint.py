@@ -1,10 +1,9 @@
-"""The house rules, as programs: what a reviewer should not have to look for.
+"""Checks the coding rules of CONTRIBUTING.md.
 
     lint.py [--junit FILE] [RULE...] [PATH...]
 
-Each rule is a function that yields (file, line, what is wrong and what to do). With files or folders, clang-format
-and the checkers, which take minutes, look only at those. The last line of the output says how many rules hold; the exit
-status is 0 when all do.
+Each rule is a function that yields (file, line, problem and remedy). If paths are given, clang-format and the slow external
+checkers examine only those. The last line of the output counts the rules that passed and failed. The exit status is 0 if all passed.
 """
 
 import argparse
@@ -18,15 +17,15 @@ import checkers
 import closed_pipe
 from sources import CODE, NAMED, ROOT, files, includes, is_named, lines
 
-# A folder includes itself and the floors below it; folders of one floor do not include each other.
+# The layer of each folder. A folder may include only its own headers and those of lower layers.
 FLOORS = {"base": 0, "wire": 1, "net": 1, "store": 2, "tree": 2, "etcd": 2, "lists": 2, "serve": 2, "cluster": 3,
           "auth": 4, "stream": 5, "http": 6, "daemon": 7}
 SIDES = {"client": {"base", "wire", "net"}, "ask": {"base", "net"},
          "cli": {"base", "wire", "net", "store", "lists", "client", "ask"}}
-# The drawers of cli, likewise; "" has what was typed. main.c may include all of them.
+# The layers within cli, where "" is the folder itself. main.c may include all of them.
 DRAWERS = {"": 0, "local": 1, "manage": 2, "import": 3, "live": 3, "mirror": 3}
 
-# Folders of pure cores, with the others that they may include. The time and the dice are arguments.
+# Folders that must be free of I/O, with the folders that they may include.
 PURE = {"tree": {"base", "wire"}}
 PURE_SYSTEM = set("assert inttypes limits stdbool stddef stdint stdio stdlib string uthash utlist".split())
 CLOCKS = {"base/clock.h", "base/timing.h"}
@@ -70,20 +69,20 @@ def formatting():
     for match in re.finditer(r"^(\S+?):(\d+):\d+: error: ", run.stderr if run else "", re.M):
         if match[1] not in seen:
             name = match[1].removeprefix(f"{ROOT}/")
-            yield match[1], int(match[2]), f"format it: scripts/env clang-format -i {name}"
+            yield match[1], int(match[2]), f"the file is not formatted: run scripts/env clang-format -i {name}"
         seen.add(match[1])
     if run and run.returncode != 0 and ": error: " not in run.stderr:
         yield "clang-format", 0, run.stderr.strip()
 
 
 def drawer(name):
-    """Of cli/local/place.c: local; of cli/say.c: nothing."""
+    """Returns the sub-folder: `local` for cli/local/place.c, and an empty string for cli/say.c."""
     return name.split("/")[1] if name.count("/") > 1 else ""
 
 
 @rule
 def floors():
-    """A folder of src/ includes itself and the floors below it."""
+    """A folder of src/ includes only its own headers and those of lower layers."""
     for path in files(["src"], ".c", ".h"):
         inside = path.relative_to(ROOT / "src").as_posix()
         home = inside.split("/")[0]
@@ -92,7 +91,7 @@ def floors():
             if system or name == "herald.h":
                 continue
             if "/" not in name or other not in FLOORS.keys() | SIDES.keys():
-                yield path, number, f'write the folder, too: #include "{home}/{name}"'
+                yield path, number, f'the include path lacks its folder: write #include "{home}/{name}"'
             elif home in SIDES:
                 if other != home and other not in SIDES[home]:
                     yield path, number, f"{home}/ must not include {other}/"
@@ -105,23 +104,23 @@ def floors():
 
 @rule
 def pure():
-    """A pure core knows no socket, no clock and no thread."""
+    """Pure logic uses no sockets, clocks or threads."""
     for path in files([f"src/{folder}" for folder in PURE], ".c", ".h"):
         home = path.relative_to(ROOT / "src").parts[0]
         for number, system, name in includes(path):
             fine = name.removesuffix(".h") in PURE_SYSTEM if system else \
                 name.split("/")[0] in PURE[home] | {home} and name not in CLOCKS
             if not fine:
-                yield path, number, f"{home}/ is a pure core, without {name}: let its owner do that, or pass it in"
+                yield path, number, f"{home}/ must be free of I/O and cannot include {name}: move this code to the caller"
         for number, line in enumerate(lines(path), 1):
             call = SYSTEM_CALLS.search(line.split("//")[0])
             if call:
-                yield path, number, f"{home}/ is a pure core, without {call[0]}): let its owner do that, or pass it in"
+                yield path, number, f"{home}/ must be free of I/O and cannot call {call[0]}): pass the result as an argument"
 
 
 @rule
 def doors():
-    """One folder is the sole door to each library."""
+    """Only the folder that wraps a library includes its headers."""
     for path in files(["src"], ".c", ".h"):
         home = path.relative_to(ROOT / "src").parts[0]
         for number, system, name in includes(path):
@@ -129,7 +128,7 @@ def doors():
             for prefix, folders in DOOR_FOLDERS.items():
                 allowed = folders | (allowed or set()) if name.startswith(prefix) else allowed
             if system and allowed is not None and home not in allowed:
-                yield path, number, f"only {', '.join(sorted(allowed))}/ may include <{name}>: use what it offers"
+                yield path, number, f"only {', '.join(sorted(allowed))}/ may include <{name}>: use its wrapper"
 
 
 @rule
@@ -138,11 +137,11 @@ def file_length():
     for path in files(CODE, ".c", ".h"):
         most, count = LONGEST_C if path.suffix == ".c" else LONGEST_H, len(lines(path))
         if count > most:
-            yield path, most, f"{count} lines, more than {most}: split it by concern"
+            yield path, most, f"the file has {count} lines, more than {most}: split it by concern"
 
 
 def functions(path):
-    """(line, name, length) of each function; the formatting rule makes this simple."""
+    """Yields (line, name, length) for each function. Relies on the layout that clang-format enforces."""
     start, name = 0, ""
     for number, line in enumerate(lines(path), 1):
         if start and line.startswith("}"):
@@ -167,7 +166,7 @@ def function_length():
 
 @rule
 def listed():
-    """Every .c is built: its folder's meson.build names it, or another one by its path. The test of releases builds theirs."""
+    """Every .c is built: its folder's meson.build names it, or another one by its path. tests/released is exempt."""
     builds = [ROOT / "meson.build", *files(CODE)]
     builds = {path: path.read_text(encoding="utf-8") for path in builds if path.name == "meson.build"}
     released = ROOT / "tests" / "released"
@@ -177,7 +176,7 @@ def listed():
         elsewhere = re.compile(r"/" + re.escape(path.name) + "'")
         if f"'{path.name}'" not in here and f"'{path.stem}'" not in here and \
                 not any(elsewhere.search(text) for build, text in builds.items() if build != home):
-            yield path, 1, f"name it in {home.relative_to(ROOT)}, or remove it"
+            yield path, 1, f"the file is never built: add it to {home.relative_to(ROOT)}, or remove it"
 
 
 @rule
@@ -186,33 +185,33 @@ def used():
     wanted = {name for path in files(CODE, ".c", ".h") for _, _, name in includes(path)}
     for path in files(["src"], ".h"):
         if str(path.relative_to(ROOT / "src")) not in wanted:
-            yield path, 1, "nothing includes it: remove it"
+            yield path, 1, "no file includes this header: remove it"
 
 
 @rule
 def front_doors():
-    """A source file opens with a comment that says what it is; a header guards itself."""
+    """A source file starts with a comment that states its purpose, and a header has #pragma once."""
     for path in files(CODE, ".c", ".h"):
         content = lines(path)
         if not content or not content[0].startswith(("//", "/*")):
-            yield path, 1, "open it with a comment that says what it is for"
+            yield path, 1, "start the file with a comment that states its purpose"
         if path.suffix == ".h" and path.parts[-2] != "include" and "#pragma once" not in content:
             yield path, 1, "write #pragma once after the opening comment"
 
 
 @rule
 def finished():
-    """Nothing is left for later in a comment."""
+    """No comment marks unfinished work."""
     later = re.compile(r"\b(?:TO" + r"DO|FIX" + r"ME|XX" + r"X)\b")
     for path in files(CODE + ("scripts", ".ci", "packaging", "console")):
         for number, line in enumerate(lines(path), 1):
             if later.search(line) and "corpus" not in path.parts:
-                yield path, number, "do it now, or open an issue and name what is true today"
+                yield path, number, "this marks unfinished work: finish it, or open an issue and describe the current behaviour"
 
 
 @rule
 def anywhere():
-    """No path of this machine, no host of a package registry: the project works anywhere."""
+    """No file contains a path of this machine or the host name of a package registry."""
     everywhere = {"/"} | {f"/{top}" for top in "bin dev etc home lib mnt opt proc run srv sys tmp usr var".split()}
     places = {str(path) for path in [ROOT, *ROOT.parents, pathlib.Path.home()]} - everywhere
     machine = re.compile(r"(?<![\w.$}-])(?:" + "|".join(map(re.escape, sorted(places))) + r")(?:/|\b)")
@@ -220,9 +219,9 @@ def anywhere():
     for path in texts():
         for number, line in enumerate(lines(path), 1):
             if machine.search(line):
-                yield path, number, "a path of one machine: make it relative, or take it from the environment"
+                yield path, number, "this path is specific to one machine: make it relative, or take it from the environment"
             if registry.search(line):
-                yield path, number, "a host of a package registry: let the user's own settings name it"
+                yield path, number, "do not hard-code a package registry's host: take it from the user's configuration"
 
 
 @rule
@@ -232,7 +231,7 @@ def awake():
     for path in files(["tests"], ".c", ".h", ".py", ".sh"):
         for number, line in enumerate(lines(path), 1):
             if path != pathlib.Path(__file__).resolve() and sleep.search(line):
-                yield path, number, "wait for what is to happen, with a deadline"
+                yield path, number, "tests must not sleep: wait for the event with a deadline"
 
 
 @rule
@@ -243,13 +242,13 @@ def shell():
         if not first.startswith("#!"):
             continue
         if not path.stat().st_mode & 0o111:
-            yield path, 1, "chmod 755"
+            yield path, 1, "the script is not executable: run chmod 755"
         if re.search(r"\b(?:ba)?sh$", first):
             run = subprocess.run(["bash", "-n", str(path)], text=True, capture_output=True, check=False)
             if run.returncode != 0:
                 yield path, 1, run.stderr.strip()
             if not any(re.match(r"set -\w*e|exec ", line) for line in lines(path)):
-                yield path, 1, "begin with: set -euo pipefail"
+                yield path, 1, "the script does not stop on errors: start it with set -euo pipefail"
 
 
 RULES += checkers.ALL
@@ -277,10 +276,10 @@ def write_junit(path, results):
 
 def main():
     names = [function.__name__ for function in RULES]
-    parser = argparse.ArgumentParser(description="the house rules, as programs")
-    parser.add_argument("--junit", metavar="FILE", help="write the outcome there, too")
+    parser = argparse.ArgumentParser(description="checks the coding rules of CONTRIBUTING.md")
+    parser.add_argument("--junit", metavar="FILE", help="also write the results to FILE as JUnit XML")
     parser.add_argument("words", nargs="*", metavar="RULE|PATH",
-                        help="a file or folder that the checkers keep to, or one of: " + ", ".join(names))
+                        help="a file or folder to limit the slow checkers to, or one of these rules: " + ", ".join(names))
     arguments = parser.parse_args()
     rules, paths = set(arguments.words) & set(names), set(arguments.words) - set(names)
     unknown = [path for path in sorted(paths) if not pathlib.Path(path).exists()]
@@ -294,7 +293,7 @@ def main():
     if arguments.junit:
         write_junit(arguments.junit, results)
     broken = sum(bool(found) for _, found in results)
-    print(f"lint: {len(results) - broken} rules hold, {broken} broken")
+    print(f"lint: {len(results) - broken} rules passed, {broken} failed")
     return 1 if broken else 0
 
 

@@ -1,4 +1,4 @@
-"""What the documents say of the program, held against the program."""
+"""Checks the documentation against the programs and the source tree."""
 
 import re
 import shutil
@@ -13,7 +13,7 @@ from herald_harness.options import COMPUTED, options_in_force, permits, ranges, 
 ROOT = Path(__file__).resolve().parents[2]
 DOCUMENTS = sorted([*ROOT.glob("*.md"), *(ROOT / "docs").rglob("*.md"), ROOT / "tests" / "README.md"])
 CONFIGURATION = ROOT / "docs" / "configuration.md"
-# What lies in scripts/ to be read by the others, not to be run.
+# Data files in scripts/, which are not executable.
 LISTS = {"scripts/packages", "scripts/release"}
 
 
@@ -29,7 +29,7 @@ def without_code(text):
 
 
 def documented():
-    """{key: (section, default, permitted, SIGHUP, help)} of docs/configuration.md, in its order."""
+    """Returns {key: (section, default, permitted, SIGHUP, help)} from docs/configuration.md, in its order."""
     options, section = {}, None
     for line in CONFIGURATION.read_text().splitlines():
         if match := re.fullmatch(r"## .*\[(\w+)\]", line):
@@ -39,8 +39,8 @@ def documented():
     return options
 
 
-def test_the_pages_have_the_options_as_the_table_does(tmp_path):
-    """Written anew, none of them changes."""
+def test_the_generated_option_pages_are_up_to_date(tmp_path):
+    """Regenerating the pages changes nothing."""
     program = binary().parent / "tests/unit/daemon/manual"
     names = ["configuration.md", "man/herald.conf.5", "man/heraldd.8"]
     (tmp_path / "man").mkdir()
@@ -51,7 +51,7 @@ def test_the_pages_have_the_options_as_the_table_does(tmp_path):
         assert (tmp_path / name).read_text() == (ROOT / "docs" / name).read_text(), f"run: {program} docs"
 
 
-def test_the_page_of_the_api_is_what_the_table_of_routes_says():
+def test_the_openapi_document_is_up_to_date():
     program = binary().parent / "tests/unit/http/openapi"
     made = subprocess.run([program], capture_output=True, text=True, check=True).stdout
     assert (ROOT / "docs" / "openapi.yaml").read_text() == made, f"run: {program} docs/openapi.yaml"
@@ -62,7 +62,7 @@ def test_every_option_is_documented_in_the_order_of_the_server():
 
 
 def test_the_server_s_own_tables_agree():
-    """Or this file reads one of them wrongly."""
+    """A mismatch means that the harness parses one of the tables incorrectly."""
     keys = set(options_in_force())
     assert keys == set(ranges()) == set(reloads())
 
@@ -86,22 +86,22 @@ def test_every_other_flag_is_documented():
 
 
 @pytest.mark.parametrize("path", sorted((ROOT / "examples").glob("*.conf")), ids=lambda path: path.name)
-def test_an_example_is_a_good_configuration(path, tmp_path):
+def test_an_example_configuration_is_valid(path, tmp_path):
     done = run("--check", "-c", path, data=tmp_path, secret=new_secret())
     assert done.returncode == 0 and not done.stderr, done.stderr
 
 
-# --- what is where ----------------------------------------------------------------------------------------------
+# --- links and names --------------------------------------------------------------------------------------------
 
 
 def anchors(path):
-    """The places in a document that a link may name, as forges make them of its headings."""
+    """Returns the anchors that Git hosting sites generate from a document's headings."""
     headings = re.findall(r"(?m)^#+ (.*)$", without_code(path.read_text()))
     return {re.sub(r"[^\w\- ]", "", heading.lower()).replace(" ", "-") for heading in headings}
 
 
 @pytest.mark.parametrize("path", DOCUMENTS, ids=name_of)
-def test_links_lead_somewhere(path):
+def test_link_targets_exist(path):
     for target in re.findall(r"\]\(([^)\s]+)\)", without_code(path.read_text())):
         if re.match(r"\w+:", target):
             continue
@@ -113,7 +113,7 @@ def test_links_lead_somewhere(path):
 
 @pytest.mark.parametrize("path", DOCUMENTS, ids=name_of)
 def test_files_that_are_named_exist(path):
-    """`src/daemon/main.c`, `stream/ring/reel.c`, `tests/unit`: in the source, or in the project."""
+    """A path is relative to the repository (`tests/unit`) or to src (`stream/ring/reel.c`)."""
     floors = "|".join(meson.parent.name for meson in (ROOT / "src").glob("*/meson.build"))
     names = re.findall(rf"`((?:src|tests|fuzz|bench|docs|scripts|examples)/[\w./-]+|(?:{floors})/[\w./-]+\.[ch])`", path.read_text())
     for name in names:
@@ -122,7 +122,7 @@ def test_files_that_are_named_exist(path):
         assert (ROOT / name).exists() or (ROOT / "src" / name).exists(), name
 
 
-def test_the_map_names_every_folder():
+def test_every_folder_is_described():
     text = (ROOT / "ARCHITECTURE.md").read_text()
     for path in (ROOT / "src").glob("*/meson.build"):
         assert re.search(rf"(?m)^\| \w+ \| `{path.parent.name}` \|", text), path
@@ -133,16 +133,16 @@ def test_the_map_names_every_folder():
 
 @pytest.mark.parametrize("page", ["ARCHITECTURE.md", "docs/limits.md"])
 def test_functions_that_are_named_exist(page):
-    """The map tells its stories with function names, bounds have theirs: each is defined somewhere."""
+    """Every function and constant that the page names occurs in the source."""
     words = {word for path in (ROOT / "src").rglob("*.[ch]") for word in re.findall(r"\w+", path.read_text())}
     text = re.sub(r"[\w.]+/[\w./]+|\b\w+\.(?:c|h|py|md|conf)\b", "", (ROOT / page).read_text())
-    for name in set(re.findall(r"\b(?!test_)[a-z]+(?:_[a-z]+)+\b", text)):  # tests: the next one
+    for name in set(re.findall(r"\b(?!test_)[a-z]+(?:_[a-z]+)+\b", text)):  # The next test checks test names.
         assert name in words
     for name in set(re.findall(r"\b[A-Z]+(?:_[A-Z]+)+\b", text)):
         assert name in words
 
 
-def test_every_promise_is_held_by_tests_that_exist():
+def test_every_promise_names_tests_that_exist():
     promises = (ROOT / "tests" / "README.md").read_text().split("\n## Promises\n")[1].split("\n## ")[0]
     cells = re.findall(r"(?m)^\| (?!Promise \|).* \| (.*) \|$", promises)
     assert len(cells) > 5
@@ -159,7 +159,7 @@ def test_the_newest_change_is_of_this_version():
     assert re.search(r"(?m)^## ([\d.]+)", (ROOT / "CHANGES.md").read_text())[1] == version
 
 
-def test_decisions_have_a_number_each_and_say_what_follows():
+def test_decisions_have_unique_numbers_and_all_sections():
     pages = sorted((ROOT / "docs" / "decisions").glob("*.md"))
     assert pages and len({int(page.name[:4]) for page in pages}) == len(pages)
     for page in pages:
@@ -169,7 +169,7 @@ def test_decisions_have_a_number_each_and_say_what_follows():
             assert f"\n**{part}.**" in text, (page, part)
 
 
-def test_the_license_is_whole():
+def test_the_license_is_complete():
     text = (ROOT / "LICENSE").read_text()
     assert "Apache License" in text and "END OF TERMS AND CONDITIONS" in text
 
@@ -183,9 +183,10 @@ def test_scripts_that_are_named_can_be_run():
             assert runs == (name not in LISTS), name
 
 
-def test_the_map_shows_every_part_of_the_stream():
-    """The largest folder: CONTRIBUTING.md says of each file whether it is a pure core or a rim."""
-    table = (ROOT / "CONTRIBUTING.md").read_text().split("| Pure cores | Rims |")[1].split("\n## ")[0]
-    small = {"closing", "request"}  # a list, and memory
+def test_the_architecture_lists_every_file_of_the_stream():
+    """ARCHITECTURE.md classifies each file as pure logic or I/O, in the row of its folder."""
+    table = (ROOT / "ARCHITECTURE.md").read_text().split("| Folder | Pure logic | I/O and threads |")[1].split("\n\n")[0]
+    rows = dict(re.findall(r"(?m)^\| `([\w/]+)` (.*)$", table))
+    small = {"closing"}  # only a list of texts
     for path in sorted((ROOT / "src" / "stream").rglob("*.c")):
-        assert path.stem in small or f"`{path.stem}`" in table, path
+        assert path.stem in small or f"`{path.name}`" in rows[name_of(path.parent)], path
