@@ -232,10 +232,10 @@ static void take_answer(struct ask *ask) {
     }
     if (is_doubtful(ask)) {
         ask->doubt = true;
-        add_why(ask, "it does not know whether this was done");
+        add_why(ask, "the server does not know whether the change was applied");
     } else if (ask->status != 503) {
         if (ask->changes) ask->doubt = true; // of a proxy: who knows what is behind it
-        add_why(ask, "a proxy before it does not reach it");
+        add_why(ask, "the reverse proxy cannot reach the server");
     }
     ask_next(ask);
 }

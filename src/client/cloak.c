@@ -84,7 +84,7 @@ static bool judge(void *context, const struct tls_peer *peer) {
     const struct known *known = find(cloak->trust, cloak->server);
     if (known && strcmp(known->key, peer->fingerprint) == 0) return true;
     if (known && known->key[0]) {
-        snprintf(cloak->refused, sizeof cloak->refused, "its key has changed: it is now %s",
+        snprintf(cloak->refused, sizeof cloak->refused, "the server's key has changed: it is now %s",
                  peer->fingerprint);
         return false;
     }
@@ -93,7 +93,7 @@ static bool judge(void *context, const struct tls_peer *peer) {
         str_copy(str_of(peer->fingerprint), cloak->met, sizeof cloak->met);
         return true;
     }
-    snprintf(cloak->refused, sizeof cloak->refused, "nobody vouches for its key %s (%.40s)",
+    snprintf(cloak->refused, sizeof cloak->refused, "untrusted certificate with key %s (%.40s)",
              peer->fingerprint, peer->fault);
     return false;
 }

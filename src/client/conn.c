@@ -89,7 +89,7 @@ static void greet(struct client_conn *conn) {
         return;
     }
     if (got == 0) {
-        conn_fail(conn, "closed the connection within the greeting of TLS");
+        conn_fail(conn, "closed the connection during the TLS handshake");
         return;
     }
     int status = got > 0 ? cloak_take(conn->cloak, (struct str){bytes, (size_t)got}, &err) : 0;
@@ -169,7 +169,7 @@ void conn_dial_step(struct client_conn *conn, bool ready, uint64_t now) {
         if (conn->spot_next < conn->spot_count)
             dial_next(conn, ETIMEDOUT, now);
         else
-            conn_fail(conn, "did not answer the greeting of TLS in time: does it speak that?");
+            conn_fail(conn, "TLS handshake timed out: does this port use TLS?");
         return;
     }
     if (conn->state != CONN_DIALLING) return;
@@ -287,7 +287,8 @@ static enum conn_result receive_cloaked(struct client_conn *conn, char *bytes, s
     conn->received += (size_t)len;
     if (len == 0) {
         (void)snprintf(conn->why, sizeof conn->why, "%s",
-                       cloak_ended(conn->cloak) ? "closed the connection" : "the connection was cut off");
+                       cloak_ended(conn->cloak) ? "closed the connection"
+                                                : "the connection ended without a TLS shutdown");
         return CONN_OVER;
     }
     if (cloak_take(conn->cloak, (struct str){bytes, (size_t)len}, &err) != 0) {

@@ -89,7 +89,7 @@ static void on_found(void *context, int status, int timeouts, struct ares_addrin
              node = node->ai_next)
             if (spot_from(node, finding->port, &spots[count])) count++;
     char why[128];
-    (void)snprintf(why, sizeof why, "the name cannot be looked up: %s",
+    (void)snprintf(why, sizeof why, "cannot resolve the host name: %s",
                    status == ARES_SUCCESS ? "it has no address" : ares_strerror(status));
     finder->open--;
     finder->found(finder->context, finding->ticket, spots, count, why);

@@ -33,8 +33,7 @@ static uint32_t or_else(uint32_t value, uint32_t usual) {
 // A copy with what a later version of the header may add, or an earlier one lacks, as zero.
 static int take_options(const struct herald_options *given, struct herald_options *options, struct err *err) {
     if (!given || given->size < offsetof(struct herald_options, user))
-        return err_set(err, ERR_INVALID,
-                       "set the member size of the options to sizeof(struct herald_options)");
+        return err_set(err, ERR_INVALID, "set options.size to sizeof(struct herald_options)");
     size_t size = given->size < sizeof *options ? given->size : sizeof *options;
     *options = (struct herald_options){0};
     memcpy(options, given, size);
@@ -63,16 +62,16 @@ static bool is_anonymous(struct str user) {
 static int check_identity(const struct herald_options *options, struct err *err) {
     struct str user = str_of(options->user), secret = str_of(options->secret);
     if (!options->user || is_anonymous(user)) {
-        if (options->rooms) return err_set(err, ERR_INVALID, "anonymous is in no room; name a user");
+        if (options->rooms) return err_set(err, ERR_INVALID, "anonymous cannot use rooms; name a user");
         if (!options->do_register) return 0;
         return err_set(err, ERR_INVALID, "name a user to register; anonymous needs no registration");
     }
     if (user.len == 0 || user.len > MOST_USER || !text_is_utf8(user))
-        return err_set(err, ERR_INVALID, "the user must be 1 to %u bytes of UTF-8", MOST_USER);
+        return err_set(err, ERR_INVALID, "the username must be 1 to %u bytes of UTF-8", MOST_USER);
     if (!options->secret && !options->do_register)
-        return err_set(err, ERR_INVALID, "a user needs a secret, or has to be registered first");
+        return err_set(err, ERR_INVALID, "a password is required, unless the user is being registered");
     if (secret.len > MOST_SECRET || !text_is_utf8(secret))
-        return err_set(err, ERR_INVALID, "the secret must be UTF-8 and at most %u bytes", MOST_SECRET);
+        return err_set(err, ERR_INVALID, "the password must be UTF-8 and at most %u bytes", MOST_SECRET);
     return 0;
 }
 
@@ -110,14 +109,15 @@ static int take_servers(struct herald *session, const struct herald_options *opt
     size_t count = 0;
     int status = -1;
     if (!options->servers || options->server_count == 0 || options->server_count > MOST_SERVERS)
-        return err_set(err, ERR_INVALID, "name 1 to %u servers", MOST_SERVERS);
+        return err_set(err, ERR_INVALID, "specify 1 to %u servers", MOST_SERVERS);
     struct where *servers = calloc(options->server_count, sizeof *servers);
     if (!servers) return err_set(err, ERR_MEMORY, "out of memory");
     for (size_t i = 0; i < options->server_count; i++) {
         const char *text = options->servers[i];
         struct where server;
         if (!text || !where_parse(str_of(text), &server)) {
-            err_set(err, ERR_INVALID, "%.80s is not a server: write host:port, [address]:port or host",
+            err_set(err, ERR_INVALID,
+                    "%.80s is not a server address: write host:port, [address]:port or host",
                     text ? text : "NULL");
             goto out;
         }
@@ -144,16 +144,16 @@ static int take_since(struct herald *session, const char *since, struct err *err
     for (const char *c = since; *c; c++)
         if (*c <= ' ' || *c > '~' || c - since >= RESUME_POINT_CURSOR)
             return err_set(err, ERR_INVALID,
-                           "since must be a cursor, a time such as 5m, or empty: from now on");
+                           "since must be a cursor, a time such as 5m, or empty for new messages only");
     if (buf_append_text(&session->tally.since, since) == 0) return 0;
     return err_set(err, ERR_MEMORY, "out of memory");
 }
 
 static int take_trust(struct herald *session, const struct herald_options *options, struct err *err) {
     if (options->tls < HERALD_TLS_OFF || options->tls > HERALD_TLS_FIRST_USE)
-        return err_set(err, ERR_INVALID, "the member tls of the options must be one of enum herald_tls");
+        return err_set(err, ERR_INVALID, "options.tls must be a value of enum herald_tls");
     if (options->tls == HERALD_TLS_OFF)
-        return options->ca_file ? err_set(err, ERR_INVALID, "ca_file is for TLS: set tls, too") : 0;
+        return options->ca_file ? err_set(err, ERR_INVALID, "ca_file requires TLS: also set options.tls") : 0;
     session->trust = trust_open(options->tls == HERALD_TLS_FIRST_USE, options->ca_file, err);
     return session->trust ? 0 : -1;
 }
@@ -161,7 +161,7 @@ static int take_trust(struct herald *session, const struct herald_options *optio
 static int build(struct herald *session, const struct herald_options *options, struct err *err) {
     if (check_identity(options, err) || secret_init(err)) return -1;
     session->epoll = epoll_create1(EPOLL_CLOEXEC);
-    if (session->epoll < 0) return err_system(err, errno, "cannot make an epoll descriptor");
+    if (session->epoll < 0) return err_system(err, errno, "cannot create an epoll descriptor");
     for (unsigned i = 0; i < PLAN_SLOTS; i++) conn_init(&session->conns[i], session->epoll, i);
     if (take_trust(session, options, err) || take_since(session, options->since, err)) return -1;
     session->leaves_out = options->leave_out && !options->once;
@@ -283,7 +283,7 @@ static int publish(struct herald *session, const char *room, struct str activity
     if (session->plan.phase == PLAN_ENDED || session->plan.leaving || session->no_memory)
         return err_set(&session->error, ERR_INVALID, "the session has ended or is logging out");
     if (outbox_unsent(outbox) >= outbox->max) {
-        err_set(&session->error, ERR_LIMIT, "max_unsent is reached: step, and try again");
+        err_set(&session->error, ERR_LIMIT, "max_unsent is reached: call herald_step and try again");
         return -2;
     }
     if (room ? room_message(session->parser, user, secret, str_of(room), activity, &outbox->bytes,
@@ -293,11 +293,11 @@ static int publish(struct herald *session, const char *room, struct str activity
     switch (outbox_added(outbox, before)) {
     case OUTBOX_TAKEN: session_arm(session); return 0;
     case OUTBOX_FULL:
-        err_set(&session->error, ERR_LIMIT, "max_unsent is reached: step, and try again");
+        err_set(&session->error, ERR_LIMIT, "max_unsent is reached: call herald_step and try again");
         return -2;
     case OUTBOX_TOO_LONG: break;
     }
-    return err_set(&session->error, ERR_LIMIT, "the activity is longer than max_unsent");
+    return err_set(&session->error, ERR_LIMIT, "the message is longer than max_unsent");
 }
 
 int herald_publish(herald *session, const char *json, size_t len) {
@@ -307,9 +307,10 @@ int herald_publish(herald *session, const char *json, size_t len) {
 int herald_publish_to(herald *session, const char *room, const char *json, size_t len) {
     if (!session->plan.settings.rooms)
         return err_set(&session->error, ERR_INVALID,
-                       "this session has not asked for rooms: set rooms in its options");
+                       "rooms are not enabled for this session: set options.rooms");
     if (!room || !room[0] || strlen(room) > MOST_ROOM || !text_is_utf8(str_of(room)))
-        return err_set(&session->error, ERR_INVALID, "name a group, in 1 to %u bytes of UTF-8", MOST_ROOM);
+        return err_set(&session->error, ERR_INVALID, "the group name must be 1 to %u bytes of UTF-8",
+                       MOST_ROOM);
     return publish(session, room, (struct str){json, len});
 }
 
@@ -317,20 +318,19 @@ int herald_take_back(herald *session, const char *origin, uint64_t number) {
     unsigned home = plan_home(&session->plan);
     if (!session->secret)
         return err_set(&session->error, ERR_INVALID,
-                       "what anonymous says is nobody's, and cannot be taken back; log in with an account");
+                       "anonymous messages cannot be deleted; log in with an account");
     if (!origin || !origin[0] || strlen(origin) > MOST_ORIGIN || !text_is_utf8(str_of(origin)) || number == 0)
         return err_set(&session->error, ERR_INVALID,
-                       "name an activity by the origin and number of its event");
+                       "identify the message by the origin and number of its event");
     if (session->plan.phase != PLAN_IN || home == PLAN_SLOTS)
-        return err_set(&session->error, ERR_INVALID,
-                       "there is no connection to a server now; try again later");
+        return err_set(&session->error, ERR_INVALID, "not connected to a server; try again later");
     if (!resume_point_has_names(&session->tally))
         return err_set(&session->error, ERR_INVALID,
-                       "this server, or a session without since, takes nothing back");
+                       "deleting a message requires options.since and a server that supports it");
     struct buf *out =
         &session->conns[home].out; // goes out before what is unsent, but not within a line of that
     if (session->outbox.within || out->len > session->outbox.max) {
-        err_set(&session->error, ERR_LIMIT, "the server is slow to take what was sent: step, and try again");
+        err_set(&session->error, ERR_LIMIT, "the send buffer is full: call herald_step and try again");
         return -2;
     }
     if (message_write_delete(out, &(struct message_run){str_of(origin), number}, NULL))
@@ -342,11 +342,12 @@ int herald_take_back(herald *session, const char *origin, uint64_t number) {
 int herald_know(herald *session, const char *server, const char *key) {
     struct where where;
     if (!session->trust)
-        return err_set(&session->error, ERR_INVALID, "keys are for TLS, which was not asked for");
+        return err_set(&session->error, ERR_INVALID, "a key fingerprint requires TLS, which is not enabled");
     if (!server || !where_parse(str_of(server), &where))
-        return err_set(&session->error, ERR_INVALID, "that is not a server: write host:port or host");
+        return err_set(&session->error, ERR_INVALID, "invalid server address: write host:port or host");
     if (!key || strlen(key) != TLS_FINGERPRINT_SIZE - 1 || strncmp(key, "SHA256:", 7) != 0)
-        return err_set(&session->error, ERR_INVALID, "a key is SHA256: and 44 characters of base64");
+        return err_set(&session->error, ERR_INVALID,
+                       "a key fingerprint is SHA256: followed by 44 characters of base64");
     if (trust_know(session->trust, where.text, key) == 0) return 0;
     return err_set(&session->error, ERR_MEMORY, "out of memory");
 }

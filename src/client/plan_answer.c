@@ -153,10 +153,11 @@ static bool redirect(struct plan *plan, unsigned slot, const struct message *mes
     if (circle || many) {
         plan->text[0] = '\0';
         if (circle)
-            plan_add(plan->text, sizeof plan->text, "the servers redirect in a circle: %s", plan->trail);
+            plan_add(plan->text, sizeof plan->text, "redirect loop: %s", plan->trail);
         else
-            plan_add(plan->text, sizeof plan->text, "redirected %u times in a row and kept nowhere: %s",
-                     plan->redirects + 1, plan->trail);
+            plan_add(plan->text, sizeof plan->text,
+                     "redirected %u times in a row without a stable connection: %s", plan->redirects + 1,
+                     plan->trail);
         plan_add_doubt(plan, plan->doubtful);
         plan_end(plan, plan->doubtful > 0 ? HERALD_UNKNOWN : HERALD_UNREACHABLE);
         return true;
@@ -193,9 +194,10 @@ static void login_refused(struct plan *plan, unsigned slot, struct str words) {
 // Rule 11.
 static void take_roll(struct plan *plan, unsigned slot, struct str roll) {
     if (roll.len == 0 || roll.len >= sizeof plan->roll || memchr(roll.ptr, '\0', roll.len)) {
-        plan_slot_troubled(plan, slot, STR("has no rooms"), false);
+        plan_slot_troubled(plan, slot, STR("does not support rooms"), false);
     } else if (plan->roll[0] && !str_equal_text(roll, plan->roll)) {
-        plan_slot_troubled(plan, slot, STR("has another roll of accounts, and so other rooms"), false);
+        plan_slot_troubled(plan, slot, STR("has a different account database, and therefore different rooms"),
+                           false);
     } else {
         (void)str_copy(roll, plan->roll, sizeof plan->roll);
         success(plan, slot);

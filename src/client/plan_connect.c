@@ -143,7 +143,7 @@ static void round_failed(struct plan *plan) {
     plan->text[0] = '\0';
     if (round_is_of_target(plan)) {
         server = plan->servers[plan->count].where.text;
-        plan_add(plan->text, sizeof plan->text, "redirected to a server that does not take us");
+        plan_add(plan->text, sizeof plan->text, "redirected to a server that did not accept the connection");
         plan->redirects = 0; // it is not a circle
         if (plan->settings.once && !plan->returned) {
             plan->returned = true;
@@ -257,7 +257,7 @@ static void tick_slots(struct plan *plan) {
         struct plan_slot *slot = &plan->slots[i];
         if (slot->state == SLOT_FREE || slot->deadline > plan->now) continue;
         (void)snprintf(why, sizeof why, "did not %s in time",
-                       slot->welcome               ? "tell of rooms"
+                       slot->welcome               ? "confirm room support"
                        : slot->state == SLOT_ASKED ? "answer"
                                                    : "accept");
         plan_slot_troubled(plan, i, str_of(why), false);

@@ -32,9 +32,9 @@ void plan_add_words(char *text, size_t capacity, struct str words) {
 void plan_add_doubt(struct plan *plan, uint64_t doubtful) {
     const char *gap = plan->text[0] ? "; " : "";
     if (doubtful == 1)
-        plan_add(plan->text, sizeof plan->text,
-                 "%s1 publication may or may not have been taken by the server", gap);
+        plan_add(plan->text, sizeof plan->text, "%s1 message may or may not have been accepted by the server",
+                 gap);
     else if (doubtful > 1)
         plan_add(plan->text, sizeof plan->text,
-                 "%s%" PRIu64 " publications may or may not have been taken by the server", gap, doubtful);
+                 "%s%" PRIu64 " messages may or may not have been accepted by the server", gap, doubtful);
 }

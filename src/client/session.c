@@ -55,7 +55,7 @@ static void on_dial(void *context, unsigned slot, const struct where *where, uns
     if (session->finder)
         finder_find(session->finder, where, conn->tag);
     else
-        conn_fail(conn, "names cannot be looked up here: check /etc/resolv.conf");
+        conn_fail(conn, "cannot resolve host names: check /etc/resolv.conf");
 }
 
 static unsigned on_dialled(void *context, unsigned slot) {
@@ -146,7 +146,7 @@ static void refuse(struct herald *session, unsigned slot, const char *info) {
     if (conn->fd >= 0 && between && message_write_info(&line, COMMAND_INVALID_MESSAGE, info) == 0)
         (void)conn_send(conn, buf_str(&line), &sent);
     buf_free(&line);
-    (void)snprintf(why, sizeof why, "sent a wrong message: %s", info);
+    (void)snprintf(why, sizeof why, "sent an invalid message: %s", info);
     plan_closed(&session->plan, slot, why, false, clock_monotonic_ms());
 }
 
@@ -347,7 +347,7 @@ static void take_line(struct herald *session, unsigned slot, struct str line) {
         if (err.code == ERR_MEMORY)
             session->no_memory = true;
         else if (is_http(line))
-            plan_closed(&session->plan, slot, "speaks HTTP; the activity stream has another port", false,
+            plan_closed(&session->plan, slot, "is an HTTP port; the message stream uses another port", false,
                         clock_monotonic_ms());
         else
             refuse(session, slot, err.text);
@@ -521,14 +521,14 @@ static uint64_t patience(const struct herald *session) {
 static void look_after(struct herald *session, uint64_t now) {
     unsigned home = plan_home(&session->plan);
     if (now >= patience(session)) {
-        plan_closed(&session->plan, home, "it has stopped saying that it is there", false, now);
+        plan_closed(&session->plan, home, "the server stopped sending heartbeats", false, now);
         return;
     }
     if (!session->look_ms || now < session->look_ms) return;
     bool owes = home != PLAN_SLOTS && liveness_owes(session->conns[home].fd);
     session->look_ms = owes ? now + LIVENESS_LOOK_MS : 0;
     if (owes && liveness_gone(session->conns[home].fd, LIVENESS_GONE_MS))
-        plan_closed(&session->plan, home, "its machine does not answer any more", false, now);
+        plan_closed(&session->plan, home, "the server's host no longer responds", false, now);
 }
 
 static void work(struct herald *session) {

@@ -153,7 +153,7 @@ def test_many_lines_that_are_pasted_are_asked_about(chat, shared):
     assert [listener.hear()["object"]["content"] for _ in range(2)] == ["one", "two three"]
     for marks in (True, False):
         window.paste("password: sesame\n" * 40, marks=marks)
-        window.wait("^-- 40 lines were pasted: y posts them")
+        window.wait("^-- 40 lines were pasted: press y to post them")
         window.keys("n")
         window.wait("^-- not posted$")
         window.line(f"hello {marks}")
@@ -206,7 +206,7 @@ def test_a_slash_begins_a_command_and_two_a_text(chat, shared):
     listener = shared.anonymous()
     window = chat()
     window.line("/nonsense")
-    window.wait("no such command; /help")
+    window.wait("unknown command; /help")
     window.line("//etc is full")
     assert listener.hear()["object"]["content"] == "/etc is full"
 
@@ -301,7 +301,7 @@ def test_the_server_is_killed_and_started_again_and_both_go_on(start, chat):
     server = start.restart(server, listen=server.address)
     for window in (one, two):
         window.wait(CONNECTED + "1 reconnect$")
-        window.wait("^-- back, at ")
+        window.wait("^-- reconnected to ")
     one.line(" line")
     two.wait(": half a line$")
     two.line("hello again")
@@ -328,7 +328,7 @@ def test_what_was_typed_while_the_server_hangs_is_told_at_the_end(start, shell):
     server.halt()
     shell.line("two")
     shell.line("/quit")
-    shell.wait("the line that you typed last may not be posted")
+    shell.wait("your last line may not have been posted")
     shell.wait("^status 4$")
     server.signal(signal.SIGCONT)
 
@@ -363,7 +363,7 @@ def test_every_end_leaves_the_terminal_as_it_was(shell, end):
     shell.wait("^status 0$")
     shell.wait("^modes kept$")
     assert terminal_of(shell) == before
-    assert shell.seen("/help lists what can be typed")  # what was there can still be read
+    assert shell.seen("/help lists the commands")  # what was there can still be read
 
 
 def kill_chat(shell, number):
@@ -416,7 +416,7 @@ def test_a_refusal_is_told_without_a_window(shell, shared):
     name, _ = shared.register()
     shell.line(f"$HERALD chat -u {name} -s wrong; echo status $?")
     shell.wait("^status 1$")
-    assert shell.seen("wrong password") and shell.seen("an account is made") and not shell.seen(STATUS)
+    assert shell.seen("wrong password") and shell.seen("to create an account") and not shell.seen(STATUS)
 
 
 def test_no_server_is_told_without_a_window(shell):
@@ -428,7 +428,7 @@ def test_without_a_command_it_is_a_chat_and_a_new_user_is_registered(shell, home
     name = new_name("u")
     shell.line(f"$HERALD -u {name} --save; echo status $?")
     shell.wait(CONNECTED)
-    assert shell.seen(rf"registered {name}; the secret is", history=True)
+    assert shell.seen(rf"registered {name}; the password is", history=True)
     shell.line("hello")
     shell.wait(f"{name}: hello$")
     shell.keys("C-d")

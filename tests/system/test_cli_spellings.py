@@ -33,7 +33,7 @@ def test_the_same_options_work_for_accounts_and_messages(start, home, tmp_path):
 
     # The URL also tells `follow` where to look up the user's groups.
     succeeds(home, "group", "add", "7b", name, *at, HERALD_TOKEN=admin(server))
-    start.keep(Command(home, "follow", "-u", name, "--password", password, "--to", "8a", *at)).wait_err("in no group")
+    start.keep(Command(home, "follow", "-u", name, "--password", password, "--to", "8a", *at)).wait_err("not a member of a group")
 
 
 def test_an_offline_url_is_skipped_and_its_port_is_not_guessed(start, home):

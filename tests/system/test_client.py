@@ -240,7 +240,7 @@ def test_a_file_holds_one_activity(run, shared, tmp_path):
     assert heard(listener, 1)[0]["type"] == "Arrive"
     path.write_text("[1]")
     done = run("post", "--file", path)
-    assert done.returncode == REFUSED and "one activity" in done.stderr
+    assert done.returncode == REFUSED and "one JSON message" in done.stderr
     assert run("post", "--file", tmp_path / "none").returncode == REFUSED
 
 
@@ -347,7 +347,7 @@ def test_lines_that_the_server_refuses_are_named_and_the_feed_goes_on(start, hom
         lines[n - 1] = "x" * 20000 if n % 2 else '{"x":' + "[" * 80 + "]" * 80 + "}"
     done = herald_run(home, "post", "-", input="\n".join(lines), HERALD_SERVERS=server.address)
     assert done.returncode == REFUSED, done.stderr
-    assert {int(n) for n in re.findall(r"line (\d+) is not posted: ", done.stderr)} == refused, done.stderr
+    assert {int(n) for n in re.findall(r"line (\d+) was not posted: ", done.stderr)} == refused, done.stderr
     assert "max_message" in done.stderr and "nested deeper" in done.stderr
     rest = [n for n in range(1, 3001) if n not in refused]
     assert [activity["n"] for activity in heard(listener, len(rest))] == rest
@@ -379,7 +379,7 @@ def test_an_interrupted_post_says_how_far_it_came(begin, shared):
     heard(listener, 1)
     post.signal(signal.SIGINT)
     post.expect_exit(REFUSED)
-    assert any("1 lines are posted" in line for line in post.err)
+    assert any("1 lines were posted" in line for line in post.err)
 
 
 # --- follow -----------------------------------------------------------------------------------------------------
@@ -492,7 +492,7 @@ def test_follow_that_was_too_slow_says_how_much_it_has_missed(start, begin):
     with os.fdopen(reader, "rb") as stream:
         reading = threading.Thread(target=lambda: lines.extend(json.loads(line)["n"] for line in stream))
         reading.start()
-        missed = int(re.search(r"(\d+) activities are missing here", follower.wait_err("missing here"))[1])
+        missed = int(re.search(r"(\d+) messages were missed", follower.wait_err("missed because"))[1])
         client.publish({"n": said})
         eventually(lambda: said in lines, "it hears again")
         follower.signal(signal.SIGINT)
@@ -552,7 +552,7 @@ def test_no_server_ends_with_status_3(home, words):
 
 def test_the_port_of_the_api_is_told_from_that_of_the_stream(home, shared):
     done = herald_run(home, "login", "--server", f"127.0.0.1:{shared.http_port}")
-    assert done.returncode == UNREACHABLE and "speaks HTTP" in done.stderr, done.stderr
+    assert done.returncode == UNREACHABLE and "is an HTTP port" in done.stderr, done.stderr
 
 
 def test_a_server_that_comes_in_time_is_found(start, begin):
@@ -584,7 +584,7 @@ def test_a_post_whose_server_is_killed_does_not_say_done(start, begin):
     post.end_input()
     server.kill()
     status = post.wait_exit()
-    told = {UNKNOWN: "may or may not", UNREACHABLE: "the last of them are not posted"}
+    told = {UNKNOWN: "may or may not", UNREACHABLE: "the last of them were not posted"}
     assert any(told[status] in line for line in post.err), (status, post.err)
 
 
@@ -661,7 +661,7 @@ def test_user_and_secret_log_in(begin, shared):
 def test_a_user_alone_is_registered_and_told_the_secret_once(begin, run):
     name = new_name()
     course = begin("-u", name, "--save").ready()
-    secret = re.search("secret is ([a-z2-7]{26})", course.wait_err("registered"))[1]
+    secret = re.search("password is ([a-z2-7]{26})", course.wait_err("registered"))[1]
     course.end_input()
     course.expect_exit(DONE)
     assert run("login", name, "-s", secret).returncode == DONE

@@ -192,7 +192,7 @@ def test_what_cannot_be_taken_back_is_told_with_its_cause_and_the_session_goes_o
         kept = one.expect("KEPT")
         assert names(kept) == name and "the message is not yours" in kept["text"]
     one.tell("take-back /1")
-    assert "name an activity" in one.expect("NOT_TAKEN")["text"]
+    assert "identify the message" in one.expect("NOT_TAKEN")["text"]
     one.publish({"n": 2})
     assert one.expect("ACTIVITY")["json"].startswith('{"n":2')
     anybody = session(server)
@@ -202,7 +202,7 @@ def test_what_cannot_be_taken_back_is_told_with_its_cause_and_the_session_goes_o
     server.stop()
     one.expect("LOST", skip=True)
     one.tell(f"take-back {names(theirs)}")
-    assert "no connection" in one.expect("NOT_TAKEN", skip=True)["text"]
+    assert "not connected" in one.expect("NOT_TAKEN", skip=True)["text"]
 
 
 # --- herald follow, herald chat -----------------------------------------------------------------------------------
@@ -224,7 +224,7 @@ def test_follow_goes_on_with_what_was_said_meanwhile(start, begin):
     says(other, "after", 0)
     follower.wait_out('"after"')
     assert printed(follower, "before") == [0, 1, 2] and printed(follower, "meanwhile") == list(range(100))
-    assert len(follower.out) == 104 and not any("missing" in line for line in follower.err)
+    assert len(follower.out) == 104 and not any("missed" in line for line in follower.err)
 
 
 def test_follow_begins_where_the_last_one_ended(start, begin, tmp_path):
@@ -283,10 +283,10 @@ def test_a_place_that_cannot_be_kept_ends_it(start, begin, tmp_path):
     notes.write_text("buy milk\n")
     wrong = begin([server], "follow", "--cursor-file", notes)
     wrong.expect_exit(REFUSED)
-    assert "something else than a cursor" in wrong.err[-1] and notes.read_text() == "buy milk\n"
+    assert "does not contain a cursor" in wrong.err[-1] and notes.read_text() == "buy milk\n"
     nowhere = begin([server], "follow", "--cursor-file", tmp_path / "no" / "place")
     nowhere.expect_exit(REFUSED)
-    assert "where to go on is not kept" in nowhere.err[-1]
+    assert "cannot save the cursor" in nowhere.err[-1]
 
 
 def test_of_a_server_that_tells_no_place_that_is_said(start, begin, tmp_path):
@@ -294,8 +294,8 @@ def test_of_a_server_that_tells_no_place_that_is_said(start, begin, tmp_path):
     follower = begin([server], "follow", "--cursor-file", place)
     server.accept().lets_in().broadcast({"n": 1}, {"n": 2})
     follower.wait_out(count=2)
-    follower.wait_err("does not tell where to go on")
-    assert len([line for line in follower.err if "does not tell where to go on" in line]) == 1 and not place.exists()
+    follower.wait_err("does not support cursors")
+    assert len([line for line in follower.err if "does not support cursors" in line]) == 1 and not place.exists()
 
 
 def test_who_chats_takes_back_what_they_said_and_all_others_see_it(start, begin, home):
@@ -307,7 +307,7 @@ def test_who_chats_takes_back_what_they_said_and_all_others_see_it(start, begin,
     own.wait("0 reconnects")
     other.wait("0 reconnects")
     own.line("/undo")
-    own.wait("there is nothing of yours here")
+    own.wait("you have no message to delete here")
     for window, word in ((own, "first"), (own, "second"), (other, "third")):
         window.line(word)
         own.wait(f": {word}$")
@@ -316,12 +316,12 @@ def test_who_chats_takes_back_what_they_said_and_all_others_see_it(start, begin,
         own.line("/undo")
         for window in (own, other):
             eventually(lambda window=window, word=word: not window.seen(f": {word}$"), f"{word} is gone")
-    other.wait(rf"^{time} {user}: \[taken back\]$")
-    own.wait(f"^-- taken back: what you said at {time}$")
+    other.wait(rf"^{time} {user}: \[deleted\]$")
+    own.wait(f"^-- deleted: your message of {time}$")
     assert own.seen(": third$") == other.seen(": third$") == 1
     other.line("/undo")
-    other.wait("not taken back: what anonymous says is nobody's")
-    follower.wait_out(f"taken back: what {user} said at {time}$")
+    other.wait("not deleted: anonymous messages cannot be deleted")
+    follower.wait_out(f"deleted: message of {user} at {time}$")
     assert re.fullmatch(r'{"type":"Delete","object":"/v1/activities/[^/]+/2"}', program.wait_out("Delete"))
     late = begin([server], "follow", "--since", "5m", "--count", "1").ready()
     late.expect_exit(DONE)

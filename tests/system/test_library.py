@@ -318,7 +318,7 @@ def test_redirects_in_a_circle_end_with_a_clear_word(fake, session):
     for here, there in ((a, b), (b, a), (a, b)):
         here.accept().lets_in().redirect(there)
     assert one.ends(UNREACHABLE)["text"] == \
-        "the servers redirect in a circle: " + " -> ".join(one.address for one in (a, b, a, b))
+        "redirect loop: " + " -> ".join(one.address for one in (a, b, a, b))
 
 
 def test_redirects_without_end_end(fake, session):
@@ -409,7 +409,7 @@ def test_a_wrong_message_is_answered_and_the_server_left(fake, session, wrong, w
     visitor.send(wrong)
     assert why in visitor.expect("INVALID_MESSAGE")["info"]
     visitor.expect_close()
-    assert one.expect("LOST", server=server.address)["text"].startswith("sent a wrong message: ")
+    assert one.expect("LOST", server=server.address)["text"].startswith("sent an invalid message: ")
     server.accept().lets_in()
     one.logged_in()
 
@@ -419,7 +419,7 @@ def test_wrong_messages_before_the_login_are_no_answer(fake, session):
     one = session(server, once=1)
     visitor = server.accept()
     visitor.send(b"SSH-2.0-OpenSSH_9.2\r\n")
-    assert "sent a wrong message" in one.ends(UNREACHABLE)["text"]
+    assert "sent an invalid message" in one.ends(UNREACHABLE)["text"]
 
 
 def test_a_close_in_the_middle_of_a_line_loses_the_line_only(fake, session):
@@ -555,7 +555,7 @@ def test_what_was_begun_to_be_sent_is_never_sent_twice(fake, session):
     received = [visitor.expect("ACTIVITY_MESSAGE")["activity"]["n"] for _ in range(10)]
     visitor.abort()
     lost = one.expect("LOST")
-    doubtful = int(re.search(r"; (\d+) publications may or may not have been taken by the server$", lost["text"])[1])
+    doubtful = int(re.search(r"; (\d+) messages may or may not have been accepted by the server$", lost["text"])[1])
     next_visitor = server.accept().lets_in()
     first = next_visitor.expect("ACTIVITY_MESSAGE")["activity"]["n"]
     assert received == list(range(10)) and first == doubtful > 10
@@ -564,7 +564,7 @@ def test_what_was_begun_to_be_sent_is_never_sent_twice(fake, session):
     one.logout()
     assert next_visitor.receive() == {"command": "LOGOUT"}
     next_visitor.close()
-    assert f"{doubtful} publications" in one.ends(UNKNOWN)["text"]
+    assert f"{doubtful} messages" in one.ends(UNKNOWN)["text"]
 
 
 def test_what_was_sent_before_a_redirect_is_taken_along(fake, session):
@@ -621,7 +621,7 @@ def test_but_not_from_one_who_says_other_things_only(fake, session):
     assert heard_by(visitor, 1) == [{"n": 3}]
     visitor.expect("LOGOUT")
     visitor.close()
-    assert "1 publication may" in one.ends(UNKNOWN)["text"]
+    assert "1 message may" in one.ends(UNKNOWN)["text"]
 
 
 def test_what_was_heard_back_is_not_in_doubt(fake, session):
@@ -636,7 +636,7 @@ def test_what_was_heard_back_is_not_in_doubt(fake, session):
     one.hears(n=3)
     visitor.close()
     assert one.expect("LOST")["text"] == \
-        "closed the connection; 1 publication may or may not have been taken by the server"
+        "closed the connection; 1 message may or may not have been accepted by the server"
 
 
 def test_a_refusal_that_comes_with_a_reset_is_still_heard(fake, session):
@@ -682,7 +682,7 @@ def test_a_server_that_takes_little_at_a_time_is_waited_for(start, session):
 
 
 def test_a_server_that_hangs_is_left(start, session):
-    """client-protocol.md, Clients, Heartbeat: its kernel still answers, but it has stopped saying that it is there."""
+    """client-protocol.md, Clients, Heartbeat: its kernel still answers, but it has stopped sending heartbeats."""
     server, other = start(heartbeat="200ms"), start()
     one = session(server)
     one.logged_in()
@@ -693,7 +693,7 @@ def test_a_server_that_hangs_is_left(start, session):
         assert probe.receive_line() == b"\t"
     server.halt()
     try:
-        assert "stopped saying that it is there" in one.expect("LOST", 30)["text"]
+        assert "stopped sending heartbeats" in one.expect("LOST", 30)["text"]
     finally:
         server.signal(signal.SIGCONT)
     one.logged_in()
@@ -743,11 +743,11 @@ def test_a_registration_cut_off_is_tried_as_a_login_first(fake, session):
 
 
 @pytest.mark.parametrize("words, why", [
-    ([], "name 1 to 1024 servers"),
-    (["a b"], "a b is not a server: write host:port, [address]:port or host"),
+    ([], "specify 1 to 1024 servers"),
+    (["a b"], "a b is not a server address: write host:port, [address]:port or host"),
     (["a:0"], "is not a server"), (["a:65536"], "is not a server"), ([":1"], "is not a server"),
     (["[::1"], "is not a server"), (["[::g]:1"], "is not a server"),
-    (["a", "user=ann"], "a user needs a secret"),
+    (["a", "user=ann"], "a password is required"),
     (["a", "user="], "1 to 1024 bytes"),
     (["a", "user=anonymous", "register=1"], "anonymous needs no registration"),
     (["a", "register=1"], "name a user to register"),

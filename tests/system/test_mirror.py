@@ -159,11 +159,11 @@ def test_it_goes_on_when_its_server_is_back(roll, tmp_path):
     mirror = roll.mirror(tmp_path / "mirror")
     roll.wait_in(tmp_path / "mirror")
     roll.server.kill()
-    mirror.wait_err("tried again")
+    mirror.wait_err("retrying")
     roll.restart()
     roll.do("create", "bob")
     roll.wait_in(tmp_path / "mirror")
-    mirror.wait_err("goes on")
+    mirror.wait_err("mirroring resumed")
     mirror.signal(signal.SIGINT)
     mirror.expect_exit(DONE)
 
@@ -232,7 +232,7 @@ def test_what_is_damaged_or_deleted_is_mended(roll, tmp_path):
                    lambda: (directory / "settings/b").write_text("spoilt")):
         damage()
         eventually(whole, "it is as it was")
-    mirror.wait_err("b was changed or deleted here")
+    mirror.wait_err("b was changed or deleted locally")
     (directory / "settings").rename(tmp_path / "away")
     del there["own"]
     eventually(whole, "the directory is there again")
@@ -302,7 +302,7 @@ def test_after_a_restore_a_version_is_not_taken_for_the_same(roll, tmp_path):
     mirror.wait_err("1 settings")
     assert read(directory / "settings/a") == "lost"
     roll.server.kill()
-    mirror.wait_err("tried again")
+    mirror.wait_err("retrying")
     assert herald_run(roll.home, "restore", saved, "--data", data).returncode == DONE
     roll.server = roll.starts(data=data, http="127.0.0.1:0")
     version = roll.do("settings", "set", "a", "after")
@@ -432,10 +432,10 @@ def test_what_is_being_written_is_sent_when_it_is_whole(roll, tmp_path):
             file.write("half")
             file.flush()
         (directory / "settings/news").write_text("whole")  # so that files are looked at
-        mirror.wait_err("news: set")
+        mirror.wait_err("news: uploaded")
         assert roll.do("settings", "get", "app") == "old"
         roll.do("settings", "set", "other", "theirs")
-        mirror.wait_err("other was changed here and elsewhere")
+        mirror.wait_err("other was changed both locally and on the server")
         for file in (app, other):
             file.write(" and half")
     eventually(lambda: roll.do("settings", "get", "app") == "half and half", "all of it is set")
@@ -505,8 +505,8 @@ def test_what_was_edited_on_both_sides_is_kept_twice(roll, tmp_path):
     roll.do("settings", "delete", "deleted")
     roll.do("settings", "set", "same", "mine")
     mirror = roll.mirror(directory, "--both-ways")
-    mirror.wait_err("changed was changed here and elsewhere: what you wrote is in .*/changed%mine")
-    mirror.wait_err("deleted was changed here and elsewhere")
+    mirror.wait_err("changed was changed both locally and on the server: your version is saved in .*/changed%mine")
+    mirror.wait_err("deleted was changed both locally and on the server")
     there = {"changed": b"theirs", "changed%mine": b"mine", "deleted%mine": b"mine", "same": b"mine"}
     eventually(lambda: settings(directory) == there, "both are there")
     (directory / "settings/changed").write_bytes((directory / "settings/changed%mine").read_bytes())
@@ -625,7 +625,7 @@ def test_what_was_edited_while_no_server_was_there_is_sent_later(roll, tmp_path)
     mirror = roll.mirror(directory, "--both-ways")
     mirror.wait_err("1 settings")
     roll.server.kill()
-    mirror.wait_err("tried again")
+    mirror.wait_err("retrying")
     (directory / "settings/app").write_text("new")
     roll.restart()
     eventually(lambda: roll.do("settings", "get", "app") == "new", "it is set")
@@ -642,9 +642,9 @@ def test_what_no_member_can_change_now_is_set_later(start, home, tmp_path):
     mirror.wait_err("0 settings")
     cluster.kill(0)
     (directory / "settings/app").write_text("new")
-    mirror.wait_err("app: cannot be set now, and is tried again", seconds=60)  # each member is given its time
+    mirror.wait_err("app: cannot be uploaded now; retrying", seconds=60)  # each member is given its time
     cluster.back(0)
-    mirror.wait_err("app: set", seconds=60)
+    mirror.wait_err("app: uploaded", seconds=60)
     latest = {"Herald-Consistency": "linearizable"}  # the other one may have done it
     assert ask(cluster.members[1], "GET", "/v1/settings", headers=latest)[1]["settings"][0]["key"] == "app"
 
@@ -656,9 +656,9 @@ def test_edits_that_a_server_refuses_are_named_and_the_rest_goes_on(roll, tmp_pa
     mirror = roll.mirror(directory, "--both-ways")
     mirror.wait_err("0 settings")
     (directory / "settings/long").write_bytes(b"x" * 65537)
-    mirror.wait_err("long: was not set: a value can be at most 64 KiB")
+    mirror.wait_err("long: was not uploaded: a value can be at most 64 KiB")
     (directory / "settings/longer").write_bytes(b"x" * (1 << 21))
-    mirror.wait_err("longer: was not set: a value can be at most 64 KiB")
+    mirror.wait_err("longer: was not uploaded: a value can be at most 64 KiB")
     (directory / "settings/short").write_text("x")
     eventually(lambda: "short" in roll.do("settings", "list"), "the other one is set")
     assert "long" not in roll.do("settings", "list") and len(read(directory / "settings/long")) == 65537
@@ -673,9 +673,9 @@ def test_a_command_runs_after_a_change(roll, tmp_path):
     mirror = roll.mirror(directory, "--exec", command)
     mirror.wait_err("0 settings")
     roll.do("settings", "set", "app/theme", "dark")
-    mirror.wait_err("ended with status 3")
-    mirror.wait_err("run again in 1 s, or with the next change")
-    mirror.wait_err("ended with status 3", 2)
+    mirror.wait_err("exited with status 3")
+    mirror.wait_err("run again in 1 s or at the next change")
+    mirror.wait_err("exited with status 3", 2)
     roll.do("create", "alice")
     accounts, theme = f"{directory} accounts.jsonl accounts.csv", f"{directory} settings/app%2Ftheme"
     missed = f"{theme} accounts.jsonl accounts.csv"
@@ -734,7 +734,7 @@ def test_a_directory_that_cannot_be_written_is_named(roll, tmp_path):
 def test_files_of_others_are_not_written_over(roll, tmp_path):
     (tmp_path / "accounts.csv").write_text("mine")
     done = roll.run(tmp_path, "--once")
-    assert done.returncode == USAGE and "accounts.csv is there, and was not written by herald mirror" in done.stderr
+    assert done.returncode == USAGE and "accounts.csv exists and was not written by herald mirror" in done.stderr
     assert read(tmp_path / "accounts.csv") == "mine"
 
 
@@ -762,7 +762,7 @@ def test_a_full_disk_leaves_what_was_there_and_is_gone_on_from(roll, tmp_path):
 def test_where_no_more_can_be_watched_the_limit_is_named(roll, tmp_path, limit):
     """It is one of the user's programs together."""
     under = ["unshare", "-Ur", "sh", "-c", f'echo 0 >/proc/sys/user/max_inotify_{limit}; exec "$@"', "sh"]
-    cause = f"as much as they may; more is permitted by: sysctl fs.inotify.max_user_{limit}="
+    cause = f"inotify limit is reached; raise it with: sysctl fs.inotify.max_user_{limit}="
     roll.do("settings", "set", "a", "x")
     mirror = roll.mirror(tmp_path / "mirror", "--both-ways", under=under)
     mirror.wait_err(cause)

@@ -103,7 +103,7 @@ def test_a_room_is_followed_from_a_time_and_from_where_it_was_left(school, tmp_p
 
 def test_a_place_that_is_of_no_use_is_told_once(school):
     follower = school.follow("carla", "--to", "7b", "--since", "Axx", "-n", 1)
-    follower.wait_err("may be missing")
+    follower.wait_err("may have been missed")
     school.post("tina", "--to", "7b", "page 12")
     assert said(follower) == ["tina: page 12"] and len(follower.err) == 2
 
@@ -113,10 +113,10 @@ def test_a_name_that_is_none_of_ones_rooms_is_told(school):
         words = school.post("carla", "--to", name, "hello", status=REFUSED)
         assert f"not posted to {name}: " in words and "herald group list" in words
     words = school.post("carla", "--to", "7c", "-", input="one\n\nthree\n", status=REFUSED)
-    assert "line 1 is not" in words and "line 3 is not" in words and "nothing is posted" in words
+    assert "line 1 was not" in words and "line 3 was not" in words and "nothing was posted" in words
     assert words.count("herald group list") == 1
     follower = school.follow("carla", "--to", "8a", "--timeout", "1m")
-    follower.wait_err("you are in no group of that name")
+    follower.wait_err("you are not a member of a group with that name")
     school.group("add", "8a", "carla")
     school.post("tina", "--to", "8a", "welcome")
     follower.wait_out("tina: welcome")
@@ -130,12 +130,12 @@ def test_a_room_that_is_renamed_is_followed_on(school):
     school.group("rename", "8a", "9a")
     school.post("otto", "--to", "9a", "page 30")
     school.post("carla", "--to", "8b", "page 12")
-    assert said(follower) == ["carla: page 12"] and follower.err[1:] == ["herald: 7b is called 8b now"]
+    assert said(follower) == ["carla: page 12"] and follower.err[1:] == ["herald: 7b was renamed to 8b"]
 
 
 def test_an_admin_who_is_no_member_is_told_as_others_are(school):
     assert herald_run(school.home, "admin", "add", "otto", "--data", school.server.directory).returncode == DONE
-    school.follow("otto", "--to", "7b", "--timeout", "1m").wait_err("you are in no group of that name")
+    school.follow("otto", "--to", "7b", "--timeout", "1m").wait_err("you are not a member of a group with that name")
 
 
 def test_where_the_roll_cannot_be_asked_ones_other_rooms_are_told_of(school):
@@ -146,10 +146,10 @@ def test_where_the_roll_cannot_be_asked_ones_other_rooms_are_told_of(school):
     school.group("rename", "7b", "8b")
     school.post("tina", "--to", "8b", "three")
     for follower in (absent, foreign, own):
-        follower.wait_err("something was said in 8b")
+        follower.wait_err("a message in room 8b")
         follower.signal(signal.SIGINT)
     assert said(absent) == said(foreign) == [] and said(own) == ["tina: one", "tina: two"]
-    assert len(absent.err) == 4 and "herald group list" in absent.err[1] and "something was said in 7b" in absent.err[2]
+    assert len(absent.err) == 4 and "herald group list" in absent.err[1] and "a message in room 7b" in absent.err[2]
     assert [line.replace("room 8a", "room 7c") for line in foreign.err] == absent.err
 
 
@@ -160,7 +160,7 @@ def test_a_server_without_rooms_is_told_nothing(start, home):
     visitor.say("HERALD", version=1, id="east", next=1)
     assert visitor.receive() is None
     post.expect_exit(UNREACHABLE)
-    assert "has no rooms" in post.err[0] and "newer heraldd" in post.err[1]
+    assert "does not support rooms" in post.err[0] and "newer heraldd" in post.err[1]
 
 
 @pytest.mark.parametrize("words", [("--to", "7b"), ("-u", "tina", "-s", "hush", "--to", "")])
@@ -218,7 +218,7 @@ def test_a_class_talks_by_itself(school):
         window.wait("tina: page 21$")
         assert not window.seen("to all|page 30")
     tina.line("/undo")
-    carla.wait(r"tina: \[taken back\]$")
+    carla.wait(r"tina: \[deleted\]$")
     program.wait_out('"Delete"')
     school.group("mute", "7b", "carla")
     carla.line("which page?")
@@ -233,14 +233,14 @@ def test_a_chat_goes_on_when_its_room_is_renamed(school):
     school.group("rename", "7b", "8b")
     carla.line("too late")
     carla.wait("^-- not posted: ")
-    carla.wait("^-- 7b is called 8b now")
+    carla.wait("^-- 7b was renamed to 8b")
     carla.line("again")
     carla.wait("carla: again$")
     carla.wait(r"\| carla in 8b \|")
 
 
 def test_a_chat_in_no_room_of_ones_own_says_so(school):
-    school.chat("carla", "--to", "7c", "--timeout", "1m").wait("^-- you are in no group of that name")
+    school.chat("carla", "--to", "7c", "--timeout", "1m").wait("^-- you are not a member of a group with that name")
 
 
 # --- libherald --------------------------------------------------------------------------------------------------
@@ -276,7 +276,7 @@ def test_a_word_waits_for_its_own_school(start, home, school):
     tina.expect("LOST", skip=True)
     tina.tell('to 7b publish {"n":1}')
     other.server = start.restart(other.server, listen=f"127.0.0.1:{port}")
-    eventually(lambda: any("another roll" in event["text"] for event in tina.events), "the other school is left", 60)
+    eventually(lambda: any("different account database" in event["text"] for event in tina.events), "the other school is left", 60)
     school.server = start.restart(school.server, listen=school.server.address)
     assert tina.expect("ACTIVITY", 60, skip=True)["room"] == "7b"
     other.post("tina", "--to", "7b", "the first")

@@ -494,7 +494,7 @@ def test_a_session_trusts_whom_an_authority_vouches_for(start, session, tmp_path
     one.logout()
     one.ends(DONE)
     other = session(f"localhost:{server.port}", tls=ON, ca=certificate, once=1)  # a name it is not for
-    assert "nobody vouches" in other.ends(UNREACHABLE)["text"]
+    assert "untrusted certificate" in other.ends(UNREACHABLE)["text"]
 
 
 def test_the_zone_of_an_address_is_in_no_certificate(start, session, tmp_path):
@@ -532,7 +532,7 @@ def test_a_session_refuses_another_key(secured, session):
     for tls in (ON, FIRST_USE):
         one = session(secured, tls=tls, once=1, know=other)
         text = one.ends(UNREACHABLE)["text"]
-        assert "its key has changed" in text and shown(secured) in text
+        assert "the server's key has changed" in text and shown(secured) in text
 
 
 def test_a_known_key_needs_no_authority(secured, session):
@@ -595,7 +595,7 @@ def test_a_session_notices_who_does_not_speak_tls(start, session):
     with socket.create_server(("127.0.0.1", 0)) as mute:
         address = "127.0.0.1:%d" % mute.getsockname()[1]
         text = session(address, tls=FIRST_USE, once=1, connect_timeout=300).ends(UNREACHABLE)["text"]
-        assert "greeting of TLS" in text, text
+        assert "TLS handshake" in text, text
 
 
 def test_a_cut_is_no_receipt(secured, session):

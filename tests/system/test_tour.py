@@ -107,7 +107,7 @@ class Tour:
             window.wait(r"\| not connected \|")
         self.run(step)
         for window in chats:
-            window.wait("^-- back, at ", seconds=30)
+            window.wait("^-- reconnected to ", seconds=30)
 
     def seen(self, step):
         """Of a chat: who says something types it here."""

@@ -61,7 +61,7 @@ static enum exits make(struct args *args) {
         secret_wipe(token, sizeof token);
     }
     args->made_secret = !status;
-    if (status) say("cannot make a secret: %s", err.text[0] ? err.text : "out of memory");
+    if (status) say("cannot generate a password: %s", err.text[0] ? err.text : "out of memory");
     return status ? EXIT_REFUSED : EXIT_DONE;
 }
 
@@ -69,7 +69,7 @@ static enum exits find_secret(struct args *args, bool registers) {
     struct err err = {0};
     if (args_is_anonymous(args)) {
         if (!registers && !args->has_secret && !args->secret_option && !args->secret_file) return EXIT_DONE;
-        say(registers ? "%s is everyone's; name the user to register, such as: herald register alice"
+        say(registers ? "%s is a reserved name; give the user to register, for example: herald register alice"
                       : "%s has no password; name a user with -u USER",
             LOGIN_ANONYMOUS);
         return EXIT_USAGE;
@@ -84,9 +84,8 @@ static enum exits find_secret(struct args *args, bool registers) {
     if (found < 0)
         say("%s", err.text);
     else
-        say("no password of %s is saved here; give it with --password or --password-file, or make an "
-            "account: "
-            "herald register %s --save",
+        say("no password of %s is saved here; give it with --password or --password-file, or create an "
+            "account: herald register %s --save",
             args->user, args->user);
     return EXIT_USAGE;
 }
@@ -125,9 +124,10 @@ static void keep_key(const struct args *args, const char *server) {
 static void meet(const struct live_call *call, const struct herald_event *event) {
     struct err err = {0};
     if (known_add(event->server, event->text, &err) && !call->silent)
-        say("its key is not kept: %s", err.text);
+        say("cannot save the server's key fingerprint: %s", err.text);
     if (call->silent) return;
-    say("%s is new here; from now on it is known by its key, %s; heraldd prints that at its start",
+    say("first connection to %s; trusting its key %s; compare it with the fingerprint that heraldd prints at "
+        "startup",
         event->server, event->text);
 }
 
@@ -141,7 +141,7 @@ static bool find_since(struct live_call *call, struct buf *since) {
         return false;
     }
     if (since->len > 0 && since->data[0] != 'A') { // as all cursors begin
-        say("%s holds something else than a cursor, and is left as it is; name another file, or remove it",
+        say("%s does not contain a cursor and was not changed; use another file, or remove it",
             args->cursor_file);
         return false;
     }
@@ -220,7 +220,7 @@ static void end_late(struct herald_event *event) {
                                    .origin = "",
                                    .room = "",
                                    .code = "",
-                                   .text = "the server does not close the connection"};
+                                   .text = "the server did not close the connection after logout"};
 }
 
 // False: more of it follows, of another server.
@@ -231,7 +231,7 @@ static bool take_missed(struct live_call *call, struct herald_event *event) {
     if (event->origin[0] && !event->cursor[0]) return false;
     (void)snprintf(call->missed_text, sizeof call->missed_text, "%llu%s", (unsigned long long)call->missed,
                    call->missed_unknown ? " or more" : "");
-    event->text = call->missed > 0 ? call->missed_text : "perhaps some";
+    event->text = call->missed > 0 ? call->missed_text : "possibly some";
     call->missed = 0;
     call->missed_unknown = false;
     return true;
@@ -259,7 +259,7 @@ bool call_next(struct live_call *call, struct herald_event *event) {
         break;
     case HERALD_ACTIVITY:
         if (event->cursor[0] || call->placeless || !call->args->cursor_file || call->silent) break;
-        say("%s does not tell where to go on: --cursor-file stays as it is", call->server);
+        say("%s does not support cursors, so --cursor-file is not updated", call->server);
         call->placeless = true;
         break;
     case HERALD_MET: meet(call, event); break;
@@ -296,7 +296,7 @@ void call_shown(struct live_call *call, const char *cursor) {
 enum exits call_keep(struct live_call *call, enum exits outcome) {
     if (call->write_at_ms) keep(call);
     if (!call->not_kept) return outcome;
-    say("where to go on is not kept: %s", call->trouble.text);
+    say("cannot save the cursor: %s", call->trouble.text);
     return outcome == EXIT_DONE ? EXIT_REFUSED : outcome;
 }
 
@@ -348,17 +348,19 @@ void call_leave(struct live_call *call, uint64_t patience_ms) {
 static void advise_refused(const struct live_call *call, const char *text) {
     const struct args *args = call->args;
     if (call->logged_in && strstr(text, "may not speak"))
-        say("here only some speak to everybody; in a group of yours: herald %s -u USER --to GROUP",
+        say("posting to the public stream is restricted; to post to one of your rooms: herald %s -u USER "
+            "--to GROUP",
             args->command == CLI_post ? "post" : "chat");
     else if (call->logged_in)
-        say("what came before the refused line was taken; herald %s --help says what can be posted",
+        say("messages before the refused line were accepted; see herald %s --help for valid input",
             args->command == CLI_post ? "post" : "chat");
     else if (call->registers && strstr(text, "try again")) // the name is not what is wrong
         return;
     else if (call->registers)
-        say("choose another name; or, if %s is yours: herald login %s -s", args->user, args->user);
+        say("choose another name; or, if %s is your account: herald login %s --password", args->user,
+            args->user);
     else if (!args_is_anonymous(args))
-        say("look at the name and the secret; an account is made with: herald register USER");
+        say("check the username and password; to create an account: herald register USER");
     else
         say("try again, or name another server with --server HOST:PORT");
 }
@@ -366,18 +368,20 @@ static void advise_refused(const struct live_call *call, const char *text) {
 static void advise_stranger(const struct live_call *call, const char *why) {
     char path[PLACE_MAX];
     if (call->args->fingerprint && strstr(why, "key has changed")) {
-        say("heraldd prints at its start what --tls-fingerprint must be");
+        say("--tls-fingerprint must match the fingerprint that heraldd prints at startup");
         return;
     }
     if (call->args->tls && strstr(why, "key has changed") && known_path(path, NULL) == 0)
-        say("somebody may be listening in; if its key was changed on purpose, take its line out of %s", path);
+        say("the connection may be intercepted; if the server's key was changed on purpose, remove its line "
+            "from %s",
+            path);
 }
 
 // A server that has accepted and does not answer a name may be holding back guessers.
 static void advise_delayed(const struct live_call *call) {
     if (call->logged_in || call->registers || !call->server[0] || args_is_anonymous(call->args)) return;
-    say("after wrong secrets logins as %s are delayed, by up to 30s unless the server is told otherwise; "
-        "with --timeout 1m it is tried again until then",
+    say("after wrong passwords, logins as %s are delayed (up to 30s by default); use --timeout 1m to keep "
+        "retrying",
         call->args->user);
 }
 
@@ -390,13 +394,14 @@ enum exits call_outcome(const struct live_call *call, const struct herald_event 
         return EXIT_REFUSED;
     case HERALD_UNREACHABLE:
         say("%s", ended->text);
-        if (call->args->to && (strstr(ended->text, "has no rooms") || strstr(ended->text, "tell of rooms"))) {
+        if (call->args->to &&
+            (strstr(ended->text, "does not support rooms") || strstr(ended->text, "confirm room support"))) {
             say("--to needs a newer heraldd; name another server with --server HOST:PORT");
             return EXIT_UNREACHABLE;
         }
         advise_stranger(call, ended->text);
         advise_delayed(call);
-        say("start one with heraldd, or name another with --server HOST:PORT");
+        say("start a server with heraldd, or name another with --server HOST:PORT");
         return EXIT_UNREACHABLE;
     case HERALD_UNKNOWN: say("outcome unknown: %s", ended->text); return EXIT_UNKNOWN;
     case HERALD_NO_MEMORY: break;

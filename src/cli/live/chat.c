@@ -111,7 +111,7 @@ static void print_gone(struct chat *chat, const struct herald_event *event) {
     int64_t now = clock_wall_ms();
     size_t at = recent_find(&chat->said, event);
     if (at == RECENT_KEPT) return;
-    const struct shown shown = {.who = str_of(chat->said.of[at].who), .what = STR("[taken back]")};
+    const struct shown shown = {.who = str_of(chat->said.of[at].who), .what = STR("[deleted]")};
     chat->line.len = chat->plain.len = 0;
     if (display_line(&shown, chat->said.of[at].said_ms, now, COLUMNS, chat->colours, &chat->line) ||
         display_line(&shown, chat->said.of[at].said_ms, now, COLUMNS, false, &chat->plain))
@@ -121,13 +121,13 @@ static void print_gone(struct chat *chat, const struct herald_event *event) {
     if (!chat->said.of[at].asked) return;
     char when[DISPLAY_TIME]; // it may not be on the screen any more
     display_time(chat->said.of[at].said_ms, now, when);
-    print_about(chat, "taken back: what you said at ", when, "");
+    print_about(chat, "deleted: your message of ", when, "");
 }
 
 static void print_kept(struct chat *chat, const struct herald_event *event) {
     size_t at = recent_find(&chat->said, event);
     if (at != RECENT_KEPT) chat->said.of[at].asked = false;
-    print_about(chat, "not taken back: ", event->text, "");
+    print_about(chat, "not deleted: ", event->text, "");
 }
 
 static void show_status(struct chat *chat) {
@@ -165,7 +165,7 @@ static void note_heard(struct chat *chat, const char *user) {
 }
 
 static void take_registered(const struct args *args) {
-    if (args->made_secret) say("registered %s; the secret is %s", args->user, args->secret.data);
+    if (args->made_secret) say("registered %s; the password is %s", args->user, args->secret.data);
     (void)enter_save(args);
 }
 
@@ -180,11 +180,12 @@ static void take_event(struct chat *chat, const struct herald_event *event) {
     case HERALD_KEPT: print_kept(chat, event); break;
     case HERALD_LOGGED_IN:
         if (!chat->screen.is_on && !chat->args->made_secret) (void)enter_save(chat->args);
-        if (chat->losses > 0 && !chat->connected) print_about(chat, "back, at ", event->server, "");
+        if (chat->losses > 0 && !chat->connected) print_about(chat, "reconnected to ", event->server, "");
         chat->connected = true;
         break;
     case HERALD_MET:
-        if (chat->screen.is_on) print_about(chat, event->server, " is new here; its key is ", event->text);
+        if (chat->screen.is_on)
+            print_about(chat, event->server, " is a new server; its key is ", event->text);
         break;
     case HERALD_LOST:
         if (chat->connected) print_about(chat, event->server, ": ", event->text);
@@ -193,7 +194,7 @@ static void take_event(struct chat *chat, const struct herald_event *event) {
         for (size_t i = 0; i < RECENT_KEPT; i++) chat->said.of[i].asked = false;
         chat->connected = false;
         break;
-    case HERALD_MISSED: print_about(chat, "activities that were missed: ", event->text, ""); break;
+    case HERALD_MISSED: print_about(chat, "missed messages: ", event->text, ""); break;
     case HERALD_MISSED_ROOMS: print_own(chat, ROOM_MISSED); break;
     case HERALD_LEFT_OUT:
         chat->owed -= chat->owed > 0;
@@ -305,7 +306,7 @@ static void settle(struct chat *chat) {
     }
     chat->asks = true;
     (void)snprintf(count, sizeof count, "%u", chat->held_count);
-    print_about(chat, count, " lines were pasted: y posts them, any other key does not", "");
+    print_about(chat, count, " lines were pasted: press y to post them, any other key to cancel", "");
 }
 
 // False: it is no answer, for more is pasted.
@@ -349,13 +350,13 @@ static int next_key(void *context, wchar_t *character) {
 
 static void help(struct chat *chat) {
     static const char *const lines[] = {
-        "what you type is posted as a note; a JSON object is posted as it is",
-        "/undo: take back what you posted last; again: what was before that",
-        "/quit: end; so do Ctrl-D on an empty line, and Ctrl-C",
-        "/help: this",
-        "//text: post a text that begins with /",
-        "up, down: what was typed before; Ctrl-A, Ctrl-E: begin, end; Ctrl-W, Ctrl-U: delete a word, all",
-        "Ctrl-L: draw the window anew; Ctrl-Z: stop, until the shell's fg",
+        "type a message and press Enter to post it; a JSON object is posted unchanged",
+        "/undo: delete your last message; repeat to delete earlier messages",
+        "/quit: exit (also Ctrl-C, or Ctrl-D on an empty line)",
+        "/help: show this help",
+        "//text: post a message that begins with /",
+        "Up, Down: input history; Ctrl-A, Ctrl-E: start, end of line; Ctrl-W, Ctrl-U: delete word, line",
+        "Ctrl-L: redraw the screen; Ctrl-Z: suspend (resume with fg)",
     };
     for (size_t i = 0; i < sizeof lines / sizeof *lines; i++) print_own(chat, lines[i]);
 }
@@ -363,18 +364,18 @@ static void help(struct chat *chat) {
 static void post(struct chat *chat, struct str line) {
     int status = note_publish(chat->call.session, line, chat->args, true, &chat->scratch);
     chat->owed += status == 0;
-    if (status == -2) print_own(chat, "not posted: too much waits to be sent; try again when it is less");
+    if (status == -2) print_own(chat, "not posted: the send queue is full; try again in a moment");
     if (status == -1) print_about(chat, "not posted: ", herald_error(chat->call.session), "");
 }
 
 static void undo(struct chat *chat) {
     size_t at = recent_last(&chat->said);
     if (chat->owed > 0 || chat->held_count > 0) // that is what was posted last
-        print_own(chat, "not taken back: it is still on its way; try again in a moment");
+        print_own(chat, "not deleted: the message is still being sent; try again in a moment");
     else if (at == RECENT_KEPT)
-        print_own(chat, "there is nothing of yours here; herald chat --since 1h shows what was said before");
+        print_own(chat, "you have no message to delete here; herald chat --since 1h loads earlier messages");
     else if (herald_take_back(chat->call.session, chat->said.of[at].origin, chat->said.of[at].number))
-        print_about(chat, "not taken back: ", herald_error(chat->call.session), "");
+        print_about(chat, "not deleted: ", herald_error(chat->call.session), "");
     else
         chat->said.of[at].asked = true;
 }
@@ -410,7 +411,7 @@ static void take_line(struct chat *chat, struct str line) {
     else if (str_equal_text(line, "/help"))
         help(chat);
     else
-        print_own(chat, "there is no such command; /help lists them, and // begins a text with /");
+        print_own(chat, "unknown command; /help lists the commands, and // starts a message with /");
 }
 
 static void remember(void *context, struct str line) {
@@ -451,11 +452,12 @@ static enum exits converse(struct chat *chat) {
         say("%s", err.text);
         return EXIT_REFUSED;
     }
-    if (history_load(remember, chat->typing, &err)) print_about(chat, "no history: ", err.text, "");
+    if (history_load(remember, chat->typing, &err))
+        print_about(chat, "cannot load the input history: ", err.text, "");
     screen_enter(&chat->screen);
     if (chat->args->to)
-        print_about(chat, "this is the room ", chat->args->to, ": its members alone hear what is said here");
-    print_own(chat, "/help lists what can be typed, /quit ends");
+        print_about(chat, "this is the room ", chat->args->to, ": only its members receive these messages");
+    print_own(chat, "/help lists the commands, /quit exits");
     print_news(chat);
     while (!chat->quits && !chat->ended && typing_line(chat->typing, &line)) take_line(chat, buf_str(&line));
     if (!chat->ended) leave(chat);
@@ -468,9 +470,9 @@ static enum exits conclude(const struct chat *chat) {
     if (chat->quits && chat->end.status == HERALD_UNKNOWN && chat->owed == 0) return EXIT_DONE;
     enum exits outcome = call_outcome(&chat->call, &chat->end);
     if (outcome != EXIT_DONE && chat->owed == 1)
-        say("the line that you typed last may not be posted; in the next chat, up brings it back");
+        say("your last line may not have been posted; press Up in the next chat to recall it");
     else if (outcome != EXIT_DONE && chat->owed > 1)
-        say("the %u lines that you typed last may not be posted; in the next chat, up brings them back",
+        say("your last %u lines may not have been posted; press Up in the next chat to recall them",
             chat->owed);
     return outcome;
 }
@@ -480,7 +482,7 @@ static enum exits run(struct chat *chat, bool registers) {
     enum exits outcome;
     const struct call_plan plan = {.registers = registers, .terminal = true, .hears = true};
     if (screen_open(&chat->screen, &err)) {
-        say("chat %s; without one: herald follow, herald post", err.text);
+        say("chat %s; use herald follow and herald post instead", err.text);
         return EXIT_USAGE;
     }
     if (!call_open(&chat->call, chat->args, &plan, &outcome)) {

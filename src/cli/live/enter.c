@@ -16,7 +16,7 @@ bool enter_save(const struct args *args) {
     struct err err = {0};
     if (!args->save || !args->has_secret) return true;
     if (saved_keep(args, str_of(args->secret.data), &err) == 0) return true;
-    say("the secret is not saved: %s", err.text);
+    say("cannot save the password: %s", err.text);
     return false;
 }
 
@@ -73,7 +73,7 @@ static bool print_login(const struct live_call *call) {
 
 static enum exits cannot_print(const struct args *args) {
     if (args->made_secret)
-        say("cannot write to standard output; the secret is %s", args->secret.data);
+        say("cannot write to standard output; the password is %s", args->secret.data);
     else
         say("cannot write to standard output");
     return EXIT_REFUSED;
@@ -100,8 +100,8 @@ static bool reach(struct live_call *call, enum herald_kind kind, struct herald_e
 }
 
 static void say_perhaps(const struct args *args) {
-    say("%s may be registered; try: herald login %s -s", args->user, args->user);
-    if (args->made_secret) say("the secret would be %s", args->secret.data);
+    say("%s may have been registered; check with: herald login %s --password", args->user, args->user);
+    if (args->made_secret) say("if so, the password is %s", args->secret.data);
 }
 
 enum exits enter_register(struct args *args) {
@@ -141,7 +141,7 @@ enum exits enter_logout(struct args *args) {
     struct err err = {0};
     struct buf line = {0};
     if (args_is_anonymous(args)) {
-        say("whose saved secret? such as: herald logout alice");
+        say("name the user whose saved password to remove, for example: herald logout alice");
         return EXIT_USAGE;
     }
     int forgotten = saved_forget(args, &err);
@@ -153,7 +153,7 @@ enum exits enter_logout(struct args *args) {
     if (forgotten < 0)
         say("%s", err.text);
     else
-        say("no secret of %s is saved for %s; other servers are named with --server", args->user,
+        say("no password of %s is saved for %s; use --server to select another server", args->user,
             args->servers[0]);
     return EXIT_REFUSED;
 }

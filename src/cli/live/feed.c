@@ -103,10 +103,10 @@ void feed_read(struct input_feed *feed) {
 
 static void miss(struct input_feed *feed, uint64_t first, uint64_t last, const char *why) {
     if (last > first)
-        say("lines %llu to %llu are not posted: %s", (unsigned long long)first, (unsigned long long)last,
+        say("lines %llu to %llu were not posted: %s", (unsigned long long)first, (unsigned long long)last,
             why);
     else
-        say("line %llu is not posted: %s", (unsigned long long)first, why);
+        say("line %llu was not posted: %s", (unsigned long long)first, why);
     feed->missing += last - first + 1;
 }
 
@@ -127,7 +127,7 @@ static void leave_out(struct input_feed *feed, uint64_t last, const char *why) {
 static int mend(struct input_feed *feed) {
     if (text_is_utf8(feed->line)) return 0;
     if (!feed->mends)
-        say("line %llu: is not all UTF-8; what is not becomes \xEF\xBF\xBD, here and later",
+        say("line %llu: invalid UTF-8; invalid bytes in this and later lines are replaced with \xEF\xBF\xBD",
             (unsigned long long)feed->lines.number);
     feed->mends = true;
     feed->mended.len = 0;
@@ -139,7 +139,7 @@ static int mend(struct input_feed *feed) {
 // Puts JSON together that goes on over several lines. False: there is more to come of it.
 static bool is_whole(struct input_feed *feed) {
     if (feed->value.len > 0 && !meant_fits(&feed->meant, feed->line))
-        leave_out(feed, feed->lines.number - 1, "it begins as JSON, and does not end as such");
+        leave_out(feed, feed->lines.number - 1, "the text starts as JSON but is not valid JSON");
     if (feed->value.len == 0) feed->from = feed->lines.number;
     if (feed->value.len == 0 && !meant_begins(decode_unmarked(feed->line))) return true;
     bool more = meant_take(&feed->meant, feed->line);
@@ -160,8 +160,7 @@ static bool find(struct input_feed *feed) {
         uint64_t number = feed->lines.number;
         if (result == LINES_MORE && !feed->lines.source.ended) return false;
         if (feed->value.len > 0 && result != LINES_LINE)
-            leave_out(feed, result == LINES_MORE ? number : number - 1,
-                      "JSON begins there, and does not end");
+            leave_out(feed, result == LINES_MORE ? number : number - 1, "the JSON value is incomplete");
         if (result == LINES_MORE) {
             feed_stop(feed);
             return false;

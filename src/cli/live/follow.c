@@ -154,8 +154,8 @@ static int print_gone(struct follower *follow, const struct herald_event *event)
     size_t at = recent_find(&follow->said, event);
     if (at == RECENT_KEPT) return 0; // it was never printed here, or long ago
     display_time(follow->said.of[at].said_ms, now, when);
-    (void)snprintf(what, sizeof what, "what %s said at %s", follow->said.of[at].who, when);
-    const struct shown shown = {.who = STR("taken back"), .what = str_of(what)};
+    (void)snprintf(what, sizeof what, "message of %s at %s", follow->said.of[at].who, when);
+    const struct shown shown = {.who = STR("deleted"), .what = str_of(what)};
     return display_line(&shown, now, now, 0, follow->colours, out) || buf_append_text(out, "\n") ? -1 : 0;
 }
 
@@ -172,7 +172,7 @@ static void take_activity(struct follower *follow, const struct herald_event *ev
 
 static void take_registered(const struct args *args) {
     if (args->made_secret)
-        say("registered %s; the secret is %s", args->user, args->secret.data);
+        say("registered %s; the password is %s", args->user, args->secret.data);
     else
         say("registered %s", args->user);
     (void)enter_save(args);
@@ -205,8 +205,8 @@ static void take_event(struct follower *follow, const struct herald_event *event
         follow->apart = true;
         break;
     case HERALD_MISSED:
-        say("%s activit%s missing here: posted while this was too slow, or away", event->text,
-            strcmp(event->text, "1") == 0 ? "y is" : "ies are");
+        say("%s message%s missed because this client was too slow or disconnected", event->text,
+            strcmp(event->text, "1") == 0 ? " was" : "s were");
         break;
     case HERALD_MISSED_ROOMS: say(ROOM_MISSED); break;
     case HERALD_LEFT_OUT: feed_left_out(&follow->feed, event); break;

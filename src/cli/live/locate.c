@@ -80,7 +80,7 @@ static enum exits take_response(struct lookup *lookup, struct api *api, const st
     } else if (ask->end != ASK_ANSWERED && ask->why.len > 0) {
         (void)buf_printf(&lookup->failures, "%s; ", ask->why.data);
     } else {
-        (void)buf_printf(&lookup->failures, "%s does not report it; ", url);
+        (void)buf_printf(&lookup->failures, "%s does not report the port; ", url);
     }
     return EXIT_DONE;
 }

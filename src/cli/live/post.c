@@ -46,7 +46,7 @@ static enum exits publish_text(struct post *post) {
     for (size_t i = 0; i < args->word_count && !status; i++)
         status = (i > 0 && buf_append_text(&text, " ")) || buf_append_text(&text, args->words[i]);
     if (!status && !text_is_utf8(buf_str(&text))) {
-        say("the text is not all UTF-8; what is not becomes \xEF\xBF\xBD");
+        say("the text is not valid UTF-8; invalid bytes are replaced with \xEF\xBF\xBD");
         status = note_mend(&post->feed.mended, buf_str(&text));
     }
     struct str words = buf_str(post->feed.mended.len > 0 ? &post->feed.mended : &text);
@@ -67,7 +67,7 @@ static enum exits publish_file(struct post *post) {
     }
     if (publish(post, buf_str(&post->feed.scratch)) == 0) return EXIT_DONE;
     say("%s: %s", path, herald_error(post->call.session));
-    say("the file must hold one activity in JSON; for lines: herald post - < %s", path);
+    say("the file must contain one JSON message; to post each line: herald post - < %s", path);
     return EXIT_REFUSED;
 }
 
@@ -163,17 +163,18 @@ static enum exits conclude(struct post *post, const struct herald_event *ended) 
     unsigned long long lines = (unsigned long long)post->feed.lines.number;
     if (post->refused) return EXIT_REFUSED;
     enum exits outcome = call_outcome(&post->call, ended);
-    if (outcome == EXIT_UNKNOWN) say("who listens knows what has arrived; post again what has not");
+    if (outcome == EXIT_UNKNOWN)
+        say("check with herald follow --since 5m which messages arrived, and post the others again");
     if (outcome == EXIT_UNKNOWN && post->by_lines) say("%llu lines were read", lines);
     if (outcome == EXIT_UNREACHABLE && post->by_lines && post->call.logged_in)
-        say("%llu lines were read; the last of them are not posted", lines);
+        say("%llu lines were read; the last of them were not posted", lines);
     if (outcome != EXIT_DONE || !post->by_lines) return outcome; // an interrupt came too late
     if (post->feed.failed)
-        say("the lines before it are posted, it and what follows is not");
+        say("earlier lines were posted; that line and later lines were not");
     else if (post->interrupted)
-        say("interrupted: %llu lines are posted", (unsigned long long)post->feed.posted);
+        say("interrupted: %llu lines were posted", (unsigned long long)post->feed.posted);
     else if (post->feed.missing > 0)
-        say(post->args->to && post->feed.posted == 0 ? "nothing is posted" : "all others are posted");
+        say(post->args->to && post->feed.posted == 0 ? "nothing was posted" : "all other lines were posted");
     else
         return EXIT_DONE;
     return EXIT_REFUSED;
@@ -199,11 +200,11 @@ static enum exits post_all(struct post *post) {
 enum exits post_run(struct args *args) {
     bool by_lines = args->word_count == 1 && strcmp(args->words[0], "-") == 0;
     if ((args->word_count > 0) == (args->file != NULL)) {
-        say("post what? a text, - for lines, or --file FILE; see herald post --help");
+        say("nothing to post: give a text, - to read standard input, or --file FILE; see herald post --help");
         return EXIT_USAGE;
     }
     if (args->raw && !by_lines) {
-        say("--raw: is for lines: herald post --raw -");
+        say("--raw: applies only to lines from standard input: herald post --raw -");
         return EXIT_USAGE;
     }
     struct post *post = calloc(1, sizeof *post);

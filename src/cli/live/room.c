@@ -14,7 +14,7 @@
 #define ASK_MS    2000
 #define FRESH_MS  60000u // then a name that was another group's may be this one's: 8b becomes 9b, and 7b 8b
 #define TOLD_MOST (64u << 10) // bytes of names; then they are told of anew
-#define LIST      "herald group list --user LOGIN shows those that LOGIN is in"
+#define LIST      "herald group list --user LOGIN lists a user's groups"
 
 static bool is_this(const struct args *args, struct str room) {
     struct login name, own;
@@ -93,7 +93,8 @@ static void take_groups(struct room_watch *room, const struct value *groups) {
     struct login renamed;
     if (!own && !room->absent)
         (void)snprintf(room->news, sizeof room->news,
-                       "you are in no group of that name, and hear nothing until you are; " LIST);
+                       "you are not a member of a group with that name, so you receive no messages until you "
+                       "are added; " LIST);
     room->absent = !own;
     if (!own) return;
     while ((group = value_next(&walk)))
@@ -101,7 +102,7 @@ static void take_groups(struct room_watch *room, const struct value *groups) {
     (void)str_copy(value_member_text(own, "uuid"), room->uuid, sizeof room->uuid);
     struct str name = value_member_text(own, "name");
     if (is_this(room->args, name) || group_name_parse(name, &renamed, NULL)) return;
-    (void)snprintf(room->news, sizeof room->news, "%s is called %s now", room->args->to, renamed.name);
+    (void)snprintf(room->news, sizeof room->news, "%s was renamed to %s", room->args->to, renamed.name);
     room->name = renamed;
     room->args->to = room->name.name;
 }
@@ -149,8 +150,8 @@ static void take_other(struct room_watch *room, const char *name) {
     add_name(&room->told, str_of(name));
     if (len > 0) return; // what the roll says goes first
     (void)snprintf(room->news, sizeof room->news,
-                   "something was said in %s, and is not shown; if you meant that room, or yours was renamed "
-                   "so, begin again with that name and --since 5m",
+                   "a message in room %s is not shown; if you meant that room, or yours was renamed to it, "
+                   "restart with that name and --since 5m",
                    name);
 }
 
@@ -163,7 +164,7 @@ void room_sift(struct room_watch *room, struct herald_event *event) {
     const struct args *args = room->args;
     if (event->kind == HERALD_LOGGED_IN && !room->stale_ms && !look(room))
         (void)snprintf(room->news, sizeof room->news,
-                       "whether you are in a group of that name cannot be asked at this address; " LIST);
+                       "cannot check your group membership through this address; " LIST);
     if (event->kind == HERALD_LEFT_OUT && strcmp(event->code, "group_absent") == 0 && room->uuid[0] &&
         !room->absent && is_this(args, str_of(event->room)))
         (void)look(room);
@@ -178,6 +179,6 @@ void room_sift(struct room_watch *room, struct herald_event *event) {
 const char *room_cure(const struct herald_event *left_out) {
     if (strcmp(left_out->code, "group_absent") == 0) return LIST;
     if (strcmp(left_out->code, "not_a_speaker") == 0)
-        return "an admin changes that, with herald group unmute or herald group speakers";
+        return "an admin can allow posting with herald group unmute or herald group speakers";
     return NULL;
 }

@@ -7,7 +7,7 @@
 
 #include <stdbool.h>
 
-#define ROOM_MISSED "some of what was said in this room may be missing here"
+#define ROOM_MISSED "some messages of this room may have been missed"
 
 // The stream tells nobody which rooms they are in, and a word has its group's name of the moment. So the roll is asked, where it is known
 // how: at the first login, and when a name comes that may be a new one of this room. Where it cannot tell, the user is told of that name.

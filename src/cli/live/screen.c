@@ -276,7 +276,7 @@ int screen_open(struct screen *screen, struct err *err) {
     if (!isatty(STDIN_FILENO) || !isatty(STDOUT_FILENO) || tcgetattr(STDIN_FILENO, &screen->before) != 0)
         return err_set(err, ERR_ABSENT, "needs a terminal");
     if (!term || !term[0] || strcmp(term, "dumb") == 0)
-        return err_set(err, ERR_ABSENT, "needs a terminal that is not dumb (TERM)");
+        return err_set(err, ERR_ABSENT, "needs a terminal with cursor control (TERM is unset or dumb)");
     screen->fd = name ? open(name, O_WRONLY | O_NONBLOCK | O_NOCTTY | O_CLOEXEC) : -1;
     if (screen->fd < 0) screen->fd = fcntl(STDOUT_FILENO, F_DUPFD_CLOEXEC, 3);
     if (screen->fd < 0) return err_system(err, errno, "cannot use the terminal");

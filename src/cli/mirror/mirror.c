@@ -64,8 +64,7 @@ static bool is_free(const char *directory) {
     for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
         (void)snprintf(path, sizeof path, "%s/%s", directory, names[i]);
         if (access(path, F_OK) != 0) continue;
-        say("%s is there, and was not written by herald mirror; name another directory, or move it away",
-            path);
+        say("%s exists and was not written by herald mirror; use another directory, or move it away", path);
         return false;
     }
     return true;
@@ -98,7 +97,7 @@ static enum exits open_directory(struct mirror *mirror) {
         return EXIT_REFUSED;
     }
     if (flock(mirror->lock, LOCK_EX | LOCK_NB) != 0) {
-        say("another herald mirror keeps %s", mirror->directory);
+        say("another herald mirror is already using %s", mirror->directory);
         return EXIT_REFUSED;
     }
     if (mirror_state_read(mirror->directory, mirror->api.urls, args->server_count, &mirror->state, &err) !=
@@ -134,10 +133,11 @@ static bool open_watch(struct mirror *mirror) {
     struct err err = {0};
     int status = watch_open(&mirror->settings, &err);
     if (status == 0 && epoll_ctl(mirror->ears, EPOLL_CTL_ADD, mirror->settings.watch, &event) != 0)
-        status = err_system(&err, errno, "cannot wait for edits");
+        status = err_system(&err, errno, "cannot watch for local edits");
     if (status == 0) return true;
     say("%s", err.text);
-    if (!mirror->settings.both_ways) say("files that are damaged here are mended at the next start only");
+    if (!mirror->settings.both_ways)
+        say("files that are changed locally will be restored only at the next start");
     return !mirror->settings.both_ways;
 }
 
@@ -170,7 +170,7 @@ static enum exits find_clock(struct api *api, struct stamp *clock) {
     api_fill(api, &ask, "GET", "/v1/identities?limit=1", (struct str){0});
     enum exits outcome = api_ask(api, &ask);
     if (outcome == EXIT_DONE && !stamp_parse(str_of(ask.request.clock), clock)) {
-        say("%s: cannot understand the answer; is it a Herald?", api->urls[ask.server]);
+        say("%s: cannot parse the response; is it a Herald server?", api->urls[ask.server]);
         outcome = EXIT_REFUSED;
     }
     ask_fini(&ask);
@@ -272,7 +272,7 @@ static bool take_change(void *context, const struct value *change) {
 
 static void hear(void *context) {
     struct mirror *mirror = context;
-    if (mirror->troubled) say("%s: goes on", mirror->directory);
+    if (mirror->troubled) say("%s: mirroring resumed", mirror->directory);
     mirror->troubled = false;
     if (!mirror->unwritten) mirror->pause_ms = 0;
 }
@@ -322,7 +322,7 @@ static enum exits take_over(struct mirror *mirror, const struct ask *over) {
     if (!mirror->troubled || lasts) {
         enum exits outcome = refusal_say(&mirror->api, over);
         if (lasts) return outcome;
-        say("%s stays as it is until a server is there; it is tried again", mirror->directory);
+        say("%s is not updated until a server is reachable; retrying", mirror->directory);
     }
     mirror->troubled = true;
     return EXIT_DONE;

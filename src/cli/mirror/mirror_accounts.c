@@ -177,9 +177,8 @@ static bool is_strange(const struct pair *pair) {
     struct accounts *accounts = pair->accounts;
     if (pair->first_count == 0 || pair->known) return false;
     if (accounts->strange.epoch == 0)
-        say("%s: the server knows nobody who is in accounts.jsonl: its data are others, or lost. The files "
-            "stay "
-            "as they are; --forget takes what the server has",
+        say("%s: the server has none of the users in accounts.jsonl: it has a different database or lost its "
+            "data. The files were not changed; --forget replaces them with the server's data",
             accounts->directory);
     memcpy(accounts->strange_to, pair->first_of, sizeof accounts->strange_to);
     accounts->strange = accounts->clock;
@@ -217,7 +216,7 @@ static enum exits fetch(const struct accounts *accounts, struct account_change *
     } else if (ask.status == 200) {
         const struct value *identity = value_read(api->parser, buf_str(&ask.answer), &err);
         if (!identity || value_write(api->parser, identity, &change->line) != 0) {
-            say("%s: cannot understand the answer; is it a Herald?", api->urls[ask.server]);
+            say("%s: cannot parse the response; is it a Herald server?", api->urls[ask.server]);
             outcome = EXIT_REFUSED;
         }
     } else if (ask.status != 404) {

@@ -23,18 +23,18 @@ static enum exits take_answer(struct setting_files *settings, struct mirror_sett
                               const struct ask *ask, const char *sum) {
     bool refused = ask->end == ASK_ANSWERED && ask->status < 500 && ask->status != 429;
     bool busy = !refused && (ask->end == ASK_ANSWERED || ask->end == ASK_UNKNOWN);
-    if (busy && !settings->waiting) say("%s: cannot be set now, and is tried again", setting->key);
+    if (busy && !settings->waiting) say("%s: cannot be uploaded now; retrying", setting->key);
     settings->waiting = busy;
     if (ask->end == ASK_DISTRUSTED) return refusal_say(settings->api, ask);
     if (ask->end != ASK_ANSWERED || busy) return EXIT_UNREACHABLE;
     if (ask->status == 200 || ask->status == 201) {
         (void)setting_version(ask->etag, &setting->version);
         (void)str_copy(str_of(sum), setting->sum, sizeof setting->sum);
-        say("%s: set", setting->key);
+        say("%s: uploaded", setting->key);
     } else if (ask->status == 412) {
         setting->due = true; // it is looked at what the server has
     } else {
-        say("%s: was not set", setting->key);
+        say("%s: was not uploaded", setting->key);
         (void)refusal_say(settings->api, ask);
     }
     return EXIT_DONE;
@@ -100,7 +100,7 @@ static enum exits send_file(struct setting_files *settings, const char *key, str
     int status = atomic_file_read(path, false, &value, &err);
     bool large = status == 0 ? value.len > SETTING_MOST : err.code == ERR_LIMIT;
     if (large)
-        say("%s: was not set: " SETTING_TOO_LARGE, key);
+        say("%s: was not uploaded: " SETTING_TOO_LARGE, key);
     else if (status != 0 && err.code != ERR_ABSENT && err.code != ERR_INVALID)
         say("%s", err.text); // no file: not ours
     watch_hear(settings);
@@ -180,7 +180,7 @@ static int keep(struct aside *aside, const char *path, bool moved, struct err *e
     char place[PLACE_MAX], mine[SETTING_NAME_SIZE];
     struct stat file;
     if (lstat(path, &file) != 0)
-        return errno == ENOENT ? 0 : err_system(err, errno, "cannot look at %s", path);
+        return errno == ENOENT ? 0 : err_system(err, errno, "cannot access %s", path);
     if (file.st_ino == aside->kept || !is_edited(aside, path)) return 0;
     for (unsigned i = 1; i < ASIDE_MOST; i++) {
         (void)snprintf(mine, sizeof mine, i == 1 ? "%.*s%%mine" : "%.*s%%mine%u", NAME_MOST, aside->name, i);
@@ -192,10 +192,11 @@ static int keep(struct aside *aside, const char *path, bool moved, struct err *e
         if (!named && errno == EEXIST) continue;
         if (!named) break;
         aside->kept = file.st_ino;
-        say("%s was changed here and elsewhere: what you wrote is in %s", aside->setting->key, place);
+        say("%s was changed both locally and on the server: your version is saved in %s", aside->setting->key,
+            place);
         return 0;
     }
-    return err_system(err, errno, "cannot set aside what was written into settings/%s", aside->name);
+    return err_system(err, errno, "cannot save the conflicting local edit of settings/%s", aside->name);
 }
 
 // The setting is gone.

@@ -66,12 +66,13 @@ static int start(const char *command, char **variables, pid_t *pid) {
 static uint64_t lose_patience(const struct hook *hook, pid_t pid, unsigned step) {
     unsigned first_ms = hook->most_ms / 10;
     if (step == 0) {
-        say("--exec: %s: has not ended for %u s, and nothing is written until it does; it may take %u s",
+        say("--exec: %s: still running after %u s; no files are written until it exits (time limit %u s)",
             hook->command, first_ms / 1000, hook->most_ms / 1000);
         return hook->most_ms - first_ms;
     }
     if (step == 1)
-        say("--exec: %s: takes longer than %u s, and is ended", hook->command, hook->most_ms / 1000);
+        say("--exec: %s: exceeded the time limit of %u s; terminating it", hook->command,
+            hook->most_ms / 1000);
     end_all(pid, step == 1 ? SIGTERM : SIGKILL);
     return step == 1 ? first_ms : 0;
 }
@@ -137,9 +138,9 @@ static bool has_done(const struct hook *hook, struct api *api) {
     int status = await_end(hook, api, pid);
     if (WIFEXITED(status) && WEXITSTATUS(status) == 0) return true;
     if (WIFEXITED(status))
-        say("--exec: %s: ended with status %d", hook->command, WEXITSTATUS(status));
+        say("--exec: %s: exited with status %d", hook->command, WEXITSTATUS(status));
     else if (!api->interrupted)
-        say("--exec: %s: ended by signal %d", hook->command, WTERMSIG(status));
+        say("--exec: %s: killed by signal %d", hook->command, WTERMSIG(status));
     return false;
 }
 
@@ -155,7 +156,7 @@ bool hook_run(struct hook *hook, struct api *api) {
     hook->rest_ms = clock_backoff(hook->rest_ms, REST_FIRST, REST_MOST);
     hook->again_ms = clock_monotonic_ms() + hook->rest_ms;
     if (!api->interrupted && !api->args->once)
-        say("it is run again in %u s, or with the next change, for all that it has missed",
+        say("the command will run again in %u s or at the next change, with all pending changes",
             hook->rest_ms / 1000);
     return false;
 }

@@ -244,8 +244,7 @@ static int refuse(const struct setting_files *settings, struct err *err) {
     int why = errno;
     if (why == ENOSPC || why == EMFILE)
         return err_set(err, ERR_LIMIT,
-                       "cannot watch %s: the programs of this user watch as much as they may; more is "
-                       "permitted by: sysctl "
+                       "cannot watch %s: this user's inotify limit is reached; raise it with: sysctl "
                        "fs.inotify.max_user_%s=%s",
                        settings->directory, why == ENOSPC ? "watches" : "instances",
                        why == ENOSPC ? "1000000" : "1024");
@@ -382,8 +381,8 @@ bool watch_look(struct setting_files *settings) {
             continue;
         }
         if (!first && !setting->due)
-            say("%s was changed or deleted here, and becomes again what the server has; --both-ways takes "
-                "changes",
+            say("%s was changed or deleted locally; restoring the server's version (use --both-ways to "
+                "upload edits)",
                 setting->key);
         setting->due = settings->hurt = true;
     }

@@ -143,14 +143,14 @@ static void publications_on_a_lost_connection_are_in_doubt_until_the_end(void **
     sends_all(&w);
     closes(&w, "a", true);
     assert_string_equal(w.text,
-                        "closed the connection; 3 publications may or may not have been taken by the server");
+                        "closed the connection; 3 messages may or may not have been accepted by the server");
     pass(&w, w.wait_ms);
     lets_in(&w, "a");
     noted(&w);
     plan_logout(&w.plan, w.now);
     closes(&w, "a", true);
     assert_string_equal(noted(&w), "say LOGOUT to a; hang up a; " ENDED_UNKNOWN);
-    assert_string_equal(w.text, "3 publications may or may not have been taken by the server");
+    assert_string_equal(w.text, "3 messages may or may not have been accepted by the server");
     world_end(&w);
 }
 
@@ -187,7 +187,7 @@ static void a_logout_whose_close_does_not_come_or_is_not_in_order_promises_nothi
         else
             pass(&w, 5000);
         assert_string_equal(noted(&w), "hang up a; " ENDED_UNKNOWN);
-        text_came(&w, "1 publication may");
+        text_came(&w, "1 message may");
         world_end(&w);
     }
 }
@@ -207,7 +207,7 @@ static void who_takes_what_was_sent_is_waited_for_after_a_logout(void **state) {
     w.moves = false;
     pass(&w, 5000);
     assert_int_equal(w.status, HERALD_UNKNOWN);
-    text_came(&w, "9 publications");
+    text_came(&w, "9 messages");
     world_end(&w);
 }
 

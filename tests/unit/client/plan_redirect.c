@@ -66,7 +66,7 @@ static void two_servers_that_redirect_to_each_other_are_a_circle(void **state) {
     redirects(&w, "a", "b");
     assert_true(w.ended);
     assert_int_equal(w.status, HERALD_UNREACHABLE);
-    assert_string_equal(w.text, "the servers redirect in a circle: a:3780 -> b:3780 -> a:3780 -> b:3780");
+    assert_string_equal(w.text, "redirect loop: a:3780 -> b:3780 -> a:3780 -> b:3780");
     world_end(&w);
 }
 
@@ -82,7 +82,7 @@ static void redirects_without_end_end(void **state) {
     }
     assert_true(w.ended);
     assert_int_equal(w.status, HERALD_UNREACHABLE);
-    assert_string_equal(w.text, "redirected 4 times in a row and kept nowhere: "
+    assert_string_equal(w.text, "redirected 4 times in a row without a stable connection: "
                                 "a:3780 -> b:3780 -> c:3780 -> d:3780 -> e:3780");
     world_end(&w);
 }
@@ -112,7 +112,8 @@ static void a_dead_target_leads_back_to_the_list_with_the_redirector_last(void *
     noted(&w);
     refuses(&w, "z");
     assert_string_equal(noted(&w), "hang up z; lost z");
-    assert_string_equal(w.text, "redirected to a server that does not take us: z:3780: Connection refused");
+    assert_string_equal(
+        w.text, "redirected to a server that did not accept the connection: z:3780: Connection refused");
     pass(&w, w.wait_ms);
     assert_string_equal(noted(&w), "dial b");
     refuses(&w, "b");

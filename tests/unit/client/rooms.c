@@ -94,9 +94,9 @@ static void is_lost_with(struct pair *pair, const char *words) {
 
 static void a_word_waits_for_the_roll_that_it_was_meant_for(void **state) {
     static const char *const others[][2] = {
-        {WELCOME ROLL("theirs") IN_ROOM("7b", 9), "has another roll"},
-        {WELCOME PLACE(""), "has no rooms"},
-        {WELCOME IN_PUBLIC(9), "did not tell of rooms"},
+        {WELCOME ROLL("theirs") IN_ROOM("7b", 9), "has a different account database"},
+        {WELCOME PLACE(""), "does not support rooms"},
+        {WELCOME IN_PUBLIC(9), "did not confirm room support"},
     };
     struct pair pair;
     (void)state;
@@ -168,7 +168,7 @@ static void what_is_heard_names_its_room(void **state) {
     assert_string_equal(take(&pair, HERALD_ACTIVITY).room, "7b");
     assert_string_equal(take(&pair, HERALD_MISSED_ROOMS).cursor, "c3");
     says(&pair, IN_ROOM("", 4));
-    assert_non_null(strstr(take(&pair, HERALD_LOST).text, "wrong message"));
+    assert_non_null(strstr(take(&pair, HERALD_LOST).text, "invalid message"));
     pair_close(&pair);
 }
 
@@ -227,7 +227,7 @@ static void a_refusal_of_what_was_never_sent_is_a_wrong_message(void **state) {
         publish(&pair, "7b", 1);
         sent_is(&pair, TO_7B(1));
         says(&pair, lines[i]);
-        is_lost_with(&pair, "wrong message");
+        is_lost_with(&pair, "invalid message");
         pair_close(&pair);
     }
 }
@@ -249,7 +249,7 @@ static void after_a_later_redirect_nothing_goes_out_again(void **state) {
     closes(&pair);
     struct herald_event ended = last(&pair, HERALD_ENDED);
     assert_int_equal(ended.status, HERALD_UNKNOWN);
-    assert_non_null(strstr(ended.text, "1 publication may"));
+    assert_non_null(strstr(ended.text, "1 message may"));
     pair_close(&pair);
 }
 

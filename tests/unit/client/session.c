@@ -341,7 +341,7 @@ static void what_is_taken_back_is_asked_between_publications(void **state) {
     (void)state;
     assert_true(pair_open(&pair, options));
     herald_step(pair.session);
-    fails(&pair, "east", 5, -1, "no connection");
+    fails(&pair, "east", 5, -1, "not connected");
     send_text(&pair, WELCOME);
     herald_step(pair.session);
     fails(&pair, "east", 5, -1, "since"); // it may be a server that knows no names
@@ -446,7 +446,7 @@ static void errors_are_told_and_do_not_overflow(void **state) {
     struct herald_options wrong = {.size = sizeof wrong};
     (void)state;
     assert_null(herald_open(&wrong, small, sizeof small));
-    assert_string_equal(small, "name 1 ");
+    assert_string_equal(small, "specify");
     assert_true(pair_open(&pair, (struct herald_options){.max_unsent = 200}));
     assert_string_equal(herald_error(pair.session), "no call has failed");
     assert_int_equal(herald_publish(pair.session, "[]", 2), -1);
