@@ -1,4 +1,4 @@
-// Asking the servers of one roll: the rules of servers.h.
+// HTTP requests with failover between servers. The numbered rules are in servers.h.
 #include "ask/servers.h"
 
 #include "base/clock.h"
@@ -6,8 +6,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#define REST_MS   300u // between two rounds
-#define SILENCE_S 30u  // two heartbeats of the change log
+#define REST_MS   300u // pause between two rounds
+#define SILENCE_S 30u  // two heartbeat intervals of the change feed
 
 static void settle(struct ask *ask, enum ask_end end);
 static void ask_next(struct ask *ask);
@@ -81,7 +81,7 @@ static void attempt(struct ask *ask, size_t server, uint64_t now) {
     ask->server = server;
     struct buf kept = ask->request.answer;
     unsigned silence_s = ask->silence_s ? ask->silence_s : SILENCE_S;
-    if (!ask->tried) buf_truncate(&ask->why, 0); // it tells of the last round
+    if (!ask->tried) buf_truncate(&ask->why, 0); // report only the last round
     ask->tried |= bit_of(server);
     ask->sent = servers->clock;
     ask->request =
@@ -111,15 +111,15 @@ static void attempt(struct ask *ask, size_t server, uint64_t now) {
     if (http_client_send(servers->client, &ask->request, &err)) give_up_memory(ask);
 }
 
-// --- which server ---------------------------------------------------------------------------------------
+// --- server selection ------------------------------------------------------------------------------------
 
-// Rule 7.
+// Rule 7: retry a lagging server only if there is time for it to wait for the revision again.
 static bool has_time(const struct ask *ask, size_t server, uint64_t now) {
     if (!(ask->behind & bit_of(server)) || !ask->due_ms) return true;
     return ask->due_ms >= now + SERVERS_ANSWER_MS;
 }
 
-// Rule 1: in order, those that have failed or were busy in this run after the others.
+// Rule 1: choose servers in ranking order, but put those that failed or were busy in this run last.
 static bool choose(const struct ask *ask, uint64_t now, size_t *chosen) {
     const struct servers *servers = ask->servers;
     for (int last = 0; last < 2; last++) {
@@ -135,7 +135,7 @@ static bool choose(const struct ask *ask, uint64_t now, size_t *chosen) {
     return false;
 }
 
-// In the order of their coming: of many that are started at once the first is asked first.
+// Queues in FIFO order, so that requests that are started together are sent in that order.
 static void rest_behind(struct servers *servers, struct ask *ask) {
     struct ask **end = &servers->resting;
     while (*end) end = &(*end)->next;
@@ -151,14 +151,15 @@ static void rest(struct ask *ask, uint64_t until_ms) {
 static void settle(struct ask *ask, enum ask_end end) {
     ask->end = end;
     if (ask->end != ASK_ANSWERED) ask->status = 0;
-    // Terminated, for those who look at them as text; without that there is no room for a word either.
+    // NUL-terminate the buffers for callers that use them as strings. If that fails, there is no memory for
+    // an error message either.
     if (buf_append(&ask->answer, "", 1) == 0) ask->answer.len--;
     if (buf_append(&ask->why, "", 1) == 0) ask->why.len--;
     ask->next = ask->servers->over;
     ask->servers->over = ask;
 }
 
-// Rules 3 to 5, and 7: a round in which nobody can be asked any more is the end.
+// Tries the next server (rules 3 to 5 and 7). The request ends when a round has no server left to try.
 static void ask_next(struct ask *ask) {
     uint64_t now = clock_monotonic_ms();
     size_t server;
@@ -177,20 +178,20 @@ static void ask_next(struct ask *ask) {
     }
 }
 
-// --- what came of an attempt ----------------------------------------------------------------------------
+// --- result of an attempt --------------------------------------------------------------------------------
 
 static void add_why(struct ask *ask, const char *words) {
     (void)buf_printf(&ask->why, "%s%s: %s", ask->why.len ? "; " : "", ask->servers->list[ask->server].url,
                      words);
 }
 
-// Does the answer's clock say that the server has less than it was asked for?
+// Returns true if the response's Herald-Clock is older than the revision that the request required.
 static bool is_behind(const struct ask *ask) {
     struct stamp clock;
     return stamp_parse(str_of(ask->request.clock), &clock) && stamp_later(&ask->sent, &clock);
 }
 
-// A server may not know itself whether it was done.
+// Returns true if the server itself reports that the outcome of the write is unknown.
 static bool is_doubtful(const struct ask *ask) {
     static const char code[] = "\"code\":\"outcome_unknown\"";
     return ask->status == 503 && ask->answer.len > 0 &&
@@ -225,7 +226,7 @@ static void take_answer(struct ask *ask) {
     ask->replayed = request->replayed;
     str_copy(str_of(request->etag), ask->etag, sizeof ask->etag);
     ask->answer = request->answer;
-    request->answer = before; // its memory is used again
+    request->answer = before; // reuse its memory
     if (!ask->servers->list[ask->server].busy) {
         settle(ask, ASK_ANSWERED);
         return;
@@ -234,7 +235,7 @@ static void take_answer(struct ask *ask) {
         ask->doubt = true;
         add_why(ask, "the server does not know whether the change was applied");
     } else if (ask->status != 503) {
-        if (ask->changes) ask->doubt = true; // of a proxy: who knows what is behind it
+        if (ask->changes) ask->doubt = true; // a proxy may have forwarded the write
         add_why(ask, "the reverse proxy cannot reach the server");
     }
     ask_next(ask);
@@ -261,7 +262,7 @@ static void take_stranger(struct ask *ask) {
     ask_next(ask);
 }
 
-// One that was given less time than a server waits for a clock may have been waiting for it.
+// Returns true if the server may still have been waiting for the revision when the attempt timed out.
 static bool may_wait(const struct ask *ask) {
     const struct client_request *request = &ask->request;
     const struct stamp none = {0};
@@ -269,7 +270,7 @@ static bool may_wait(const struct ask *ask) {
            stamp_later(&ask->sent, &none);
 }
 
-// Rule 9.
+// Rule 9: when a streaming response goes silent and no other server is left, retry the same server once.
 static bool listens_again(struct ask *ask) {
     if (!ask->on_bytes || ask->timeout_ms || ask->request.fault != HTTP_LATE || ask->silent ||
         others_left(ask))
@@ -297,7 +298,7 @@ static void take(struct ask *ask) {
     }
 }
 
-// --- from outside ---------------------------------------------------------------------------------------
+// --- public functions ------------------------------------------------------------------------------------
 
 void servers_start(struct servers *servers, struct ask *ask, unsigned delay_ms) {
     uint64_t now = clock_monotonic_ms();
@@ -324,7 +325,8 @@ void servers_drop(struct servers *servers, struct ask *ask) {
     servers->asks--;
 }
 
-// Begins those whose rest is over. How long until the next one; -1: there is none.
+// Starts the queued requests that are due. Returns the time in ms until the next is due, or -1 if none is
+// queued.
 static int wake(struct servers *servers) {
     uint64_t now = clock_monotonic_ms(), soonest = 0;
     struct ask *resting = servers->resting;
@@ -358,7 +360,7 @@ struct ask *servers_wait(struct servers *servers, int timeout_ms, int also) {
         uint64_t now = clock_monotonic_ms();
         int left = timeout_ms < 0 ? -1 : now >= until ? 0 : (int)(until - now);
         if (pause >= 0 && (left < 0 || pause < left)) left = pause;
-        // While nobody waits for anything but us, a second is as good as for ever.
+        // Without a deadline, wait one second at a time.
         struct client_request *request = http_client_wait(servers->client, left < 0 ? 1000 : left, also);
         if (request) take(request->context);
         if (servers->over) return take_over(servers);

@@ -1,26 +1,28 @@
-// Asking the servers of one roll over HTTP: which of them, and what the outcome is.
+// Sends HTTP requests to servers that share one account database, with failover and retries. A request is a
+// `struct ask`.
 //
 //   servers_start ──► a server ──► answered ────────────────────────────────► servers_wait
 //                     │  ▲
-//                     └──┴── another one, for it was not reached, is busy, or has not answered
+//                     └──┴── next server, if this one is unreachable, busy, or did not respond
 //
-//   1. The servers are asked in the ranking's order; those that have just failed here, or answered as
-//      in 2, come last.
-//   2. What a server answers is the outcome, but for 502, 503 and 504: then the next one is asked.
-//   3. So it is when a server cannot be reached, or is not the one that it should be.
-//   4. So it is when one was asked and has not answered. Asking again is safe: reading changes nothing, and a
-//      change has an idempotency key. But until a server answers, it is not known whether the change was
-//      made.
-//   5. After the last one: once more from the first, when there is patience and time; else the outcome is, in
-//      this order: unknown (4), what a busy one answered (2), distrusted (3), unreached.
-//   6. With each request goes the latest clock that was seen, so that what was read or changed at one server
-//      is there at the next one, too. A server that does not have it waits for it before it says so.
-//   7. One that has said so is asked again only while there is time for it to wait once more. Cut short, it
-//      would turn an outcome that is known into one that is not.
-//   8. A server that another one has told of must prove itself as that one does: by the same key, or by who
-//      vouches for it. It is never met as a new one.
-//   9. A listener (on_bytes, without a time) that hears nothing any more goes on at another server. Where there is none it asks
-//      the same one once more before that is a loss: something between them may have forgotten the connection.
+//  1. Servers are tried in ranking order. Those that just failed, or responded as in rule 2, come last.
+//  2. A response is final, except for 502, 503 and 504, after which the next server is tried.
+//  3. The next server is also tried if a server is unreachable or fails TLS verification.
+//  4. The next server is also tried if a request got no response. Retrying is safe, because reads change
+//     nothing and writes have an idempotency key. Until a server responds, the outcome of a write is unknown.
+//  5. After the last server, a new round starts if `patient` is set and time remains. Otherwise the result is
+//     the first that applies of: unknown (rule 4), a busy server's response (rule 2), untrusted (rule 3),
+//     unreachable.
+//  6. Each request carries the latest database revision (clock) seen so far, so that what was read or written
+//     on one server is visible on the next. A lagging server waits for the revision before it reports that it
+//     lacks it.
+//  7. A server that lacked the revision is retried only if there is time for it to wait again. A timeout
+//     during that wait would turn a known outcome into an unknown one.
+//  8. A server discovered through another server must authenticate in the same way, with the same key or a
+//     trusted certificate. Trust on first use never applies to it.
+//  9. A streaming request (on_bytes, no timeout) that goes silent moves to another server. If there is none,
+//     it retries the same server once before it fails, because a proxy or firewall may have dropped the
+//     connection.
 #pragma once
 
 #include "ask/ranking.h"
@@ -28,70 +30,69 @@
 
 #define SERVERS_MAX        64
 #define SERVERS_CONNECT_MS 3000u
-#define SERVERS_ANSWER_MS  6000u // while there is another server to ask; more than one waits for a clock (5 s)
+#define SERVERS_ANSWER_MS  6000u // timeout if another server is left; exceeds the 5 s revision wait
 #define SERVERS_PATH_MAX   2048
 
 enum ask_end { ASK_ANSWERED, ASK_UNREACHED, ASK_DISTRUSTED, ASK_UNKNOWN };
 
 struct ask {
-    // What is asked; texts outlive it. Headers are whole lines, "Name: value", or NULL.
+    // The request. Its strings must outlive it. Each header is a complete "Name: value" line, or NULL.
     const char *method;
     char path[SERVERS_PATH_MAX];
     struct str body;
     const char *type, *authorization, *key, *condition;
     bool changes;
-    unsigned timeout_ms; // for all of it; 0: without end
-    bool patient;        // rule 5
-    bool (*on_bytes)(
-        struct ask *ask,
-        struct str bytes); // as of struct client_request; once more from the beginning after a loss
-    unsigned silence_s;    // likewise
+    unsigned timeout_ms; // for all attempts together; 0 means no limit
+    bool patient;        // keep retrying in rounds (rule 5)
+    bool (*on_bytes)(struct ask *ask,
+                     struct str bytes); // see struct client_request; restarts after a lost connection
+    unsigned silence_s;                 // see struct client_request
     void *context;
 
-    // What came of it.
+    // The result.
     enum ask_end end;
     unsigned status, retry_after_s;
-    bool replayed;     // as of struct client_request
-    struct buf answer; // the caller's to wipe; terminated
+    bool replayed;     // see struct client_request
+    struct buf answer; // the body, NUL-terminated; the caller wipes it
     char etag[32];
-    size_t server;  // who answered
-    struct buf why; // of each server that did not: "URL: words"; terminated, the caller's to free
-    bool strange;   // nobody vouches for a server, or it has another key than before
-    bool misnamed;  // a server is vouched for, but not by the name that it is asked by
-    bool silent;    // rule 9: it was asked once more, and nothing has come since
-    bool held;      // a server did not have the clock, or may have been waiting for it when time was over
+    size_t server;  // index of the server that responded
+    struct buf why; // "URL: reason" for each failed server; NUL-terminated; the caller frees it
+    bool strange;   // a server's certificate is untrusted, or its key has changed
+    bool misnamed;  // a server's certificate is trusted but is for another name
+    bool silent;    // a silent stream was retried and has sent nothing since (rule 9)
+    bool held;      // a server lacked the revision, or may have been waiting for it at the timeout
 
-    // Of the servers.
+    // Private to servers.c.
     struct servers *servers;
     struct client_request request;
     char url[RANKING_URL_MAX + SERVERS_PATH_MAX], clock[64];
-    struct stamp sent;         // the same clock; 0.0: none
-    uint64_t tried, behind;    // bits: in this round; of those that did not have the clock when last asked
-    bool doubt;                // a server was asked, and has not answered
-    uint64_t begin_ms, due_ms; // due 0: never
+    struct stamp sent;         // the revision sent, or 0.0 for none
+    uint64_t tried, behind;    // server bitmasks: tried in this round; lacked the revision
+    bool doubt;                // a request was sent and got no response
+    uint64_t begin_ms, due_ms; // due_ms is 0 if there is no deadline
     struct ask *next;
 };
 
 struct server_known {
     const char *url;
-    char key[HTTP_KEY_SIZE]; // of an https server that is known by it; "" otherwise
-    bool told_of;            // rule 8
-    // What was learnt.
+    char key[HTTP_KEY_SIZE]; // the pinned key of an https server, or ""
+    bool told_of;            // discovered through another server (rule 8)
+    // Observed during this run.
     bool reached, failed;
-    bool busy;           // rule 2: its last answer was no outcome
-    bool behind;         // ... for it does not have what was seen elsewhere
-    uint32_t connect_us; // 0: not measured
+    bool busy;           // its last response was 502, 503 or 504 (rule 2)
+    bool behind;         // it was busy because it lacked the required revision
+    uint32_t connect_us; // 0 if not measured
     struct stamp clock;
 };
 
 struct servers_options {
-    const char *const *urls; // outlive it
+    const char *const *urls; // must outlive the struct servers
     size_t count;
     const char *ca;
-    struct stamp clock; // 0.0: none
+    struct stamp clock; // initial revision, or 0.0 for none
     size_t order[SERVERS_MAX];
-    // A server that nobody vouches for, and whose key is not known: fills server->key. False: it is not
-    // trusted.
+    // Called for a server with an untrusted certificate and no pinned key. Fills server->key, or returns
+    // false to reject the server.
     bool (*meet)(void *context, struct server_known *server, struct err *err);
     void *context;
 };
@@ -100,22 +101,24 @@ struct servers {
     struct servers_options options;
     struct server_known list[SERVERS_MAX];
     struct http_client *client;
-    struct ask *resting; // not begun, or between two rounds
+    struct ask *resting; // requests that are not started yet or are between rounds
     struct ask *over;
-    struct stamp clock; // the latest that was seen
-    unsigned asks;      // started and not given back
+    struct stamp clock; // the latest revision seen
+    unsigned asks;      // requests started and not yet returned
 };
 
 int servers_open(struct servers *servers, const struct servers_options *options, struct err *err);
-// One more, that the server of number `by` has told of. The text outlives them; there are less than SERVERS_MAX.
+// Adds a server that was discovered through server number `by`. `url` must outlive `servers`, which must hold
+// fewer than SERVERS_MAX servers.
 void servers_add(struct servers *servers, const char *url, size_t by);
-void servers_close(struct servers *servers); // asks under way are dropped; zeroed is fine
+void servers_close(struct servers *servers); // cancels pending requests; accepts a zeroed struct
 
-// The ask is theirs until it comes back.
+// Starts a request. The caller must not touch `ask` until servers_wait returns it.
 void servers_start(struct servers *servers, struct ask *ask, unsigned delay_ms);
-// One that is over; NULL: none in this time, or `also` (-1: none) can be read.
+// Returns a finished request. Returns NULL on timeout, or when the descriptor `also` (-1 for none) is
+// readable.
 struct ask *servers_wait(struct servers *servers, int timeout_ms, int also);
-// Drops one that has not come back.
+// Cancels a pending request.
 void servers_drop(struct servers *servers, struct ask *ask);
-// Frees what came of it. It may then be filled again.
+// Frees the result. The struct can then be reused.
 void ask_fini(struct ask *ask);

@@ -1,4 +1,5 @@
-// The plan's part from an answer on: logged in, redirected, lost, or logged out.
+// The part of the connection state machine (plan.h) that handles login responses, redirects, lost connections
+// and logout.
 //
 //   plan_take_answer ──► success ──► plan_take_word ──► plan_lost, redirect, end_refused
 //                           └──► plan_leave ──► plan_left
@@ -6,11 +7,12 @@
 
 #include "client/plan_state.h"
 
-// From a server that was asked, and from the one we are logged in at. False: not a message for this moment.
+// Handle a message from a server with a pending login, and from the logged-in server, respectively. Both
+// return false if the message is unexpected in this state.
 bool plan_take_answer(struct plan *plan, unsigned slot, const struct message *message);
 bool plan_take_word(struct plan *plan, const struct message *message);
 
-void plan_leave(struct plan *plan);                 // says LOGOUT
-void plan_lost(struct plan *plan, const char *why); // PLAN_IN to PLAN_PAUSE, or the end
-void plan_left(struct plan *plan, bool in_order);   // PLAN_LEAVING to the end
-void plan_stay_or_leave(struct plan *plan);         // rule 8, at plan->until
+void plan_leave(struct plan *plan);                 // sends LOGOUT
+void plan_lost(struct plan *plan, const char *why); // goes from PLAN_IN to PLAN_PAUSE, or ends
+void plan_left(struct plan *plan, bool in_order);   // ends the session from PLAN_LEAVING
+void plan_stay_or_leave(struct plan *plan); // at plan->until, waits longer if the logout progresses (rule 8)

@@ -1,4 +1,5 @@
-// Rounds, from the first dial to a login. See plan_connect.h.
+// Rounds of connection attempts, from the first connect to a login. See plan_connect.h; the rules are in
+// plan.h.
 #include "client/plan_connect.h"
 
 #include "client/plan_words.h"
@@ -6,7 +7,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-// --- telling -------------------------------------------------------------------------------------------
+// --- reporting events ------------------------------------------------------------------------------------
 
 struct plan_server *plan_server_at(struct plan *plan, unsigned slot) {
     return &plan->servers[plan->slots[slot].server];
@@ -28,7 +29,7 @@ void plan_let_all_go(struct plan *plan, unsigned but) {
         if (i != but) plan_let_go(plan, i);
 }
 
-// With plan->text.
+// Ends the session, with plan->text as the reason.
 void plan_end(struct plan *plan, enum herald_status status) {
     plan_let_all_go(plan, PLAN_SLOTS);
     plan->phase = PLAN_ENDED;
@@ -36,7 +37,7 @@ void plan_end(struct plan *plan, enum herald_status status) {
     plan->ops->tell(plan->context, &event);
 }
 
-// As asked; but what is in doubt is said (rule 7).
+// Ends the session after a logout, and reports any unconfirmed messages (rule 7).
 void plan_end_asked(struct plan *plan) {
     plan->text[0] = '\0';
     plan_add_doubt(plan, plan->doubtful);
@@ -47,7 +48,7 @@ void plan_pause(struct plan *plan, const char *server) {
     uint64_t most = PLAN_PAUSE_FIRST;
     for (unsigned i = 0; i < plan->failures && most < PLAN_PAUSE_MOST; i++) most *= 2;
     if (most > PLAN_PAUSE_MOST) most = PLAN_PAUSE_MOST;
-    uint64_t wait = dice_between(&plan->dice, PLAN_PAUSE_LEAST, most); // rule 6
+    uint64_t wait = dice_between(&plan->dice, PLAN_PAUSE_LEAST, most); // jittered backoff (rule 6)
     plan->failures++;
     plan->phase = PLAN_PAUSE;
     plan->until = plan->now + wait;
@@ -92,7 +93,7 @@ static void add_troubles(struct plan *plan) {
     }
 }
 
-// No login, and no further try; plan->text begins the sentence.
+// Gives up without a login. plan->text holds the start of the error message.
 static void end_unreached(struct plan *plan) {
     bool spoke = false;
     for (size_t i = 0; i <= plan->count; i++) spoke |= plan->servers[i].spoke;
@@ -137,14 +138,14 @@ void plan_round_begin(struct plan *plan) {
     plan_round_of(plan);
 }
 
-// Nobody took us.
+// No server accepted the login in this round.
 static void round_failed(struct plan *plan) {
     const char *server = "";
     plan->text[0] = '\0';
     if (round_is_of_target(plan)) {
         server = plan->servers[plan->count].where.text;
         plan_add(plan->text, sizeof plan->text, "redirected to a server that did not accept the connection");
-        plan->redirects = 0; // it is not a circle
+        plan->redirects = 0; // not a redirect loop
         if (plan->settings.once && !plan->returned) {
             plan->returned = true;
             plan_round_begin(plan);
@@ -171,7 +172,7 @@ void plan_ask(struct plan *plan, unsigned slot, enum command command) {
     plan->slots[slot].goes_on = plan->ops->say(plan->context, slot, command, server->bare);
 }
 
-// Rule 2: of those in line the first.
+// Rule 2: log in to one server at a time, starting with the first that accepted the connection.
 static void ask_next(struct plan *plan) {
     unsigned first = PLAN_SLOTS;
     if (any_slot(plan, SLOT_ASKED)) return;
@@ -190,7 +191,8 @@ static void ask_next(struct plan *plan) {
     plan_ask(plan, first, plan->registering == REGISTER_WANTED ? COMMAND_REGISTER : COMMAND_LOGIN);
 }
 
-// Rule 1. Nobody more is dialled while somebody who has accepted can be asked.
+// Rule 1 (staggered connects): open no further connection while a connected server is available for the
+// login.
 static bool may_dial(const struct plan *plan) {
     return plan->next < plan->line_len && !any_slot(plan, SLOT_IN_LINE) && free_slot(plan) < PLAN_SLOTS;
 }
@@ -215,7 +217,7 @@ void plan_go_on(struct plan *plan) {
     if (!any_slot(plan, SLOT_DIALLING) && plan->next == plan->line_len) round_failed(plan);
 }
 
-// Its trouble is noted already.
+// The caller has already recorded the reason for the failure.
 void plan_slot_failed(struct plan *plan, unsigned slot) {
     struct plan_server *server = plan_server_at(plan, slot);
     if (plan->slots[slot].state == SLOT_ASKED && plan->slots[slot].asked == COMMAND_REGISTER &&
@@ -226,7 +228,7 @@ void plan_slot_failed(struct plan *plan, unsigned slot) {
     plan->next_dial = plan->now;
 }
 
-// Rule 2: behind a name there may be another machine.
+// Rule 2: try the host name's next address, which may be a different machine.
 static void try_other_address(struct plan *plan, unsigned slot) {
     struct plan_server *server = plan_server_at(plan, slot);
     server->skip = plan->slots[slot].state >= SLOT_IN_LINE ? plan->ops->dialled(plan->context, slot) : 0;
@@ -249,7 +251,7 @@ void plan_slot_bare(struct plan *plan, unsigned slot) {
     plan_slot_failed(plan, slot);
 }
 
-// --- the clock ------------------------------------------------------------------------------------------
+// --- timeouts --------------------------------------------------------------------------------------------
 
 static void tick_slots(struct plan *plan) {
     char why[PLAN_TROUBLE_SIZE];

@@ -1,4 +1,4 @@
-// What a plan knows, and what it does to the world. The rules are in plan.h.
+// The state and callbacks of the connection state machine (the "plan"). The numbered rules are in plan.h.
 #pragma once
 
 #include "base/dice.h"
@@ -20,33 +20,34 @@
 #define PLAN_PAUSE_MOST    10000u
 #define PLAN_TROUBLE_SIZE  160
 #define PLAN_TEXT_SIZE     1024
-#define PLAN_HOPS          32  // steps remembered
-#define PLAN_LEARNT        32  // rule 9
-#define PLAN_ROLL_SIZE     256 // rule 11
+#define PLAN_HOPS          32  // redirects remembered to detect a loop
+#define PLAN_LEARNT        32  // maximum number of discovered servers (rule 9)
+#define PLAN_ROLL_SIZE     256 // size of an account database ID (rule 11)
 
 struct plan_settings {
     bool once;
     bool registers;
-    bool rooms; // rule 11
+    bool rooms; // the session requires room support (rule 11)
     uint32_t connect_timeout_ms, give_up_ms, max_redirects;
 };
 
-// What a plan does to the world. None of them may call back into the plan.
+// The callbacks that perform I/O. None of them may call back into the plan.
 struct plan_ops {
-    // Connect slot to the server, without the first `skip` of its addresses; plan_accepted or plan_closed
-    // follows, never before this returns.
+    // Connects the slot to the server, skipping its first `skip` addresses. plan_accepted or plan_closed must
+    // follow, but not before this returns.
     void (*dial)(void *context, unsigned slot, const struct where *where, unsigned skip);
-    // How many of the server's addresses were dialled, those skipped included; 0: all, there is no other one.
+    // Returns how many of the server's addresses were tried or skipped, or 0 if no address is left.
     unsigned (*dialled)(void *context, unsigned slot);
-    void (*hang_up)(void *context, unsigned slot); // nothing more may come of it
-    // LOGIN, REGISTER or LOGOUT. True: it is a LOGIN that also says from where to go on; never when it is `bare`.
+    void (*hang_up)(void *context, unsigned slot); // closes the slot; no more events may follow
+    // Sends LOGIN, REGISTER or LOGOUT. Returns true for a LOGIN that includes `since`, which `bare`
+    // suppresses.
     bool (*say)(void *context, unsigned slot, enum command command, bool bare);
-    void (*tell)(void *context, const struct herald_event *event); // user and secret are the rim's to add
-    bool (*unsent)(void *context);                                 // publications wait to be sent
-    bool (*said)(void *context); // publications were sent on this connection and not heard back
-    bool (*moves)(void *context, unsigned slot); // it has taken or said something since this was asked last
-    // The connection is over; redirected: by a REDIRECT, and what the server has not taken may go out again.
-    // Returns how many publications of this connection are in doubt.
+    void (*tell)(void *context, const struct herald_event *event); // the caller adds user and password
+    bool (*unsent)(void *context);                                 // true if messages are queued
+    bool (*said)(void *context);                 // true if messages sent on this connection are unconfirmed
+    bool (*moves)(void *context, unsigned slot); // true if the server read or sent data since the last call
+    // Called when the connection ends. After a REDIRECT (`redirected`), messages that the server did not
+    // accept may be resent. Returns the number of unconfirmed messages of this connection.
     uint64_t (*over)(void *context, bool redirected);
 };
 
@@ -57,21 +58,21 @@ enum slot_state { SLOT_FREE, SLOT_DIALLING, SLOT_IN_LINE, SLOT_ASKED, SLOT_CHOSE
 struct plan_server {
     struct where where;
     uint32_t latency_ms;
-    uint64_t arrival;                // place among those that accepted in this round; 0: did not
-    char trouble[PLAN_TROUBLE_SIZE]; // of this round
-    bool spoke;                      // its trouble is the server's own words
-    unsigned skip;                   // of its addresses: they accept, and do not answer
-    bool bare;                       // rule 10: its next LOGIN
+    uint64_t arrival;                // order of connecting in this round; 0 if it did not connect
+    char trouble[PLAN_TROUBLE_SIZE]; // why it failed in this round
+    bool spoke;                      // `trouble` is the server's own error message
+    unsigned skip;                   // number of addresses that accepted but did not respond
+    bool bare;                       // omit `since` from the next LOGIN (rule 10)
 };
 
 struct plan_slot {
     enum slot_state state;
     size_t server;
     enum command asked;
-    bool goes_on; // rule 10: it was asked to
-    bool welcome; // rule 11: LOGIN_SUCCESS has come, and its roll not yet
+    bool goes_on; // the LOGIN included `since` (rule 10)
+    bool welcome; // got LOGIN_SUCCESS, awaiting the database ID (rule 11)
     uint64_t since, deadline;
-    uint64_t arrival; // place in line
+    uint64_t arrival; // position in the queue for a login
 };
 
 struct plan {
@@ -81,32 +82,32 @@ struct plan {
     struct dice dice;
     enum plan_phase phase;
     struct plan_slot slots[PLAN_SLOTS];
-    unsigned chosen; // PLAN_IN, PLAN_LEAVING: the slot
+    unsigned chosen; // the slot in use in PLAN_IN and PLAN_LEAVING
 
-    struct plan_server *servers; // count of them, and one more: where the last REDIRECT points
-    size_t count, listed;        // of them; of those the first ones were given
-    size_t *order;               // rule 1: servers, the nearest first
-    bool measured;               // `order` is that of a first round
-    size_t *line;                // of this round: whom to dial, in order
+    struct plan_server *servers; // `count` servers, plus the target of the last REDIRECT
+    size_t count, listed;        // all servers; the configured servers, which come first
+    size_t *order;               // server indexes, nearest first (rule 1)
+    bool measured;               // `order` was measured in a first round
+    size_t *line;                // the servers to try in this round, in order
     size_t line_len, next;
-    uint64_t next_dial; // head start
+    uint64_t next_dial; // when the next staggered connect starts
     uint64_t arrivals;
-    size_t redirector; // goes last in the next round; count: none
+    size_t redirector; // the server to try last in the next round; `count` for none
 
-    uint64_t now, until;       // of the latest call; end of the pause, of LEAVING
-    uint64_t apart;            // since when there is no stay
-    uint64_t in;               // since when logged in
-    unsigned failures;         // in a row: the pause
-    unsigned refusals;         // LOGIN_FAILED in a row after a good one
-    bool known;                // the secret was right once
-    char roll[PLAN_ROLL_SIZE]; // rule 11; "": none was told yet
+    uint64_t now, until;       // time of the latest call; end of the pause or of PLAN_LEAVING
+    uint64_t apart;            // since when there has been no stable login
+    uint64_t in;               // time of the login
+    unsigned failures;         // consecutive failures, which determine the backoff
+    unsigned refusals;         // consecutive LOGIN_FAILED after a successful login
+    bool known;                // the password was accepted once
+    char roll[PLAN_ROLL_SIZE]; // account database ID (rule 11); "" if not known yet
     enum plan_register registering;
-    bool leaving;  // plan_logout
-    bool returned; // `once`: back at the list from a dead target
+    bool leaving;  // plan_logout was called
+    bool returned; // with `once`: returned to the list after a failed redirect
 
-    uint64_t hops[PLAN_HOPS]; // (from, to), hashed
+    uint64_t hops[PLAN_HOPS]; // hashes of the redirects (from, to)
     unsigned redirects;
     char trail[PLAN_TEXT_SIZE];
-    uint64_t doubtful; // publications
+    uint64_t doubtful; // number of unconfirmed messages
     char text[PLAN_TEXT_SIZE];
 };

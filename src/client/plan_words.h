@@ -1,11 +1,11 @@
-// The sentences of a plan.
+// Builds the error messages of the connection state machine (plan.h).
 #pragma once
 
 #include "client/plan_state.h"
 
-// Appends to a text of `capacity` bytes what fits; what does not ends in "...".
+// Appends to a string of `capacity` bytes. Truncated text ends in "...".
 void plan_add(char *text, size_t capacity, const char *format, ...) __attribute__((format(printf, 3, 4)));
-// A server's own words; NUL bytes in them end nothing.
+// Appends a server's error message, including any text after embedded NUL bytes.
 void plan_add_words(char *text, size_t capacity, struct str words);
-// To plan->text: how many publications may or may not have been taken, when there are any.
+// Appends the number of unconfirmed messages to plan->text, unless it is 0.
 void plan_add_doubt(struct plan *plan, uint64_t doubtful);

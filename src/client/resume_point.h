@@ -1,14 +1,16 @@
-// From where a session goes on, or, at servers that do not go on, how many activities it has missed between two connections to the
-// same one.
+// Tracks where a session resumes or, on servers without cursors, how many messages it missed between two
+// connections to the same server.
 //
-// A *cursor* tells all that was heard, and holds at every server that knows cursors. A session that wants them says the last one
-// when it logs in (`since`); what it hears is then what it has not heard. Else it counts:
+// A cursor summarizes everything received, and is valid on every server that supports cursors. A session that
+// uses cursors sends its last cursor at login (`since`) and then receives what it missed. Otherwise it
+// counts:
 //
-//   server    1 2 3 4 5 6 7 8 9 …        a server numbers what it passes on, from its start on
-//   heard     ├─────┤       ├──►         first told 1, then 8: the four from 4 on were missed
+//   server      1 2 3 4 5 6 7 8 9 …         a server numbers the messages that it delivers, from startup
+//   received    ├───┤         ├──►          the logins report 1, then 8: messages 4 to 7 were missed
 //
-// After LOGIN_SUCCESS a Herald says which one comes next (client-protocol.md, "Clients"). It remembers nothing of its readers:
-// counting is ours. Where that is not said, or by another server, nothing is known.
+// After LOGIN_SUCCESS, a Herald server reports the next message number (client-protocol.md). The server keeps
+// no state about its clients, so the client counts. If the number is absent or comes from another server, the
+// count is unknown.
 #pragma once
 
 #include "base/buf.h"
@@ -18,26 +20,28 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#define RESUME_POINT_CURSOR 4096 // bytes; longer ones are none
+#define RESUME_POINT_CURSOR 4096 // maximum bytes; a longer cursor is ignored
 
 struct resume_point {
-    bool wants;                 // cursors
-    bool goes_on;               // the login said `since`
-    struct buf since;           // the last cursor, or where the program begins; empty: from now on
-    char id[SECRET_TOKEN_SIZE]; // of the server's numbers; "": of none
+    bool wants;                 // the session uses cursors
+    bool goes_on;               // the login included `since`
+    struct buf since;           // the last cursor or the initial `since`; empty for new messages only
+    char id[SECRET_TOKEN_SIZE]; // identifies the server's number sequence; "" if unknown
     uint64_t next;
-    bool entered; // logged in, and nothing was heard since
+    bool entered; // logged in, and nothing received since
 };
 
 void resume_point_fini(struct resume_point *tally);
 void resume_point_enter(struct resume_point *tally); // a login has succeeded
-// To be called first with what else the server we are logged in at says, and the cursor behind it (empty: it tells none). 1: it is
-// the first word, and does not go on from `since`: nobody knows how many were missed. 0: nothing is to be said. -1: memory is out.
+// Call this first for each message from the logged-in server, with its cursor (empty if it has none). Returns
+// 1 if this is the first message and the server did not resume from `since`, so that an unknown number of
+// messages was missed. Returns 0 if there is nothing to report, and -1 if out of memory.
 int resume_point_follow(struct resume_point *tally, struct str cursor);
-void resume_point_hear(struct resume_point *tally); // an activity
+void resume_point_hear(struct resume_point *tally); // counts a received message
 bool resume_point_is_told(
-    const struct resume_point *tally); // the server that we are logged in at says where it is: it is a Herald
+    const struct resume_point *tally); // true if the server reported its position, as Herald does
 bool resume_point_has_names(
-    const struct resume_point *tally); // that server tells cursors, and the names of activities
-// The server says that the next one has the number `next` (1 and up) among those of `id`. Returns how many were missed.
+    const struct resume_point *tally); // true if the server sends cursors and message IDs
+// Records that the next message has number `next` (from 1) in sequence `id`. Returns how many messages were
+// missed.
 uint64_t resume_point_place(struct resume_point *tally, struct str id, uint64_t next);

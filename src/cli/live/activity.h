@@ -1,4 +1,4 @@
-// Activities and the objects in them: what Activity Streams 2.0 and 1.0 write in so many ways, read in one.
+// Reads messages in the many forms of Activity Streams 1.0 and 2.0 through one interface.
 #pragma once
 
 #include "base/buf.h"
@@ -9,31 +9,33 @@
 #define ACTIVITY_LANGUAGE_SIZE 16
 
 struct activity_reader {
-    // "de", "pt-BR": which of nameMap, contentMap and summaryMap; "": none.
+    // The language to pick from nameMap, contentMap and summaryMap, such as "de" or "pt-BR"; "" for none.
     char language[ACTIVITY_LANGUAGE_SIZE];
     struct buf scratch;
 };
 
-// The kind of an object without its namespace: `type` (a text, or the first of an array), `verb`, `objectType`.
-// Empty: it says none.
+// Returns an object's type without its namespace, from `type` (a string, or an array's first element), `verb`
+// or `objectType`. The result is empty if the object has no type.
 struct str activity_kind(const struct value *object);
-bool activity_is(const struct value *object, const char *kind); // without regard to case
+bool activity_is(const struct value *object, const char *kind); // case-insensitive
 
-// Where it is to be found: its id, url or href. Empty: it does not say.
+// Returns the object's id, url or href, or an empty string if it has none.
 struct str activity_address(const struct value *object);
 
-// Appends, plain: the name of an object (in the reader's language, or another text that stands for it), its content (or
-// summary; of what is sensitive the summary alone, for that is a warning), or what it is altogether:
-// `Image "The breakwater at dawn"`. Nothing is appended where there is none. -1: memory is out.
+// These functions append sanitized text: an object's name (in the reader's language, or a substitute); its
+// content or summary (for a sensitive object only the summary, which is the content warning); or a
+// description such as `Image "The breakwater at dawn"`. They append nothing if the text is absent, and return
+// -1 if out of memory.
 int activity_name(struct activity_reader *reader, const struct value *object, struct buf *out);
 int activity_content(struct activity_reader *reader, const struct value *object, struct buf *out);
 int activity_describe(struct activity_reader *reader, const struct value *object, struct buf *out);
 
 // --- github --------------------------------------------------------------------------------------------------
-// Events of GitHub, which are no Activity Streams but flow through many a feed.
+// GitHub events are not Activity Streams, but are common in feeds.
 //
 //   {"type":"IssuesEvent","repo":{"name":"bo/map"},"payload":{"action":"opened","issue":{"title":"No scale"}}}
 //     ──► opened "No scale" in bo/map
 
-// Appends what is behind the kind of such an event, a blank before it; nothing when it is none. -1: memory is out.
+// Appends a space and the details of a GitHub event, or nothing for other objects. Returns -1 if out of
+// memory.
 int github_describe(struct activity_reader *reader, const struct value *event, struct buf *out);

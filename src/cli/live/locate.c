@@ -14,7 +14,7 @@
 #include <string.h>
 
 #define STREAM_PORT 3780u
-#define ASK_MS      5000u // for one server
+#define ASK_MS      5000u // timeout for one server
 #define PAUSE_MS    250u  // between two rounds, while --timeout lasts
 
 struct lookup {
@@ -23,7 +23,7 @@ struct lookup {
     char streams[ARGS_SERVERS][ARGS_SERVER_MAX + 1];
     size_t count;
     bool last_round;
-    struct buf failures; // of this round, for the user
+    struct buf failures; // this round's errors, shown to the user
 };
 
 static struct str host_of(const char *url, struct str *port) {

@@ -1,4 +1,5 @@
-// What was shown lately, by its name: so that it can be taken back, and that shown.
+// Remembers recently displayed messages by ID, so that the user can delete them and deletions can be
+// displayed.
 #pragma once
 
 #include "base/text.h"
@@ -12,21 +13,23 @@
 
 struct recent {
     struct {
-        char origin[144]; // with `number` its name; "": it has none
+        char origin[144]; // with `number`, the message ID; "" if it has none
         uint64_t number;
-        char who[256]; // cut, if it is longer
+        char who[256]; // the sender, truncated to fit
         int64_t said_ms;
         size_t line;
-        bool own;   // the user's, who may take it back
-        bool asked; // ... and that is under way
+        bool own;   // sent by the user, who may delete it
+        bool asked; // a deletion request is pending
     } of[RECENT_KEPT];
-    size_t count; // ever; the place is modulo RECENT_KEPT
+    size_t count; // total ever added; the index is this modulo RECENT_KEPT
 };
 
-// An activity of `who` (plain) was shown, as the caller's `line`. Returns its place in `of`.
+// Records that a message from `who` (sanitized) was displayed as the caller's `line`. Returns its index in
+// `of`.
 size_t recent_note(struct recent *said, const struct herald_event *activity, struct str who, int64_t said_ms,
                    size_t line);
-// The place of what a HERALD_GONE or HERALD_KEPT is about; RECENT_KEPT: it was not shown, or too long ago, or is gone already.
+// Returns the index of the message that a HERALD_GONE or HERALD_KEPT event refers to. Returns RECENT_KEPT if
+// the message was never displayed, is too old, or is already deleted.
 size_t recent_find(struct recent *said, const struct herald_event *event);
-// Of what the user has said last, and not asked to take back yet; RECENT_KEPT: there is nothing.
+// Returns the index of the user's latest message with no pending deletion, or RECENT_KEPT if there is none.
 size_t recent_last(const struct recent *said);

@@ -1,4 +1,4 @@
-// One room of a session. See room.h.
+// Restricts a session to one room. See room.h.
 #include "cli/live/room.h"
 
 #include "base/clock.h"
@@ -12,8 +12,8 @@
 #include <string.h>
 
 #define ASK_MS    2000
-#define FRESH_MS  60000u // then a name that was another group's may be this one's: 8b becomes 9b, and 7b 8b
-#define TOLD_MOST (64u << 10) // bytes of names; then they are told of anew
+#define FRESH_MS  60000u // lifetime of cached names; this room may be renamed to another group's old name
+#define TOLD_MOST (64u << 10) // bytes of reported names, after which they are reported again
 #define LIST      "herald group list --user LOGIN lists a user's groups"
 
 static bool is_this(const struct args *args, struct str room) {
@@ -28,7 +28,7 @@ static bool is_among(const struct buf *names, const char *name) {
     return false;
 }
 
-// Without memory it is left out, and costs a question or a sentence more.
+// If out of memory, the name is skipped, which only costs an extra request or notice.
 static void add_name(struct buf *names, struct str name) {
     size_t len = names->len;
     if (buf_append_str(names, name) || buf_append(names, "", 1)) buf_truncate(names, len);
@@ -39,9 +39,10 @@ void room_watch_fini(struct room_watch *room) {
     buf_free(&room->told);
 }
 
-// --- asking the roll ----------------------------------------------------------------------------------------
+// --- looking up the user's groups over HTTP --------------------------------------------------------------
 
-// The secret goes to no address that is guessed, and nowhere in the clear when TLS was asked for.
+// Finds the address of the HTTP API. The password is never sent to a guessed address, nor unencrypted if TLS
+// was requested.
 static bool find_roll(const struct args *args, struct args *asker) {
     struct err err;
     bool located = args->api_urls.len > 0;
@@ -55,19 +56,19 @@ static bool find_roll(const struct args *args, struct args *asker) {
     return true;
 }
 
-// NULL: it is not told.
+// Returns NULL if the request fails.
 static const struct value *get(struct api *api, const char *path, struct str tail) {
     struct ask ask;
     struct err err;
     api_fill(api, &ask, "GET", path, tail);
-    ask.patient = false; // the session is waiting
+    ask.patient = false; // do not retry: the session is blocked meanwhile
     bool told = api_wait(api, &ask) && ask.end == ASK_ANSWERED && ask.status == 200;
     const struct value *value = told ? value_read(api->parser, buf_str(&ask.answer), &err) : NULL;
     ask_fini(&ask);
     return value;
 }
 
-// Those of the account, for an admin is told of any group that is asked for. They fit on a page.
+// Lists the user's own groups, because an admin could look up any group by name. The list fits on one page.
 static const struct value *get_groups(struct api *api, const char *user) {
     char path[120];
     struct str uuid = value_member_text(get(api, "/v1/identities?login=", str_of(user)), "uuid");
@@ -76,7 +77,7 @@ static const struct value *get_groups(struct api *api, const char *user) {
     return value_member(get(api, path, (struct str){0}), "groups");
 }
 
-// The one that it was before; else the one of its name. NULL: the user is in none of them.
+// Finds the room's group by its known UUID, otherwise by name. Returns NULL if the user is not a member.
 static const struct value *find_own(const struct room_watch *room, const struct value *groups) {
     struct value_walk walk = value_walk(groups);
     const struct value *group, *named = NULL;
@@ -107,7 +108,7 @@ static void take_groups(struct room_watch *room, const struct value *groups) {
     room->args->to = room->name.name;
 }
 
-// False: it is not known how to ask.
+// Refreshes the user's groups. Returns false if the HTTP API cannot be used for that.
 static bool look(struct room_watch *room) {
     const struct args *args = room->args;
     struct api api;
@@ -126,7 +127,7 @@ static bool look(struct room_watch *room) {
         const struct value *groups =
             api_identify(&api, args->user, true) ? get_groups(&api, args->user) : NULL;
         if (value_kind(groups) == VALUE_ARRAY) take_groups(room, groups);
-        if (api.interrupted) (void)raise(SIGINT); // it was meant for the command
+        if (api.interrupted) (void)raise(SIGINT); // pass the interrupt on to the command
         api_close(&api);
     }
     if (asker) args_fini(asker);
@@ -135,9 +136,9 @@ static bool look(struct room_watch *room) {
     return known;
 }
 
-// --- what comes ---------------------------------------------------------------------------------------------
+// --- incoming events -------------------------------------------------------------------------------------
 
-// Of a word for a room that is called otherwise than this one was.
+// Handles a message with a different room name, which may be this room's new name.
 static void take_other(struct room_watch *room, const char *name) {
     bool told = is_among(&room->told, name), passed = told || is_among(&room->others, name);
     if (passed && clock_monotonic_ms() < room->stale_ms) return;
@@ -148,7 +149,7 @@ static void take_other(struct room_watch *room, const char *name) {
     if (own || told || is_among(&room->others, name)) return;
     if (room->told.len > TOLD_MOST) buf_truncate(&room->told, 0);
     add_name(&room->told, str_of(name));
-    if (len > 0) return; // what the roll says goes first
+    if (len > 0) return; // the lookup's notice takes priority
     (void)snprintf(room->news, sizeof room->news,
                    "a message in room %s is not shown; if you meant that room, or yours was renamed to it, "
                    "restart with that name and --since 5m",

@@ -1,4 +1,4 @@
-// --to: what of a session concerns that room, and what is to be said when it cannot be spoken in.
+// Implements --to: filters a session's events to one room, and suggests remedies when posting is refused.
 #pragma once
 
 #include "base/uuid.h"
@@ -9,23 +9,25 @@
 
 #define ROOM_MISSED "some messages of this room may have been missed"
 
-// The stream tells nobody which rooms they are in, and a word has its group's name of the moment. So the roll is asked, where it is known
-// how: at the first login, and when a name comes that may be a new one of this room. Where it cannot tell, the user is told of that name.
-struct room_watch {            // zeroed, but for:
-    struct args *args;         // its `to` follows the group's name
-    struct login name;         // since it was renamed
-    char uuid[UUID_TEXT_SIZE]; // of the group; empty: the roll has not told it
-    bool absent;               // the roll says that the user is not in it
+// The stream does not report room membership, and a message carries its group's current name. So the user's
+// groups are looked up over HTTP, if possible: at the first login, and when an unknown name arrives that may
+// be this room's new name. If the lookup cannot decide, the user is notified of that name.
+struct room_watch {            // initialize to zero, except for args
+    struct args *args;         // args->to is updated when the group is renamed
+    struct login name;         // the new name after a rename
+    char uuid[UUID_TEXT_SIZE]; // the group's UUID; empty until it is looked up
+    bool absent;               // the lookup found that the user is not a member
     struct buf others,
-        told; // names, each terminated: of other groups, as the roll says; those that the user was told of
-    uint64_t stale_ms; // from when on the roll is asked again; 0: it was never asked
-    char news[1024];   // for the user; who has shown it empties it
+        told;          // NUL-separated names: the user's other groups; names already reported
+    uint64_t stale_ms; // when the lookup expires; 0 before the first lookup
+    char news[1024];   // a notice for the user; the caller clears it after showing it
 };
 void room_watch_fini(struct room_watch *room);
 
-// The library tells of all the user's rooms, and of what is public. What is not of this one becomes HERALD_PLACE, for its cursor counts.
-// It may wait for the roll: for seconds, or as --timeout says.
+// Filters an event. The library delivers public messages and those of all the user's rooms; events outside
+// this room become HERALD_PLACE, so that their cursor is still saved. May block on an HTTP lookup for several
+// seconds, or up to --timeout.
 void room_sift(struct room_watch *room, struct herald_event *event);
 
-// What can be done about a HERALD_LEFT_OUT; NULL: nothing comes to mind.
+// Returns a remedy for a HERALD_LEFT_OUT event, or NULL if there is none.
 const char *room_cure(const struct herald_event *left_out);

@@ -1,11 +1,11 @@
-// herald mirror: the roll as files in a directory, kept up to date.
+// herald mirror: keeps an up-to-date copy of the account database as files in a directory.
 //
-//   GET /v1/changes ──► what has changed is noted ──► a moment later ──► asked for, written ──► mirror.state
-//         ▲                                                                                          │
-//         └─────────────── from there, at whichever server ◄─────────────────────────────────────────┘
+//   GET /v1/changes ──► note the changes ──► short delay ──► fetch and write ──► mirror.state
+//          ▲                                                                          │
+//          └─────────────── resume from the saved revision, on any server ◄───────────┘
 //
-// What cannot be done at first ends it. Later it is said, once, and tried again: the files are as they were, and so is the
-// state, from which everything follows anew.
+// An error during the first sync ends the command. A later error is reported once and retried. The files and
+// the state file stay unchanged, so the retry starts from the same point.
 #include "cli/args.h"
 
 #include "base/atomic_file.h"
@@ -28,36 +28,37 @@
 #include <sys/timerfd.h>
 #include <unistd.h>
 
-#define GATHER_MS 100u   // from the first change until they are written: many come in a row
-#define SHARE     4u     // writing takes at most one part of so many of the time
-#define REST_DISK 60000u // where it cannot be written: each time says why
-// After a file was mended, until one is again: somebody may write it ever anew. It doubles up to MEND_MOST.
+#define GATHER_MS 100u   // delay after the first change, to batch the changes that follow
+#define SHARE     4u     // writing takes at most 1/SHARE of the time
+#define REST_DISK 60000u // longest retry pause after a write error, which is logged each time
+// The pause between two restorations of locally changed files, in case a program keeps rewriting them. It
+// doubles up to MEND_MOST.
 #define MEND_FIRST 100u
 #define MEND_MOST  600000u
 
 struct mirror {
     struct api api;
     const char *directory;
-    int lock, timer, ears; // descriptors; ears: of signals, the timer and edits
+    int lock, timer, ears; // descriptors; `ears` polls signals, the timer and local edits
     struct mirror_state state;
     struct accounts accounts;
     struct setting_files settings;
     struct hook hook;
-    struct stamp seen;    // of the change log
-    struct stamp written; // what the files are of; 0.0: nothing, or --forget
+    struct stamp seen;    // revision reached in the change feed
+    struct stamp written; // revision of the files; 0.0 if unknown or with --forget
     struct changes changes;
-    uint64_t due_ms;   // when the timer ends, for something was noted; 0: nothing was
-    bool troubled;     // it was said that no server is there
-    bool unwritten;    // what has changed could not be written
-    unsigned pause_ms; // with what has failed
-    uint64_t busy_ms;  // how long writing took last
-    unsigned mend_ms;  // the pause between two that are mended
-    uint64_t mend_at;  // until then none is
+    uint64_t due_ms;   // when the noted changes are written; 0 if there are none
+    bool troubled;     // "no server reachable" has been reported
+    bool unwritten;    // the last write failed
+    unsigned pause_ms; // current retry backoff
+    uint64_t busy_ms;  // duration of the last write
+    unsigned mend_ms;  // current pause between restorations
+    uint64_t mend_at;  // no file is restored before this time
 };
 
 // --- the directory --------------------------------------------------------------------------------------
 
-// Files of somebody else are not to be written over.
+// Checks that the mirror would not overwrite files that it did not create.
 static bool is_free(const char *directory) {
     static const char *const names[] = {"accounts.jsonl", "accounts.csv", "settings"};
     char path[PLACE_MAX + 16];
@@ -106,7 +107,7 @@ static enum exits open_directory(struct mirror *mirror) {
         return EXIT_REFUSED;
     }
     if (mirror->state.absent && !is_free(mirror->directory)) return EXIT_USAGE;
-    if (mirror->state.absent) return keep_state(mirror); // from now on the files are ours
+    if (mirror->state.absent) return keep_state(mirror); // claim the directory
     if (args->forget || !mirror->state.known || !settings_are_there(&mirror->settings)) {
         settings_forget(&mirror->settings, true);
         mirror->state.clock = (struct stamp){0};
@@ -127,7 +128,7 @@ static bool open_ears(struct mirror *mirror) {
     return false;
 }
 
-// Without --both-ways it can do without: then what others do is found at the next start.
+// The watch is optional without --both-ways: local changes are then found at the next start.
 static bool open_watch(struct mirror *mirror) {
     struct epoll_event event = {.events = EPOLLIN};
     struct err err = {0};
@@ -151,7 +152,8 @@ static void tell_whole(const struct mirror *mirror) {
     buf_free(&line);
 }
 
-// That something is to be told is kept before it is, so that it is told also after a kill. `news`: also while the command rests.
+// Runs the --exec command. The pending run is saved first, so that it survives a kill. With `news`, the
+// command runs even during its retry backoff.
 static enum exits tell(struct mirror *mirror, bool news) {
     struct hook *hook = &mirror->hook;
     if (!hook->command) buf_truncate(&hook->changed, 0);
@@ -164,7 +166,7 @@ static enum exits tell(struct mirror *mirror, bool news) {
     return keep_state(mirror);
 }
 
-// What changes while the lists are read is told by the change log from *clock on.
+// Gets the current revision. Changes made while the lists are read appear in the change feed after *clock.
 static enum exits find_clock(struct api *api, struct stamp *clock) {
     struct ask ask;
     api_fill(api, &ask, "GET", "/v1/identities?limit=1", (struct str){0});
@@ -177,7 +179,7 @@ static enum exits find_clock(struct api *api, struct stamp *clock) {
     return outcome;
 }
 
-// What the server has of us is known also after a kill: or it would be taken for somebody else's.
+// Uploads local edits and saves the state, so that after a kill they are not mistaken for remote changes.
 static enum exits send_edits(struct mirror *mirror) {
     struct buf *changed = &mirror->hook.changed;
     size_t before = changed->len;
@@ -185,7 +187,7 @@ static enum exits send_edits(struct mirror *mirror) {
     return changed->len > before && keep_state(mirror) != EXIT_DONE ? EXIT_REFUSED : outcome;
 }
 
-// Files were mended: where somebody goes on changing them, that is done ever more rarely.
+// Backs off after restoring files, in case a program keeps changing them.
 static void pause_mending(struct mirror *mirror) {
     uint64_t now = clock_monotonic_ms();
     bool again = mirror->mend_ms && now < mirror->mend_at + 2 * (uint64_t)mirror->mend_ms;
@@ -193,7 +195,7 @@ static void pause_mending(struct mirror *mirror) {
     mirror->mend_at = now + mirror->mend_ms;
 }
 
-// What was noted, or all of it.
+// Writes the noted changes, or everything.
 static enum exits update(struct mirror *mirror) {
     struct mirror_state *state = &mirror->state;
     const struct stamp none = {0};
@@ -211,21 +213,21 @@ static enum exits update(struct mirror *mirror) {
     if (outcome == EXIT_DONE && mirror->settings.both_ways) outcome = send_edits(mirror);
     if (outcome == EXIT_DONE) outcome = settings_update(&mirror->settings, all, changed);
     mirror->unwritten = outcome != EXIT_DONE;
-    mirror->busy_ms = 0; // waiting in vain is no work
+    mirror->busy_ms = 0; // a failed wait does not count as writing time
     if (outcome != EXIT_DONE) return outcome;
     mirror->busy_ms = clock_monotonic_ms() - began;
     state->clock = mirror->written = clock;
     mirror->pause_ms = 0;
     if (mends) pause_mending(mirror);
     outcome = tell(mirror, changed->len > before);
-    known_nodes_learn(&mirror->api); // who to go on with when this server is gone
+    known_nodes_learn(&mirror->api); // discover nodes for failover
     if (outcome == EXIT_DONE && all) tell_whole(mirror);
     return outcome;
 }
 
-// --- following ------------------------------------------------------------------------------------------
+// --- following the change feed ---------------------------------------------------------------------------
 
-// It is written in `ms`, though not at once; after a long writing later.
+// Schedules a write in `ms`, with a minimum delay that grows after a slow write.
 static void make_due(struct mirror *mirror, uint64_t ms) {
     if (ms < mirror->busy_ms * (SHARE - 1)) ms = mirror->busy_ms * (SHARE - 1);
     if (ms < GATHER_MS) ms = GATHER_MS;
@@ -242,7 +244,7 @@ static void make_due_at(struct mirror *mirror, uint64_t at_ms) {
     make_due(mirror, at_ms > now ? at_ms - now : 0);
 }
 
-// What others did to the files: edits are sent soon, and what is not as it was written is brought again.
+// Handles local file changes: schedules the upload of edits, and the restoration of other changed files.
 static void heed(struct mirror *mirror) {
     struct setting_files *settings = &mirror->settings;
     watch_hear(settings);
@@ -264,7 +266,7 @@ static bool take_change(void *context, const struct value *change) {
     if (member.len > 0)
         accounts_note(&mirror->accounts, member);
     else if (group.len > 0 && !str_equal_text(value_member_text(change, "kind"), "group_add"))
-        mirror->accounts.all = true; // of each member something else is told
+        mirror->accounts.all = true; // the change affects every member's record
     if (key.len > 0 && settings_note(&mirror->settings, key) != 0) return false;
     if (uuid.len > 0 || key.len > 0 || group.len > 0) make_due(mirror, 0);
     return true;
@@ -277,12 +279,13 @@ static void hear(void *context) {
     if (!mirror->unwritten) mirror->pause_ms = 0;
 }
 
-// Until something is to be written (NULL), a signal comes (NULL, too: api.interrupted), or the answer is over.
+// Follows the change feed. Returns the request when it ends, or NULL when a write is due or a signal arrives
+// (api.interrupted).
 static struct ask *listen(struct mirror *mirror) {
     struct api *api = &mirror->api;
     uint64_t times;
     mirror->due_ms = 0;
-    accounts_forget(&mirror->accounts); // what was noted and not written comes again
+    accounts_forget(&mirror->accounts); // the feed repeats changes that were noted but not written
     mirror->seen = mirror->state.clock;
     stamp_format(&mirror->seen, mirror->changes.since);
     changes_begin(&mirror->changes);
@@ -301,19 +304,19 @@ static struct ask *listen(struct mirror *mirror) {
     return over;
 }
 
-// --- trouble --------------------------------------------------------------------------------------------
+// --- error handling --------------------------------------------------------------------------------------
 
 static void rest(struct mirror *mirror) {
     unsigned most = mirror->unwritten && !mirror->settings.waiting ? REST_DISK : API_PAUSE_MOST;
     api_pause(&mirror->api, &mirror->pause_ms, most);
 }
 
-// What a listener's answer has come to. DONE: to be gone on from.
+// Handles the end of the change feed request. Returns EXIT_DONE if the mirror can resume.
 static enum exits take_over(struct mirror *mirror, const struct ask *over) {
     bool answered = over->end == ASK_ANSWERED;
     if (answered && over->status == 200 && !mirror->changes.broken)
-        return EXIT_DONE;                  // the server stops, in good order
-    if (answered && over->status == 410) { // too long ago, or of another history
+        return EXIT_DONE;                  // the server is shutting down cleanly
+    if (answered && over->status == 410) { // the revision is too old or from another epoch
         settings_forget(&mirror->settings, false);
         mirror->state.clock = (struct stamp){0};
         return EXIT_DONE;
@@ -353,8 +356,8 @@ static enum exits run(struct mirror *mirror) {
     if (outcome != EXIT_DONE) return outcome;
     bool watches = mirror->settings.both_ways || !mirror->api.args->once;
     if (!open_ears(mirror) || (watches && !open_watch(mirror))) return EXIT_REFUSED;
-    mirror->hook.all = mirror->state.untold; // of what, is not known any more
-    // What a mirror has seen is there at whichever server it asks.
+    mirror->hook.all = mirror->state.untold; // the list of changed files was not saved
+    // Require the saved revision from every server, so that the mirror never goes back in time.
     if (stamp_later(&mirror->state.clock, &mirror->api.servers.clock))
         mirror->api.servers.clock = mirror->state.clock;
     if (mirror->api.args->once) mirror->state.clock = none;

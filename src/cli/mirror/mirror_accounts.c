@@ -16,9 +16,9 @@
 #define IDENTITIES "/v1/identities"
 #define LINE_MOST  (64u * 1024)
 #define INPUT      (64u * 1024)
-#define FIRST_MOST 64u // of the file's accounts are looked for in a roll that has begun anew
+#define FIRST_MOST 64u // accounts from the file that are looked for after an epoch change
 
-// --- what has changed -----------------------------------------------------------------------------------
+// --- noting changes --------------------------------------------------------------------------------------
 
 void accounts_note(struct accounts *accounts, struct str uuid) {
     struct account_change *changes = accounts->changes;
@@ -55,23 +55,24 @@ static void sort(struct accounts *accounts, int (*compare)(const void *, const v
     qsort(accounts->changes, accounts->change_count, sizeof *accounts->changes, compare);
 }
 
-// --- both files -----------------------------------------------------------------------------------------
+// --- writing both files ----------------------------------------------------------------------------------
 
 struct pair {
     struct accounts *accounts;
     struct atomic_file lines, table;
     struct buf row; // scratch
     struct row_columns columns;
-    unsigned filled; // the optional columns that the accounts so far need
+    unsigned filled; // the optional CSV columns that the accounts so far need
     uint64_t count;
-    char first[FIRST_MOST][UUID_TEXT_SIZE]; // of the file as it is
+    char first[FIRST_MOST][UUID_TEXT_SIZE]; // the first UUIDs of the existing file
     size_t first_count;
-    char first_of[STAMP_OF_FILE_SIZE]; // that file: it may be another one by the time the list has come
-    bool known;                        // one of them is in the list
+    char first_of[STAMP_OF_FILE_SIZE]; // that file's stamp; it may change during the download
+    bool known;                        // one of `first` is in the server's list
 };
 
 static void path_of(const struct accounts *accounts, const char *name, char path[PLACE_MAX]) {
-    (void)snprintf(path, PLACE_MAX, "%s/%s", accounts->directory, name); // as long as the state's, at most
+    // No longer than the state file's path.
+    (void)snprintf(path, PLACE_MAX, "%s/%s", accounts->directory, name);
 }
 
 static int pair_begin(struct pair *pair, struct accounts *accounts, struct err *err) {
@@ -98,7 +99,7 @@ static void pair_drop(struct pair *pair) {
     buf_free(&pair->row);
 }
 
-// `line` is the identity's; without: it is written from that.
+// Adds an account to both files. `line` is its JSON line; if absent, the line is generated from `identity`.
 static int pair_add(struct pair *pair, const struct value *identity, struct str line) {
     buf_truncate(&pair->row, 0);
     if (!line.ptr) {
@@ -115,7 +116,7 @@ static int pair_add(struct pair *pair, const struct value *identity, struct str 
     return 0;
 }
 
-// Appends the names of those that are not as they were.
+// Finishes both files, and appends the names of those that changed to `changed`.
 static int pair_end(struct pair *pair, struct buf *changed, struct err *err) {
     bool lines = false, table = false;
     if (atomic_file_sync(&pair->lines, err) != 0 || atomic_file_sync(&pair->table, err) != 0) {
@@ -136,7 +137,7 @@ static int pair_end(struct pair *pair, struct buf *changed, struct err *err) {
     return 0;
 }
 
-// --- from the list --------------------------------------------------------------------------------------
+// --- full download ---------------------------------------------------------------------------------------
 
 static int add_listed(void *context, struct buf *out, const struct value *identity) {
     struct pair *pair = context;
@@ -172,7 +173,7 @@ bool accounts_are_strange(const struct accounts *accounts, const struct stamp *c
            accounts->strange.clock == clock->clock && strcmp(accounts->strange_to, lines) == 0;
 }
 
-// The list is somebody else's: that is said once.
+// Returns true if the server's list belongs to an unrelated database, and reports that once.
 static bool is_strange(const struct pair *pair) {
     struct accounts *accounts = pair->accounts;
     if (pair->first_count == 0 || pair->known) return false;
@@ -198,9 +199,9 @@ static enum exits add_list(struct pair *pair) {
     return pages_write(&pages);
 }
 
-// --- from what is there ---------------------------------------------------------------------------------
+// --- incremental update ----------------------------------------------------------------------------------
 
-// Without a word where no server is reached: that is told by who goes on looking for one.
+// Fetches one account. An unreachable server is not reported here, but by the retry loop.
 static enum exits fetch(const struct accounts *accounts, struct account_change *change) {
     struct api *api = accounts->api;
     struct ask ask;
@@ -235,7 +236,8 @@ static int add_change(struct pair *pair, struct account_change *change) {
     return identity ? pair_add(pair, identity, buf_str(&change->line)) : -1;
 }
 
-// A line of accounts.jsonl, or what has become of it. -1: it is none of ours, or memory is out.
+// Copies a line of accounts.jsonl, or its updated version. Returns -1 if the line is invalid or memory runs
+// out.
 static int add_line(struct pair *pair, struct str line) {
     struct accounts *accounts = pair->accounts;
     struct account_change key = {0};
@@ -272,7 +274,7 @@ out:
     return status;
 }
 
-// -1: the file cannot be gone on from.
+// Returns -1 if the existing file cannot be updated incrementally.
 static int add_changed(struct pair *pair) {
     struct accounts *accounts = pair->accounts;
     char path[PLACE_MAX];
@@ -282,13 +284,13 @@ static int add_changed(struct pair *pair) {
     sort(accounts, by_uuid);
     int status = add_lines(pair, fd);
     close(fd);
-    sort(accounts, by_place); // who is new comes last, in the order of their making
+    sort(accounts, by_place); // new accounts come last, in order of creation
     for (size_t i = 0; i < accounts->change_count && status == 0; i++)
         status = add_change(pair, &accounts->changes[i]);
     return status;
 }
 
-// --- which ----------------------------------------------------------------------------------------------
+// --- choosing a full or incremental update ---------------------------------------------------------------
 
 bool accounts_as_left(const struct accounts *accounts, const struct mirror_state *state) {
     char path[PLACE_MAX], lines[STAMP_OF_FILE_SIZE], table[STAMP_OF_FILE_SIZE];
@@ -299,8 +301,8 @@ bool accounts_as_left(const struct accounts *accounts, const struct mirror_state
     return lines[0] && table[0] && strcmp(lines, state->accounts) == 0 && strcmp(table, state->table) == 0;
 }
 
-// *from_list becomes true where the file is not as it was, after all; nothing is written then. Nothing is written either if
-// the accounts need other CSV columns than accounts->filled, which is corrected.
+// Writes nothing and sets *from_list if the existing file turns out to be modified. Also writes nothing if
+// the accounts need other CSV columns than accounts->filled, which is then corrected.
 static enum exits try_files(struct accounts *accounts, bool *from_list, struct buf *changed) {
     struct err err = {0};
     struct pair pair;

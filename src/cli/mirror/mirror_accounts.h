@@ -1,52 +1,55 @@
-// The accounts of a mirror: accounts.jsonl, and the same as accounts.csv.
+// The accounts of a mirror: accounts.jsonl, and the same data as accounts.csv.
 //
-//   the list, page by page ────────────────────────────┐
-//   accounts.jsonl as it is, with each that has changed ┴──► both files, written anew as a whole
+//   the server's full list, page by page ──────────────┐
+//   the existing accounts.jsonl plus changed accounts ─┴──► both files, rewritten completely
 //
-// Only what has changed is asked for, while that is little and the file is as it was left.
+// Only the changed accounts are fetched, provided that they are few and the file was not modified locally.
 #pragma once
 
 #include "base/uuid.h"
 #include "cli/manage/api.h"
 #include "cli/mirror/mirror_state.h"
 
-#define ACCOUNTS_CHANGED 256u // at most; with more the whole list is asked for
+#define ACCOUNTS_CHANGED 256u // with more changes, the full list is downloaded
 
 struct account_change {
     char uuid[UUID_TEXT_SIZE];
-    size_t place;    // in the order of coming
-    struct buf line; // as it is now; empty: it is gone
+    size_t place;    // order of arrival
+    struct buf line; // the current JSON line; empty if the account was deleted
     bool written;
 };
 
 struct accounts {
     struct api *api;
     const char *directory;
-    uint64_t count; // in the files
+    uint64_t count; // number of accounts in the files
     struct account_change changes[ACCOUNTS_CHANGED];
     size_t change_count;
-    bool all;        // more have changed than are noted
-    bool groups;     // the server tells of them
+    bool all;        // too many changes to note; download everything
+    bool groups;     // the server reports group membership
     unsigned filled; // the optional columns of accounts.csv (row_filled)
-    // The server's roll has begun anew (another epoch) since the files were written. One that was restored has people who are in
-    // them; where the first of those are all unknown it is somebody else's, or an empty one, and the files stay.
+    // The server's database has a new epoch since the files were written. A restored database still has
+    // accounts from the files. If it has none of the first accounts, it is unrelated or empty, and the files
+    // are kept.
     bool anew;
-    struct stamp clock;                  // of the list that is read
-    struct stamp strange;                // of one that was somebody else's; 0.0: none was
-    char strange_to[STAMP_OF_FILE_SIZE]; // what accounts.jsonl was then
+    struct stamp clock;                  // revision of the list being read
+    struct stamp strange;                // revision of a list found to be unrelated; 0.0 for none
+    char strange_to[STAMP_OF_FILE_SIZE]; // stamp of accounts.jsonl at that time
 };
 
-void accounts_note(struct accounts *accounts, struct str uuid); // it was made, changed or deleted
-void accounts_forget(struct accounts *accounts);                // all that was noted
+void accounts_note(struct accounts *accounts, struct str uuid); // notes a created, changed or deleted account
+void accounts_forget(struct accounts *accounts);                // discards all noted changes
 
-// Are both files what was written last?
+// Returns true if both files are unmodified since the mirror wrote them.
 bool accounts_as_left(const struct accounts *accounts, const struct mirror_state *state);
 
-// Is the list of `clock` known to be somebody else's? Then it need not be read.
+// Returns true if the list at revision `clock` is already known to be unrelated, and so need not be
+// downloaded.
 bool accounts_are_strange(const struct accounts *accounts, const struct stamp *clock);
 
-// Brings the files up to date; the notes are forgotten. All is taken from the list if it is to be, with too many notes, or
-// where the files are not what the state says. Appends the names of the files that have changed to `changed`, a line
-// each. Not DONE: it was said why, but for UNREACHABLE, and the files are as before.
+// Updates the files and clears the noted changes. Downloads the full list if `all` is set, if there are too
+// many changes, or if the files do not match the state. Appends the names of changed files to `changed`, one
+// per line. On failure the files are unchanged, and the error has been reported unless it is
+// EXIT_UNREACHABLE.
 enum exits accounts_update(struct accounts *accounts, struct mirror_state *state, bool all,
                            struct buf *changed);

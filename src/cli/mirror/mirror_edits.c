@@ -16,9 +16,9 @@
 
 #define BYTES_TYPE "Content-Type: application/octet-stream"
 
-// --- sending --------------------------------------------------------------------------------------------
+// --- uploading -------------------------------------------------------------------------------------------
 
-// What became of it. UNREACHABLE: it is to be tried again.
+// Handles the response to an upload. Returns EXIT_UNREACHABLE if the upload must be retried.
 static enum exits take_answer(struct setting_files *settings, struct mirror_setting *setting,
                               const struct ask *ask, const char *sum) {
     bool refused = ask->end == ASK_ANSWERED && ask->status < 500 && ask->status != 429;
@@ -32,7 +32,7 @@ static enum exits take_answer(struct setting_files *settings, struct mirror_sett
         (void)str_copy(str_of(sum), setting->sum, sizeof setting->sum);
         say("%s: uploaded", setting->key);
     } else if (ask->status == 412) {
-        setting->due = true; // it is looked at what the server has
+        setting->due = true; // version conflict: fetch the server's value
     } else {
         say("%s: was not uploaded", setting->key);
         (void)refusal_say(settings->api, ask);
@@ -42,8 +42,8 @@ static enum exits take_answer(struct setting_files *settings, struct mirror_sett
 
 #define CONDITION_SIZE 64
 
-// That what has this sum is to be set in the version that the file came from. While there is no answer it is kept, also when
-// this ends: asked again it is the same change. -1: memory is out.
+// Prepares a conditional upload of the content with digest `sum`, based on the version that the file came
+// from. The idempotency key stays the same on a retry, even after a restart. Returns -1 if out of memory.
 static int begin(const struct setting_files *settings, const struct mirror_setting *setting, const char *sum,
                  struct intent *intent, char condition[CONDITION_SIZE]) {
     struct buf what = {0};
@@ -90,7 +90,7 @@ static enum exits send_value(struct setting_files *settings, struct mirror_setti
     return outcome;
 }
 
-// Sends what the file has, when it is whole: nobody has gone on writing while it was read.
+// Uploads the file's content, unless the file was written to while it was being read.
 static enum exits send_file(struct setting_files *settings, const char *key, struct buf *changed) {
     char name[SETTING_NAME_SIZE], path[PLACE_MAX], sum[MIRROR_SUM_SIZE];
     struct buf value = {0};
@@ -102,12 +102,12 @@ static enum exits send_file(struct setting_files *settings, const char *key, str
     if (large)
         say("%s: was not uploaded: " SETTING_TOO_LARGE, key);
     else if (status != 0 && err.code != ERR_ABSENT && err.code != ERR_INVALID)
-        say("%s", err.text); // no file: not ours
+        say("%s", err.text); // not a regular file, so it is skipped
     watch_hear(settings);
     struct mirror_setting *setting = mirror_setting(settings->state, str_of(key), false);
     if (status == 0 && !large && setting && setting->edit == EDIT_NONE) {
         mirror_sum(buf_str(&value), sum);
-        if (buf_append(&value, "", 1) == 0) value.len--; // there is memory, also of an empty one
+        if (buf_append(&value, "", 1) == 0) value.len--; // allocate even for an empty value
         bool edited = strcmp(setting->sum, sum) != 0;
         if (edited) outcome = send_value(settings, setting, buf_str(&value), sum);
         if (outcome == EXIT_UNREACHABLE) setting->edit = EDIT_MADE;
@@ -133,31 +133,32 @@ enum exits edits_send(struct setting_files *settings, struct buf *changed) {
     return outcome;
 }
 
-// --- a file that others edit becomes what the server has ---------------------------------------------------
+// --- replacing a file without losing local edits ---------------------------------------------------------
 
 #define ASIDE_MOST 1000u
-#define NAME_MOST  240 // bytes of its name that one that is set aside keeps
+#define NAME_MOST  240 // bytes of the file name that a conflict copy keeps
 
 struct aside {
     const struct setting_files *settings;
     const struct mirror_setting *setting;
     const char *name;
     char coming[MIRROR_SUM_SIZE];
-    ino_t kept; // what has another name by now
+    ino_t kept; // inode already saved as a conflict copy
 };
 
-// Somebody may have opened it before it lost its name, and write into it yet. Where that cannot be told, nobody does.
+// Returns true if a process has the file open for writing, possibly since before it was replaced. Returns
+// false if that cannot be determined.
 static bool is_written(const char *path) {
     int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
     bool written = fd >= 0 && fcntl(fd, F_SETLEASE, F_RDLCK) != 0 && errno == EAGAIN;
-    if (fd >= 0) close(fd); // and with it the lease
+    if (fd >= 0) close(fd); // also releases the lease
     return written;
 }
 
 static bool is_edited(const struct aside *aside, const char *path) {
     char sum[MIRROR_SUM_SIZE];
     struct buf here = {0};
-    if (atomic_file_read(path, false, &here, NULL) != 0) return true; // no file of ours
+    if (atomic_file_read(path, false, &here, NULL) != 0) return true; // not a file that the mirror wrote
     mirror_sum(buf_str(&here), sum);
     buf_free(&here);
     return (strcmp(sum, aside->setting->sum) != 0 && strcmp(sum, aside->coming) != 0) || is_written(path);
@@ -175,7 +176,7 @@ static bool copy(const char *path, const char *place) {
     return copied;
 }
 
-// What is at `path` gets a name of its own, if it was edited; with `moved`, it is not at `path` any more.
+// Saves the file at `path` as a conflict copy if it was edited. With `moved`, the file may be renamed away.
 static int keep(struct aside *aside, const char *path, bool moved, struct err *err) {
     char place[PLACE_MAX], mine[SETTING_NAME_SIZE];
     struct stat file;
@@ -186,9 +187,9 @@ static int keep(struct aside *aside, const char *path, bool moved, struct err *e
         (void)snprintf(mine, sizeof mine, i == 1 ? "%.*s%%mine" : "%.*s%%mine%u", NAME_MOST, aside->name, i);
         if (!settings_path(aside->settings, mine, place)) break;
         bool named = link(path, place) == 0;
-        if (!named && errno != EEXIST && moved) // a directory, say
+        if (!named && errno != EEXIST && moved) // for example, a directory
             named = renameat2(AT_FDCWD, path, AT_FDCWD, place, RENAME_NOREPLACE) == 0;
-        if (!named && errno == EXDEV) named = copy(path, place); // of a link
+        if (!named && errno == EXDEV) named = copy(path, place); // a symlink target on another file system
         if (!named && errno == EEXIST) continue;
         if (!named) break;
         aside->kept = file.st_ino;
@@ -199,7 +200,7 @@ static int keep(struct aside *aside, const char *path, bool moved, struct err *e
     return err_system(err, errno, "cannot save the conflicting local edit of settings/%s", aside->name);
 }
 
-// The setting is gone.
+// Removes the file of a deleted setting, by renaming it to `beside`.
 static int take_away(const char *path, const char *beside, bool *displaced, struct err *err) {
     (void)unlink(beside);
     *displaced = rename(path, beside) == 0;
@@ -217,10 +218,10 @@ int aside_replace(const struct setting_files *settings, const struct mirror_sett
         return err_set(err, ERR_INVALID, "%s: the path is too long", settings->directory);
     if (value.ptr && place_begin(&whole, path, beside, err) != 0) return -1;
     if (value.ptr) mirror_sum(value, aside.coming);
-    // Of a link it is the file that it leads to.
+    // For a symlink, the target is replaced.
     const char *place = value.ptr ? whole.path : path, *old = value.ptr ? whole.fresh : beside;
     (void)keep(&aside, place, false,
-               err); // so that it has a name also if this ends now; else it gets one below
+               err); // save edits first in case of a kill; retried below
     if (value.ptr) atomic_file_piece(&whole, value);
     int status =
         value.ptr ? place_swap(&whole, changed, &displaced, err) : take_away(path, beside, &displaced, err);
@@ -228,7 +229,7 @@ int aside_replace(const struct setting_files *settings, const struct mirror_sett
     if (!displaced) return status;
     if (keep(&aside, old, true, err) == 0)
         (void)unlink(old);
-    else if (rename(old, place) == 0) // as it was
+    else if (rename(old, place) == 0) // undo the replacement
         status = -1;
     return status;
 }

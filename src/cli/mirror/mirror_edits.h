@@ -1,34 +1,36 @@
-// --both-ways of herald mirror: what is edited in settings/ is set on the server, too.
+// herald mirror --both-ways: uploads local edits in settings/ to the server.
 //
-//   a file is not what came ──► PUT, if the setting still has the version that the file came from ──► it is set
-//                                         │ it has another one
-//                                         ▼
-//                     the server has what came before, or what was sent from here without an answer ──► PUT again
-//                                         │ it has something else
-//                                         ▼
-//                     aside_replace: NAME becomes NAME%mine, and NAME what the server has
+//   a file was edited ──► PUT, conditional on the version that the file came from ──► uploaded
+//                          │ version conflict
+//                          ▼
+//        the server has the previous value, or an unacknowledged upload from here ──► PUT again
+//                          │ the server has another value
+//                          ▼
+//        aside_replace: NAME is saved as NAME%mine, and NAME gets the server's value
 //
-// A file that is deleted here deletes nothing there, and is away until its setting is changed elsewhere.
+// Deleting a file does not delete the setting. The file stays absent until the setting changes on the server.
 #pragma once
 
 #include "cli/mirror/mirror_settings.h"
 
-// Sends what was edited, a file as it is when its writer has closed it, and appends the names of those that are set to
-// `changed`. Those that were edited on both sides are noted as changed. DONE also where the server refuses one: that was said,
-// and it is not sent again until it is edited again, or the mirror is started.
+// Uploads each edited file once its writer has closed it, and appends the uploaded names to `changed`.
+// Settings edited on both sides are noted for fetching. Also returns EXIT_DONE if the server rejects a file:
+// the error is reported, and the file is not retried until the next edit or restart.
 enum exits edits_send(struct setting_files *settings, struct buf *changed);
 
-// Is that no news? `sum` is of what the server has, "": nothing. The file, whatever it is now, then comes after it.
+// Returns true if the server's value (digest `sum`, or "" if absent) is one that this mirror already knows,
+// so that the local file is newer.
 bool edits_know(const struct setting_files *settings, const struct mirror_setting *setting,
                 const char sum[MIRROR_SUM_SIZE]);
 
-// --- what is set aside ---------------------------------------------------------------------------------
-// A file that others edit becomes what the server has, and nothing that they wrote is lost.
+// --- conflict copies -------------------------------------------------------------------------------------
+// Replaces a file with the server's value without losing local edits.
 //
-//   NAME ◄──exchange──► what the server has
-//     └──► neither what came before nor what comes now, or still being written ──► NAME%mine
+//   NAME ◄──atomic exchange──► the server's value
+//     └──► differs from both the old and the new value, or is still being written ──► NAME%mine
 
-// The file `name` becomes `value` (ptr NULL: is removed). One that was edited here gets another name, and that is said.
-// *changed: it was not so yet. -1: `err`.
+// Writes `value` to the file `name`, or removes the file if value.ptr is NULL. A locally edited file is saved
+// as a conflict copy, which is reported. Sets *changed if the file changed. Returns -1 and sets `err` on
+// failure.
 int aside_replace(const struct setting_files *settings, const struct mirror_setting *setting,
                   const char *name, struct str value, bool *changed, struct err *err);

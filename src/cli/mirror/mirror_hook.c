@@ -14,11 +14,11 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#define OURS       2 // variables
+#define OURS       2 // number of environment variables that the mirror sets
 #define REST_FIRST 1000u
 #define REST_MOST  (10u * 60 * 1000)
 
-// The environment with ours in place of any that are called so.
+// Returns a copy of the environment in which `ours` replace any variables of the same names.
 static char **environment(char *const ours[OURS]) {
     size_t count = 0, kept = 0;
     while (environ[count]) count++;
@@ -31,7 +31,8 @@ static char **environment(char *const ours[OURS]) {
     return all;
 }
 
-// At a terminal it may ask somebody; elsewhere it has a group of its own, so that all that it has started can be ended.
+// At a terminal the command may prompt the user. Otherwise it gets its own process group, so that its
+// children can be terminated too.
 static bool is_apart(void) {
     return !isatty(STDIN_FILENO);
 }
@@ -40,7 +41,7 @@ static void end_all(pid_t pid, int number) {
     (void)kill(is_apart() ? -pid : pid, number);
 }
 
-// Signals are ours to read, and not to be kept from it.
+// Starts the command with signals unblocked; the mirror blocks them to read them from a descriptor.
 static int start(const char *command, char **variables, pid_t *pid) {
     char *words[] = {"sh", "-c", (char *)command, NULL};
     posix_spawnattr_t attributes;
@@ -62,7 +63,8 @@ static int start(const char *command, char **variables, pid_t *pid) {
     return failed;
 }
 
-// Time is over for this step: a word, the request to end, the end. When the next one is due; 0: there is none.
+// Escalates on each timeout: warn, then terminate, then kill. Returns when the next step is due, or 0 after
+// the last.
 static uint64_t lose_patience(const struct hook *hook, pid_t pid, unsigned step) {
     unsigned first_ms = hook->most_ms / 10;
     if (step == 0) {
@@ -100,14 +102,14 @@ static int await_end(const struct hook *hook, struct api *api, pid_t pid) {
     return status;
 }
 
-// Each name once, though its file has changed several times since the command was told.
+// Removes duplicate names, since a file may have changed several times since the last successful run.
 static void tidy(struct hook *hook) {
     struct buf *changed = &hook->changed;
     size_t kept = 0;
     if (changed->len > HOOK_CHANGED_MOST) hook->all = true;
     if (hook->all) buf_truncate(changed, 0);
     for (struct str left = buf_str(changed), line; text_line(&left, &line);) {
-        size_t len = line.len + 1; // with its end
+        size_t len = line.len + 1; // including the newline
         const char *before = memmem(changed->data, kept, line.ptr, len);
         while (before && before > changed->data && before[-1] != '\n')
             before = memmem(before + 1, kept - (size_t)(before + 1 - changed->data), line.ptr, len);
@@ -123,7 +125,7 @@ static bool has_done(const struct hook *hook, struct api *api) {
     char **variables = NULL;
     pid_t pid;
     int failed = ENOMEM,
-        len = hook->changed.len > 0 ? (int)hook->changed.len - 1 : 0; // the last line needs no end
+        len = hook->changed.len > 0 ? (int)hook->changed.len - 1 : 0; // omit the final newline
     if (buf_printf(&mirror, "HERALD_MIRROR=%s%c", hook->directory, 0) == 0 &&
         buf_printf(&names, "HERALD_CHANGED=%.*s%c", len, len ? hook->changed.data : "", 0) == 0)
         variables = environment((char *const[OURS]){mirror.data, names.data});

@@ -64,7 +64,7 @@ bool setting_key(const char *name, char key[SETTING_NAME_SIZE]) {
     return setting_name((struct str){key, len}, again) && strcmp(again, name) == 0;
 }
 
-// --- what has changed -----------------------------------------------------------------------------------
+// --- noting changes --------------------------------------------------------------------------------------
 
 int settings_note(struct setting_files *settings, struct str key) {
     struct mirror_setting *setting = mirror_setting(settings->state, key, true);
@@ -94,7 +94,8 @@ void settings_forget(struct setting_files *settings, bool all) {
     }
 }
 
-// Is the file what it was made from? With both_ways one that is not there is, too: it was deleted on purpose.
+// Returns true if the file is unmodified. With both_ways a missing file counts too: it was deleted on
+// purpose.
 static bool is_as_left(const struct setting_files *settings, const struct mirror_setting *setting) {
     char name[SETTING_NAME_SIZE], path[PLACE_MAX], sum[MIRROR_SUM_SIZE] = "";
     struct buf value = {0};
@@ -103,7 +104,7 @@ static bool is_as_left(const struct setting_files *settings, const struct mirror
     int status = atomic_file_read(path, false, &value, &err);
     if (status == 0) mirror_sum(buf_str(&value), sum);
     buf_free(&value);
-    if (status != 0 && err.code == ERR_LIMIT) return false; // nothing as long has ever come
+    if (status != 0 && err.code == ERR_LIMIT) return false; // larger than any value from the server
     return (status != 0 && err.code == ERR_ABSENT && settings->both_ways) || strcmp(sum, setting->sum) == 0;
 }
 
@@ -135,7 +136,7 @@ static int remove_value(struct setting_files *settings, const char *name, bool *
     return err_system(err, errno, "cannot remove %s", path);
 }
 
-// `value` is what the setting has now; ptr NULL: it is gone.
+// Writes the setting's current value to its file. value.ptr is NULL if the setting was deleted.
 static int take_value(struct setting_files *settings, struct mirror_setting *setting, struct str value,
                       struct buf *changed, struct err *err) {
     char name[SETTING_NAME_SIZE];
@@ -151,7 +152,7 @@ static int take_value(struct setting_files *settings, struct mirror_setting *set
     return settings_add_changed(changed, name) == 0 ? 0 : err_set(err, ERR_MEMORY, "out of memory");
 }
 
-// The file becomes what the answer says. False: it was said why not.
+// Updates the file from the response. On failure, reports the error and returns false.
 static bool take_answer(struct setting_files *settings, struct mirror_setting *setting, const struct ask *ask,
                         struct buf *changed) {
     char sum[MIRROR_SUM_SIZE] = "";
@@ -159,11 +160,11 @@ static bool take_answer(struct setting_files *settings, struct mirror_setting *s
     struct str value = ask->status == 200 ? buf_str(&ask->answer) : (struct str){0};
     if (value.ptr) mirror_sum(value, sum);
     if (settings->both_ways && edits_know(settings, setting, sum)) {
-        setting->edit = EDIT_MADE; // the file is as we left it, or newer
+        setting->edit = EDIT_MADE; // the file is unmodified or newer
     } else if (take_value(settings, setting, value, changed, &err) != 0) {
         say("%s", err.text);
         if (err.code != ERR_INVALID) return false;
-        settings->refused = true; // that one alone, until it changes again or this starts anew
+        settings->refused = true; // skip only this file, until its next change or a restart
         setting->due = false;
         return true;
     }
@@ -174,7 +175,7 @@ static bool take_answer(struct setting_files *settings, struct mirror_setting *s
     return true;
 }
 
-// Without a word where no server is reached: that is told by who goes on looking for one.
+// Fetches one setting. An unreachable server is not reported here, but by the retry loop.
 static enum exits bring(struct setting_files *settings, struct mirror_setting *setting, struct buf *changed) {
     struct ask ask;
     enum exits outcome = EXIT_DONE;
@@ -190,7 +191,7 @@ static enum exits bring(struct setting_files *settings, struct mirror_setting *s
     return outcome;
 }
 
-// --- all ------------------------------------------------------------------------------------------------
+// --- all settings ----------------------------------------------------------------------------------------
 
 static int add_listed(void *context, struct buf *out, const struct value *listed) {
     struct setting_files *settings = context;
@@ -203,7 +204,7 @@ static int add_listed(void *context, struct buf *out, const struct value *listed
     return 0;
 }
 
-// Notes those that are not as they are to be; those that are listed no more, too.
+// Notes every setting whose file is out of date, including settings that the server no longer lists.
 static enum exits note_all(struct setting_files *settings) {
     struct mirror_state *state = settings->state;
     const struct pages pages = {.api = settings->api,
@@ -239,7 +240,8 @@ enum exits settings_update(struct setting_files *settings, bool all, struct buf 
 #define ABOVE  (IN_CLOSE_WRITE | IN_MOVE | IN_CREATE | IN_DELETE | IN_ONLYDIR)
 #define INSIDE (ABOVE | IN_MODIFY | IN_ATTRIB)
 
-// These limits are of a user, whatever the program: words of the system lead elsewhere ("No space left on device").
+// Explains the per-user inotify limits, because the system's message ("No space left on device") is
+// misleading.
 static int refuse(const struct setting_files *settings, struct err *err) {
     int why = errno;
     if (why == ENOSPC || why == EMFILE)
@@ -258,7 +260,7 @@ static int watch_inside(struct setting_files *settings, struct err *err) {
     if (atomic_file_directory(path, err) != 0) return -1;
     int inside = inotify_add_watch(settings->watch, path, INSIDE);
     if (inside < 0) return refuse(settings, err);
-    if (settings->inside >= 0 && inside != settings->inside) // it was moved away
+    if (settings->inside >= 0 && inside != settings->inside) // the directory was moved
         (void)inotify_rm_watch(settings->watch, settings->inside);
     settings->inside = inside;
     settings->look = true;
@@ -270,7 +272,7 @@ int watch_open(struct setting_files *settings, struct err *err) {
     settings->inside = -1;
     settings->watch = inotify_init1(IN_NONBLOCK | IN_CLOEXEC);
     if (settings->watch < 0) return refuse(settings, err);
-    (void)signal(SIGIO, SIG_IGN); // of a lease (mirror_edits.c) that somebody else wants
+    (void)signal(SIGIO, SIG_IGN); // sent when another process breaks a lease (mirror_edits.c)
     int status = inotify_add_watch(settings->watch, settings->directory, ABOVE) < 0
                      ? refuse(settings, err)
                      : watch_inside(settings, err);
@@ -280,7 +282,7 @@ int watch_open(struct setting_files *settings, struct err *err) {
     return -1;
 }
 
-// What a link leads to is done to elsewhere.
+// Also watches a symlink's target, whose changes cause no event in this directory.
 static void watch_link(const struct setting_files *settings, const char *name) {
     char path[PLACE_MAX];
     struct stat file;
@@ -289,9 +291,10 @@ static void watch_link(const struct setting_files *settings, const char *name) {
         (void)inotify_add_watch(settings->watch, path, IN_CLOSE_WRITE | IN_MOVE_SELF | IN_ATTRIB);
 }
 
-// --- what is told ---------------------------------------------------------------------------------------
+// --- inotify events --------------------------------------------------------------------------------------
 
-// It may have come whole, by a link, or its writer has just begun: then there is nothing in it, or more is told.
+// A new file may be complete (created by a link) or just opened by its writer. In the latter case it is
+// empty, or more events follow.
 static bool has_bytes(const struct setting_files *settings, const char *name) {
     char path[PLACE_MAX];
     struct stat file;
@@ -304,7 +307,7 @@ static void take_inside(struct setting_files *settings, const struct inotify_eve
     struct mirror_setting *setting = mirror_setting(settings->state, str_of(key), true);
     if (event->mask & (IN_CREATE | IN_MOVED_TO)) watch_link(settings, event->name);
     if (!setting)
-        settings->look = true; // memory is out
+        settings->look = true; // out of memory: rescan instead
     else if (event->mask & IN_MODIFY)
         setting->edit = EDIT_GOES_ON;
     else if (!(event->mask & (IN_CREATE | IN_ATTRIB)) ||
@@ -313,9 +316,8 @@ static void take_inside(struct setting_files *settings, const struct inotify_eve
 }
 
 static void take_event(struct setting_files *settings, const struct inotify_event *event) {
-    if (event->mask & IN_Q_OVERFLOW)
-        settings->look = settings->others = true; // more has happened than was told
-    if (event->len == 0 && event->wd != settings->inside) settings->look = true; // of a link
+    if (event->mask & IN_Q_OVERFLOW) settings->look = settings->others = true;   // the event queue overflowed
+    if (event->len == 0 && event->wd != settings->inside) settings->look = true; // a symlink's target changed
     if (event->len == 0) return;
     if (event->wd == settings->inside)
         take_inside(settings, event);
@@ -335,9 +337,9 @@ void watch_hear(struct setting_files *settings) {
         }
 }
 
-// --- what is to be done ---------------------------------------------------------------------------------
+// --- acting on local changes -----------------------------------------------------------------------------
 
-// The directory is another one, or gone: then all comes back, also with --both-ways.
+// If the directory was replaced or removed, restores all files, even with --both-ways.
 static void find_again(struct setting_files *settings) {
     struct err err = {0};
     bool gone = !settings_are_there(settings);
@@ -348,7 +350,7 @@ static void find_again(struct setting_files *settings) {
     if (watch_inside(settings, &err) != 0) say("%s", err.text);
 }
 
-// All files that are there, or were.
+// Notes all existing and all previously known files for checking.
 static void note_files(struct setting_files *settings) {
     char path[PLACE_MAX], key[SETTING_NAME_SIZE];
     struct mirror_state *state = settings->state;
@@ -356,7 +358,7 @@ static void note_files(struct setting_files *settings) {
     settings->look = false;
     for (struct dirent *entry; directory && (entry = readdir(directory));) {
         if (!setting_key(entry->d_name, key)) continue;
-        if (!mirror_setting(state, str_of(key), true)) settings->look = true; // memory is out: later
+        if (!mirror_setting(state, str_of(key), true)) settings->look = true; // out of memory: retry later
     }
     if (directory) closedir(directory);
     for (size_t i = 0; i < state->setting_count; i++) {
@@ -375,7 +377,7 @@ bool watch_look(struct setting_files *settings) {
         if (setting->edit != EDIT_MADE) continue;
         bool as_left = is_as_left(settings, setting);
         if (as_left || !settings->both_ways) setting->edit = EDIT_NONE;
-        if (as_left || (!settings->both_ways && setting->version == 0)) continue; // a file of somebody else's
+        if (as_left || (!settings->both_ways && setting->version == 0)) continue; // not a mirrored file
         if (settings->both_ways) {
             edited = true;
             continue;

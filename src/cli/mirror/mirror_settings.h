@@ -1,62 +1,64 @@
-// The settings of a mirror: each is a file in settings/, with its key as the name.
+// The settings of a mirror. Each setting is a file in settings/, named after its key.
 //
 //   app/theme ──► settings/app%2Ftheme
 //
-// All but letters, digits, `-`, `_` and `.` is written as in a URL, and so is a `.` that comes first: no name leads out of the
-// directory or is hidden, and each has its own. Keys whose names would be longer than a file's may be have no file.
+// All characters except letters, digits, `-`, `_` and `.` are percent-encoded, as is a leading `.`. So names
+// are unique, are never hidden, and cannot escape the directory. A key whose name would be too long gets no
+// file.
 #pragma once
 
 #include "cli/manage/api.h"
 #include "cli/mirror/mirror_state.h"
 
-#define SETTING_NAME_SIZE 256    // of a file, with the terminator
-#define SETTING_BESIDE    "%new" // where one is written; no key has this name
+#define SETTING_NAME_SIZE 256    // size of a file name, including the NUL
+#define SETTING_BESIDE    "%new" // temporary file name; no key encodes to it
 
-// False: it is too long for a file.
+// Encodes a key as a file name. Returns false if the name is too long.
 bool setting_name(struct str key, char name[SETTING_NAME_SIZE]);
-// The key that has this name; false: none has.
+// Decodes a file name. Returns false if no key has this name.
 bool setting_key(const char *name, char key[SETTING_NAME_SIZE]);
 
 struct setting_files {
     struct api *api;
     const char *directory;
-    struct mirror_state *state; // what each file came from
-    bool refused;               // a file is not to be written where it is, and that was said
-    bool both_ways;             // what is edited here is not written over
-    bool waiting;               // it was said that no server takes changes now
-    // Of watch_open.
-    int watch, inside; // inotify, the caller's to close, and its number for the directory; -1: none
-    bool look;         // it is not known which files something was done to
-    bool moved;        // the directory may be another one
-    bool others;       // something was done to the files of the accounts
-    bool hurt;         // files are to be brought again
+    struct mirror_state *state; // the version that each file came from
+    bool refused;               // writing a file was refused, and the error was reported
+    bool both_ways;             // upload local edits instead of overwriting them
+    bool waiting;               // "cannot be uploaded now" has been reported
+    // Set by watch_open.
+    int watch, inside; // inotify descriptor (the caller closes it) and the directory's watch; -1 if none
+    bool look;         // rescan: it is unknown which files changed
+    bool moved;        // the directory may have been replaced
+    bool others;       // the account files were touched
+    bool hurt;         // some files must be restored
 };
 
-// The path of a file there; of the directory with "". False: it is too long.
+// Builds the path of a setting's file, or of the directory if `name` is "". Returns false if it is too long.
 bool settings_path(const struct setting_files *settings, const char *name, char path[PLACE_MAX]);
 
-int settings_note(struct setting_files *settings, struct str key); // it was set or deleted; -1: memory is out
-bool settings_are_there(const struct setting_files *settings);     // the directory is
-// Which versions the files came from, for they are of another history; `all`: also what was deleted here, which then comes back.
+int settings_note(struct setting_files *settings, struct str key); // notes a changed key; -1 if out of memory
+bool settings_are_there(const struct setting_files *settings);     // true if the directory exists
+// Forgets the versions of the files, because they belong to another epoch. With `all`, also forgets local
+// deletions, so that those files are restored.
 void settings_forget(struct setting_files *settings, bool all);
-int settings_add_changed(struct buf *changed, const char *name); // a line; -1: memory is out
+int settings_add_changed(struct buf *changed, const char *name); // appends a line; -1 if out of memory
 
-// Brings the files up to date: of what was noted, or of `all`. Appends the names of those that have changed to `changed`, a
-// line each. Not DONE: it was said why, but for UNREACHABLE; each file is the old or the new one, and what is not done is
-// still noted.
+// Updates the files of the noted settings, or of all settings. Appends the names of changed files to
+// `changed`, one per line. On failure, each file has its old or its new content, unfinished settings stay
+// noted, and the error has been reported unless it is EXIT_UNREACHABLE.
 enum exits settings_update(struct setting_files *settings, bool all, struct buf *changed);
 
-// --- what others do to the files -----------------------------------------------------------------------
-// As the system tells it (inotify), and what is to be done about it.
+// --- local changes to the files --------------------------------------------------------------------------
+// inotify reports local changes, which are handled as follows.
 //
-//   an event ──► the file is as it came ──────────────────► nothing: it was the mirror itself
-//                  │ it is another one, or gone
-//                  ├── with --both-ways, a setting ──► it was edited: edits_send
-//                  └── anything else ──► it is brought again
+//   an event ──► the file matches the server's value ──► ignored: the mirror wrote it
+//                  │ the file differs or is missing
+//                  ├── a setting, with --both-ways ──► uploaded by edits_send
+//                  └── anything else ──► restored from the server
 
-// Makes the directory of the settings, if need be, and watches it and the one above: settings->watch can be read when
-// something was done there. All is looked at once. -1: `err`; nothing is watched.
+// Creates the settings directory if needed, and watches it and its parent. settings->watch becomes readable
+// after a change. Schedules one full scan. On failure, watches nothing, sets `err` and returns -1.
 int watch_open(struct setting_files *settings, struct err *err);
-void watch_hear(struct setting_files *settings); // takes what was told, and notes it
-// Looks at the settings that something was done to. True: some are to be brought again, or edits to be sent.
+void watch_hear(struct setting_files *settings); // reads and notes the pending events
+// Checks the touched files. Returns true if any must be restored or uploaded.
 bool watch_look(struct setting_files *settings);

@@ -1,4 +1,4 @@
-// What a mirror knows of itself. See mirror_state.h.
+// The state file of a mirror. See mirror_state.h.
 #include "cli/mirror/mirror_state.h"
 
 #include "base/atomic_file.h"
@@ -72,7 +72,7 @@ void mirror_state_fini(struct mirror_state *state) {
     *state = (struct mirror_state){0};
 }
 
-// "7 0f3c... app/theme"
+// Parses "VERSION DIGEST KEY", such as "7 0f3c... app/theme".
 static int take_setting(struct mirror_state *state, struct str rest) {
     const char *sum = memchr(rest.ptr, ' ', rest.len);
     const char *key = sum ? memchr(sum + 1, ' ', rest.len - (size_t)(sum + 1 - rest.ptr)) : NULL;
@@ -88,7 +88,7 @@ static int take_setting(struct mirror_state *state, struct str rest) {
 
 // --- the file -------------------------------------------------------------------------------------------
 
-// -1: memory is out.
+// Returns -1 if out of memory.
 static int take_line(struct mirror_state *state, struct str name, struct str rest, const char *const *urls,
                      size_t count) {
     if (str_equal_text(name, "untold")) state->untold = true;

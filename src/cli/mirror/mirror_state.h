@@ -1,11 +1,11 @@
-// What a mirror knows of itself from one run to the next: a file in its directory, one fact a line.
+// The state that a mirror keeps between runs: a file in its directory, with one entry per line.
 //
-//   clock 1.42                       all that was changed up to there is in the files
-//   accounts 1234.1789012.77         what accounts.jsonl was then: size, time, inode
-//   table 2345.1789012.78            and accounts.csv
-//   server http://127.0.0.1:3781     whose roll it is; several are of one
-//   setting 7 0f3c... app/theme      the version that its file came from, and a digest of what that held
-//   untold                           something has changed, and --exec has not run since
+//   clock 1.42                      the files contain all changes up to this database revision
+//   accounts 1234.1789012.77        size, modification time and inode of accounts.jsonl
+//   table 2345.1789012.78           the same for accounts.csv
+//   server http://127.0.0.1:3781    the source; several servers share one database
+//   setting 7 0f3c... app/theme     the version that the setting's file came from, and its digest
+//   untold                          files have changed, and --exec has not run since
 #pragma once
 
 #include "ask/ranking.h"
@@ -21,42 +21,42 @@
 
 enum mirror_edit {
     EDIT_NONE,
-    EDIT_GOES_ON, // somebody writes into the file
-    EDIT_MADE,    // it is to be sent
+    EDIT_GOES_ON, // a process is writing to the file
+    EDIT_MADE,    // the edit is ready for upload
 };
 
 struct mirror_setting {
     char *key;
-    uint64_t version;          // 0: no file has come of it
-    char sum[MIRROR_SUM_SIZE]; // of what came
-    bool due;                  // it is to be asked for
-    bool sent;                 // something was sent, and there was no answer
+    uint64_t version;          // 0 if no file was written for it
+    char sum[MIRROR_SUM_SIZE]; // digest of the server's value
+    bool due;                  // must be fetched
+    bool sent;                 // an upload got no response
     enum mirror_edit edit;
 };
 
 struct mirror_state {
-    struct stamp clock; // 0.0: the files are not known to be whole
+    struct stamp clock; // 0.0 if the files may be incomplete
     char accounts[STAMP_OF_FILE_SIZE], table[STAMP_OF_FILE_SIZE];
-    bool known;  // it is of one of the servers that are asked now
-    bool absent; // there is no such file
+    bool known;  // the state belongs to one of the current servers
+    bool absent; // the state file does not exist
     bool untold;
-    struct mirror_setting *settings; // by key
+    struct mirror_setting *settings; // sorted by key
     size_t setting_count, setting_room;
 };
 
-void mirror_state_fini(struct mirror_state *state); // zeroed is fine
+void mirror_state_fini(struct mirror_state *state); // accepts a zeroed struct
 
-// `urls`: who is asked now. -1: `err`: it cannot be read.
+// Reads the state file. `urls` are the current servers. Returns -1 and sets `err` if the file cannot be read.
 int mirror_state_read(const char *directory, const char *const *urls, size_t count,
                       struct mirror_state *state, struct err *err);
 int mirror_state_write(const char *directory, const char *const *urls, size_t count,
                        const struct mirror_state *state, struct err *err);
 
-// The one with this key, valid until another one is made or swept. NULL: there is none, or it was to be made and memory is
-// out.
+// Finds the entry for `key`, creating it if `make` is set. The pointer is valid until an entry is created or
+// swept. Returns NULL if the entry is absent or memory runs out.
 struct mirror_setting *mirror_setting(struct mirror_state *state, struct str key, bool make);
-void mirror_settings_sweep(struct mirror_state *state); // of what is gone, and not due
+void mirror_settings_sweep(struct mirror_state *state); // drops deleted entries that are not due
 void mirror_sum(struct str value, char sum[MIRROR_SUM_SIZE]);
 
-// What the file is now; "": there is none.
+// Stores the file's size, modification time and inode in `stamp`, or "" if the file does not exist.
 void mirror_stamp(const char *path, char stamp[STAMP_OF_FILE_SIZE]);
