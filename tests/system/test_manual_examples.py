@@ -22,6 +22,9 @@ PAGES = [
     "accounts.md",
     "messaging.md",
     "api.md",
+    "users.md",
+    "backup.md",
+    "monitoring.md",
 ]
 
 FAILED = "-- failed: "
