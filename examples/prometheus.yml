@@ -1,5 +1,5 @@
-# Watches a server on this machine: prometheus --config.file=examples/prometheus.yml
-# What it shows: import grafana.json into Grafana.
+# Scrapes a Herald server on this machine: prometheus --config.file=examples/prometheus.yml
+# For a dashboard, import grafana.json into Grafana.
 global:
   scrape_interval: 15s
 
@@ -10,6 +10,6 @@ scrape_configs:
   - job_name: herald
     static_configs:
       - targets: [127.0.0.1:3781]
-    # A server with `tls = auto` is known by a copy of its tls_certificate.pem:
+    # For a server with `tls = auto`, copy tls_certificate.pem from its data directory and add:
     # scheme: https
     # tls_config: {ca_file: tls_certificate.pem}

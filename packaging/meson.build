@@ -1,4 +1,4 @@
-# What an installation has beside programs, libraries and manuals.
+# Installs the shell completions, the example configuration and the systemd units.
 tables = executable('tables', 'tables.c', dependencies: [cli, daemon])
 share = get_option('datadir')
 completions = {
@@ -18,7 +18,7 @@ custom_target('herald.conf', command: [tables, 'conf'], capture: true, output: '
   install: true, install_dir: share / 'doc/herald/examples')
 meson.add_install_script('installed', conf, get_option('prefix') / share / 'doc/herald/examples/herald.conf')
 
-# prefix/lib also where libraries are elsewhere: systemd(1), sysusers.d(5)
+# These files go in prefix/lib even if libraries go elsewhere: see systemd(1) and sysusers.d(5).
 foreach name, folder : {'herald.service': 'lib/systemd/system', 'herald.socket': 'lib/systemd/system', 'herald.sysusers': 'lib/sysusers.d'}
   configure_file(input: name + '.in', output: name == 'herald.sysusers' ? 'herald-users.conf' : name,
     configuration: {'bindir': get_option('prefix') / get_option('bindir'), 'conf': conf},

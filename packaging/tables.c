@@ -1,7 +1,7 @@
-// What is installed beside the programs and made from the same tables as their --help:
+// Generates installed files from the same option tables as the programs' --help:
 //
-//     tables bash|fish|zsh herald|heraldd     completions of the command line
-//     tables conf                             an example of herald.conf
+//     tables bash|fish|zsh herald|heraldd     prints shell completions
+//     tables conf                             prints an example herald.conf
 #include "cli/options.h"
 #include "daemon/option.h"
 
@@ -11,13 +11,13 @@
 
 #define LONGEST 512
 
-// An option as a shell has to know it.
+// A command-line option, as the completion scripts need it.
 struct typed {
-    const char *forms[2]; // "--server", "-s"; NULL: none
-    const char *word;     // what its value is called; NULL: it has none
+    const char *forms[2]; // "--server", "-s"; NULL if unused
+    const char *word;     // name of its value; NULL if it takes none
     const char *help;
-    unsigned commands; // those of herald that take it
-    bool maybe;        // the value may be left out
+    unsigned commands; // bit mask of the herald commands that accept it
+    bool maybe;        // the value is optional
 };
 
 struct program {
@@ -73,7 +73,7 @@ static enum value value_of(const struct typed *typed) {
     return strchr(typed->word, '|') ? CHOICE : ANY;
 }
 
-// The first words of alternatives, such as those of "get KEY | set KEY VALUE" or "csv|jsonl", each once.
+// Writes the first word of each alternative to `out`, once. "get KEY | set KEY VALUE" gives "get set".
 static void choices(const char *words, char out[LONGEST]) {
     size_t len = 0;
     out[0] = '\0';
@@ -93,7 +93,7 @@ static bool is_for(const struct program *program, const struct typed *typed, int
 
 // --- bash -------------------------------------------------------------------------------------------------
 
-// Whether an option before this one, of other commands, has the same form.
+// Returns true if an earlier option, which belongs to other commands, is also spelled `text`.
 static bool is_again(const struct program *program, const struct typed *typed, const char *text) {
     for (const struct typed *each = program->options; each < typed; each++)
         for (int form = 0; form < 2; form++)
@@ -124,7 +124,7 @@ static void bash_words(const struct program *program, int command) {
 static void bash(const struct program *program) {
     char words[LONGEST];
     printf(
-        "# bash completion of %s, made from its tables\n"
+        "# bash completion for %s (generated file)\n"
         "_%s() {\n"
         "    local cur=${COMP_WORDS[COMP_CWORD]} before=${COMP_WORDS[COMP_CWORD-1]} command= word words=\n",
         program->name, program->name);
@@ -203,8 +203,7 @@ static void fish_option(const struct program *program, const struct typed *typed
 
 static void fish(const struct program *program) {
     char words[LONGEST];
-    printf("# fish completion of %s, made from its tables\ncomplete -c %s -f\n", program->name,
-           program->name);
+    printf("# fish completion for %s (generated file)\ncomplete -c %s -f\n", program->name, program->name);
     for (int i = 0; program->has_commands && i < CLI_course; i++) {
         const struct cli_command_row *row = cli_command((enum cli_command)i);
         printf("complete -c herald -n __fish_use_subcommand -a %s -d '", row->name);
@@ -245,7 +244,7 @@ static void zsh_options(const struct program *program, int command) {
 
 static void zsh(const struct program *program) {
     char words[LONGEST];
-    printf("#compdef %s\n# zsh completion, made from the tables of %s\n", program->name, program->name);
+    printf("#compdef %s\n# zsh completion for %s (generated file)\n", program->name, program->name);
     if (!program->has_commands) {
         printf("_arguments");
         zsh_options(program, 0);
@@ -279,8 +278,8 @@ static void zsh(const struct program *program) {
 // --- herald.conf ------------------------------------------------------------------------------------------
 
 static void conf(void) {
-    printf("# Options of heraldd, each with its default: take the # before a key away to change it.\n"
-           "# herald.conf(5) tells of them; heraldd -c FILE --check says whether all is right.\n");
+    printf("# The options of heraldd and their defaults. To change an option, remove the # before its key.\n"
+           "# See herald.conf(5) for details. To validate this file, run: heraldd -c FILE --check\n");
     for (unsigned section = 0; section < SECTION_COUNT; section++) {
         printf("\n[%s]\n", section_name((enum option_section)section));
         for (unsigned i = 0; i < OPTION_COUNT; i++) {

@@ -123,7 +123,7 @@ def test_a_purge_leaves_the_identities_unless_asked(machine):
     assert not machine.path("/etc/systemd/system/etcd.service").is_symlink()
     assert machine.path("/var/lib/herald/state.db").exists()
     installed = machine.apt("install", f"./srv/{deb}")
-    assert "page is at http://127.0.0.1:3781" in installed.stdout + installed.stderr
+    assert "web UI is at http://127.0.0.1:3781" in installed.stdout + installed.stderr
     assert "Alice Liddell" in machine.run("herald", "lookup", "alice").stdout
     machine.run("debconf-set-selections", input="herald herald/remove-data boolean true\n")
     machine.apt("purge", "herald")
