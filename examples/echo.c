@@ -1,7 +1,7 @@
-// Says one thing, and prints who says what until it has heard itself.
+// Publishes one message, and prints incoming messages with their senders until its own message arrives.
 //
 //     cc echo.c $(pkg-config --cflags --libs libherald) -o echo
-//     ./echo SERVER [USER SECRET]
+//     ./echo SERVER [USER PASSWORD]
 #include <herald.h>
 
 #include <stdio.h>
@@ -11,7 +11,7 @@
 
 int main(int argc, char **argv) {
     if (argc != 2 && argc != 4) {
-        fprintf(stderr, "usage: %s SERVER [USER SECRET]\n", argv[0]);
+        fprintf(stderr, "usage: %s SERVER [USER PASSWORD]\n", argv[0]);
         return 2;
     }
     const char *servers[] = {argv[1]};
@@ -29,7 +29,7 @@ int main(int argc, char **argv) {
         fprintf(stderr, "%s\n", error);
         return 2;
     }
-    herald_publish(session, NOTE, strlen(NOTE)); // goes out once it is logged in
+    herald_publish(session, NOTE, strlen(NOTE)); // The library queues the message until it has logged in.
     int status = -1;
     while (status < 0) {
         struct herald_event event;

@@ -1,30 +1,31 @@
-// Herald from JavaScript: sign in, say something, hear everybody, go on after a cut. This one file is all it takes, in
-// a browser and in Node; Herald's own page uses it.
+// A single-file Herald client for browsers and Node. The web UI uses it too.
 //
 //     import { Herald } from "./herald.js";
 //     const herald = new Herald("http://127.0.0.1:3781"); // or "https://example.org/herald/"; on the same origin: new Herald()
 //     await herald.signIn("carol", "her password");
-//     herald.hear({ heard: ({ activity }) => console.log(activity.authenticated_user, activity) });
-//     await herald.say("The north gate opens at six.");
-//     await herald.say("Page 12, please.", "7b"); // to a room; its members hear it by hear({ heard, room })
+//     herald.subscribe({ message: ({ activity }) => console.log(activity.authenticated_user, activity) });
+//     await herald.publish("The north gate opens at six.");
+//     await herald.publish("Page 12, please.", "7b"); // to the room 7b
 //
-//   say ──► waiting ──POST──► the server ──► everybody, and back to us: then it is said
-//             ▲                                  │
-//             └── after a cut, what did not come back ──┘     so nothing is lost, and nothing said twice
+// A published message stays queued until the subscription delivers it back. After a reconnect, the client resends only
+// the messages that did not come back.
 
 /** @typedef {Record<string, any>} Activity */
 /** @typedef {{login: string, uuid: string, admin: boolean, until: string}} Me */
-/** @typedef {{activity: Activity, at: number, name: [string, number]}} Heard `at`: ms since 1970; `name`: its own */
-/** @typedef {Heard & {to: string, group: string}} Word For a room: the name of its group as it is now, and the uuid. */
+/** @typedef {{activity: Activity, at: number, name: [string, number]}} Heard A message; `at` is in ms since 1970, `name` is its ID. */
+/** @typedef {Heard & {to: string, group: string}} Word A room message, with the group's current name and UUID. */
 /**
- * @typedef {object} Listener What is called while hearing; all but `heard` may be left out.
- * @property {(heard: Heard) => void} heard
- * @property {(word: Word) => void} [room] What is said in the rooms of who is signed in. Without it they are not asked for.
- * @property {() => void} [missedRooms] Some of that may be missing.
- * @property {(lost: {id: string, count?: number}[]) => void} [missed] Whose activities are lost, and how many.
- * @property {(name: [string, number]) => void} [gone] It was taken back.
- * @property {() => void} [connected] Also after each cut.
- * @property {(why: Error) => void} [cut] Not connected; it goes on trying.
+ * @typedef {object} Listener The callbacks of a subscription.
+ * @property {(message: Heard) => void} [message] Receives public messages.
+ * @property {(message: Word) => void} [room] Receives the user's room messages, which are requested only if this is set.
+ * @property {() => void} [missedRooms] Some room messages may be missing.
+ * @property {(lost: {id: string, count?: number}[]) => void} [missed] Reports lost public messages, counted by server.
+ * @property {(name: [string, number]) => void} [deleted] The message with this ID was deleted.
+ * @property {() => void} [connected] Also called after each reconnect.
+ * @property {(why: Error) => void} [disconnected] The client keeps trying to reconnect.
+ * @property {Listener["message"]} [heard] Alias of `message`.
+ * @property {Listener["deleted"]} [gone] Alias of `deleted`.
+ * @property {Listener["disconnected"]} [cut] Alias of `disconnected`.
  */
 /**
  * @typedef {object} Waiting A message that has not been confirmed yet.
@@ -38,20 +39,20 @@
  * @property {(why: Error) => void} failed
  */
 
-const SILENCE_MS = 40_000; // the server says something each 15 s
-const ANSWER_MS = 60_000; // many who sign in at once wait for each other
-const NAMES = 1000;
-const PAUSE_MS = 10_000; // between two tries, at most
+const SILENCE_MS = 40_000; // Stream timeout. The server sends a keep-alive every 15 s.
+const ANSWER_MS = 60_000; // Request timeout. Simultaneous sign-ins queue on the server.
+const NAMES = 1000; // Message IDs kept to detect duplicates.
+const PAUSE_MS = 10_000; // Maximum delay between retries.
 
-/** What the server has refused, with its reason as the message. */
+/** An error response from the server. */
 export class Refused extends Error {
   /** @param {number} status @param {{detail?: string, title?: string, code?: string, field?: string}} problem @param {number} wait */
   constructor(status, problem, wait) {
-    super(problem.detail || problem.title || `The server answers ${status}.`);
+    super(problem.detail || problem.title || `The server responded with status ${status}.`);
     this.status = status;
     this.code = problem.code || "";
-    this.field = problem.field || ""; // that it is about
-    this.wait = wait; // seconds, until it may be tried again; 0: it does not say
+    this.field = problem.field || ""; // The request field that caused the error.
+    this.wait = wait; // Retry-After in seconds, or 0 if absent.
   }
 }
 
@@ -67,7 +68,7 @@ const after = (ms, signal) => new Promise((resolve) => {
   signal?.addEventListener("abort", () => resolve(clearTimeout(timer)));
 });
 
-/** An id that nobody else has; crypto.randomUUID is there only with TLS. */
+/** Returns a random UUID. crypto.randomUUID would require HTTPS. */
 function newId() {
   const bytes = crypto.getRandomValues(new Uint8Array(16));
   bytes[6] = (bytes[6] & 15) | 64;
@@ -76,7 +77,7 @@ function newId() {
   return `urn:uuid:${hex.replace(/^(.{8})(.{4})(.{4})(.{4})/, "$1-$2-$3-$4-")}`;
 }
 
-// Something typed, as an activity.
+// Wraps text in an Activity Streams Note.
 /** @param {string} text @param {string} login @returns {Activity} */
 export function note(text, login) {
   return {
@@ -100,8 +101,8 @@ function isCopy({ activity, to }, received, me) {
 }
 
 /**
- * Server-Sent Events out of bytes. Not EventSource: that tells neither why it was refused nor that a dead line is silent.
- * @param {ReadableStream<Uint8Array>} body @param {() => void} alive Something came.
+ * Parses Server-Sent Events. EventSource is not used because it hides error responses and dead connections.
+ * @param {ReadableStream<Uint8Array>} body @param {() => void} alive Called when data arrives.
  */
 async function* events(body, alive) {
   const reader = body.pipeThrough(new TextDecoderStream()).getReader();
@@ -115,7 +116,7 @@ async function* events(body, alive) {
     text = blocks.pop() || "";
     for (const block of blocks) {
       const event = { event: "", id: "", data: "" };
-      for (const line of block.split("\n")) { // other ends of lines, such as U+2028, are part of a text
+      for (const line of block.split("\n")) { // Other line breaks, such as U+2028, are content.
         const [, name, rest] = /^(event|id|data): ?(.*)$/s.exec(line) || [];
         if (name) event[/** @type {"id"} */ (name)] += rest;
       }
@@ -132,28 +133,28 @@ export class Herald {
   /** @type {Listener | null} */
   #hearing = null;
   #connected = false;
-  #open = false; // heard all that was said while we were cut off, so we know what of ours is said
+  #open = false; // True once the replay has ended, so we know which of our messages were published.
   /** @type {Waiting | undefined} */
-  #posting; // not answered yet
+  #posting; // The message whose POST is in flight.
   /** @type {ReturnType<typeof setTimeout> | undefined} */
   #quiet;
-  #names = { heard: new Set(), room: new Set() }; // of what was heard last, so that nothing is heard twice
+  #names = { heard: new Set(), room: new Set() }; // Recent message IDs, to drop duplicates.
 
   /** @param {string | URL} address The server's base URL, which may have a path. The default is the root of the page's origin. */
   constructor(address = "") {
     this.address = String(address).replace(/\/*([?#].*)?$/, "");
     /** @type {Me | null} */
-    this.me = null; // who is signed in
+    this.me = null; // The signed-in user.
     /** @type {Waiting[]} */
-    this.waiting = []; // to be said, in this order
-    this.clock = ""; // the latest of the roll that we know: nobody who was put out of a room by then hears what we say there
-    this.changed = () => {}; // called whenever `waiting` is another
-    // Asked when the server no longer knows us. True: we are signed in again, go on.
+    this.waiting = []; // The queue of unconfirmed messages.
+    this.clock = ""; // Latest known database revision. Users removed from a room by then do not get our messages.
+    this.changed = () => {}; // Called when `waiting` changes.
+    // Called when the session has ended. Return true after signing in again to retry the request.
     /** @type {() => Promise<boolean>} */
     this.signedOut = async () => false;
   }
 
-  // --- asking ---------------------------------------------------------------------------------------------
+  // --- Requests ---
 
   /** @param {string} method @param {string} path @param {unknown} body @param {Record<string, string>} headers @param {AbortSignal} signal */
   async #fetch(method, path, body, headers, signal) {
@@ -168,7 +169,7 @@ export class Herald {
     const response = await fetch(this.address + path, {
       method, headers: sent, signal, cache: "no-cache", body: plain ? body : JSON.stringify(body),
     }).catch(() => {
-      throw new Error("The server does not answer.");
+      throw new Error("The server is not responding.");
     });
     for (const [header, text] of response.headers) { // Browsers hide Set-Cookie.
       const [, name, value] = (header === "set-cookie" && /^([^=;]+)=([^;]*)/.exec(text)) || [];
@@ -182,7 +183,7 @@ export class Herald {
   }
 
   /**
-   * Any request of the HTTP API: gives what it answers, or throws Refused, or another Error when there is no answer.
+   * Sends an API request and returns its JSON. Throws Refused for an error response, or Error if there is no response.
    * @param {string} method @param {string} path @param {unknown} [body] @param {Record<string, string>} [headers]
    * @returns {Promise<any>}
    */
@@ -192,7 +193,7 @@ export class Herald {
   }
 
   /**
-   * The same, with the answer's headers, such as the ETag, and whatever it holds. A body that is a Blob is sent as it is.
+   * Like request(), but returns the Response, with headers such as the ETag. A Blob body is sent unchanged.
    * @param {string} method @param {string} path @param {unknown} [body] @param {Record<string, string>} [headers]
    */
   async ask(method, path, body, headers = {}) {
@@ -206,7 +207,7 @@ export class Herald {
     }
   }
 
-  // Whether to ask again what was refused to `me`: who has signed in anew meanwhile is not asked for a password.
+  // Returns whether to retry after `me` got a 401. Skips signedOut() if the user has signed in again since.
   /** @param {Me | null} me */
   async #again(me) {
     return this.me !== me || this.signedOut();
@@ -235,24 +236,24 @@ export class Herald {
   async signOut() {
     if (!this.#basic) {
       await this.request("DELETE", "/v1/sessions/self").catch((why) => {
-        if (!(why instanceof Refused)) throw why; // refused: we were signed out already
+        if (!(why instanceof Refused)) throw why; // Refused means that the session had already ended.
       });
     }
     this.me = null;
     this.#cookies.clear();
     if (this.#basic) this.#resubscribe(); // Without a session to end, the server would keep sending the user's rooms.
     this.#basic = "";
-    for (const one of this.waiting) this.#forget(one).failed(new Error("You have signed out.")); // or the next one would say it
+    for (const one of this.waiting) this.#forget(one).failed(new Error("You have signed out.")); // Never send as the next user.
   }
 
-  // --- hearing --------------------------------------------------------------------------------------------
+  // --- Subscribing ---
 
   /**
-   * Hears what everybody says, from the latest on, until the returned function is called; that gives a place, from which
-   * another `hear` goes on.
+   * Receives the latest 50 messages, or the messages after the cursor `place`, and then new ones. Returns a function that
+   * unsubscribes and returns the current cursor.
    * @param {Listener} on @param {string} [place] @returns {() => string}
    */
-  hear(on, place = "") {
+  subscribe(on, place = "") {
     const stop = new AbortController();
     const at = { place };
     this.#hearing = on;
@@ -265,6 +266,12 @@ export class Herald {
       this.#connected = this.#open = false;
       return at.place;
     };
+  }
+
+  // Alias of subscribe().
+  /** @param {Listener} on @param {string} [place] */
+  hear(on, place) {
+    return this.subscribe(on, place);
   }
 
   /** @param {Listener} on @param {{place: string}} at @param {AbortSignal} stop */
@@ -282,7 +289,7 @@ export class Herald {
       stop.addEventListener("abort", renew);
       try {
         if (await this.#hearOnce(on, at, rooms && Boolean(on.room), renewed.signal, () => (failures = 0))) continue;
-        throw new Error("The connection has ended.");
+        throw new Error("The connection was closed.");
       } catch (why) {
         if (renewed.signal.aborted) continue;
         this.#connected = this.#open = false;
@@ -292,16 +299,16 @@ export class Herald {
         if (renewed.signal.aborted) continue;
         // A stale cookie must not lock a guest out of the public stream.
         if (refused?.status === 401 && !this.me) rooms = false;
-        if (failures++ > 0) on.cut?.(/** @type {Error} */ (why)); // the first time it may only have been a restart
+        if (failures++ > 0) (on.disconnected ?? on.cut)?.call(on, /** @type {Error} */ (why)); // One failure may be a restart.
         const pause = Math.min(PAUSE_MS, 250 * 2 ** failures);
-        await after((refused?.wait || 0) * 1000 + pause * (0.5 + Math.random() / 2), renewed.signal); // not all at once
+        await after((refused?.wait || 0) * 1000 + pause * (0.5 + Math.random() / 2), renewed.signal); // With jitter.
       } finally {
         stop.removeEventListener("abort", renew);
       }
     }
   }
 
-  // True: the server does not know our place, so it is asked for all that it still has.
+  // Reads one connection. Returns true if the server does not know the cursor; the caller then reconnects without it.
   /** @param {Listener} on @param {{place: string}} at @param {boolean} rooms @param {AbortSignal} stop @param {() => void} well */
   async #hearOnce(on, at, rooms, stop, well) {
     const line = new AbortController();
@@ -332,7 +339,7 @@ export class Herald {
         stop.throwIfAborted();
         const said = data ? JSON.parse(data) : null;
         if (id) at.place = id;
-        if (event === "gone") on.gone?.(said);
+        if (event === "gone") (on.deleted ?? on.gone)?.call(on, said);
         else if (event === "missed" && said === "rooms") on.missedRooms?.();
         else if (event === "missed") on.missed?.(said);
         else if (event === "room") this.#heard("room", said, now, on);
@@ -359,8 +366,8 @@ export class Herald {
       names.delete(oldest);
     }
     this.#confirm(said);
-    on[kind]?.(said);
-    if (!this.#open && !(said.at >= now)) this.#goOn(); // still from before
+    (kind === "room" ? on.room : on.message ?? on.heard)?.call(on, said);
+    if (!this.#open && !(said.at >= now)) this.#goOn(); // The server is still replaying history.
   }
 
   // Confirms the waiting message that was received. An equal `id` alone proves nothing if the caller chose it.
@@ -377,17 +384,17 @@ export class Herald {
     }
   }
 
-  // --- saying ---------------------------------------------------------------------------------------------
+  // --- Publishing ---
 
   /**
-   * Says a text, or an activity. It waits while there is no connection; done when it is heard, or, if nobody here hears,
-   * when the server has it. An `id` may be used again. Only an activity with a `published` time is not posted if the history
+   * Publishes text or an activity, and queues it while disconnected. Resolves when the subscription delivers it back or,
+   * without one, when the server accepts it. An `id` may be reused. An activity with a `published` time is skipped if the history
    * already has an exact copy of it, so that a program can repeat its unconfirmed messages after a restart.
    * @param {string | Activity} what
-   * @param {string} [to] A room: the name of its group, or its uuid, which no renaming gives to another. None: everybody.
+   * @param {string} [to] A room's group name, or its UUID, which survives renaming. Omit it for a public message.
    * @returns {Promise<void>}
    */
-  say(what, to) {
+  publish(what, to) {
     const generated = typeof what === "string" || what.id === undefined;
     const activity = typeof what === "string" ? note(what, this.me?.login || "") : { ...what, id: generated ? newId() : what.id };
     return new Promise((done, failed) => {
@@ -397,7 +404,13 @@ export class Herald {
     });
   }
 
-  // Does not say it after all. False: it is under way.
+  // Alias of publish().
+  /** @param {string | Activity} what @param {string} [to] */
+  say(what, to) {
+    return this.publish(what, to);
+  }
+
+  // Cancels a queued message. Returns false if it has already been sent.
   /** @param {string} id */
   takeBack(id) {
     const found = this.waiting.find(({ activity, posted }) => activity.id === id && !posted);
@@ -412,7 +425,7 @@ export class Herald {
     return one;
   }
 
-  // Connected. What was posted before a cut or a reload may still come: only when it is quiet do we know what was lost.
+  // Resumes publishing once the replay pauses. Until then, a message sent before a disconnect or reload may still come back.
   #goOn() {
     clearTimeout(this.#quiet);
     const doubted = this.waiting.filter((one) => one.posted && one !== this.#posting);
@@ -439,19 +452,19 @@ export class Herald {
       } catch (why) {
         const refused = why instanceof Refused ? why : null;
         if (refused && (refused.status === 429 || refused.status === 503)) {
-          next.posted = false; // not yet
+          next.posted = false; // Retry later.
           await after((refused.wait || 1) * 1000);
         } else if (refused?.status === 401) {
           next.posted = false;
           this.changed();
-          break; // signIn goes on
+          break; // signIn() resumes the queue.
         } else if (!refused && next.echo === "copy") {
           this.#forget(next).done(); // Only the response was lost.
         } else if (refused || !comesBack()) {
           this.#forget(next).failed(/** @type {Error} */ (why));
         } else if (this.#connected) {
           this.#posting = undefined;
-          this.#goOn(); // no answer: either it comes back to us, or it is posted again
+          this.#goOn(); // There was no response. Resend the message unless it comes back.
         }
       }
     }

@@ -1,14 +1,14 @@
 #!/usr/bin/env python3
-"""Herald from Python: sign in, say something, hear everybody, go on after a cut. This one file is all it takes.
+"""A single-file Herald client that publishes, subscribes and reconnects. It needs only the standard library.
 
     from herald import Herald
     herald = Herald("http://127.0.0.1:3781", "carol", "her password")  # or "https://example.org/herald/"
-    herald.say("The north gate opens at six.")
-    herald.say("Page 12, please.", to="7b")  # a room: the members of that group
-    for heard in herald.hear(last=50, rooms=True):  # without an end
-        print(heard)
+    herald.publish("The north gate opens at six.")
+    herald.publish("Page 12, please.", to="7b")  # to the room 7b
+    for event in herald.subscribe(last=50, rooms=True):  # runs until you stop it
+        print(event)
 
-As a program it is a small chat:  herald.py [LOGIN [ADDRESS [ROOM]]]"""
+Run as a program, it is a small chat client:  herald.py [USERNAME [URL [ROOM]]]"""
 
 import base64
 import getpass
@@ -24,9 +24,9 @@ import uuid
 from collections.abc import Iterator
 from typing import Any
 
-ANSWER_S = 60  # many who sign in at once wait for each other
-SILENCE_S = 40  # the server says something each 15 s
-PAUSE_S = 10  # between two tries, at most
+ANSWER_S = 60  # Request timeout. Simultaneous sign-ins queue on the server.
+SILENCE_S = 40  # Stream timeout. The server sends a keep-alive every 15 s.
+PAUSE_S = 10  # Maximum delay between reconnects.
 
 
 def _integer(digits: str) -> int | str:
@@ -38,27 +38,28 @@ def _integer(digits: str) -> int | str:
 
 
 class Refused(Exception):
-    """By the server, with its reason."""
+    """An error response from the server."""
 
     def __init__(self, answer: urllib.error.HTTPError) -> None:
         try:
             problem = dict(json.loads(answer.read()))
         except (ValueError, TypeError):  # A proxy sends its own error pages.
             problem = {}
-        super().__init__(problem.get("detail") or f"the server answers {answer.code}")
+        super().__init__(problem.get("detail") or f"the server responded with status {answer.code}")
         self.code = problem.get("code", "")
-        self.later = answer.code in (429, 502, 503, 504)  # the same may be let through then
+        self.later = answer.code in (429, 502, 503, 504)  # The request may succeed if it is retried.
         wait = answer.headers.get("Retry-After", "")
         self.wait = float(wait) if wait.isdecimal() else 1.0  # A proxy may send a date.
 
 
 class Herald:
-    """A server, and who asks: without a login nobody in particular, who hears and says nothing."""
+    """A client of one server. Without a login it is anonymous, and can subscribe but not publish."""
 
     def __init__(self, address: str = "http://127.0.0.1:3781", login: str = "", password: str = "") -> None:
         self.address = address.rstrip("/")
-        self.place = ""  # after what was heard last: another hear(place) goes on there, also tomorrow or at another server
-        self.clock = (0, 0)  # the latest of the roll that we know: nobody who was put out of a room by then hears us there
+        self.cursor = ""  # Pass it to subscribe() to resume after the last event, even later or on another server.
+        # The latest known database revision. Users removed from a room by then do not receive our messages.
+        self.clock = (0, 0)
         self.headers = {"Content-Type": "application/json"}
         if login:
             self.headers["Authorization"] = "Basic " + base64.b64encode(f"{login}:{password}".encode()).decode()
@@ -76,13 +77,13 @@ class Herald:
         return answer
 
     def request(self, method: str, path: str, body: Any = None, headers: dict[str, str] | None = None) -> Any:
-        """Any request of the HTTP API. Gives what it answers, or raises Refused, or OSError when there is no answer."""
+        """Sends an API request and returns its JSON. Raises Refused for an error response, or OSError if there is no response."""
         with self._open(method, path, body, ANSWER_S, headers) as answer:
             return json.loads(answer.read() or "null", parse_int=_integer)
 
-    def say(self, what: str | dict[str, Any], to: str | None = None) -> None:
-        """A text, or an activity; to everybody, or `to` a room: the name or the uuid of its group. Waits for a server that is
-        away. OSError: cut off meanwhile, so it may have been heard."""
+    def publish(self, what: str | dict[str, Any], to: str | None = None) -> None:
+        """Publishes text or an activity, publicly or `to` a room (a group's name or UUID). Retries while the server is down or
+        busy. Raises OSError if the connection breaks during the request; the message may then have been published."""
         room = "" if to is None else "?to=" + urllib.parse.quote(to, safe="")
         clock = {"Herald-Clock": "%d.%d" % self.clock} if room and any(self.clock) else {}
         if isinstance(what, str):
@@ -101,15 +102,19 @@ class Herald:
                     raise
                 time.sleep(1)
 
-    def hear(self, place: str = "", last: int = 0, rooms: bool = False) -> Iterator[dict[str, Any]]:
-        """What everybody says from `place` on, or from the `last` ones on; each once, over cuts and restarts. Gives
-        {"activity", "at", "name"}, or {"missed": [{"id", "count"}]} where some are gone, or {"gone": name} of what is taken
-        back. With `rooms` also {"room": {"to", "group", "activity", "at", "name"}} for what is said in ours, and
-        {"missed": "rooms"} where some of that may be missing."""
-        self.place, failures, more = place, 0, "&rooms=true" if rooms else ""
+    def subscribe(self, cursor: str = "", last: int = 0, rooms: bool = False) -> Iterator[dict[str, Any]]:
+        """Yields the events after `cursor`, or the `last` messages and then new events. Reconnects and resumes automatically.
+
+            {"activity", "at", "name"}                           a public message; `name` is its ID
+            {"missed": [{"id", "count"}]}                        public messages that are no longer available, by server
+            {"gone": name}                                       the message with this ID was deleted
+            {"room": {"to", "group", "activity", "at", "name"}}  a message in one of the user's rooms (only with `rooms`)
+            {"missed": "rooms"}                                  some room messages may be missing (only with `rooms`)
+        """
+        self.cursor, failures, more = cursor, 0, "&rooms=true" if rooms else ""
         while True:
             try:
-                with self._open("GET", f"/v1/activities?since={self.place}&last={last}{more}", None, SILENCE_S) as answer:
+                with self._open("GET", f"/v1/activities?since={self.cursor}&last={last}{more}", None, SILENCE_S) as answer:
                     for event, data in self._events(answer):
                         yield {event: data} if event else data
                         failures = 0
@@ -128,14 +133,28 @@ class Herald:
             event[name] = value
             if line != b"\n":
                 continue
-            self.place = event.get("id", self.place)  # it is whole
+            self.cursor = event.get("id", self.cursor)  # A blank line completes the event.
             if "data" in event:
                 yield event.get("event", ""), json.loads(event["data"], parse_int=_integer)
             event = {}
 
+    # Aliases, for programs that use the earlier names.
+    say = publish
+
+    def hear(self, place: str = "", last: int = 0, rooms: bool = False) -> Iterator[dict[str, Any]]:
+        return self.subscribe(place, last, rooms)
+
+    @property
+    def place(self) -> str:
+        return self.cursor
+
+    @place.setter
+    def place(self, cursor: str) -> None:
+        self.cursor = cursor
+
 
 def show(heard: dict[str, Any]) -> None:
-    """In a line, for people."""
+    """Prints an event as one readable line."""
     activity = heard.get("room", heard).get("activity", {})
     where = f" to {heard['room']['to']}" if "room" in heard else ""
     said = activity.get("object")
@@ -147,19 +166,19 @@ def show(heard: dict[str, Any]) -> None:
 
 
 def chat(login: str = "", address: str = "http://127.0.0.1:3781", room: str | None = None) -> None:
-    """Shows what is heard, and says what is typed: to everybody, or to that room."""
+    """Prints incoming messages, and publishes each line of standard input, publicly or to `room`."""
     herald = Herald(address, login, getpass.getpass() if login else "")
     to = None if room is None else herald.request("GET", "/v1/groups?name=" + urllib.parse.quote(room, safe=""))["uuid"]
 
     def speak() -> None:
         for line in sys.stdin:
             try:
-                herald.say(line.rstrip("\n"), to)
+                herald.publish(line.rstrip("\n"), to)
             except (Refused, OSError) as why:
                 print(f"herald.py: {line.strip()!r}: {why}", file=sys.stderr)
 
     threading.Thread(target=speak, daemon=True).start()
-    for heard in herald.hear(last=20, rooms=to is not None):
+    for heard in herald.subscribe(last=20, rooms=to is not None):
         show(heard)
 
 

@@ -20,7 +20,7 @@ PRELUDE = """
     const herald = new Herald(address), received = [], counts = { connected: 0 };
     const until = async (done) => { while (!done()) await new Promise((next) => setTimeout(next, 10)); };
     const take = ({ activity, to }) => received.push([to, activity.t].filter(Boolean).join(" "));
-    const subscribe = () => herald.hear({ heard: take, room: take, connected: () => counts.connected++ });
+    const subscribe = () => herald.subscribe({ message: take, room: take, connected: () => counts.connected++ });
     const asMara = (method, path, body) => new Herald(address).request(method, path, body,
         { Authorization: `Basic ${btoa(`mara:${password}`)}` });
 """
@@ -96,12 +96,54 @@ def school(start, site):
     return made
 
 
+@pytest.mark.parametrize("names", ["publish subscribe message deleted disconnected", "say hear heard gone cut"])
+def test_js_accepts_the_current_names_and_their_aliases(school, names):
+    publish, subscribe, message, deleted, disconnected = names.split()
+    assert run_node(school, f"""
+        await herald.signIn("carol", password);
+        const listener = {{
+            calls: [],
+            {message}({{ activity, name }}) {{ this.calls.push(activity.t); this.name = name; }},
+            {deleted}(name) {{ this.calls.push(String(name) === String(this.name) && "deleted"); }},
+            {disconnected}() {{ this.calls.push("disconnected"); }},
+        }};
+        const unsubscribe = herald.{subscribe}(listener);
+        await herald.{publish}({{ t: "one" }});
+        await herald.request("DELETE", `/v1/activities/${{listener.name.join("/")}}`);
+        await until(() => listener.calls.length === 2);
+        const cursor = unsubscribe();
+        await herald.{publish}({{ t: "room" }}, "7b");
+        await herald.{publish}({{ t: "two" }});
+        const unsubscribeAgain = herald.{subscribe}(listener, cursor);
+        await until(() => listener.calls.length === 3);
+        unsubscribeAgain();
+        globalThis.fetch = () => Promise.reject(new Error("offline"));
+        herald.{subscribe}(listener);
+        await until(() => listener.calls.length === 4);
+        return listener.calls;""") == ["one", "deleted", "two", "disconnected"]
+
+
+@pytest.mark.parametrize("names", ["publish subscribe cursor", "say hear place"])
+def test_py_accepts_the_current_names_and_their_aliases(school, names):
+    publish, subscribe, cursor = names.split()
+    script = f"""from herald import Herald
+herald = Herald("{school.address}", "carol", "{SECRET}")
+herald.{publish}({{"t": "one"}})
+print(next(herald.{subscribe}(last=1, rooms=True))["activity"]["t"])
+herald.{publish}({{"t": "two"}}, to="7b")
+print(next(herald.{subscribe}({cursor}=herald.{cursor}, rooms=True))["room"]["activity"]["t"])
+herald.{cursor} = "saved"
+print(herald.cursor, herald.place)"""
+    output = program(school, sys.executable, "-B", "-c", script, cwd=ROOT / "examples").stdout
+    assert output.read() == "one\ntwo\nsaved saved\n"
+
+
 def test_js_works_under_a_path_behind_a_proxy_that_sets_cookies(school, site):
     assert run_node(school, """
         await herald.request("GET", "/v1/about");
         await herald.signIn("carol", password);
         subscribe();
-        await herald.say({ t: "hello" }, "7b");
+        await herald.publish({ t: "hello" }, "7b");
         return [received, (await herald.request("GET", "/v1/sessions/self")).login];
     """, f"{site.address}/herald/") == [["7b hello"], "carol"]
     assert all("route=a" in cookies for cookies in site.cookies[1:])
@@ -112,11 +154,11 @@ def test_js_publishes_a_message_whose_id_was_used_before(school):
     assert run_node(school, """
         const dated = { id: "dated", published: "2030-01-01T00:00:00Z", t: "sent before a restart" };
         await herald.signIn("carol", password);
-        for (const activity of [{ id: "lamp", t: "on" }, { id: "lamp", t: "off" }, dated]) await herald.say(activity);
+        for (const activity of [{ id: "lamp", t: "on" }, { id: "lamp", t: "off" }, dated]) await herald.publish(activity);
         subscribe(); // The history arrives while the following messages wait.
-        await Promise.all([herald.say(dated, "7b"), herald.say(dated), herald.say({ id: "lamp", t: "on" }),
-            herald.say({ id: "lamp", t: "dim" }), herald.say({ id: 0, t: "zero" }), herald.say({ id: undefined, t: "none" })]);
-        const refused = herald.say({ id: "lamp", t: "on" }, "Teachers").catch((why) => why.code);
+        await Promise.all([herald.publish(dated, "7b"), herald.publish(dated), herald.publish({ id: "lamp", t: "on" }),
+            herald.publish({ id: "lamp", t: "dim" }), herald.publish({ id: 0, t: "zero" }), herald.publish({ id: undefined, t: "none" })]);
+        const refused = herald.publish({ id: "lamp", t: "on" }, "Teachers").catch((why) => why.code);
         await until(() => received.includes("none") && received.some((text) => text.startsWith("7b")));
         return [received.filter((text) => !text.startsWith("7b")), await refused];
     """) == [[*history, "on", "dim", "zero", "none"], "group_absent"]
@@ -136,7 +178,7 @@ def test_js_resubscribes_from_its_cursor_after_each_sign_in(school):
         await until(() => asked);
         await asMara("POST", "/v1/activities?to=7b", { t: "between" });
         await herald.signIn("carol", password);
-        await herald.say({ t: "after" }, "7b");
+        await herald.publish({ t: "after" }, "7b");
         return received;
     """) == ["7b before", "7b between", "7b after"]
 
@@ -172,7 +214,7 @@ def test_rooms_of_the_web_ui_and_of_another_origin_in_one_browser(school, site, 
         const wrong = await herald.signIn("mara", "wrong").catch((why) => why.status);
         const { login, admin } = await herald.signIn("MARA", password);
         subscribe();
-        await herald.say({ t: "hello" }, "Teachers");
+        await herald.publish({ t: "hello" }, "Teachers");
         await herald.signOut();
         const after = await herald.request("POST", "/v1/activities", {}).catch((why) => why.status);
         return [reply, about.headers.has("date"), wrong, login, admin, received.at(-1), after];

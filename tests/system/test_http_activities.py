@@ -288,9 +288,9 @@ def heard_by(server, count):
         eventually(lambda: listeners(http) == count, f"{count} listen")
 
 
-# --- as README.md has it ----------------------------------------------------------------------------------------
-def readme(language, server):
-    text = re.search(rf"(?ms)^```{language}\n(.*?)^```$", (ROOT / "README.md").read_text())[1]
+# --- examples of clients.md -------------------------------------------------------------------------------------
+def client_example(language, server):
+    text = re.search(rf"(?ms)^```{language}\n(.*?)^```$", (ROOT / "docs" / "clients.md").read_text())[1]
     return text.replace("127.0.0.1:3781", f"127.0.0.1:{server.http_port}")
 
 
@@ -327,7 +327,7 @@ def test_a_plain_reader_goes_on_after_kill_9_and_at_the_next_server(start, hear,
         assert [json.loads(line)["activity"]["n"] for line in reader.heard(len(numbers))] == list(numbers)
 
     server = start(listen=f"127.0.0.1:{reserve_port()}", shards=1)  # who is counted has a place before anything else is done
-    text = readme(language, server)
+    text = client_example(language, server)
     reader = start.keep(Script("-c", text) if language == "python" else Page(server, text))
     heard_by(server, 1)
     say(server.anonymous(), [1, 2])

@@ -18,6 +18,8 @@ from herald_harness.command import command_environment, herald
 from herald_harness.pages import ROOT, Shell, blocks_of, seen
 
 PAGES = [
+    "../README.md",
+    "clients.md",
     "authentication.md",
     "accounts.md",
     "messaging.md",
@@ -86,6 +88,9 @@ def test_the_examples_of_a_page_run_in_order(page, start, home, tmp_path):
     def run_page():
         server = start(listen="127.0.0.1:3780")
         (var_lib / "herald").symlink_to(server.directory)
+        (home / "build").mkdir()  # The README uses the paths of ./scripts/run.
+        (home / "build" / "herald").symlink_to(herald())
+        (home / "build" / "run-data").symlink_to(server.directory)
         shell = Shell(command_environment(home, PATH=f"{herald().parent}:{os.environ['PATH']}"))
         try:
             shell.type(PRELUDE, Deadline().seconds)

@@ -1,4 +1,4 @@
-"""README.md, and what ./scripts/run prints: the first that a user reads, held against the program."""
+"""Checks README.md and the hints that ./scripts/run prints. test_manual_examples.py runs the quick start."""
 
 import re
 import shutil
@@ -13,27 +13,25 @@ ROOT = Path(__file__).resolve().parents[2]
 README = (ROOT / "README.md").read_text()
 
 
-def test_its_commands_are_those_of_scripts():
-    """They build and test everything: not to be run here. Those of the cluster are in test_cluster_script.py,
-    those of a class in test_rooms_cli.py."""
-    blocks = re.findall(r"(?ms)^```sh\n(.*?)^```$", README)
-    assert len(blocks) == 3
-    commands = [line.split("#")[0].split() for line in "".join(blocks).splitlines() if line]
-    assert all(words[0].startswith("./scripts/") or words[0] == "build/herald" for words in commands)
-    assert all((ROOT / words[0]).exists() for words in commands if words[0].startswith("./"))
+def test_its_first_commands_are_scripts_that_exist():
+    """They build and test everything, so this test does not run them."""
+    block = re.search(r"(?ms)^```sh\n(.*?)^```$", README)[1]
+    commands = [line.split("#")[0].strip() for line in block.splitlines()]
+    assert {"./scripts/run", "./scripts/test", "./scripts/test --all"} <= set(commands)
+    assert all(command.startswith("./scripts/") and (ROOT / command.split()[0]).exists() for command in commands)
 
 
-def test_it_leads_to_every_page():
+def test_it_links_to_every_page():
     pages = [*ROOT.glob("*.md"), *(ROOT / "docs").glob("*.*"), *(ROOT / "docs" / "man").iterdir(),
              ROOT / "docs" / "decisions", ROOT / "docs" / "benchmarks" / "README.md"]
-    table = README.split("## Pages")[1]
+    table = README.split("## Documentation")[1]
     for page in pages:
         name = str(page.relative_to(ROOT))
         assert name == "README.md" or f"]({name})" in table, name
 
 
 def test_its_limits_are_the_defaults():
-    """VALUE ... (`option`)"""
+    """The README states a limit as VALUE ... (`option`)."""
     in_force = dict(re.findall(r"(?m)^(\w+) = (.*)$", run("--print-config").stdout))
     limits = re.findall(r"(\d+)(?: (\w+))?[^\d()]*\(`(\w+)`\)", README.replace("\n", " "))
     assert len(limits) >= 4
@@ -42,7 +40,7 @@ def test_its_limits_are_the_defaults():
 
 
 def figures(page):
-    """{(heading, first cell): the other cells} of a page of measurements."""
+    """Returns the table rows of a benchmark page as {(heading, first cell): the other cells}."""
     found, heading = {}, ""
     for line in (ROOT / "docs" / "benchmarks" / page).read_text().splitlines():
         if line.startswith("## "):
@@ -54,18 +52,33 @@ def figures(page):
 
 
 FIGURES = {
-    "activities delivered to 100 listeners": ("fanout.md", ("Maximum throughput, window 256", "100 / 1 / 300 B"), 0),
-    "accounts looked up over HTTP": ("identity.md", ("Lookups, 100 connections", "Herald"), 0),
-    "accounts created, each on the disk": ("identity.md", ("Creates, 100 connections", "Herald"), 0),
-    "an idle connection": ("fanout.md", ("Connections", "RSS per idle connection, bytes"), 0),
-    "a million accounts, in memory": ("identity.md", ("Database size", "account cache, MiB"), 1),
-    "a million accounts, on the disk": ("identity.md", ("Database size", "database files, MiB"), 1),
+    "Deliveries of pipelined 300-byte messages to 100 TCP subscribers":
+        ("fanout.md", ("Maximum throughput, window 256", "100 / 1 / 300 B"), 0),
+    "HTTP account lookups on 100 connections": ("identity.md", ("Lookups, 100 connections", "Herald"), 0),
+    "Accounts created and synced to disk, without a password": ("identity.md", ("Creates, 100 connections", "Herald"), 0),
+    "Memory for a million accounts": ("identity.md", ("Database size", "account cache, MiB"), 1),
 }
+# These figures are in the text of docs/benchmarks/README.md.
+QUOTED_FIGURES = {
+    "Accounts created with an argon2id password": "about {} per second per core",
+    "Memory per idle TCP connection": "{} bytes of server memory over TCP",
+    "Memory per idle SSE connection": "{} over Server-Sent Events",
+    "Memory per idle WebSocket connection": "{} over WebSocket",
+    "Disk space for a million accounts": "about {} MiB of disk",
+}
+
+
+def test_its_other_figures_are_those_of_the_benchmark_overview():
+    rows = dict(re.findall(r"(?m)^\| (.*) \| (\d[\d.,]*)", README))
+    assert set(rows) == {*FIGURES, *QUOTED_FIGURES}
+    overview = " ".join((ROOT / "docs" / "benchmarks" / "README.md").read_text().split())
+    for row, sentence in QUOTED_FIGURES.items():
+        assert f" {sentence.format(rows[row])}" in overview, row
 
 
 @pytest.mark.parametrize("row", FIGURES)
 def test_its_figures_are_those_that_were_measured(row):
-    """Within a hundredth."""
+    """The README may round a figure by up to 1%."""
     page, place, column = FIGURES[row]
     told = float(re.search(rf"(?m)^\| {row} \| ([\d.,]+)", README)[1].replace(",", ""))
     measured = float(figures(page)[place][column].split("·")[-1].strip(" †*").replace(",", ""))
@@ -74,17 +87,17 @@ def test_its_figures_are_those_that_were_measured(row):
 
 @pytest.fixture
 def project(tmp_path):
-    """One that scripts/build builds in a moment."""
+    """A tiny project that scripts/build can build quickly."""
     shutil.copytree(ROOT / "scripts", tmp_path / "scripts")
     shutil.copy(ROOT / "meson_options.txt", tmp_path)
     (tmp_path / "meson.build").write_text("project('small', 'c')\n")
     return tmp_path
 
 
-def test_a_build_that_was_cut_off_is_begun_anew(project):
+def test_an_interrupted_build_starts_from_scratch(project):
     build = project / "scripts" / "build"
     subprocess.run([build], check=True, capture_output=True)
-    (project / "build" / "meson-private" / "build.dat").unlink()  # it is written last
+    (project / "build" / "meson-private" / "build.dat").unlink()  # Meson writes this file last.
     (project / "meson.build").write_text("project('small', 'c')\n# another one\n")
     subprocess.run([build], check=True, capture_output=True)
     assert (project / "build" / "meson-private" / "build.dat").exists()
@@ -92,7 +105,7 @@ def test_a_build_that_was_cut_off_is_begun_anew(project):
 
 @pytest.mark.skipif(not shutil.which("curl"), reason="curl is not installed")
 def test_what_run_prints_can_be_typed(start, tmp_path):
-    """Its tour of the roll, in its order; what goes on until it is ended is left out."""
+    """Runs the HTTP examples in order, except for the commands that never exit."""
     server = start()
     script = (ROOT / "scripts" / "run").read_text()
     function = script[script.index("over_http() {"):script.index("# how_to")]

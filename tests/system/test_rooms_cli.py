@@ -6,7 +6,6 @@ import signal
 import pytest
 from herald_harness import Fake, Library, admin, eventually, new_secret, reserve_port
 from herald_harness.command import DONE, REFUSED, UNREACHABLE, USAGE, Command, herald, herald_run, url
-from herald_harness.server import ROOT
 from herald_harness.window import Window
 
 
@@ -82,14 +81,11 @@ def test_a_room_is_heard_by_who_follows_it_and_by_nobody_else(school, tmp_path):
     assert room.err == [f"herald: logged in as tina at {school.server.address}, for the room 7B"]
 
 
-def test_a_class_talks_by_itself_as_the_readme_has_it(school):
-    block = next(block for block in (ROOT / "README.md").read_text().split("```") if "group add" in block)
-    add, follow, post = (line.split("#")[0].split()[1:] for line in block.splitlines()[1:])
-    assert (add[0], follow[:2], post[:2]) == ("group", ["follow", "-u"], ["post", "-u"])
-    assert all(school.server.registers(name, school.secret) for name in add[3:])
-    school.group(*add[1:])
-    follower = school.follow(*follow[2:], "-n", 1)
-    school.post(*post[2:])
+def test_a_member_of_a_new_group_receives_a_post_to_its_room(school):
+    assert all(school.server.registers(name, school.secret) for name in ("alice", "bob"))
+    school.group("add", "7b", "alice", "bob")
+    follower = school.follow("bob", "--to", "7b", "-n", 1)
+    school.post("alice", "--to", "7b", "page", "12")
     assert said(follower) == ["alice: page 12"]
 
 

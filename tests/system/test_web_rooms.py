@@ -304,19 +304,19 @@ def program(school, *words, **more):
     return process
 
 
-def of_readme(school, language, folder):
+def client_example(school, language, folder):
     for name in ("herald.js", "herald.py"):
         shutil.copy(ROOT / "examples" / name, folder)
     (folder / "package.json").write_text('{"type": "module"}')
-    text = re.search(rf"(?ms)^```{language}\n(.*?)^```$", (ROOT / "README.md").read_text())[1]
+    text = re.search(rf"(?ms)^```{language}\n(.*?)^```$", (ROOT / "docs" / "clients.md").read_text())[1]
     text = text.replace("http://127.0.0.1:3781", school.address)
     return program(school, *RUN[language], text, cwd=folder)
 
 
 @pytest.mark.parametrize("language", RUN)
-def test_the_programs_of_the_readme_speak_and_hear_in_a_room_over_a_kill(school, language, tmp_path):
-    lines = of_readme(school, language, tmp_path).stdout
-    assert re.fullmatch(r"(carol|to everybody) .*The north gate opens at six.*\n", lines.readline())
+def test_the_client_examples_publish_and_subscribe_in_a_room_across_a_kill(school, language, tmp_path):
+    lines = client_example(school, language, tmp_path).stdout
+    assert re.fullmatch(r"(carol|public) .*The north gate opens at six.*\n", lines.readline())
     assert re.search(r"to 7b .*Page 12, please", lines.readline())
     school.server.kill()
     school.restart()

@@ -1,13 +1,10 @@
-"""The tour, docs/tour.md, played: its commands, in its order, with its answers, on other ports and other data.
+"""Runs the commands of docs/tutorial.md in order and checks their output, on other ports and in a temporary directory.
 
-    <!-- tour: NAME -->   ```sh      what to type: ACTIONS[NAME] does it here
-                          ```json    what the same terminal then shows
-                          ```text    what the follower then says
-    <!-- seen in: NAME, ... -->```text   rows of these chats, or the next lines of the follower; times are any
-    <!-- not run: why -->```sh       a block that is not for here
+    <!-- step: NAME -->          ```sh     a command, which ACTIONS[NAME] runs
+    <!-- seen in: NAME, ... -->  ```text   lines that these chats or `herald follow` must show, with any times
+    <!-- not run: why -->        ```sh     a block that the test skips
 
-`./scripts/run` and `build/heraldd` stand for the server under test, `build/herald` for the
-herald beside it. A chat runs in tmux."""
+`./scripts/run` and `build/heraldd` are replaced by the server under test, and `build/herald` by the CLI. Chats run in tmux."""
 
 import re
 import shlex
@@ -15,31 +12,25 @@ import shutil
 import signal
 
 import pytest
-from herald_harness import Deadline, Server, binary, eventually, reserve_port
+from herald_harness import Deadline, Server, reserve_port
 from herald_harness.command import command_environment, herald
-from herald_harness.pages import ROOT, Terminal, blocks_of
+from herald_harness.pages import ROOT, Step, Terminal, blocks_of
 from herald_harness.window import Window
 
-TOUR = ROOT / "docs" / "tour.md"
+TUTORIAL = ROOT / "docs" / "tutorial.md"
 RUN, HERALDD, HERALD = "./scripts/run", "build/heraldd", "build/herald "
 TIME = re.compile(r"^\d\d:\d\d:\d\d ")
 
-pytestmark = pytest.mark.skipif(not (shutil.which("nc") and shutil.which("tmux")), reason="nc or tmux is not installed")
+pytestmark = pytest.mark.skipif(not shutil.which("tmux"), reason="tmux is not installed")
 
 
 def steps_of(text):
-    """The marked blocks in their order; a json block that nothing marks belongs to the step before it."""
-    steps = []
-    for step in blocks_of(text, "tour", "seen in", "not run"):
-        if step.language == "json" and not step.kind:
-            steps[-1].shows += step.text.splitlines()
-        elif step.language in ("sh", "json") or step.kind:
-            steps.append(step)
-    return steps
+    """Returns the marked blocks and all `sh` blocks, in order."""
+    return [step for step in blocks_of(text, "step", "seen in", "not run") if step.language == "sh" or step.kind]
 
 
-class Tour:
-    """Two servers, two chats, and some terminals."""
+class Tutorial:
+    """The servers, chats and terminals of the tutorial."""
 
     def __init__(self, start, place):
         self.start = start
@@ -50,21 +41,22 @@ class Tour:
         self.ports = {"3780": str(reserve_port()), "3790": str(reserve_port())}
         self.first = self.second = None
         self.terminals = {}
+        self.exported = {}  # Variables that an earlier step has exported.
 
     @property
     def servers(self):
-        """HERALD_SERVERS: what herald takes without being told."""
+        """The value of HERALD_SERVERS, which replaces herald's default servers."""
         return f"127.0.0.1:{self.ports['3780']},http://127.0.0.1:{self.first.http_port}"
 
     def here(self, text):
-        """With the ports and places of this test."""
+        """Substitutes the ports and paths of this test."""
         for port, other in self.ports.items():
             text = re.sub(rf"\b{port}\b", other, text)
         text = text.replace(HERALD, f"{herald()} ")
         return re.sub(r"(?<![\w/])build/(?!herald)", f"{self.place}/build/", text)
 
     def server(self, command, program):
-        """The server that `command` starts."""
+        """Starts the server that `command` describes."""
         assert command.startswith(program), command
         words = shlex.split(self.here(command.removeprefix(program)))
         if program == RUN:  # what scripts/run adds
@@ -73,9 +65,9 @@ class Tour:
         return self.start.add(Server(self.place, *words, plain=True, secret=None))
 
     def terminal(self, step):
-        """One that has shown what the tour says."""
+        """Runs the step in a new terminal and checks its output."""
         env = command_environment(self.home, HERALD_SERVERS=self.servers)
-        terminal = self.start.keep(Terminal(self.here(step.text), env))
+        terminal = self.start.keep(Terminal(self.here(step.text), env | self.exported))
         self.terminals[step.name] = terminal
         terminal.shows(map(self.here, step.shows))
         return terminal
@@ -110,7 +102,7 @@ class Tour:
             window.wait("^-- reconnected to ", seconds=30)
 
     def seen(self, step):
-        """Of a chat: who says something types it here."""
+        """Checks the expected lines. In a chat, each message is first typed in its sender's window."""
         names, lines = step.name.split(", "), [self.here(line) for line in step.text.splitlines()]
         if names == ["follow"]:
             for line in lines:
@@ -137,18 +129,19 @@ class Tour:
         self.second = self.server(command, HERALDD)
         self.both_are_linked()
 
-    def everywhere(self, step):
-        step.text = step.text.replace("\n", " && ", 1).replace("\n", "; ! ")
-        step.shows = ["registered bob at", "logged in as bob at", "Bob is already registered with the system"]
-        env = command_environment(self.home, HERALD_SERVERS=self.servers)
-        terminal = self.start.keep(Terminal(self.here(step.text), env))
+    def admin(self, step):
+        step.text += '\necho "$HERALD_TOKEN" > build/token'
+        self.identities(step)
+
+    def room(self, step):
+        self.exported = {"HERALD_TOKEN": (self.place / "build" / "token").read_text().strip()}
+        terminal = self.terminal(step)
         shown = list(iter(terminal.next, None))
-        assert terminal.process.wait(Deadline().seconds) == 0 and len(shown) >= len(step.shows), shown
-        for line, words in zip(shown, step.shows):
-            assert words in line, shown
+        assert terminal.process.wait(Deadline().seconds) == 0, shown
+        assert "alice: Page 12, please." in [TIME.sub("", line) for line in shown], shown
 
     def identities(self, step):
-        """Its lines, by their beginnings."""
+        """Checks each line of output against IDENTITIES."""
         env = command_environment(self.home, HERALD_SERVERS=self.servers)
         terminal = self.start.keep(Terminal(self.here(step.text), env))
         shown = list(iter(terminal.next, None))
@@ -158,19 +151,8 @@ class Tour:
         for line, words in zip(shown, expected):
             assert line.startswith(words) or words in line, (line, words)
 
-    def redirect(self, step):
-        """The first server may not have heard yet that whoever posted at the second has left again."""
-        expected = [self.here(line) for line in step.shows]
-
-        def sent_away():
-            terminal = Terminal(self.here(step.text))
-            shown = [terminal.next(), terminal.next(seconds=0.5)]
-            terminal.close()
-            return shown == expected
-        eventually(sent_away, "REDIRECT, as the tour has it")
-
     def stop(self, step):
-        """Ctrl-C at the first: the follower goes on at the second."""
+        """After Ctrl-C on the first server, `herald follow` moves to the second."""
         mark = self.second.log_length()
         self.first.signal(signal.SIGINT)
         assert self.first.wait_exit() == 0
@@ -178,89 +160,77 @@ class Tour:
         self.second.wait_log(msg="link down", after=mark)
         self.terminals["follow"].shows(map(self.here, step.text.splitlines()))
 
-    def make_secret(self, step):
-        """Before it: the first starts anew; a new secret does not fit."""
+    def restart_with_a_shared_secret(self):
+        """A restarted server keeps its users but generates a new server secret, unless both servers get a secret file."""
         mark = self.second.log_length()
         self.first = self.server(RUN, RUN)
         self.first.client().login("alice", "wonder")
         self.second.wait_log(msg="the server secret is wrong", after=mark, seconds=30)
         self.first.stop()
         self.second.stop()
-        self.terminal(step).ends()
+        command = "(umask 077; head -c 16 /dev/urandom | base32 | tr -d = > build/secret)"
+        self.terminal(Step("step", "secret", command, "sh")).ends()
         assert (self.place / "build" / "secret").stat().st_mode & 0o777 == 0o600
-
-    def run_with_secret(self, step):
-        self.first = self.server(step.text, RUN)
+        self.first = self.server(f"{RUN} --secret-file build/secret", RUN)
         assert self.first.count_log("server secret: ") == 0
-
-    def run_second_with_secret(self, step):
-        self.second = self.server(step.text, HERALDD)
+        child = "--listen 127.0.0.1:3790 --data build/second-data --connect 127.0.0.1:3780 --secret-file build/secret"
+        self.second = self.server(f"{HERALDD} {child}", HERALDD)
         self.both_are_linked()
-
-    def options(self, step):
-        terminal = self.start.keep(Terminal(step.text.replace(HERALDD, str(binary()))))
-        shown = list(iter(terminal.next, None))
-        assert terminal.process.wait(Deadline().seconds) == 0 and shown[-1] == "configuration ok", shown[-5:]
 
 
 IDENTITIES = {
     "identity": ["created scrooge: ", "login     scrooge", "name      Ebenezer Scrooge", "uuid      ", "created   ",
                  "modified  "],
     "rename": ["modified ebenezer: ", "alice", "ebenezer", "deleted ebenezer"],
-    # Only a terminal is given a line's end behind a value.
+    # `settings get` adds a final newline only on a terminal.
     "admin": ["shown only once", "herald admin token revoke", "set gates/north, version ", "opens at six",
               "passwords are not exported", "created 0, there already 1, refused 0"],
 }
 
 ACTIONS = {
-    "run": Tour.run,
-    "register": Tour.register,
-    "chat-alice": Tour.chat,
-    "chat-anonymous": Tour.chat,
-    "again": Tour.run_again,
-    "follow": Tour.follow,
-    "pipe": Tour.one_terminal,
-    "identity": Tour.identities,
-    "rename": Tour.identities,
-    "admin": Tour.identities,
-    "post": Tour.one_terminal,
-    "second": Tour.run_second,
-    "across": Tour.one_terminal,
-    "redirect": Tour.redirect,
-    "everywhere": Tour.everywhere,
-    "stop": Tour.stop,
-    "secret": Tour.make_secret,
-    "with-secret": Tour.run_with_secret,
-    "second-with-secret": Tour.run_second_with_secret,
-    "options": Tour.options,
+    "run": Tutorial.run,
+    "register": Tutorial.register,
+    "chat-alice": Tutorial.chat,
+    "chat-anonymous": Tutorial.chat,
+    "again": Tutorial.run_again,
+    "follow": Tutorial.follow,
+    "pipe": Tutorial.one_terminal,
+    "identity": Tutorial.identities,
+    "rename": Tutorial.identities,
+    "admin": Tutorial.admin,
+    "room": Tutorial.room,
+    "second": Tutorial.run_second,
+    "across": Tutorial.one_terminal,
+    "stop": Tutorial.stop,
 }
 
 
-def test_every_command_of_the_tour_is_played_or_says_why_not():
-    steps = steps_of(TOUR.read_text())
+def test_every_command_is_run_or_marked_as_skipped():
+    steps = steps_of(TUTORIAL.read_text())
     assert [step.text for step in steps if not step.kind] == []
-    assert [step.name for step in steps if step.kind == "tour"] == list(ACTIONS)
+    assert [step.name for step in steps if step.kind == "step"] == list(ACTIONS)
 
 
-def test_the_tour(start, tmp_path):
-    tour = Tour(start, tmp_path)
-    for step in steps_of(TOUR.read_text()):
+def test_the_tutorial_runs_as_written(start, tmp_path):
+    tutorial = Tutorial(start, tmp_path)
+    for step in steps_of(TUTORIAL.read_text()):
         step.text = step.text.rstrip("\n")
-        if step.kind == "tour":
-            ACTIONS[step.name](tour, step)
+        if step.kind == "step":
+            ACTIONS[step.name](tutorial, step)
         elif step.kind == "seen in":
-            tour.seen(step)
+            tutorial.seen(step)
+    tutorial.restart_with_a_shared_secret()
 
 
-def test_what_run_says_to_type_is_in_nobody_s_way_here():
-    """Who follows its hints first finds no name taken by then."""
-    made = r'(?:register|create) (\w+)|"login":"(\w+)"'
-    names, taken = ({"".join(found) for found in re.findall(made, text)}
-                    for text in ((ROOT / "scripts" / "run").read_text(), TOUR.read_text()))
-    assert len(names) >= 3 and len(taken) >= 3 and not names & taken
+def test_run_the_readme_and_the_tutorial_create_different_users():
+    """A reader can try all three on one server."""
+    created = r'(?:herald register|herald create) (\w+)|"login":"(\w+)"'
+    hints, readme, tutorial = ({"".join(found) for found in re.findall(created, path.read_text())}
+                               for path in (ROOT / "scripts" / "run", ROOT / "README.md", TUTORIAL))
+    assert len(hints) >= 3 and readme and len(tutorial) >= 2
+    assert not hints & tutorial and not readme & (hints | tutorial)
 
 
-def test_run_starts_the_server_that_the_tour_takes_it_for():
-    """With its data in build/run-data, and the options that it was given."""
+def test_run_uses_the_data_directory_of_the_tutorial_and_passes_its_options():
     last = (ROOT / "scripts" / "run").read_text().rstrip().splitlines()[-1]
     assert re.search(r'build/heraldd" --data "\$here/build/run-data" "\$@"', last)
