@@ -16,7 +16,7 @@ if get_option('fuzz')
   add_project_arguments(fuzz_sanitizers, language: 'c')
   add_project_link_arguments(fuzz_sanitizers, language: 'c')
 endif
-# Who builds packages may have a say in it, too.
+# Package builders may set their own _FORTIFY_SOURCE.
 if not sanitized and get_option('optimization') != '0' and cc.get_define('_FORTIFY_SOURCE') == ''
   add_project_arguments('-U_FORTIFY_SOURCE', '-D_FORTIFY_SOURCE=3', language: 'c')
 endif
@@ -35,7 +35,7 @@ if libdir == 'lib64' and multiarch != ''
 endif
 threads = dependency('threads')
 
-# A floor sees itself and the floors below; scripts/lint checks the includes. Each folder lists its files.
+# A layer may use itself and the layers below it; scripts/lint checks the includes. Each folder lists its files.
 subdir('src/base')
 subdir('src/wire')
 subdir('src/net')

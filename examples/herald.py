@@ -153,13 +153,13 @@ class Herald:
         self.cursor = cursor
 
 
-def show(heard: dict[str, Any]) -> None:
+def show(event: dict[str, Any]) -> None:
     """Prints an event as one readable line."""
-    activity = heard.get("room", heard).get("activity", {})
-    where = f" to {heard['room']['to']}" if "room" in heard else ""
-    said = activity.get("object")
-    text = said.get("content") if isinstance(said, dict) else None
-    line = f"{activity.get('authenticated_user', 'herald')}{where}: {text or json.dumps(activity or heard)}"
+    activity = event.get("room", event).get("activity", {})
+    where = f" to {event['room']['to']}" if "room" in event else ""
+    body = activity.get("object")
+    text = body.get("content") if isinstance(body, dict) else None
+    line = f"{activity.get('authenticated_user', 'herald')}{where}: {text or json.dumps(activity or event)}"
     line = "".join(letter if letter.isprintable() else " " for letter in line)  # Control characters could alter the terminal.
     encoding = sys.stdout.encoding or "utf-8"
     print(line.encode(encoding, "replace").decode(encoding), flush=True)
@@ -178,8 +178,8 @@ def chat(login: str = "", address: str = "http://127.0.0.1:3781", room: str | No
                 print(f"herald.py: {line.strip()!r}: {why}", file=sys.stderr)
 
     threading.Thread(target=speak, daemon=True).start()
-    for heard in herald.subscribe(last=20, rooms=to is not None):
-        show(heard)
+    for event in herald.subscribe(last=20, rooms=to is not None):
+        show(event)
 
 
 if __name__ == "__main__":

@@ -21,7 +21,7 @@ from herald_harness import Peer, admin  # noqa: E402
 PATIENCE = 20.0
 ACCOUNTS = 20
 # WordPress's cheapest hash of "rooms". Typed with a blank behind it the password is right, and the hash is not replaced by one
-# of Herald's own (http.md, "Passwords from elsewhere"): ten thousand log in within a second, where argon2id takes minutes.
+# of Herald's own (accounts.md, "Import password hashes"): ten thousand log in within a second, where argon2id takes minutes.
 CHEAP_HASH, CHEAP_SECRET = "$P$5measuredJCkwD1ejJ5vzAfSzsHJTJ.", "rooms "
 
 

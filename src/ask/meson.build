@@ -1,5 +1,4 @@
-# For the command alone: asking the servers of a roll over HTTP. Programs have HTTP clients of their own, so that
-# libherald stays what it is, and without libcurl.
+# The HTTP API client of the CLI. It is not part of libherald, which therefore does not depend on libcurl.
 ask_lib = static_library('herald-ask', files(
     'basic.c',
     'ranking.c',

@@ -19,10 +19,10 @@ client_lib = static_library('herald-client',
   include_directories: src,
   gnu_symbol_visibility: 'hidden',
   dependencies: [wire, net_tls, cares])
-# For what is built here: the command, tests, fuzzers.
+# The internal library for the CLI, tests and fuzzers.
 client = declare_dependency(link_with: client_lib, include_directories: src, dependencies: [wire, net_tls, cares])
 
-# For others. The map lets herald_* out and nothing else, whatever base and wire are compiled with.
+# The public shared library. The version script exports only the herald_* symbols.
 libherald = shared_library('herald',
   link_whole: client_lib,
   link_args: ['-Wl,--version-script,' + meson.current_source_dir() / 'herald.map'],
@@ -32,7 +32,7 @@ libherald = shared_library('herald',
   soversion: '0',
   install: true,
   install_dir: libdir)
-# The same for static linking: one object whose other names are its own; machine code, whatever compiler will use it.
+# The public static library: one object file whose other symbols are local. It holds machine code, so any compiler can link it.
 joins = cc.cmd_array() + ['-r', '-nostdlib']
 if get_option('b_lto') and cc.get_id() == 'gcc'
   joins += ['-O2', '-flto', '-flinker-output=nolto-rel', '-fuse-ld=bfd'] # others drop the code

@@ -1,6 +1,6 @@
 // Classifies the value in a password or hash field of a user list.
 //
-// Many exports put something other than a password there. A value that is mistaken for a password lets in everybody who
+// Many exports put something other than a password there. A value that is mistaken for a password admits anybody who
 // can guess or has seen that value, so every reader of lists uses these rules.
 #pragma once
 

@@ -16,7 +16,7 @@ net_lib = static_library('herald-net',
   include_directories: src,
   dependencies: [base, libuv, threads])
 
-# TLS by itself: what transforms bytes needs no loop, and libherald has none.
+# TLS is a separate library, because libherald uses it without an event loop.
 openssl = dependency('openssl', version: '>=3.0')
 net_tls_lib = static_library('herald-net-tls',
   files(
@@ -31,7 +31,7 @@ net_tls_lib = static_library('herald-net-tls',
   dependencies: [base, openssl, threads])
 net_tls = declare_dependency(link_with: net_tls_lib, include_directories: src, dependencies: [base, openssl, threads])
 
-# HTTP for who asks: the command, and a member that asks etcd and others. libherald is without it.
+# The HTTP client, used by the CLI and by cluster nodes. libherald does not link it.
 libcurl = dependency('libcurl', version: '>=8.14') # 7.88 fails at the second exchange of a connection over HTTP/2
 net_http_lib = static_library('herald-net-http',
   files('http2.c', 'http_client.c'),
@@ -39,7 +39,7 @@ net_http_lib = static_library('herald-net-http',
   dependencies: [base, net_tls, libcurl])
 net_http = declare_dependency(link_with: net_http_lib, include_directories: src, dependencies: [base, net_tls])
 
-# So is asking a whole network: the command does it, too.
+# Multicast is a separate library, because the CLI uses it for discovery.
 shout_lib = static_library('herald-net-shout', files('multicast.c'), include_directories: src, dependencies: [base])
 shout = declare_dependency(link_with: shout_lib, include_directories: src, dependencies: [base])
 

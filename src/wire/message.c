@@ -377,7 +377,7 @@ static int settle(struct message *message, struct err *err) {
         return 0;
     case COMMAND_ACTIVITY_DELETE:
         if (message->name.id.len > 0 && message->name.last > 0) return 0;
-        return err_set(err, ERR_INVALID, "the field name must be an id and a number");
+        return err_set(err, ERR_INVALID, "the field \"name\" must be a message ID: [SERVER_ID, NUMBER]");
     case COMMAND_HERALD:
         if (message->hint_count == 0 && message->server.len == 0 && message->id.len == 0 &&
             message->heard.of == NULL && message->lost.of == NULL && message->missed.of == NULL &&
