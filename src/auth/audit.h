@@ -51,13 +51,13 @@ enum audit_event {
 struct audit {
     // The client's numeric address, without a port. It is also left out when it is empty.
     const char *address;
-    // The target: an account, or the login as it was typed.
+    // The target of the logged action: an account, or the login as it was typed.
     struct str login;
     const struct uuid *uuid;
-    // The actor.
+    // Who performed the logged action.
     const char *token;                       // the label of an admin token
     const struct account *by;                // an authenticated user
-    const char *via;                         // another authority: "link" or AUDIT_CONTROL_SOCKET
+    const char *via;                         // another kind of actor: "link" or AUDIT_CONTROL_SOCKET
     struct log_field details[AUDIT_DETAILS]; // They end at the first NULL key.
 };
 
@@ -65,7 +65,7 @@ struct audit {
 void audit(enum audit_event event, const struct audit *what);
 void audit_from(enum audit_event event, const struct address *from,
                 struct audit what); // Fills in the address.
-// Logs a change that was applied. `what` has the address and the actor, and for a password link also the
-// login. Kinds of change that are not privileged, such as signing in, are not logged. Passwords and values of
-// settings never are.
+// Writes an audit line for an applied change to the account database. `what` has the address and the actor,
+// and for a password link also the login. Kinds of change that are not privileged, such as signing in, are
+// not logged. Passwords and values of settings never are.
 void audit_change(const struct change *change, const struct answer *answer, struct audit what);

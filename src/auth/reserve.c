@@ -21,16 +21,16 @@
 #define SPARE_MS      10000u // extra time to hash the password and create the account
 #define RESERVING_MAX 1024u  // limit on concurrent reservation requests; only a flood reaches it
 
-struct claim {         // the reservation that belongs to one lock
-    struct lock *lock; // NULL if the lock ended while the reservation was pending
+struct claim {         // the username reserved in the cluster for one registration lock
+    struct lock *lock; // NULL if the registration ended while its reservation was pending
     struct uuid uuid;
     bool asking;
-    bool ours; // true if this node must release it; false if another node owns it
+    bool ours; // true if this node must release the reservation; false if another node owns it
 };
 
 struct asking {
     struct desk *desk;
-    struct claim *claim; // NULL for a RELEASE
+    struct claim *claim; // NULL if the request releases a reservation
     struct proposal proposal;
 };
 
@@ -42,7 +42,7 @@ static void on_released(struct proposal *proposal, void *context) {
     (void)context; // this is the mailbox's context, not ours
     struct asking *asking = asking_of(proposal);
     asking->desk->reserving--;
-    free(asking); // if the release failed, the reservation will expire
+    free(asking); // if the release failed, the username's reservation will expire
 }
 
 static void release(struct desk *desk, struct asking *asking) {
@@ -52,7 +52,8 @@ static void release(struct desk *desk, struct asking *asking) {
     propose(desk->proposer, &asking->proposal);
 }
 
-// Decides from the result of the reservation whether the lock is granted, is refused or has to wait.
+// Decides whether a registration may proceed, is refused or has to wait, from the result of reserving its
+// username in the cluster.
 static enum lock_outcome judge(struct desk *desk, struct claim *claim, const struct proposal *proposal) {
     struct reservation reservation;
     struct err err;
@@ -60,15 +61,16 @@ static enum lock_outcome judge(struct desk *desk, struct claim *claim, const str
     claim->ours = answer->outcome == OUTCOME_DONE || answer->outcome == OUTCOME_UNKNOWN;
     if (answer->outcome != OUTCOME_TAKEN) return LOCK_GRANTED;
     if (!answer->reserved) return LOCK_REFUSED;
-    // If the lookup finds nothing, the reservation has just ended.
+    // If the lookup finds nothing, the conflicting reservation of this username has just ended.
     if (store_reserved(desk->store, proposal->change.login.fold, &reservation, &err) != 1)
         return LOCK_PENDING;
-    // If the reservation is this node's own, an earlier lock left it behind.
+    // If this node itself has reserved the username, an earlier registration left the reservation behind.
     claim->ours = strcmp(reservation.server, desk->tree.node->id) == 0;
     claim->uuid = reservation.uuid;
     if (claim->ours) return LOCK_GRANTED;
-    // Another node holds the reservation. If that node is in our tree, it receives the same lock requests as
-    // this node and denies those that conflict, so this node can grant a remote request.
+    // Another cluster node has reserved the username. If that node is in our tree of linked servers, it
+    // receives the same LOCK_REQUESTs as this node and denies those that conflict, so this node can allow
+    // another server's request for the name.
     bool judges =
         !claim->lock->ours && peers_find(&desk->tree.node->peers, str_of(reservation.server)) != NULL;
     return judges ? LOCK_GRANTED : LOCK_PENDING;
@@ -141,7 +143,7 @@ void desk_release(struct desk *desk, struct lock *lock, bool used) {
     struct claim *claim = lock->claim;
     lock->claim = NULL;
     claim->lock = NULL;
-    if (claim->asking) return; // on_reserved will see that the lock has ended
+    if (claim->asking) return; // on_reserved will see that the registration has ended
     struct asking *asking =
         claim->ours && !used && !desk->ended ? asking_for(desk, lock, &claim->uuid) : NULL;
     if (asking) release(desk, asking);

@@ -72,8 +72,8 @@ int signed_in_find(struct signed_in *all, struct store *store, const struct secr
     return !is_past(session, now_ms);
 }
 
-// Evicts a session if a limit is reached: the account's oldest at the per-account limit, or else the oldest
-// of all at the total limit.
+// Evicts an in-memory session if a limit is reached: the account's oldest at the per-account limit, or else
+// the oldest of all at the total limit.
 static void make_room(struct signed_in *all, const struct uuid *account) {
     struct held *held, *oldest = NULL;
     unsigned own = 0;

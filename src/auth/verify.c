@@ -58,7 +58,7 @@ void verify_work(struct job *job) {
                        ? verify_foreign(request)
                        : password_verify(credential->hash, &credential->key, buf_str(&request->secret));
     request->verified = verified > 0;
-    request->worked = verified >= 0; // out of memory is neither right nor wrong
+    request->worked = verified >= 0; // running out of memory does not count as a wrong password
 }
 
 // --- on the main thread ------------------------------------------------------------------------------------

@@ -25,7 +25,7 @@ struct cluster_peer {
 struct cluster_peers {
     struct cluster_peer others[CLUSTER_PEERS_MAX];
     size_t count;
-    size_t above; // number of leading entries that come before this node in the list
+    size_t above; // number of leading entries that this node may choose as its parent
     bool follows; // This server is a node of a cluster, and is not known to be its coordinator.
 };
 

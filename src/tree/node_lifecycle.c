@@ -91,7 +91,8 @@ static void node_announce(struct node *node, uint64_t now_ms) {
     HASH_ITER(hh, node->links, link, next) {
         if (!link->quiet) continue;
         if (now_ms - link->since_ms < NODE_QUIET_MS) {
-            // The link is still in its quiet period, so announce again when that ends.
+            // A newly linked third-party server must be sent nothing for NODE_QUIET_MS, so send this server's
+            // announcement after that time.
             node_announce_by(node, link->since_ms + NODE_QUIET_MS);
             continue;
         }
@@ -137,7 +138,7 @@ static bool target_refused(void *context, const struct settings_target *target) 
     else if (peers_at(&node->peers, node_target_host(target), target->port) != NULL)
         why = "that server is already linked to this one; a second link would form a cycle";
     if (why == NULL) return false;
-    // The condition may be permanent, so warn only until the backoff reaches its maximum.
+    // This parent may stay unusable for good, so warn only until the retry delay is at its maximum.
     enum log_level level = node->tree.backoff_ms < node->tree.most_ms ? LOG_WARN : LOG_DEBUG;
     log_write(level, (const struct log_field[]){L_MSG("not connecting"),
                                                 L_STR("host", target->host),

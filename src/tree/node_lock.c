@@ -56,8 +56,8 @@ static void node_broadcast_lock(void *context, enum command command, struct str 
     }
 }
 
-// Chooses the server id to put in an answer. Some servers omit their id and others require one, so each
-// server behind the link is named once, even if the answer came from a different one.
+// Chooses the server id to put in a LOCK_ALLOWED. Some servers omit their id and others require one, so each
+// server behind the link is named once, even if the message came from a different one.
 static struct str node_signer(void *context, const struct lock_answer *answer) {
     struct node *node = context;
     if (answer->server.ptr != NULL && lock_seen_name(&node->locks, answer, answer->server))
@@ -67,7 +67,7 @@ static struct str node_signer(void *context, const struct lock_answer *answer) {
         if (peer->link == answer->from && lock_seen_name(&node->locks, answer, str_of(peer->id)))
             return str_of(peer->id);
     }
-    return str_of(node->id); // the sender is unannounced, so nobody waits for its id
+    return str_of(node->id); // the sender never announced itself, so no server waits for its id
 }
 
 static void node_deny(void *context, uint32_t to, struct str username, struct str secret) {
@@ -137,8 +137,9 @@ static void now_answers(unsigned *unanswered, const char *id) {
     *unanswered = 0;
 }
 
-// Returns the *nth server behind the link whose excused state equals `excused`. Registrations do not wait for
-// an excused server. If there are too few, returns NULL and reduces *nth by their number.
+// Returns the *nth server reached through the link whose excused state equals `excused`. A server is excused,
+// and registrations no longer wait for it, after it repeatedly fails to answer. If there are too few such
+// servers, returns NULL and reduces *nth by their number.
 static struct peer *peer_behind(struct node *node, uint32_t link, bool excused, unsigned *nth) {
     struct peer *peer, *next;
     HASH_ITER(hh, node->peers.table, peer, next) {
@@ -148,8 +149,8 @@ static struct peer *peer_behind(struct node *node, uint32_t link, bool excused, 
     return NULL;
 }
 
-// Credits a LOCK_ALLOWED to a server. Answers without a server id are assigned by count, first to the servers
-// that registrations wait for.
+// Records which server sent a LOCK_ALLOWED. Messages without a server id are assigned by count, first to the
+// servers that registrations wait for.
 static void node_allowed(void *context, const struct lock_answer *answer) {
     struct node *node = context;
     struct node_link *link = node_link_find(node, answer->from);

@@ -62,9 +62,10 @@ static bool parent_port_is_text(const struct node *node, const struct node_link 
     }
     if (all_text == 0 || all_text == all) return all_text > 0;
     if (matching > 0 && matching_text == matching) return true;
-    // A server that wants one answer also sends one answer.
+    // A server that sends one LOCK_ALLOWED for all servers behind it also expects only one in return.
     if (link->probe.style != NODE_ANSWERS_UNKNOWN) return link->probe.style == NODE_ANSWERS_ONCE;
-    // In doubt, send one answer. Too few answers fail one registration, but too many silence the parent for good.
+    // In doubt, send one LOCK_ALLOWED. Too few fail one registration, but too many make the parent stop
+    // reading from the link for good.
     return matching == 0 || matching_text > 0;
 }
 
@@ -92,7 +93,8 @@ bool node_kind_is_told(struct node *node, const struct node_link *link, const st
         if (other != link && lock_seen_permissions(&node->locks, answer, other->id) < link_owes(node, other))
             return false;
     }
-    return lock_seen_name(&node->locks, answer, str_of(link->address)); // true only the first time
+    return lock_seen_name(&node->locks, answer,
+                          str_of(link->address)); // true only once per lock request
 }
 
 // --- servers that have left --------------------------------------------------------------------------------

@@ -36,7 +36,8 @@ static void mark_peers(struct node *node, const struct node_link *link, enum pee
 
 // --- answers for represented servers -----------------------------------------------------------------------
 
-// Returns how many answers the link must deliver before they count for its represented servers too.
+// Returns how many LOCK_ALLOWED messages must arrive on the link before Herald adds those of the servers
+// whose own answers the link never forwards ("represented" servers).
 static size_t answers_required(const struct node *node, const struct node_link *link) {
     size_t count = 0;
     struct peer *peer, *next;
@@ -65,11 +66,12 @@ static void add_answers(struct node *node, const struct node_link *link, struct 
     }
 }
 
-// Completes the local registrations that began before the result of the probe was known.
+// Adds the missing LOCK_ALLOWED answers to local registrations that began before Herald learned that this
+// link does not forward them.
 static void add_answers_to_pending(struct node *node, const struct node_link *link, uint64_t now_ms) {
     struct lock *lock, *next;
     DL_FOREACH_SAFE(node->locks.asking, lock, next) {
-        const struct login login = lock->login; // The last answer may free the lock.
+        const struct login login = lock->login; // Copy it: the last LOCK_ALLOWED may free `lock`.
         struct buf secret = {0};
         if (buf_append_str(&secret, buf_str(&lock->secret)) == 0)
             add_answers(node, link, str_of(login.name), buf_str(&secret), now_ms);
@@ -91,7 +93,7 @@ void node_probe_allowed(struct node *node, struct node_link *link, const struct 
     const struct peer *signer =
         message->server.ptr != NULL ? peers_find(&node->peers, message->server) : NULL;
     if (answers > servers || (signer != NULL && signer->answer == PEER_ANSWER_REPRESENTED))
-        mark_peers(node, link, PEER_ANSWER_UNKNOWN); // A server was only slow. Wait for it, and probe again.
+        mark_peers(node, link, PEER_ANSWER_UNKNOWN); // A server was only slow. Wait for it, and test again.
     else
         add_answers(node, link, message->username, message->secret, now_ms);
 }
@@ -118,7 +120,8 @@ static void probe_send(struct node *node, struct node_link *link) {
         node_send(node, link);
 }
 
-// Credits an answer to the server that signed it. An unsigned answer goes to any server that has none yet.
+// Records which server answered the test LOCK_REQUEST. An answer without a server id is credited to any
+// server that has not answered yet.
 static void probe_credit(struct node *node, const struct node_link *link, struct str server) {
     struct peer *signer = server.ptr != NULL ? peers_find(&node->peers, server) : NULL;
     struct peer *peer, *next, *other = NULL;
@@ -135,7 +138,7 @@ bool node_probe_heard(struct node *node, struct node_link *link, const struct me
     struct node_probe *probe = &link->probe;
     if (probe->sent == 0 || !str_equal_text(message->username, probe->name)) return false;
     if (message->command ==
-        COMMAND_LOCK_DENIED) { // A denial ends the answers, so their number means nothing.
+        COMMAND_LOCK_DENIED) { // No LOCK_ALLOWED follows a denial, so their count means nothing.
         mark_peers(node, link, PEER_ANSWER_ARRIVES);
         probe->pending = false;
     }

@@ -25,7 +25,8 @@
 const struct watermarks_list *node_heard(struct node *node, uint64_t number) {
     struct watermarks *own = watermarks_at(&node->heard, NODE_OURS);
     if (own == NULL) return &node->heard;
-    // Any earlier run since this start has used up all its numbers.
+    // If the sequence number has overflowed into its upper 32 bits since startup, every earlier block of 2^32
+    // numbers was used in full.
     for (uint64_t run = node->first >> 32; run < number >> 32; run++)
         watermarks_raise(own, run << 32 | UINT32_MAX);
     if ((uint32_t)number != 0) watermarks_raise(own, number);
@@ -36,7 +37,8 @@ bool node_is_ours(const struct node *node, struct str id, uint64_t number) {
     return number >= node->first && str_equal_text(id, node->id);
 }
 
-// Records that a run's messages from its current watermark up to `until` will never arrive.
+// Records that a server's messages after the last one received, up to sequence number `until`, will never
+// arrive.
 static void node_lose(struct node *node, const struct node_link *link, uint32_t origin, uint64_t until,
                       bool quietly) {
     struct watermarks *heard = &node->heard.of[origin];
@@ -44,16 +46,16 @@ static void node_lose(struct node *node, const struct node_link *link, uint32_t 
     if (until <= after) return;
     watermarks_raise(heard, until);
     node->ops->lose(node->context, link->id, origin, after, until, quietly);
-    if (!quietly && node->open) // before clients are accepted, nobody can miss them
+    if (!quietly && node->open) // before clients are accepted, none can miss the lost messages
         log_warn(L_MSG("messages lost"), L_STRN("server", node_origin(node, origin)),
                  L_UINT("count", until - after), L_STR("peer", link->address));
 }
 
 void node_skipped(struct node *node, const struct node_link *link, uint32_t origin, uint64_t number) {
     const struct watermarks *heard = &node->heard.of[origin];
-    // An older Herald may begin a run at any number, so a jump at the start of a run is not reported. Every
-    // server that it announces is marked vague, but on its link a jump within a run is the only sign of a
-    // loss.
+    // An older Herald may start numbering messages anywhere after a restart, so a jump before its first
+    // message is not reported as a loss. Every server that it announces is marked `vague` (its messages may
+    // lack IDs), but on its link a later jump in the numbers is the only sign of a loss.
     bool quietly = link->resumes ? heard->vague : (uint32_t)watermarks_until(heard, number) == 0;
     if ((uint32_t)number > 1) node_lose(node, link, origin, number - 1, quietly);
 }
@@ -90,7 +92,8 @@ static void list_say(struct node *node, struct node_link *link, uint64_t now_ms)
     free(runs);
 }
 
-// Returns true if the peer's list is incomplete or includes messages that have not arrived here yet.
+// Returns true if the peer's list of received messages is incomplete, or includes messages that have not
+// arrived here yet.
 static bool link_is_behind(struct node *node, struct node_link *link) {
     return !link->whole || watermarks_ahead(&link->theirs, &node->heard, &link->ahead);
 }
@@ -142,8 +145,8 @@ static struct watermarks *list_place(struct node *node, struct node_link *link,
     return origin != NULL ? watermarks_at(&link->theirs, origin->index) : NULL;
 }
 
-// If either side receives an origin's messages without IDs, treats that side as having all of them up to the
-// time when the link came up.
+// If either end of the link receives some server's messages without IDs, treats that end as having all of
+// that server's messages up to the time when the link came up.
 static void list_settle(struct node *node, struct node_link *link) {
     for (uint32_t origin = 0; origin < link->theirs.count && origin < node->heard.count; origin++) {
         struct watermarks *theirs = &link->theirs.of[origin], *ours = &node->heard.of[origin];

@@ -43,8 +43,8 @@ static uint64_t length(const struct peer_accounts_range *range) {
     return range->until - range->after;
 }
 
-// Returns the range that can continue at revision `clock`. If there is none, empties the shortest range and
-// returns that.
+// Returns the server's range of known accounts that can be extended at database revision `clock`. If there is
+// none, empties the shortest range and returns that.
 static struct peer_accounts_range *range_from(struct acquaintance *one, uint64_t clock) {
     struct peer_accounts_range *shortest = &one->ranges[0];
     for (unsigned i = 0; i < PEER_ACCOUNTS_RANGES; i++) {
@@ -74,7 +74,7 @@ void peer_accounts_gone(struct peer_accounts *acquaint, struct str id, uint64_t 
     }
 }
 
-// Adds the range that was split off from `kept`, evicting the shortest range to make room.
+// Adds a range of database revisions that was split off from `kept`, evicting the shortest range if needed.
 static void range_add(struct acquaintance *one, const struct peer_accounts_range *kept,
                       const struct peer_accounts_range *added) {
     struct peer_accounts_range *shortest = NULL;
@@ -134,7 +134,7 @@ int peer_accounts_write(const struct peer_accounts *acquaint, uint64_t clock, st
     return 0;
 }
 
-// The id comes last on the line, because it may contain any character except a newline or NUL.
+// The server id comes last on the line, because it may contain any character except a newline or NUL.
 static void read_line(struct peer_accounts *acquaint, const char *line) {
     struct peer_accounts_range ranges[PEER_ACCOUNTS_RANGES] = {{0}};
     unsigned count = 0;

@@ -21,7 +21,7 @@
 #include <uthash.h>
 
 #define PEER_ACCOUNTS_MAX    4096u // servers tracked; further ones are ignored
-#define PEER_ACCOUNTS_RANGES 4u    // ranges per server; one more evicts the shortest
+#define PEER_ACCOUNTS_RANGES 4u    // revision ranges per server; one more evicts the shortest
 #define PEER_ACCOUNTS_ID_MAX 64
 
 struct peer_accounts_range {
@@ -33,7 +33,8 @@ extern const struct peer_accounts_range acquaint_all[PEER_ACCOUNTS_RANGES],
 
 struct acquaintance {
     char id[PEER_ACCOUNTS_ID_MAX + 1];
-    // Unused ranges are {0, 0}; an open range ends at UINT64_MAX.
+    // The database revisions whose new accounts this server knows. Unused ranges are {0, 0}; an open range
+    // ends at UINT64_MAX.
     struct peer_accounts_range ranges[PEER_ACCOUNTS_RANGES];
     UT_hash_handle hh;
 };
@@ -45,13 +46,15 @@ struct peer_accounts {
 
 void peer_accounts_fini(struct peer_accounts *acquaint);
 
-// Records that the server is present from revision `clock` on. Returns NULL if it cannot be tracked, in which
-// case it counts as knowing no accounts. The result stays valid as long as `acquaint`.
+// Records that another server is linked, and so learns the accounts created from database revision `clock`
+// on. Returns NULL if it cannot be tracked, in which case it counts as knowing no accounts. The result stays
+// valid as long as `acquaint`.
 const struct acquaintance *peer_accounts_here(struct peer_accounts *acquaint, struct str id, uint64_t clock);
 void peer_accounts_gone(struct peer_accounts *acquaint, struct str id, uint64_t clock);
 // Records that no other server knows this account, because it was created or changed without informing them.
 void peer_accounts_alone(struct peer_accounts *acquaint, uint64_t created);
-// Returns true if the ranges include the account created at revision `created`. Pass 0 for anonymous.
+// Returns true if a server with these revision ranges knows the account created at database revision
+// `created`. Pass 0 for anonymous.
 bool peer_accounts_knows(const struct peer_accounts_range ranges[PEER_ACCOUNTS_RANGES], uint64_t created);
 
 // Writing produces one line per server, as if every server left now, and returns -1 if out of memory. Reading

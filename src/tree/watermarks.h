@@ -9,10 +9,10 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#define WATERMARKS_RUNS 4u // latest runs tracked per server; older runs count as fully received
+#define WATERMARKS_RUNS 4u // latest process lifetimes tracked per server; older ones count as received
 
-struct watermarks {                 // for one origin server
-    uint64_t last[WATERMARKS_RUNS]; // last number received of each run, newest first; 0 if unused
+struct watermarks {                 // the messages received from one publishing server
+    uint64_t last[WATERMARKS_RUNS]; // last sequence number per process lifetime, newest first; 0 if unused
     // The server is reached through a link that strips message IDs, so its messages may have arrived without
     // being counted here.
     bool vague;
@@ -23,22 +23,24 @@ struct watermarks_list {
     uint32_t count;
 };
 
-// Returns the last number received in the run that `number` belongs to.
+// Returns the last sequence number received from the same run (lifetime of a server process) as `number`.
 uint64_t watermarks_until(const struct watermarks *heard, uint64_t number);
-// Marks the run as received up to `number`. Has no effect if it already is.
+// Marks the messages of one server process as received up to sequence number `number`. Has no effect if they
+// already are.
 void watermarks_raise(struct watermarks *heard, uint64_t number);
-// Marks the run's messages after `number` as not received.
+// Marks the messages that the same server process published after sequence number `number` as not received.
 void watermarks_lower(struct watermarks *heard, uint64_t number);
 
-// Returns the entry for `origin`, growing the list if needed. Returns NULL if out of memory.
+// Returns the record of messages received from server `origin`, growing the list if needed. Returns NULL if
+// out of memory.
 struct watermarks *watermarks_at(struct watermarks_list *list, uint32_t origin);
 // Returns -1 if out of memory.
 int watermarks_copy(const struct watermarks_list *from, struct watermarks_list *to);
 bool watermarks_has(const struct watermarks_list *list, uint32_t origin, uint64_t number);
 void watermarks_fini(struct watermarks_list *list);
 
-// Returns true if `theirs` includes a message that `ours` lacks. *from is the origin at which the search
-// continues, initially 0. Origins for which `ours` has caught up are not checked again.
+// Returns true if `theirs` includes a message that `ours` lacks. *from is the index of the server at which
+// the search continues, initially 0. Servers for which `ours` has caught up are not checked again.
 bool watermarks_ahead(const struct watermarks_list *theirs, const struct watermarks_list *ours,
                       uint32_t *from);
 
@@ -46,16 +48,18 @@ bool watermarks_ahead(const struct watermarks_list *theirs, const struct waterma
 // ring buffer finds the messages.
 struct lacks {
     const struct watermarks_list *ours, *theirs;
-    uint64_t (*count)[WATERMARKS_RUNS]; // indexed by origin, then by run
+    uint64_t (*count)[WATERMARKS_RUNS]; // indexed by publishing server, then by process lifetime
     uint64_t all;
 };
 
 // Returns -1 if out of memory.
 int lacks_begin(struct lacks *lacks, const struct watermarks_list *ours,
                 const struct watermarks_list *theirs);
-// Counts the messages with numbers in (after, until] as found.
+// Subtracts from `lacks` server `origin`'s messages with sequence numbers in (after, until], because the scan
+// of the ring buffer has found them.
 void lacks_found(struct lacks *lacks, uint32_t origin, uint64_t after, uint64_t until);
-// Iterates over the runs with messages that were not found. These are the oldest missing messages of the run,
-// up to *until. *at is the iterator, initially 0. Returns false when no run is left.
+// Iterates over the missing messages that were not found in the ring buffer, one run (lifetime of a server
+// process) at a time. They are the run's oldest missing messages, up to sequence number *until. *at is the
+// iterator, initially 0. Returns false when no run is left.
 bool lacks_gone(const struct lacks *lacks, uint32_t *at, uint32_t *origin, uint64_t *until);
 void lacks_end(struct lacks *lacks);

@@ -1,5 +1,5 @@
-// Passes a TCP client's publish and delete requests to its worker (shard), and sends the response. See
-// client.h.
+// Passes a TCP client's publish and delete requests to the worker thread that serves it (struct shard), and
+// sends the response. See client.h.
 #include "stream/clients/client.h"
 
 #define KEPT    "the message is not yours, was not published here, is already deleted, or is too old"
@@ -28,7 +28,8 @@ static bool client_said(struct client *client, enum said said) {
 bool client_publish(void *context, const struct message *message, struct str user) {
     struct client *client = context;
     struct speaker speaker = speaker_of(client, user);
-    // Hold the message back, because it may be a reply to a message that has not arrived here yet.
+    // Delay publishing the client's message, because it may reply to one that has not reached this server
+    // yet.
     if (client->listen != NULL && subscriber_is_ahead(client->listen)) return false;
     enum said said = shard_publish(client->shard, &speaker, message);
     if (said != SAID_BUSY) client->said++;

@@ -13,7 +13,8 @@
 
 // --- rejections --------------------------------------------------------------------------------------------
 
-// The codes match the HTTP API's problem codes. No text reveals whether a group exists.
+// The error code and text for each rejected message. The codes match the HTTP API's problem codes. No text
+// reveals whether a group exists.
 static const struct {
     const char *code, *why;
 } REFUSALS[] = {
@@ -85,7 +86,8 @@ static uint64_t author_of(const struct uuid *account) {
     return uuid_is_nil(account) ? REEL_ANYBODY : halves[0] ^ halves[1];
 }
 
-// Starts a new frame in shard->frame. A room message begins with a header that identifies its room.
+// Starts building a message for storage in shard->frame. A chat room message begins with a header that
+// identifies its room.
 static int frame_begin(struct shard *shard, const struct room_word *word) {
     buf_truncate(&shard->frame, 0);
     return word != NULL ? buf_append(&shard->frame, word, sizeof *word) : 0;
@@ -138,7 +140,8 @@ static enum said publish_in_room(struct shard *shard, const struct speaker *spea
 enum said shard_publish(struct shard *shard, const struct speaker *speaker, const struct message *message) {
     if (!shard_is_told(shard)) return SAID_BUSY;
     if (message->command == COMMAND_ROOM_MESSAGE) return publish_in_room(shard, speaker, message);
-    // Clients that do not know rooms may send any extra field, as the protocol allows.
+    // Clients that did not subscribe to chat rooms may send any extra field, even `to`, as the protocol
+    // allows.
     if (message->has_to && room_listener_of(speaker->listen) != NULL) return SAID_MISADDRESSED;
     enum said said = may_speak_to_all(shard, speaker);
     return said == SAID_HEARD ? publish(shard, speaker, message, NULL) : said;
@@ -159,7 +162,8 @@ static bool may_take_back(const struct reel_frame *frame, const struct speaker *
     return admin || (!uuid_is_nil(&speaker->uuid) && frame->author == author_of(&speaker->uuid));
 }
 
-// Deletes the message in `frame`. The caller is within a read pass over `reel`, which contains the frame.
+// Deletes the stored message `frame`. The caller must be reading the ring buffer that contains it, between
+// reel_enter and reel_leave.
 static enum said take_back(struct shard *shard, const struct speaker *speaker, const struct message_run *name,
                            struct reel *reel, const struct reel_frame *frame, const struct room_word *word) {
     if (frame_begin(shard, word) != 0 || buf_append_text(&shard->frame, ACTIVITY_FRAME_PREFIX) != 0 ||

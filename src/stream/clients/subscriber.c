@@ -30,7 +30,8 @@ static int shared_reserve(struct subscriber_shared *shared, uint32_t origin) {
     return 0;
 }
 
-// Rebuilds the shared watermarks for the newest message, including all losses so far.
+// Rebuilds the worker's shared watermarks (the last sequence numbers received from each server), so that they
+// cover every message received or lost so far.
 int subscriber_list_renew(struct listeners *listeners) {
     struct subscriber_shared *shared = listeners->shared;
     shared->at = 0;
@@ -45,8 +46,8 @@ int subscriber_list_renew(struct listeners *listeners) {
     return -1;
 }
 
-// Rewinds one run's watermark. Numbers increase within a run, so frames and losses can be undone in any
-// order.
+// Marks a server's messages with sequence numbers above `after` as not yet received. This only ever lowers a
+// number, so stored and lost messages can be undone in any order.
 static void take_back(struct subscriber_shared *shared, uint32_t origin, uint64_t after) {
     watermarks_lower(&shared->heard.of[origin], after);
 }
@@ -81,7 +82,8 @@ static int go_on(struct listeners *listeners, reel_pos pos, uint64_t loss) {
     return 0;
 }
 
-// Moves the shared watermarks to ring buffer position `pos` and loss index `loss`.
+// Updates the worker's record of received messages to what it was at ring buffer position `pos`, after `loss`
+// recorded message losses.
 int subscriber_list_go(struct listeners *listeners, reel_pos pos, uint64_t loss) {
     struct subscriber_shared *shared = listeners->shared;
     if (shared->at == pos && shared->loss == loss) return 0;
@@ -121,12 +123,13 @@ int subscriber_half(struct subscriber *listen, struct str *half) {
 
 static int write_run(struct subscriber *listen, uint32_t origin, uint64_t run, uint32_t place) {
     uint64_t tag = subscriber_tag(listen->listeners, origin, run);
-    // Skip a run that is in `strange`, because write_cursor appends those separately.
+    // Skip an entry that is also among the client's unrecognized cursor entries (`strange`), because
+    // write_cursor appends those separately.
     if (listen->strange.count > 0 && cursor_find(&listen->strange, tag) != NULL) return 0;
     return cursor_add(&listen->listeners->shared->raw, tag, place);
 }
 
-// Builds the subscriber's cursor for the current position of the shared watermarks.
+// Builds the subscriber's cursor (resume token) for the position last set by subscriber_list_go.
 static int write_cursor(struct subscriber *listen) {
     struct listeners *listeners = listen->listeners;
     struct subscriber_shared *shared = listeners->shared;
@@ -163,8 +166,9 @@ int subscriber_take_floor(struct subscriber *listen, struct cursor *cursor, uint
                              &listen->theirs, origin);
 }
 
-// This server now knows the run of `number`. If the subscriber's cursor names that run, moves its position
-// from the unknown runs (`strange`) to the subscriber's watermarks.
+// Handles a message from a run (one lifetime of a server process) that may have been unknown here when the
+// client subscribed. If the client's cursor names that run, moves the entry from the unrecognized ones
+// (`strange`) to the record of what the client has received.
 static int recognise(struct subscriber *listen, uint32_t origin, uint64_t number) {
     if (listen->strange.count == 0) return 0;
     int below = subscriber_take_floor(listen, &listen->strange, origin);
@@ -229,7 +233,8 @@ static int listen_loss(void *context, struct buf *out, const struct link_output 
         &(struct subscriber_thing){.kind = SUBSCRIBER_MISSED, .missed = &missed, .missed_count = 1});
 }
 
-// Returns the subscriber's next batch, reusing a cached batch if possible. Returns NULL if out of memory.
+// Returns the next batch of encoded events for the subscriber, reusing a cached batch if possible. Returns
+// NULL if out of memory.
 static struct made *made_for(struct subscriber *listen, reel_pos head) {
     struct listeners *listeners = listen->listeners;
     struct subscriber_shared *shared = listeners->shared;
@@ -259,8 +264,8 @@ static struct made *made_for(struct subscriber *listen, reel_pos head) {
     return shared->last = made;
 }
 
-// A subscriber keeps its private watermarks while it is ahead of this server in any run, or while its cursors
-// carry data that other subscribers' cursors lack.
+// A subscriber keeps its own record of received messages while it has messages that this server lacks, or
+// while its cursors (resume tokens) carry data that other subscribers' cursors lack.
 void subscriber_settle(struct subscriber *listen, reel_pos head) {
     struct listeners *listeners = listen->listeners;
     if (listen->way.lists == NULL || listen->way.cursor < head) return;
@@ -291,7 +296,7 @@ struct str subscriber_next(struct subscriber *listen, reel_pos *cursor, reel_pos
         if (made->batch.count > 0) return buf_str(&made->batch.bytes);
         bool still = made->batch.next == listen->way.cursor && made->batch.next_loss == listen->way.loss;
         link_output_go(&listen->way, made->batch.next, made->batch.next_loss);
-        if (still) break; // the next loss is recorded after `head`
+        if (still) break; // the next gap of lost messages lies after position `head`
     }
     *cursor = listen->way.cursor;
     subscriber_settle(listen, head);
@@ -477,7 +482,7 @@ static enum subscriber_result more(struct subscriber *listen, struct buf *out, s
         subscriber_sent(listen, &listen->cursor, bytes.len);
     }
     if (listen->failed) return SUBSCRIBER_MEMORY;
-    if (most == 0) return SUBSCRIBER_ROOM; // room messages stay in `rest`, where they are counted
+    if (most == 0) return SUBSCRIBER_ROOM; // chat room messages stay queued in `rest`, and count there
     size_t rest = listen->rest.len;
     if (buf_append_str(out, buf_str(&listen->rest)) != 0) return SUBSCRIBER_MEMORY;
     subscriber_sent(listen, &listen->cursor, rest);

@@ -26,25 +26,27 @@ struct subscriber_thing {
     enum subscriber_kind kind;
     struct str cursor;                // letters, digits, "-", "_" and "." only
     struct str activity;              // the message's JSON object, on one line
-    uint64_t at_ms;                   // when its origin server accepted it; 0 if unknown
-    struct str origin;                // with `number`, the message ID, unique in the tree
+    uint64_t at_ms;                   // when the first server accepted the message; 0 if unknown
+    struct str origin;                // that server's id; with `number`, it forms the message ID
     uint64_t number;                  // for GONE: the number of the deleted message
-    const struct message_run *missed; // for MISSED: in each entry, `last` is the count
+    const struct message_run *missed; // for MISSED: per server, `last` counts the lost messages
     size_t missed_count;
-    // For PLACE: the subscriber asked for rooms. For ACTIVITY and MISSED: the event concerns a room.
+    // In the initial event (PLACE): the subscriber asked for chat room messages. In ACTIVITY and MISSED
+    // events: the event concerns a chat room.
     bool rooms;
     struct str to;            // for a room message: the group's name
     const struct uuid *group; // for a room message: the group's UUID
-    // For PLACE: the subscriber's own context. All other events are shared by the subscribers at the same
-    // position.
+    // In the initial event (PLACE): the subscriber's own context. All other events are shared by the
+    // subscribers at the same position.
     void *context;
 };
 
 // Appends an event to `out` in one protocol's encoding. Returns -1 if out of memory.
 typedef int subscriber_write(struct buf *out, const struct subscriber_thing *thing);
 
-// Callbacks for a subscriber that asked for rooms (rooms_listen.h). `half` provides the part of the cursor
-// after the dot, and `more` delivers room messages. Both return -1 if out of memory.
+// Callbacks for a subscriber that asked for chat room messages (rooms_listen.h). A cursor (resume token) has
+// the form PUBLIC.ROOMS. `half` provides the ROOMS part, and `more` delivers room messages. Both return -1 if
+// out of memory.
 struct subscriber;
 struct subscriber_rooms {
     int (*half)(struct subscriber_rooms *rooms, struct str *half);
@@ -61,7 +63,7 @@ struct subscriber_ask {
     // subscriber_end for this subscriber. For TCP clients it is called only for room messages.
     void (*more)(void *context);
     void *context;
-    struct subscriber_rooms *rooms; // if NULL, the cursor's part after the dot is returned unchanged
+    struct subscriber_rooms *rooms; // NULL without chat rooms; the cursor's room position is then unchanged
 };
 
 // --- for protocols other than TCP (start with stream_listen in say.h) --------------------------------------
@@ -81,33 +83,35 @@ void subscriber_end(struct subscriber *listen); // Accepts NULL.
 
 // --- for the workers that serve TCP clients (shards) -------------------------------------------------------
 
-// The subscribers of one worker and their shared state. "Others" are subscribers that use a protocol other
-// than TCP. A worker without subscribers does no work here.
+// The subscribers of one worker thread and their shared state. "Others" are subscribers that use a protocol
+// other than TCP, such as SSE or WebSocket. A worker without subscribers does no work here.
 struct listeners {
     struct reel *reel;
     struct known *known;
     unsigned participant, spare;               // arguments for reel_enter
-    const atomic_bool *open;                   // others receive nothing until this is true
+    const atomic_bool *open;                   // non-TCP subscribers receive nothing until this is true
     atomic_uint *count;                        // number of subscribers on this worker
-    atomic_uint_fast64_t *deliveries, *lapped; // messages sent to others; others dropped as too slow
+    atomic_uint_fast64_t *deliveries, *lapped; // non-TCP: messages sent; subscribers dropped as slow
     uint64_t now_ms, due_ms;                   // due_ms: the next subscriber timeout, or 0 if none
     bool overdue;                              // a timeout has expired
     unsigned passes;                           // nesting depth of listeners_enter
-    reel_pos tail;                             // the oldest readable position in the current pass
+    reel_pos tail;                             // the oldest ring buffer position that may be read now
     struct subscriber *others;
-    reel_pos told;      // the ring buffer's head when others were last notified
-    uint64_t told_lost; // the number of recorded losses at that time
+    reel_pos told;      // end of the ring buffer when listeners_tell last ran
+    uint64_t told_lost; // number of recorded message losses at that time
     struct subscriber_shared *shared;
 };
 
 void listeners_close(struct listeners *listeners);
-// Begins a read pass over the ring buffer, and returns the oldest readable position. Nested calls share the
-// outer pass.
+// Begins reading the ring buffer, and returns the oldest readable position. Calls may be nested; only the
+// outermost call starts a new read.
 reel_pos listeners_enter(struct listeners *listeners);
 void listeners_leave(struct listeners *listeners);
-// Notifies the non-TCP subscribers of new events. Call it from the event loop, outside a read pass.
+// Notifies the non-TCP subscribers of new events. Call it from the event loop, and not between
+// listeners_enter and listeners_leave.
 void listeners_tell(struct listeners *listeners);
-// Returns true if subscribers need attention for a reason other than a new message: a loss or a timeout.
+// Returns true if subscribers need attention for a reason other than a new message: messages were lost, or a
+// timeout has expired.
 bool listeners_news(const struct listeners *listeners);
 
 // Creates a subscriber for a protocol other than TCP (stream_listen). Returns NULL if out of memory.
@@ -116,8 +120,9 @@ struct subscriber *subscriber_other(struct listeners *listeners, const struct su
 // receives the bytes that must be sent before anything else. Returns NULL if out of memory.
 struct subscriber *subscriber_begin(struct listeners *listeners, const struct subscriber_ask *ask,
                                     reel_pos *cursor, struct buf *first);
-// Within a read pass, subscriber_next returns the next bytes to send, up to `head`. They stay valid until the
-// next call for another subscriber. Report with subscriber_sent how many of them were sent.
+// subscriber_next returns the next bytes to send to a TCP subscriber, up to ring buffer position `head`. Call
+// it after listeners_enter. The bytes stay valid until the next call for another subscriber. Report with
+// subscriber_sent how many of them were sent.
 struct str subscriber_next(struct subscriber *listen, reel_pos *cursor, reel_pos head);
 void subscriber_sent(struct subscriber *listen, reel_pos *cursor, size_t len);
 // Returns true if the last send ended in the middle of an event.

@@ -1,8 +1,9 @@
 // Finds a new subscriber's starting position. See subscriber.h.
 //
-// The runs in the client's cursor are split into those that this server knows (`theirs`) and the rest
-// (`strange`). The subscriber is then rewound to the oldest message that it lacks. Messages that are no
-// longer retained are reported as MISSED.
+// The client's cursor (resume token) has one entry per run, which is one lifetime of a server process. The
+// entries are split into those that this server knows (`theirs`) and the rest (`strange`). The subscriber is
+// then rewound to the oldest message that it lacks. Messages that are no longer retained are reported as
+// MISSED.
 #include "stream/clients/subscriber_private.h"
 
 #include "base/clock.h"
@@ -10,9 +11,10 @@
 
 #include <stdlib.h>
 
-#define NO_LINK UINT32_MAX // matches no frame's source, so clients get every frame
+#define NO_LINK UINT32_MAX // no message came from this link id, so none is filtered out
 
-// Replaces the part of the client's cursor after the dot with its starting position in rooms.
+// Replaces the part of the client's cursor (resume token) after the dot with the position from which the
+// client will receive chat room messages.
 static int with_half(struct subscriber *listen, struct str *cursor) {
     struct buf *text = &listen->listeners->shared->cursor;
     const char *dot = memchr(cursor->ptr, '.', cursor->len);
@@ -37,8 +39,9 @@ static int begin_said(struct subscriber *listen, struct subscriber_thing *thing,
     return listen->ask.write(first, thing);
 }
 
-// Splits a cursor: runs that this server knows go into `theirs`, and the others into `strange`. Sets *known
-// to the number of known runs.
+// Splits the entries of a client's cursor, each of which covers one lifetime of a server process. Entries
+// that this server recognizes go into `theirs`, and the others into `strange`. Sets *known to the number of
+// recognized entries.
 static int take_cursor(struct subscriber *listen, struct cursor *cursor, size_t *known) {
     struct listeners *listeners = listen->listeners;
     const struct watermarks_list *heard = &listeners->shared->heard;
@@ -63,7 +66,7 @@ static int take_cursor(struct subscriber *listen, struct cursor *cursor, size_t 
         listen->behind = strndup(cursor->behind.ptr, cursor->behind.len);
         if (listen->behind == NULL) return -1;
     }
-    // Drop the runs of which the client has received no message.
+    // Drop the cursor entries that cover no received message.
     for (size_t i = cursor->count; i-- > 0;)
         if (cursor->runs[i].place == 0) cursor_drop(cursor, &cursor->runs[i]);
     listen->strange = *cursor;
@@ -71,8 +74,8 @@ static int take_cursor(struct subscriber *listen, struct cursor *cursor, size_t 
     return 0;
 }
 
-// Sends MISSED for the messages that remain in `lacks`. If `unsure` is set, an unknown number of further
-// messages may be lost, so the event is empty.
+// Sends a MISSED event for the messages that the client lacks and that are no longer retained (`lacks`). If
+// `unsure` is set, an unknown number of further messages may be lost, so the event has no counts.
 static int tell_gone(struct subscriber *listen, const struct lacks *lacks, bool unsure, struct buf *first) {
     uint32_t at = 0, origin, before = UINT32_MAX;
     uint64_t until;
@@ -93,13 +96,13 @@ static int tell_gone(struct subscriber *listen, const struct lacks *lacks, bool 
     return rc;
 }
 
-// Rewinds the subscriber to the oldest message that it lacks. It keeps private watermarks if it already has
-// any later message.
+// Rewinds the subscriber to the oldest message that it lacks. If it already has any later message, it keeps
+// its own record of received messages, so that those are skipped.
 static int go_back_to(struct subscriber *listen, bool unsure, struct buf *first) {
     struct listeners *listeners = listen->listeners;
     struct subscriber_shared *shared = listeners->shared;
     struct lacks lacks;
-    struct watermarks_list now = {0}; // a copy, because the shared list is rewound below
+    struct watermarks_list now = {0}; // a copy, because shared->heard is rewound below
     listen->way.lists = &listen->theirs;
     int rc = watermarks_copy(&shared->heard, &now);
     if (rc != 0 || lacks_begin(&lacks, &now, &listen->theirs) != 0) {
@@ -121,9 +124,9 @@ static void wait_longer(const struct subscriber *listen) {
     if (listeners->due_ms == 0 || until < listeners->due_ms) listeners->due_ms = until;
 }
 
-// Checks whether this server now knows any run in the subscriber's cursor. After KNOWN_MS the cursor is
-// assumed to come from another tree, and the subscriber gets an empty MISSED instead of a replay of
-// everything.
+// Checks whether this server now recognizes any entry of the subscriber's cursor. After KNOWN_MS the cursor
+// is assumed to come from unrelated servers, and the subscriber gets an empty MISSED event instead of a
+// replay of everything.
 int subscriber_find_out(struct subscriber *listen) {
     struct listeners *listeners = listen->listeners;
     struct cursor cursor = listen->strange;
@@ -142,8 +145,9 @@ int subscriber_find_out(struct subscriber *listen) {
     return begin_said(listen, &(struct subscriber_thing){.kind = SUBSCRIBER_MISSED}, &listen->rest);
 }
 
-// Returns true if the cursor names this server's previous run, whose end is unknown, but not its current run.
-// A client that was already told of the possible loss has the current run in its cursor.
+// Returns true if the client may have missed messages when this server crashed. That is the case if its
+// cursor names the previous server process, whose last message is unknown, but not the current process. A
+// client that was already told of the possible loss has the current process in its cursor.
 static bool is_unsure(struct listeners *listeners, const struct cursor *cursor) {
     uint64_t before = listeners->known->unsure, now = listeners->shared->heard.of[NODE_OURS].last[0];
     return before != 0 && cursor_find(cursor, subscriber_tag(listeners, NODE_OURS, before >> 32)) != NULL &&
@@ -167,8 +171,9 @@ static int begin_at_cursor(struct subscriber *listen, struct cursor *cursor, str
     return go_back_to(listen, unsure, first);
 }
 
-// Rewinds by `frames` frames, or to the first message published at or after `since_ms`. The search by time
-// scans the whole buffer, because messages from other servers can be older than the messages before them.
+// Rewinds the subscriber by `frames` messages, or to the first message published at or after `since_ms`. The
+// search by time scans the whole ring buffer, because messages from other servers can be older than the
+// messages before them.
 static void go_back_by(struct subscriber *listen, uint64_t frames, uint64_t since_ms) {
     struct listeners *listeners = listen->listeners;
     struct reel_back back = reel_back_from(listeners->reel, listen->way.cursor);

@@ -22,7 +22,8 @@ int cluster_links_seal(struct stream *stream, int fd, const char *host, struct e
     return -1;
 }
 
-// Builds a handoff from the first line in `words`. The bytes after that line are passed along with it.
+// Packs an incoming server connection for the main thread. `words` holds the bytes read so far: the
+// AUTHENTICATE line and anything after it.
 static struct handoff *adoption_of(const struct address *from, struct str words) {
     const char *end = memchr(words.ptr, '\n', words.len);
     if (end == NULL) return NULL; // the whole line arrives in one TLS record

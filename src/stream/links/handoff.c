@@ -1,4 +1,4 @@
-// Allocates and frees handoffs. See handoff.h.
+// Allocates and frees the record that passes a server's connection to the main thread. See handoff.h.
 #include "stream/links/handoff.h"
 
 #include <stdlib.h>

@@ -32,8 +32,8 @@ uint64_t losses_from(const struct losses *losses, reel_pos pos) {
 
 // --- after a restart ---------------------------------------------------------------------------------------
 
-// Raises the watermark to `until`, and records any gap as a loss at position `at`. Messages before a run's
-// first retained frame were evicted, and do not count as a loss.
+// Marks a server's messages up to sequence number `until` as received, and records any gap as lost at
+// position `at`. Messages before the first retained one of a server process were evicted, not lost.
 static int heard_before(struct losses *losses, struct watermarks_list *list, reel_pos at, uint32_t origin,
                         uint64_t until) {
     struct watermarks *heard = watermarks_at(list, origin);
@@ -67,8 +67,9 @@ int link_output_recall(struct reel *reel, struct losses *losses, struct watermar
     reel_pos tail = reel_enter(reel, 0, 0);
     int rc = remember_frames(reel, losses, list, tail);
     reel_leave(reel, 0);
-    // Use a saved watermark only for a run without frames. After a machine crash the watermark may cover
-    // frames that were lost here, and that other servers can still replay.
+    // Trust a saved "last received" sequence number only if the ring buffer holds no message from that server
+    // process. After a machine crash the number may cover messages that were lost here, and that other
+    // servers can still replay.
     for (uint32_t origin = 1; rc == 0 && reel_was_heard(reel, origin, &id, &last); origin++) {
         struct watermarks *heard = watermarks_at(list, origin);
         for (unsigned i = WATERMARKS_RUNS; heard != NULL && i-- > 0;)
@@ -81,7 +82,7 @@ int link_output_recall(struct reel *reel, struct losses *losses, struct watermar
 int link_output_remember(struct reel *reel, struct losses *losses, struct node *node, uint64_t ended) {
     struct str id = str_of(node->id);
     struct watermarks last;
-    // This server's earlier runs are tracked like those of any other origin.
+    // Messages that this server published before its restart are tracked like another server's.
     if (node_origin_of(node, id) == NULL) return -1;
     for (uint32_t origin = 1; reel_was_heard(reel, origin, &id, &last); origin++)
         if (node_origin_of(node, id) == NULL) return -1;
@@ -90,7 +91,8 @@ int link_output_remember(struct reel *reel, struct losses *losses, struct node *
 
 // --- a link's starting position ----------------------------------------------------------------------------
 
-// Counts the messages of every loss recorded at or after `pos` as found.
+// Removes from `lacks` the messages recorded as lost at or after position `pos`, because the replay will
+// report those.
 static void count_losses(const struct losses *losses, reel_pos pos, uint64_t *next, struct lacks *lacks) {
     for (; lacks->all > 0 && *next > losses_oldest(losses); --*next) {
         const struct loss *loss = loss_at(losses, *next - 1);
@@ -180,7 +182,7 @@ static void batch_added(struct link_batch *batch, int said, uint32_t source) {
     batch->count++;
 }
 
-// Adds the losses recorded up to position `pos` to the batch.
+// Adds to the batch a report for each gap of lost messages up to ring buffer position `pos`.
 static int batch_add_losses(struct link_batch *batch, const struct losses *losses,
                             const struct link_output_words *words, reel_pos pos) {
     if (batch->next_loss < losses_oldest(losses)) batch->next_loss = losses_oldest(losses);

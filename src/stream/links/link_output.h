@@ -14,18 +14,18 @@
 
 // --- lost messages -----------------------------------------------------------------------------------------
 
-// Only the latest losses are kept. A peer still detects an older loss from the gap in the run's sequence
-// numbers.
+// Only this many records of lost messages are kept. A linked server still detects an older loss from the gap
+// in the sequence numbers.
 #define LOSSES_MAX 4096u
 
-// Records that one run's messages with numbers in (after, until] were lost. The gap is at ring buffer
-// position `at`, between two frames.
+// Records that one server's messages with sequence numbers in (after, until] were lost. The gap is at ring
+// buffer position `at`, between two stored messages.
 struct loss {
     reel_pos at;
-    uint32_t source, origin; // as in struct reel_frame
+    uint32_t source, origin; // the link that it came from, and the publishing server
     uint64_t after, until;
     bool quietly;   // do not tell clients, who may have received the messages without IDs
-    uint64_t clock; // for room messages: the highest database revision among them
+    uint64_t clock; // for chat rooms: the highest database revision of the lost messages
 };
 
 struct losses {
@@ -34,20 +34,22 @@ struct losses {
 };
 
 void losses_note(struct losses *losses, const struct loss *loss);
-// Returns the index of the oldest loss that is still kept. Indexes count all losses ever recorded.
+// Returns the index of the oldest record of lost messages that is still kept. Indexes count all records ever
+// added.
 uint64_t losses_oldest(const struct losses *losses);
 const struct loss *loss_at(const struct losses *losses, uint64_t number);
-// Returns the index of the first loss after ring buffer position `pos`.
+// Returns the index of the first record of lost messages after ring buffer position `pos`.
 uint64_t losses_from(const struct losses *losses, reel_pos pos);
 
 // --- after a restart ---------------------------------------------------------------------------------------
 
-// Rebuilds the node's watermarks from the persisted ring buffer, and records gaps between frames as losses.
-// Call it before the first link comes up. `ended` is the last sequence number that this server assigned
-// before the restart, or 0 if it is unknown or will be learned from other servers. Returns -1 if out of
-// memory.
+// Rebuilds the record of received messages from the persisted ring buffer, and records gaps in the sequence
+// numbers as lost messages. Call it before the first link comes up. `ended` is the last sequence number that
+// this server assigned before the restart, or 0 if it is unknown or will be learned from other servers.
+// Returns -1 if out of memory.
 int link_output_remember(struct reel *reel, struct losses *losses, struct node *node, uint64_t ended);
-// Like link_output_remember, but fills any list that numbers origins in the same way as the ring buffer.
+// Like link_output_remember, but writes the last sequence numbers of each server into `list`, which must
+// index servers in the same way as the ring buffer.
 int link_output_recall(struct reel *reel, struct losses *losses, struct watermarks_list *list,
                        uint64_t ended);
 
@@ -55,20 +57,21 @@ int link_output_recall(struct reel *reel, struct losses *losses, struct watermar
 
 struct link_output {
     reel_pos cursor;
-    uint64_t loss;                       // index of the next loss to report
+    uint64_t loss;                       // index of the next record of lost messages to report
     uint32_t link;                       // messages from this link are not sent back
     bool herald, resumes;                // herald: send message IDs; resumes: report losses
     bool member;                         // the peer is in this cluster: send the author's account
-    const struct watermarks_list *lists; // the peer's watermarks; NULL if it has only what we sent
-    uint32_t ahead;                      // the search position for watermarks_ahead
+    const struct watermarks_list *lists; // what the peer has received; NULL if only what we sent
+    uint32_t ahead;                      // the server index at which watermarks_ahead continues
 };
 
-// Rewinds the read position to the oldest message that the peer lacks, but not past `tail`. Whatever remains
-// in `lacks` afterwards is no longer retained. Call it within a read pass.
+// Rewinds the read position to the oldest message that the peer lacks, but not past `tail`. Messages still
+// counted in `lacks` afterwards are no longer retained. Call it between reel_enter and reel_leave.
 void link_output_back(struct link_output *way, const struct reel *reel, const struct losses *losses,
                       reel_pos head, reel_pos tail, struct lacks *lacks);
-// Rewinds a link whose peer has the watermarks `theirs`. Messages that are no longer retained are reported in
-// `first`, which must be sent before anything else. Returns -1 if out of memory.
+// Rewinds a link to the oldest message that its peer lacks; `theirs` lists what the peer has received.
+// Messages that are no longer retained are reported in `first`, which must be sent before anything else.
+// Returns -1 if out of memory.
 int link_output_begin(struct link_output *way, struct reel *reel, const struct losses *losses,
                       struct node *node, const struct watermarks_list *theirs, reel_pos tail,
                       struct buf *first);
@@ -82,8 +85,8 @@ struct link_batch {
     reel_pos head;           // the batch does not extend past this position
     reel_pos next;           // the position after the batch
     uint64_t next_loss;
-    size_t count;    // frames and losses in the batch
-    size_t left_out; // frames skipped because the peer has them
+    size_t count;    // number of messages and loss reports in the batch
+    size_t left_out; // messages skipped because the peer has them
     struct buf bytes;
     struct {
         reel_pos next;
@@ -93,8 +96,8 @@ struct link_batch {
     } frames[BATCH_FRAMES];
 };
 
-// Encoders for a frame and for a loss. Each returns 1 if it appended to `out`, 0 if it skipped the item
-// because the peer has it, and -1 if out of memory.
+// Encoders for a stored message and for a report of lost messages. Each returns 1 if it appended to `out`, 0
+// if it skipped the item because the peer has it, and -1 if out of memory.
 struct link_output_words {
     int (*frame)(void *context, struct buf *out, const struct link_output *way,
                  const struct reel_frame *frame);
@@ -102,20 +105,20 @@ struct link_output_words {
     void *context;
 };
 
-// Returns true if the peer already has this message, because the peer sent it or its watermarks include it.
+// Returns true if the peer already has this message, because the peer sent it or listed it as received.
 bool link_output_knows(const struct link_output *way, uint32_t source, uint32_t origin, uint64_t sequence);
 void link_output_go(struct link_output *way, reel_pos cursor, uint64_t loss);
-// Drops the peer's watermarks once everything up to `head` is sent and this server has every message that
-// they include.
+// Stops filtering by the peer's list of received messages, once everything up to position `head` is sent and
+// this server has every message in that list.
 void link_output_settle(struct link_output *way, const struct watermarks_list *ours, reel_pos head);
 bool link_output_more(const struct link_output *way, const struct losses *losses, reel_pos head);
 // Returns true if a batch that was built for another link can be reused for this link.
 bool batch_serves(const struct link_batch *batch, const struct link_output *way, reel_pos head);
-// Builds the next batch for a link. Returns -1 if out of memory.
+// Encodes the next batch of messages to send on a link. Returns -1 if out of memory.
 int batch_fill(struct link_batch *batch, const struct link_output *way, const struct reel *reel,
                const struct losses *losses, const struct link_output_words *words, reel_pos head);
 // Returns the encoders for server links.
 struct link_output_words link_output_link_words(const struct node *node);
-// Records that `sent` bytes of the batch were sent. The read position moves past the last frame that was
-// started, and the unsent part of that frame is saved in `rest`. Returns -1 if out of memory.
+// Records that `sent` bytes of the batch were sent. The read position moves past the last message that was
+// started, and the unsent part of that message is saved in `rest`. Returns -1 if out of memory.
 int batch_sent(const struct link_batch *batch, struct link_output *way, size_t sent, struct buf *rest);

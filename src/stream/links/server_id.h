@@ -13,25 +13,26 @@
 #include <stdint.h>
 
 #define SERVER_ID_FILE "server.id"
-// A sequence number is run * SERVER_ID_STEP + position. Each start of the server begins a new run, whose
-// positions count from 1. Other servers can therefore track what they have received of each run.
+// A message's sequence number is run * SERVER_ID_STEP + position. Each start of the server begins a new run,
+// whose positions count from 1. Other servers can therefore track what they have received of each run.
 #define SERVER_ID_STEP (UINT64_C(1) << 32)
 
 struct server_id {
     char id[SECRET_TOKEN_SIZE];
-    // The first number for messages and for rounds of client redirects (tree/balance.h). It is higher than
-    // all numbers of earlier runs.
+    // The first sequence number for messages and for rounds of client redirects (tree/balance.h). It is
+    // higher than all numbers used before this start of the server.
     uint64_t first;
-    bool linked;     // another Herald server may have received messages of the previous run
-    uint64_t before; // a number from the previous run; 0 if there was none
-    uint64_t ended;  // the previous run's last number; 0 if unknown after a crash
+    bool linked;     // another Herald server may have received messages before the restart
+    uint64_t before; // a sequence number used before the restart; 0 if there was none
+    uint64_t ended;  // the last sequence number before the restart; 0 if unknown after a crash
 };
 
-// Loads the identity at startup, after the data directory is locked. If the directory has no valid identity
-// or the file cannot be written, this logs the reason and generates a new id whose numbers start at 1.
+// Loads the server's id and sequence numbers at startup, after the data directory is locked. If the directory
+// has no valid id or the file cannot be written, this logs the reason and generates a new id whose numbers
+// start at 1.
 void server_id_take(const char *directory, int64_t wall_ms, struct server_id *ident);
-// Records that another Herald server receives this run's messages. The write is not synced. If it is lost,
-// clients receive some old messages after the next start.
+// Records in server.id that another Herald server receives this process's messages. The write is not synced.
+// If it is lost, clients receive some old messages after the next start.
 void server_id_linked(const char *directory);
-// Records the run's last sequence number at shutdown. This write is not synced either.
+// Records in server.id the last sequence number assigned before shutdown. The write is not synced.
 void server_id_ended(const char *directory, uint64_t last);

@@ -15,7 +15,8 @@ static const char *neighbour(const struct node *node, const struct node_link *li
     return peer != NULL ? peer->id : "";
 }
 
-// Adds the servers behind a neighbour as its direct children, because only neighbours report their parent.
+// Lists the servers reached through a directly linked server as that server's children, because only directly
+// linked servers report their parent.
 static void add_behind(struct stream_servers *all, const struct node *node, const struct node_link *link) {
     const char *by = neighbour(node, link);
     for (const struct peer *peer = node->peers.table; peer != NULL; peer = peer->hh.next) {

@@ -1,4 +1,4 @@
-// Parses and writes cursors. See cursor.h for the format.
+// Parses and writes cursors, the tokens with which clients resume the stream. See cursor.h for the format.
 #include "stream/ring/cursor.h"
 
 #include "base/base64.h"
@@ -10,7 +10,7 @@
 #define TAG_SIZE   5u
 #define CHECK_SIZE 2u
 #define TAG_MASK   ((UINT64_C(1) << 8 * TAG_SIZE) - 1)
-#define RUN_MOST   (TAG_SIZE + 5) // a tag and a 32-bit varint
+#define RUN_MOST   (TAG_SIZE + 5) // largest cursor entry: a hash and a 32-bit varint
 
 static const struct secret_table_key open_key; // all zeros, so that every server computes the same hashes
 
@@ -43,7 +43,8 @@ static int by_tag(const void *a, const void *b) {
     return (one->tag > two->tag) - (one->tag < two->tag);
 }
 
-// Parses one run from the front of `raw`. Returns false if it is truncated or its position is invalid.
+// Parses one cursor entry (the hash of a server process and a message position) from the front of `raw`.
+// Returns false if the entry is truncated or its position is invalid.
 static bool take_run(struct str *raw, struct cursor_run *run) {
     uint64_t place = 0;
     size_t at = TAG_SIZE;
@@ -117,8 +118,9 @@ void cursor_drop(struct cursor *cursor, const struct cursor_run *run) {
     memmove(&cursor->runs[at], &cursor->runs[at + 1], (--cursor->count - at) * sizeof *run);
 }
 
-// Rewound watermarks can name a run of which nothing is received yet. Older runs then do not count as
-// received either, so there is no floor.
+// Returns the oldest tracked run (lifetime of a server process); all runs before it count as received.
+// Returns 0 if any tracked run has no received message, as can happen after a rewind, because older runs then
+// do not count as received either.
 uint32_t cursor_floor(const struct watermarks *heard) {
     for (unsigned i = WATERMARKS_RUNS; i-- > 0;)
         if ((uint32_t)heard->last[i] == 0) return 0;
@@ -156,7 +158,7 @@ int cursor_add(struct buf *raw, uint64_t tag, uint32_t place) {
     return buf_append(raw, bytes, len);
 }
 
-// Truncates the cursor to the leading runs that fit in `most` bytes.
+// Truncates the cursor to the leading entries that fit in `most` bytes.
 static void cut(struct buf *raw, size_t most) {
     struct str rest = {raw->data + 1, raw->len - 1};
     struct cursor_run run;

@@ -46,12 +46,12 @@ struct head {
     uint64_t segments, segment_size;
     uint64_t ready[PARTS]; // bytes of each part that have disk space allocated
     uint64_t notes[REEL_NOTES];
-    uint64_t serials[]; // segment serial by slot; 0 if the slot is empty
+    uint64_t serials[]; // serial number of each ring segment; 0 if the segment is empty
 };
 
 struct name {
     char id[ID_SIZE];
-    uint64_t last[WATERMARKS_RUNS]; // the origin's watermarks (tree/watermarks.h)
+    uint64_t last[WATERMARKS_RUNS]; // last sequence numbers received from server `id`
     uint32_t id_sum, last_sum;
 };
 
@@ -77,8 +77,8 @@ static void mix(uint64_t hash[4], const uint64_t words[4]) {
     }
 }
 
-// A non-cryptographic hash that detects accidental damage. An attacker who can write the file could forge any
-// checksum. The hash must be fast, because every server computes it for every message.
+// A non-cryptographic hash that detects accidental damage to stored messages. An attacker who can write the
+// file could forge any checksum. The hash must be fast, because every server computes it for every message.
 uint64_t keep_hash(struct str bytes) {
     uint64_t hash[4] = {bytes.len, 1, 2, 3}, words[4];
     for (; bytes.len >= sizeof words; bytes.ptr += sizeof words, bytes.len -= sizeof words) {
@@ -115,8 +115,8 @@ static struct name *name_at(const struct keep *keep, uint32_t origin) {
     return &names[origin - 1];
 }
 
-// Stops persisting, and maps anonymous memory over every range that has no disk space yet. No reader has
-// accessed those ranges.
+// Stops saving the ring buffer to its file, and maps anonymous memory over every range that has no disk space
+// yet. No reader has accessed those ranges.
 static void keep_end(struct keep *keep, int why) {
     log_warn(L_MSG(NOT_KEPT), L_STR("path", keep->path), L_STR("why", strerror(why)),
              L_STR("cure", "free some disk space and restart the server"));
@@ -145,8 +145,8 @@ static void reserve(struct keep *keep, enum part part, size_t until) {
         keep_end(keep, why);
 }
 
-// These two functions return how much of the bytes part and of the index part a frame needs. The index also
-// needs the entry after the frame's own.
+// These two functions return how many bytes of the file's message area and of its index must be allocated to
+// store a message. The index also needs the entry after the message's own.
 static size_t bytes_until(const struct reel *reel, reel_pos pos, size_t len) {
     return slot_at(reel, pos) * reel->segment_size + offset_of(pos) + len;
 }
@@ -231,7 +231,8 @@ static bool is_whole(struct reel *reel, reel_pos pos, uint32_t place) {
     return gone || entry->sum == keep_sum(pos, entry, keep_hash(bytes));
 }
 
-// Recovers a segment's frames up to the first invalid one. Returns false if it stopped at a damaged frame.
+// Recovers the messages of one ring buffer segment up to the first invalid one. Returns false if it stopped
+// at a damaged message.
 static bool take_segment(struct reel *reel, uint64_t serial) {
     reel_pos pos = pos_of(serial);
     const struct entry *index = index_at(reel, pos);
@@ -251,7 +252,7 @@ static uint64_t find_newest(struct reel *reel) {
             is_whole(reel, pos_of(serial), 0))
             newest = serial;
     }
-    // Look for a later segment whose first frame is damaged.
+    // Look for a later ring buffer segment whose first message is damaged.
     for (unsigned slot = 0; slot < reel->segment_count; slot++) {
         reel_pos pos = pos_of(head_of(reel->keep)->serials[slot]);
         if (serial_of(pos) > newest && index_until(reel, pos, 0) <= reel->keep->parts[INDEX].ready &&
@@ -261,7 +262,7 @@ static uint64_t find_newest(struct reel *reel) {
     return newest;
 }
 
-// Recovers the ring buffer up to the first damaged frame, and discards everything after that frame.
+// Recovers the ring buffer from its file up to the first damaged message, and discards everything after it.
 static void take_frames(struct reel *reel) {
     struct keep *keep = reel->keep;
     uint64_t *serials = head_of(keep)->serials, newest = find_newest(reel), serial = newest, count = 0;
@@ -279,7 +280,7 @@ static void take_frames(struct reel *reel) {
         if (serial == newest || !keep->whole) break;
     }
     for (unsigned slot = 0; slot < reel->segment_count; slot++) {
-        reel->segments[slot].first -= count; // frame counts are relative to this start
+        reel->segments[slot].first -= count; // message counts are relative to this server start
         if (serials[slot] < reel->first || serials[slot] > serial) serials[slot] = 0;
     }
     reel->begun = pos_of(serial) | before;
@@ -305,7 +306,7 @@ static void lay_out(const struct reel *reel, struct keep *keep) {
         [BYTES] = reel->segment_count * reel->segment_size,
     };
     size_t at = 0;
-    // Each part starts on a page boundary, also on systems with large pages.
+    // Each part of the file starts on a page boundary, also on systems with large pages.
     for (int i = 0; i < PARTS; i++) {
         keep->parts[i].at = at;
         keep->parts[i].size = (sizes[i] + STEP - 1) / STEP * STEP;
@@ -372,8 +373,8 @@ static void keep_begin(struct reel *reel, const struct head *ours, bool anew) {
     take_names(keep);
     take_frames(reel);
     if (keep->names == 0) reel_name_next(reel, str_of(ours->id));
-    // Allocate the index entry for the next frame. The previous frame, if any, has already written its offset
-    // there.
+    // Allocate disk space for the next message's index entry. The previous message, if any, has already
+    // written its offset there.
     reel_pos head_pos = atomic_load(&reel->head);
     uint32_t count = atomic_load(&segment_at(reel, head_pos)->count);
     reserve(keep, INDEX, index_until(reel, head_pos, count));

@@ -9,31 +9,31 @@
 
 #define CACHE_LINE 64
 
-// The index entry of one frame. An extra entry after the last frame holds only the offset where that frame
-// ends.
+// The index entry of one stored message (a "frame"). An extra entry after the last message holds only the
+// offset where that message ends.
 struct entry {
     uint64_t sequence, at_ms, author;
     uint32_t offset, origin;
     _Atomic uint32_t source; // ENTRY_GONE is added when the message is deleted
-    uint32_t sum;            // if persisted: checksum of the frame and its ID; 0 for no frame
+    uint32_t sum;            // if persisted: checksum of the message and its ID; 0 if unused
 };
 
 #define ENTRY_GONE (1u << 31)
 
 struct segment {
-    uint64_t first;         // number of frames appended before this segment
-    uint32_t used;          // size in bytes; valid only once the head is in a later segment
+    uint64_t first;         // number of messages appended before this segment
+    uint32_t used;          // size in bytes; valid only once writing has moved to a later segment
     uint32_t before;        // `used` of the previous segment, which may have been overwritten
-    _Atomic uint32_t count; // number of frames; stored with release order after their entries
+    _Atomic uint32_t count; // number of messages; stored with release order after their entries
 };
 
 struct pin {
-    alignas(CACHE_LINE) _Atomic reel_pos tail; // the tail when its read pass began; NO_PIN between passes
+    alignas(CACHE_LINE) _Atomic reel_pos tail; // oldest position this thread may read; NO_PIN when idle
 };
 
 struct reel { // NOLINT(clang-analyzer-optin.performance.Padding): writers get separate cache lines
     alignas(CACHE_LINE) _Atomic reel_pos head;
-    _Atomic uint64_t frames; // total number of frames ever appended
+    _Atomic uint64_t frames; // total number of messages ever appended
     alignas(CACHE_LINE) _Atomic reel_pos tail;
 
     alignas(CACHE_LINE) unsigned segment_count; // the fields from here to `lock` are constant
@@ -44,10 +44,10 @@ struct reel { // NOLINT(clang-analyzer-optin.performance.Padding): writers get s
     char *bytes;
     struct entry *index;
     uint64_t first;    // serial number of the first segment
-    reel_pos begun;    // frames before this position are from earlier runs
+    reel_pos begun;    // messages before this position predate this server start
     struct keep *keep; // the backing file; NULL if the buffer is only in memory
 
-    alignas(CACHE_LINE) pthread_mutex_t lock; // held for copying one frame and its bookkeeping
+    alignas(CACHE_LINE) pthread_mutex_t lock; // held while one message is copied in and indexed
     uint64_t local_sequence;                  // the last sequence number assigned to a local message
 };
 
@@ -79,9 +79,9 @@ static inline char *bytes_at(const struct reel *reel, reel_pos pos) {
     return &reel->bytes[slot_at(reel, pos) * reel->segment_size + offset_of(pos)];
 }
 
-// Returns the lowest segment serial that readers may access while segment `serial` is being written. One
-// retired segment separates it from the next segment to be overwritten. The result never exceeds `serial`,
-// because `spare` is at most half the ring.
+// Returns the serial number of the oldest ring buffer segment that readers may access while segment `serial`
+// is being written. One unused segment separates it from the next segment to be overwritten. The result never
+// exceeds `serial`, because `spare` is at most half the ring.
 static inline uint64_t least_serial(const struct reel *reel, uint64_t serial, unsigned spare) {
     uint64_t beyond = serial + 2 + spare;
     return beyond > reel->segment_count + reel->first ? beyond - reel->segment_count : reel->first;
@@ -90,10 +90,11 @@ static inline uint64_t least_serial(const struct reel *reel, uint64_t serial, un
 // --- reel_file.c -------------------------------------------------------------------------------------------
 
 uint64_t keep_hash(struct str bytes);
-// Returns the checksum for the index entry of the frame at `pos`. `hash` is keep_hash of the frame's bytes.
+// Returns the checksum for the index entry of the message at `pos`. `hash` is keep_hash of the message's
+// bytes.
 uint32_t keep_sum(reel_pos pos, const struct entry *entry, uint64_t hash);
-#define KEEP_GONE 0u // replaces the hash of a deleted frame, whose bytes are wiped at the next start
-// Allocates disk space for the frame that is about to be written at `pos`, as entry `place` of its segment.
-// The caller holds the lock.
+#define KEEP_GONE 0u // replaces the hash of a deleted message, whose bytes are wiped at the next start
+// Allocates disk space for the message that is about to be written at `pos`, as entry `place` of its segment.
+// The caller holds the ring buffer's mutex.
 void keep_room(struct reel *reel, reel_pos pos, uint32_t place, size_t len);
 void keep_close(struct reel *reel);
