@@ -27,7 +27,8 @@ bool address_split(struct str text, char host[ADDRESS_HOST_MAX + 1], uint16_t *p
 void address_cut(struct str text, struct str *host, struct str *port);
 // Formats "host:port", adding brackets to an IPv6 host that has none. Returns false if `text` is too small.
 bool address_join(struct str host, unsigned port, char *text, size_t capacity);
-// Returns the path of a URL: "/herald" for "https://example.org/herald". Without a path, returns the URL's terminator.
+// Returns the path of a URL: "/herald" for "https://example.org/herald". Without a path, returns the empty
+// string at the end of `url`.
 const char *address_url_path(const char *url);
 // Returns whether a server can be published under `path`. The path is empty, or consists of segments of letters, digits and
 // "-._~" that each follow a slash. "." and ".." are not segments. Trailing slashes are allowed.

@@ -67,7 +67,7 @@ int atomic_file_begin(struct atomic_file *whole, const char *path, const char *f
     int len = snprintf(whole->fresh, ATOMIC_FILE_PATH, fresh ? "%s" : "%s.XXXXXX", fresh ? fresh : path);
     if (len < 0 || len >= ATOMIC_FILE_PATH || !str_copy(str_of(path), whole->path, ATOMIC_FILE_PATH))
         return err_set(err, ERR_INVALID, "%s: the path is too long", path);
-    if (fresh) (void)unlink(fresh); // left over from an interrupted attempt
+    if (fresh) (void)unlink(fresh); // Remove a temporary file left by an interrupted attempt.
     whole->fd = fresh ? open(fresh, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC | O_NOFOLLOW, 0600)
                       : mkostemp(whole->fresh, O_CLOEXEC);
     if (whole->fd >= 0) return 0;

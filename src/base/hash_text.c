@@ -43,6 +43,6 @@ int hash_text_read(struct str text, struct secret_key *key, char hash[SECRET_HAS
     if (!is_ours(rest)) rest.len = 0;
     if (read_key((struct str){text.ptr, key_len}, key, err) != 0 || imported_hash_read(rest, hash, err) != 0)
         return -1;
-    memmove(hash, hash + 1, strlen(hash)); // a native hash has no import marker
+    memmove(hash, hash + 1, strlen(hash)); // Remove the leading '=', which marks only imported hashes.
     return 0;
 }

@@ -135,7 +135,7 @@ static int check_readable(const char *hash, struct err *err) {
     return errno == EINVAL ? cut(err) : err_set(err, ERR_MEMORY, "out of memory");
 }
 
-// Consumes a number in yescrypt's variable-length encoding, which starts at 1. Returns false if it is
+// Consumes a number in yescrypt's variable-length encoding, whose smallest value is 1. Returns false if it is
 // invalid.
 static bool take_number(struct str *text, uint64_t *value) {
     unsigned start = 0, end = 47, bits = 0;
@@ -227,7 +227,9 @@ static int check_salted_sha512(struct str text, struct err *err) {
 }
 
 static const struct {
-    const char *prefix; // as stored; a prefix in braces matches case-insensitively
+    // The prefix that identifies the hash algorithm, as stored. A prefix in braces matches
+    // case-insensitively.
+    const char *prefix;
     int (*check)(struct str text, struct err *err);
 } kinds[] = {
     {"$2a$", check_bcrypt},
@@ -254,7 +256,8 @@ static const struct {
 
 // --- any algorithm -----------------------------------------------------------------------------------------
 
-// Strips the label that LDAP servers, mail servers, Nextcloud and Django put before a self-describing hash.
+// Strips the label, such as {CRYPT}, that LDAP servers, mail servers, Nextcloud and Django put before a hash
+// that already names its algorithm.
 static struct str unwrapped(struct str text) {
     static const char *const wraps[] = {"{CRYPT}",
                                         "{BLF-CRYPT}",

@@ -14,7 +14,8 @@
 
 #include <stdbool.h>
 
-// Cost limits. Each corresponds to about one second on one core.
+// Cost limits for imported password hashes. Each corresponds to about one second of verification on one CPU
+// core.
 #define IMPORTED_HASH_BCRYPT_COST 14u            // $2a$, $2b$, $2y$, $wp$2y$: log2 of the rounds
 #define IMPORTED_HASH_SHA_ROUNDS  1000000u       // $5$, $6$
 #define IMPORTED_HASH_PHPASS_COST 20u            // $P$, $H$: log2 of the rounds

@@ -13,7 +13,8 @@
 #define MD5_SIZE    16u
 #define SHA384_SIZE 48u
 
-// A digest that is computed many times. After a failure, which means that memory ran out, all calls do nothing.
+// A reusable hash context, for algorithms that hash many rounds. After a failure, which means that memory ran
+// out, all calls do nothing.
 struct hasher {
     EVP_MD *type;
     EVP_MD_CTX *state;
@@ -30,13 +31,13 @@ static void hasher_add(struct hasher *hasher, const void *bytes, size_t len) {
     hasher->ok = hasher->ok && EVP_DigestUpdate(hasher->state, bytes, len);
 }
 
-// Writes the digest and starts the next one.
+// Writes the finished digest and resets the hash context for the next round.
 static void hasher_finish(struct hasher *hasher, uint8_t *digest) {
     hasher->ok = hasher->ok && EVP_DigestFinal_ex(hasher->state, digest, NULL) &&
                  EVP_DigestInit_ex(hasher->state, hasher->type, NULL);
 }
 
-// Returns false if any call has failed.
+// Frees the hash context. Returns false if any operation on it has failed.
 static bool hasher_close(struct hasher *hasher) {
     EVP_MD_CTX_free(hasher->state);
     EVP_MD_free(hasher->type);
@@ -231,10 +232,12 @@ static int verify_bcrypt384(const char *hash, struct str password) {
 // --- WordPress trims whitespace around a password before it hashes or verifies it --------------------------
 
 static bool is_blank(char byte) {
-    return byte == ' ' || (byte >= '\t' && byte <= '\v') || byte == '\r'; // no form feed: PHP's trim()
+    // Whitespace as PHP's trim() defines it, which excludes the form feed.
+    return byte == ' ' || (byte >= '\t' && byte <= '\v') || byte == '\r';
 }
 
-// Other products that use $P$ hashes do not trim, so for $P$ the untrimmed password is tried as well.
+// Verifies a password with surrounding whitespace trimmed, as WordPress does. Other products that use $P$
+// hashes do not trim, so for $P$ the untrimmed password is tried as well.
 static int verify_wordpress(const char *hash, struct str password) {
     bool before = hash[1] == 'P';
     struct str bare = password;
@@ -256,7 +259,7 @@ int imported_hash_verify(const char *hash, struct str password) {
     str_copy(password, text, sizeof text);
     struct str terminated = {text, password.len};
     int right;
-    hash++; // skip the import marker
+    hash++; // skip the '=' that marks an imported hash
     if (hash[0] == '{')
         right = verify_digest(hash, terminated);
     else if (pbkdf2_is(str_of(hash)))

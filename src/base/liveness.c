@@ -17,7 +17,8 @@ void liveness_tune(int fd, int idle_s) {
         {IPPROTO_TCP, TCP_NODELAY, 1}, {IPPROTO_TCP, TCP_KEEPIDLE, idle_s}, {IPPROTO_TCP, TCP_KEEPINTVL, 15},
         {IPPROTO_TCP, TCP_KEEPCNT, 4}, {SOL_SOCKET, SO_KEEPALIVE, 1},
     };
-    for (size_t i = 0; i < sizeof options / sizeof *options; i++) // each option is best effort
+    // A socket option that cannot be set is ignored.
+    for (size_t i = 0; i < sizeof options / sizeof *options; i++)
         (void)setsockopt(fd, options[i].level, options[i].name, &options[i].value, sizeof options[i].value);
 }
 

@@ -6,9 +6,10 @@
 #include <stddef.h>
 #include <stdint.h>
 
-// Number of problems tracked. A further problem evicts the entry whose pause ends first.
+// Number of distinct problems whose log messages are rate-limited at once. A further problem evicts the entry
+// whose pause ends first.
 #define LOG_BACKOFF_KEPT          16u
-#define LOG_BACKOFF_PAUSE_MS      60000u   // first pause; it doubles after each message
+#define LOG_BACKOFF_PAUSE_MS      60000u   // first pause between repeats of a log message; then it doubles
 #define LOG_BACKOFF_PAUSE_MOST_MS 3600000u // longest pause: one hour
 
 // A zeroed struct means that nothing has been logged. Zero it again when the problems are resolved.

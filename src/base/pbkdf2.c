@@ -93,8 +93,8 @@ int pbkdf2_read(struct str text, char hash[SECRET_HASH_SIZE - 1], struct err *er
     struct pbkdf2_parts parts = {0};
     char salt[SECRET_HASH_SIZE], kept[SECRET_HASH_SIZE];
     bool whole = pbkdf2_parse(text, &parts);
-    // Accept a short hash only with a long salt, because only then does Herald's stored form shorten the
-    // hash.
+    // Accept a short hash only with a long salt. Herald truncates the hash that it stores only when the salt
+    // is long.
     size_t least = parts.salt_len > PBKDF2_HASH_MOST ? PBKDF2_HASH_LEAST : PBKDF2_HASH_MOST;
     if (!whole || parts.hash_len < least)
         return err_set(err, ERR_INVALID, "the password hash is truncated or malformed for its algorithm");

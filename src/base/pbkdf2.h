@@ -12,10 +12,11 @@
 
 #include <stdbool.h>
 
-#define PBKDF2_ROUNDS_MOST 4000000u // One verification then takes one to three seconds of a core.
-#define PBKDF2_HASH_MOST   32u      // Bytes of the hash that are stored, unless the salt is long.
-#define PBKDF2_HASH_LEAST  12u      // The fewest bytes of the hash that are stored with a long salt.
-#define PBKDF2_SALT_MOST   64u      // The longest salt, in bytes.
+// At this limit, verifying a password takes one to three seconds of CPU time.
+#define PBKDF2_ROUNDS_MOST 4000000u
+#define PBKDF2_HASH_MOST   32u // Bytes of the hash that are stored, unless the salt is long.
+#define PBKDF2_HASH_LEAST  12u // The fewest bytes of the hash that are stored with a long salt.
+#define PBKDF2_SALT_MOST   64u // The longest salt, in bytes.
 
 struct pbkdf2_parts {
     unsigned sha; // 256 or 512

@@ -75,8 +75,8 @@ static void lay_cluster(struct config *config, struct complaints *complaints) {
         config->tls = CONFIG_TLS_AUTO;
 }
 
-// Chooses between secret and secret_file. The higher-priority source wins, and setting both in one source is
-// an error.
+// Chooses between the options `secret` and `secret_file`. The higher-priority source (flags, then
+// environment, then file) wins, and setting both in one source is an error.
 static void resolve_secret(struct config *config, struct complaints *complaints) {
     struct config_origin *plain = &config->origin[OPTION_secret], *file = &config->origin[OPTION_secret_file];
     char place[OPTION_PLACE_SIZE];
@@ -201,7 +201,8 @@ static void warn(const struct config *config, struct complaints *complaints) {
     const struct stream_settings *stream = &config->stream;
     struct address told;
     if (!stream->advertise[0] || stream->advertise_port != 0)
-        // An advertised address with a port belongs to a proxy or tunnel, which can reach loopback.
+        // An advertised address that includes a port belongs to a proxy or tunnel, which can forward to a
+        // loopback listener.
         return;
     for (size_t i = 0; i < stream->listen_count; i++)
         if (!address_is_loopback(config_listen(config, i))) return;
@@ -221,7 +222,7 @@ static int finish(struct config *config, struct complaints *complaints) {
     return complaints->count == 0 ? 0 : -1;
 }
 
-// --- from start to reload -------------------------------------------------------------------------------
+// --- loading at startup and on reload ------------------------------------------------------------------
 
 int config_load(struct config *config, int argc, char **argv, struct complaints *complaints) {
     config_defaults(config);
@@ -242,7 +243,8 @@ int config_reload(const struct config *old, struct config *fresh, struct complai
         fresh->origin[i] = old->origin[i];
     }
     if (fresh->file[0]) file_parse(fresh, fresh->file, complaints);
-    // A server without a parent or a configured secret keeps its current secret.
+    // If a reload configures no federation secret, keep the current one, provided that it was generated or
+    // the server has no parent server to connect to.
     bool given = fresh->origin[OPTION_secret].kind != ORIGIN_DEFAULT || fresh->secret_file[0];
     if (!given && (old->secret_made || fresh->stream.tree.connect_count == 0)) {
         option_copy(fresh, old, OPTION_secret);

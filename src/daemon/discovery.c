@@ -11,9 +11,9 @@
 #include <string.h>
 #include <unistd.h>
 
-// Interval between queries while this node cannot reach a quorum.
+// Interval between multicast discovery queries while this node cannot reach a quorum.
 #define ASK_MS 2000u
-// Minimum interval between replies. One multicast reply serves all nodes that asked.
+// Minimum interval between replies to discovery queries. One multicast reply serves all nodes that asked.
 #define ANSWER_MS 50u
 
 struct discovery {

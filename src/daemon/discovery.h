@@ -6,9 +6,9 @@
 #include "net/loop.h"
 
 struct discovery;
-// Returns NULL and sets `err` on failure. The node can run without discovery.
+// Starts multicast discovery. Returns NULL and sets `err` on failure. The node can run without discovery.
 struct discovery *discovery_open(struct loop *loop, struct member *member, struct err *err);
-// Sends any queries and announcements that are due. Call it several times a second.
+// Sends any discovery queries and announcements that are due. Call it several times a second.
 void discovery_look(struct discovery *discovery, const struct member_view *view);
-// Accepts NULL.
+// Stops multicast discovery. Accepts NULL.
 void discovery_close(struct discovery *discovery);

@@ -232,7 +232,8 @@ static void put_default(struct buf *out, const struct config *defaults, enum opt
     buf_append_text(out, "none");
 }
 
-// Appends the permitted values as error messages word them, without the examples and "a whole number".
+// Appends an option's permitted values in the wording of its error messages, but without the examples and the
+// phrase "a whole number".
 static void put_permitted(struct buf *out, enum option_id id) {
     static const char number[] = "a whole number, ", examples[] = ", such as ";
     struct buf text = {0};
@@ -280,8 +281,8 @@ static void put_key(struct buf *out, const struct config *defaults, enum option_
     buf_free(&text);
 }
 
-// Appends a flag's mdoc item. A placeholder such as HOST:PORT is marked as an argument, and choices as
-// literals.
+// Appends the man page (mdoc) entry of a command-line flag. A placeholder such as HOST:PORT is marked as an
+// argument, and choices as literals.
 static void put_flag(struct buf *out, const struct config *defaults, enum option_id id) {
     char flag[OPTION_KEY_SIZE];
     struct buf text = {0};
@@ -297,7 +298,7 @@ static void put_flag(struct buf *out, const struct config *defaults, enum option
     buf_free(&text);
 }
 
-// --- all of them, by sections -------------------------------------------------------------------------------
+// --- all options, by section -------------------------------------------------------------------------------
 
 static void put_section(struct buf *out, enum option_section section,
                         void (*put)(struct buf *out, const struct config *defaults, enum option_id id)) {

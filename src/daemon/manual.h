@@ -4,9 +4,9 @@
 
 #include "base/buf.h"
 
-// Appends a Markdown table for each section, followed by the longer descriptions.
+// Appends a Markdown table for each section of configuration options, followed by the longer descriptions.
 void manual_tables(struct buf *out);
-// Appends an mdoc item for each key of herald.conf.
+// Appends a man page (mdoc) entry for each key of herald.conf.
 void manual_keys(struct buf *out);
-// Appends an mdoc item for each flag, with the text of --help.
+// Appends a man page (mdoc) entry for each command-line flag, with the text of --help.
 void manual_flags(struct buf *out);

@@ -43,7 +43,7 @@ static int read_token(const struct config *config, struct buf *token, struct err
     else if (file[0])
         rc = atomic_file_read(file, true, token, err);
     if (rc != 0 && err->code == ERR_ABSENT && member_is_there(config->data))
-        // The node has already joined, so its token file may have been deleted.
+        // The node has already joined the cluster, so its join token file may have been deleted.
         rc = 0;
     while (token->len > 0 && strchr(" \t\r\n", token->data[token->len - 1])) token->len--;
     return rc == 0 && buf_append(token, "", 1) == 0 ? 0 : -1;
@@ -78,7 +78,7 @@ int membership_open(const struct config *config, struct member **member, struct 
 // Polling interval for the cluster state. It matches that of the cluster module.
 #define LOOK_MS 200u
 #define UNLINKED_MS                                                                                          \
-    10000u // Links are missing for a moment at every start and election, which is not reported.
+    10000u // Links to other nodes are briefly down at every start and election, which is not reported.
 
 struct membership {
     struct member *member;
@@ -86,9 +86,9 @@ struct membership {
     struct tls_context *mutual, *visitor;
     struct timer *timer;
     struct member_view view;
-    // NULL if discovery is off.
+    // Multicast discovery of other nodes, or NULL if it is off.
     struct discovery *discovery;
-    // The coordinator's ID while its announcements do not reach this node, or else empty.
+    // The coordinator node's ID while its announcements do not reach this node, or else empty.
     char missed[STORE_MEMBER_SIZE];
     uint64_t linked_ms; // the last time at which no link to another node was missing
 };
@@ -159,7 +159,8 @@ static int serve(struct membership *membership, struct loop *loop, struct propos
         (void)str_copy(str_of(text), served.http, sizeof served.http);
     }
     member_serve(membership->member, proposer, &served);
-    // The node must not dial the servers of `connect` before it knows that it is the coordinator.
+    // Only the cluster's coordinator connects to the federated servers in the option `connect`, so assume at
+    // first that this node is not the coordinator.
     stream_meet(membership->stream, membership->visitor, &(struct cluster_peers){.follows = true});
     membership->linked_ms = clock_monotonic_ms();
     // Load the cluster state before the first client connects.

@@ -18,5 +18,5 @@ int membership_open(const struct config *config, struct member **member, struct 
 struct membership *membership_serve(struct loop *loop, const struct config *config, struct member *member,
                                     struct proposer *proposer, struct http_server *server,
                                     struct stream *stream, bool http, struct err *err);
-// Call this after closing the HTTP and stream servers. Accepts NULL.
+// Frees what membership_serve created. Call this after closing the HTTP and stream servers. Accepts NULL.
 void membership_close(struct membership *membership);

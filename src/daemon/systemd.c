@@ -16,7 +16,7 @@
 #include <time.h>
 #include <unistd.h>
 
-#define FIRST_SOCKET 3 // sd_listen_fds(3)
+#define FIRST_SOCKET 3 // first descriptor passed by socket activation; see sd_listen_fds(3)
 
 // The notification socket. sun_family is 0 if there is no service manager.
 static struct sockaddr_un manager;

@@ -8,9 +8,9 @@
 // notifications. An inherited socket is used if an option names its address (net/inherited_sockets.h).
 void systemd_meet(void);
 
-// Reports that startup or a reload has finished.
+// Tells systemd that startup or a reload has finished.
 void systemd_ready(void);
-// Reports that a reload has started. Call systemd_ready() when it ends.
+// Tells systemd that a reload has started. Call systemd_ready() when it ends.
 void systemd_reloading(void);
 void systemd_stopping(void);
 // Pings the watchdog. Call it every systemd_patience_ms() milliseconds.

@@ -36,21 +36,21 @@
 #define AGAIN_MS    1000  // delay before a restart after a known, temporary failure
 #define ABSENT_MS   10000 // delay before searching for the program again
 #define AGAIN_MOST  60000 // longest restart delay after repeated exits, in ms
-#define SHORT_MS    10000 // a run shorter than this counts as a short run
-#define SHORT_MOST  3     // this many short runs in a row without a known cause mean damaged data
+#define SHORT_MS    10000 // etcd exited early if it ran for less time than this
+#define SHORT_MOST  3     // this many unexplained early exits in a row mean damaged data
 
 struct child {
     struct process process;
     struct words *words;
-    struct buf said; // incomplete output line
+    struct buf said; // line of etcd's output that is still incomplete
     char *line[WORDS_MOST + 1];
     size_t count;
     char program[PATH_MAX], directory[PATH_MAX];
-    char series[CHILD_SERIES_SIZE]; // required etcd release series; empty for any
+    char series[CHILD_SERIES_SIZE]; // required etcd major.minor version; empty for any
     bool founding;                  // bootstrapping a new cluster, and the data directory is still empty
     enum child_state state;
-    uint64_t started, again; // time of the last start, and of the next
-    unsigned shorts;         // number of consecutive short runs
+    uint64_t started, again; // when etcd was last started, and when to start it next
+    unsigned shorts;         // number of consecutive early exits of etcd
     char why[240];
 };
 
@@ -84,8 +84,8 @@ static int write_line(struct child *child, const struct child_settings *settings
     add(child, "%s", ""); // placeholder for the program path, which is looked up at each start
     add(child, "--name=%s", settings->name);
     add(child, "--data-dir=%s/etcd", settings->directory);
-    // This node uses the Unix socket, and other nodes use the TLS port. Giving HTTP its own socket makes both
-    // of these endpoints serve only gRPC.
+    // This node reaches its etcd through the Unix socket, and other nodes through the TLS port. Giving HTTP
+    // its own socket makes both of these endpoints serve only gRPC.
     add(child, "--listen-client-urls=unix://%s/etcd.sock,https://%s", settings->directory, door);
     add(child, "--listen-client-http-urls=unix://%s/http.sock", settings->directory);
     add(child, "--enable-grpc-gateway=false");
@@ -115,11 +115,13 @@ static int write_line(struct child *child, const struct child_settings *settings
     add(child, "--max-wals=2");
     add(child, "--max-snapshots=2");
     add(child, "--quota-backend-bytes=%llu", (unsigned long long)settings->quota);
-    // journal_follow.c uses these notifications as a heartbeat.
+    // journal_follow.c uses etcd's watch progress notifications as a heartbeat.
     add(child, "--experimental-watch-progress-notify-interval=1s");
     add(child, "--log-outputs=stderr");
-    add(child, "--log-level=warn");            // "error" would hide the member's removal from the cluster
-    return child->count < WORDS_MOST ? 0 : -1; // leave room for the argument that start adds
+    // The level "error" would hide the message that this etcd was removed from the cluster.
+    add(child, "--log-level=warn");
+    // Leave room for one more command-line argument, which start() adds.
+    return child->count < WORDS_MOST ? 0 : -1;
 }
 
 // --- starting etcd -----------------------------------------------------------------------------------------
@@ -140,7 +142,8 @@ static void wait_for_program(struct child *child, enum child_state state, const 
     str_copy(str_of(err->text), child->why, sizeof child->why);
 }
 
-// Checks etcd's release series (such as 3.5). If none is required yet, the first etcd started determines it.
+// Checks that etcd has the cluster's major.minor version (such as 3.5). If none is required yet, the first
+// etcd started determines it.
 static int check_series(struct child *child, const char *version, struct err *err) {
     const char *end = strchr(strchr(version, '.') + 1, '.');
     if (child->series[0]) return child_check(version, child->series, err);
@@ -227,7 +230,7 @@ static void listen_to(struct child *child, bool quiet, uint64_t now_ms) {
     if (child->said.len >= SAID_MOST) child->said.len = 0; // too long for an etcd log line, so discard it
 }
 
-// Schedules a restart: immediately after the first exit, then with growing delays.
+// Schedules a restart of etcd: immediately after its first exit, then with growing delays.
 static void start_again(struct child *child, uint64_t now_ms) {
     unsigned pause_ms = 0;
     child->shorts = now_ms - child->started < SHORT_MS ? child->shorts + 1 : 0;
@@ -244,7 +247,8 @@ static void take_end(struct child *child, int status, uint64_t now_ms) {
         child->again = now_ms + AGAIN_MS;
     else
         start_again(child, now_ms);
-    if (child->state == CHILD_RUNS) // cause unknown; death by a signal does not indicate damaged data
+    // The reason for etcd's exit is unknown. Death by a signal does not indicate damaged data.
+    if (child->state == CHILD_RUNS)
         child->state = !WIFSIGNALED(status) && child->shorts >= SHORT_MOST ? CHILD_DAMAGED : CHILD_WAITS;
     words_say(child->words, child->why, now_ms);
 }
@@ -290,7 +294,7 @@ void child_close(struct child *child, uint32_t patience_ms) {
 // --- translating etcd's log messages -----------------------------------------------------------------------
 
 #define LINE_MAX_BYTES (64u * 1024)
-#define RECENT         64 // messages remembered for rate limiting
+#define RECENT         64 // number of log messages remembered for rate limiting
 #define PAUSE_MS       60000
 
 // Maps a substring of an etcd log message to Herald's message, or to NULL to suppress it. The first match
@@ -298,7 +302,7 @@ void child_close(struct child *child, uint32_t patience_ms) {
 static const struct {
     const char *part, *ours;
 } sayings[] = {
-    // etcd logs these at every start.
+    // etcd logs these messages at every start, so they are suppressed.
     {"scheme is http or unix while", NULL},
     {"simple token is not cryptographically signed", NULL},
     {"Running http and grpc server on single port", NULL},
@@ -316,7 +320,7 @@ static const struct {
     {"slow fdatasync", "etcd is slow: disk writes take too long"},
     {"apply request took too long", "etcd is slow: the disk or the CPU is overloaded"},
     {"prober found high clock drift", "the system clock of another node differs from this node's"},
-    // Connections from outside the cluster, and alarms.
+    // Messages about connections from outside the cluster, and about etcd's alarms.
     {"rejected connection", "etcd rejected a connection without a certificate of this cluster"},
     {"cluster ID mismatch", "a node of another cluster, or of an earlier generation, is contacting etcd"},
     {"alarm raised", "etcd has raised an alarm: its database is full or damaged"},
@@ -346,8 +350,11 @@ struct words {
     struct {
         uint64_t text, until; // hash of the message (0 if unused), and the end of its suppression
     } recent[RECENT];
-    size_t end;       // index of the matching row of `ends`, or ENDS if none matched
-    char detail[200]; // error text of the matching line, or else of the last error
+    // Index of the row of `ends` (known reasons for etcd's exit) that matched etcd's output, or ENDS if none
+    // did.
+    size_t end;
+    // Error text of the etcd log line that explains the exit, or else of etcd's last error.
+    char detail[200];
 };
 
 struct words *words_open(void) {
@@ -428,7 +435,8 @@ void words_take(struct words *words, struct str text, bool quiet, uint64_t now_m
     const struct value *line =
         text.len > 0 && text.ptr[0] == '{' ? value_read(words->parser, text, NULL) : NULL;
     struct str level = value_member_text(line, "level"), error = value_member_text(line, "error");
-    // Ignore the stack trace, which could match any pattern.
+    // Ignore the stack trace in etcd's log line, because it could match any of the known messages by
+    // accident.
     const char *stack = memmem(text.ptr, text.len, "\"stacktrace\"", 12);
     if (stack) text.len = (size_t)(stack - text.ptr);
     for (size_t i = 0; i < words->end; i++) {
@@ -452,7 +460,8 @@ void words_say(struct words *words, const char *text, uint64_t now_ms) {
 enum child_state words_end(const struct words *words, int status, char *why, size_t capacity) {
     const char *detail = words->detail;
     if (words->end < ENDS) {
-        // The detail only names the peer that reported it.
+        // When etcd was removed from the cluster, its error text only names the peer that reported this, so
+        // omit it.
         if (ends[words->end].state == CHILD_REMOVED) detail = "";
         snprintf(why, capacity, "%s%s%s", ends[words->end].why, *detail ? ": " : "", detail);
         return ends[words->end].state;

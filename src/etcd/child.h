@@ -10,18 +10,18 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#define CHILD_SERIES_SIZE 8 // size of a release series such as "3.5", including the NUL
+#define CHILD_SERIES_SIZE 8 // size of a major.minor version such as "3.5", including the NUL
 
 struct child_settings {
     const char *program;   // a path, or a name to find in PATH; NULL means "etcd"
-    const char *series;    // the cluster's etcd release series, such as 3.5; NULL allows any
+    const char *series;    // the cluster's etcd major.minor version, such as 3.5; NULL allows any
     const char *directory; // absolute path, mode 0700; holds the data (etcd/) and the socket (etcd.sock)
     const char *name;      // etcd member name of this node
     const char *cluster;   // --initial-cluster
     bool founding;         // --initial-cluster-state new; only for the first start, and needs `token`
     const char *token;     // --initial-cluster-token
     const char *peer;      // HOST:PORT for other etcd members
-    const char *client;    // HOST:PORT for standby nodes, with mutual TLS
+    const char *client;    // HOST:PORT at which standby (non-voting) nodes connect, with mutual TLS
     const char *authority, *certificate, *key; // PEM files of the CA, certificate and key
     uint32_t heartbeat_ms, election_ms;
     uint64_t quota; // size limit of etcd's database, in bytes
@@ -31,25 +31,28 @@ enum child_state {
     CHILD_RUNS,
     CHILD_WAITS,   // etcd exited and will be restarted, for example after a full disk or a missing address
     CHILD_REMOVED, // etcd was removed from the cluster, and its data directory is obsolete
-    // The data directory is unusable: set it aside and rejoin. Until then, etcd is restarted periodically.
+    // etcd's data directory is unusable. The node must set it aside and rejoin the cluster. Until then, etcd
+    // is restarted periodically.
     CHILD_DAMAGED,
-    CHILD_OTHER,  // the installed etcd is of another series than the cluster's; checked periodically
+    // The installed etcd has another major.minor version than the cluster. It is checked again periodically.
+    CHILD_OTHER,
     CHILD_ABSENT, // no supported etcd is installed; child_why says what to install
 };
 
 struct child;
 // Finds a supported etcd and fills in `version`. Returns -1 with an error that says what to install.
 int child_find(const char *program, char version[16], struct err *err);
-// Checks that an etcd of this version can join the cluster's release series and read its data. Returns -1
-// with an error that gives the remedy.
+// Checks that an etcd of this version can join a cluster that runs the major.minor version `series`, and can
+// read its data. Returns -1 with an error that gives the remedy.
 int child_check(const char *version, const char *series, struct err *err);
-// Copies the settings and starts etcd, or waits in CHILD_OTHER. Returns NULL on failure, with ERR_ABSENT if
-// no supported etcd is installed, or ERR_INVALID if the directory is unsuitable.
+// Copies the settings and starts etcd. If the installed etcd has the wrong version for the cluster, it waits
+// in the state CHILD_OTHER instead. Returns NULL on failure, with ERR_ABSENT if no supported etcd is
+// installed, or ERR_INVALID if the directory is unsuitable.
 struct child *child_open(const struct child_settings *settings, struct err *err);
 // Reads etcd's output, restarts etcd if it is due, and returns the state. A restart blocks for about 0.1 s.
 // `now_ms` comes from clock_monotonic_ms.
 enum child_state child_step(struct child *child, uint64_t now_ms);
-// Returns the release series from the settings, or else that of the etcd that was found.
+// Returns etcd's major.minor version from the settings, or else that of the etcd that was found.
 const char *child_series(const struct child *child);
 const char *child_why(const struct child *child); // why etcd is not running; empty while it runs
 // Stops etcd and waits for it to exit. Sends SIGTERM, then SIGKILL after `patience_ms`. With 0, it sends
@@ -69,11 +72,11 @@ void words_close(struct words *words);
 
 // Call this when etcd is restarted, so that earlier output is not taken as the reason for the next exit.
 void words_begin(struct words *words);
-// Processes one output line, without its newline. Set `quiet` while etcd is starting or stopping, when its
-// warnings are expected.
+// Processes one line of etcd's output, without its newline. Set `quiet` while etcd is starting or stopping,
+// when its warnings are expected.
 void words_take(struct words *words, struct str line, bool quiet, uint64_t now_ms);
 
-// Logs one of Herald's own messages, with the same rate limit.
+// Logs one of Herald's own messages about etcd, at most once a minute for the same text.
 void words_say(struct words *words, const char *text, uint64_t now_ms);
 
 // Given the `status` from waitpid, writes the reason for etcd's exit to `why` and returns the next state.

@@ -7,7 +7,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define ANSWER_MAX  (64u << 20) // bytes; fits the latest batch of every slot in a large cluster
+// Largest response, in bytes. It fits the latest batches of changes from all nodes of a large cluster.
+#define ANSWER_MAX  (64u << 20)
 #define PATIENCE_MS 1000
 #define OPERATIONS  128 // etcd's limit on operations per transaction
 

@@ -38,10 +38,10 @@ void etcd_patience(struct etcd *etcd, uint32_t ms); // sets the request timeout;
 
 // --- keys -------------------------------------------------------------------------------------------------
 struct etcd_pair {
-    struct str key, value;      // borrowed
-    uint64_t created, modified; // revisions
+    struct str key, value;      // point into etcd's response; not copied
+    uint64_t created, modified; // etcd revisions of the key's creation and last change
     uint64_t version;           // 1 for a new key
-    int64_t lease;              // 0: none
+    int64_t lease;              // ID of the key's lease, or 0 if it has none
 };
 // Reads all keys that start with one of the `count` prefixes from one linearizable snapshot, and calls `each`
 // for them in order. Stores the snapshot's revision in `revision`, unless that is NULL.
@@ -61,7 +61,7 @@ struct etcd_write {
     int64_t lease;
     bool deletes;
 };
-// Applies all writes atomically if all guards hold. Sets *done to whether they held.
+// Applies all writes atomically if all preconditions (`guards`) hold. Sets *done to whether they held.
 int etcd_commit(struct etcd *etcd, const struct etcd_guard *guards, size_t guard_count,
                 const struct etcd_write *writes, size_t write_count, bool *done, struct err *err);
 
@@ -74,16 +74,17 @@ int etcd_lease_end(struct etcd *etcd, int64_t lease, struct err *err);
 #define ETCD_MEMBERS_MAX 16
 struct etcd_member {
     uint64_t id;
-    char name[64]; // empty if the member has not started yet
+    char name[64]; // empty if this etcd member has not started yet
     char peer[ETCD_URL_MAX + 1];
     bool learner;
 };
 int etcd_members(struct etcd *etcd, struct etcd_member *members, size_t capacity, size_t *count,
                  struct err *err);
-// Adds a member as a learner. Also succeeds if an earlier attempt added it and it has not started yet. Fails
-// with ERR_EXISTS if it has started.
+// Adds an etcd member as a learner (a non-voting member). Also succeeds if an earlier attempt added it and it
+// has not started yet. Fails with ERR_EXISTS if it has started.
 int etcd_member_add(struct etcd *etcd, const char *peer_url, uint64_t *id, struct err *err);
-// Makes a learner a voter. Fails with ERR_BUSY if the learner has not caught up.
+// Promotes a non-voting etcd member (a learner) to a voter. Fails with ERR_BUSY if the learner has not caught
+// up.
 int etcd_member_promote(struct etcd *etcd, uint64_t id, struct err *err);
 // Removes a member. Also succeeds if there is no such member.
 int etcd_member_remove(struct etcd *etcd, uint64_t id, struct err *err);
@@ -99,7 +100,7 @@ struct etcd_state {
     char version[16];
     bool learner;
 };
-// Gets the status of the member that responds.
+// Gets the status of whichever etcd member answers the request.
 int etcd_status(struct etcd *etcd, struct etcd_state *state, struct err *err);
 
 // A hash of all keys and their uncompacted history at a revision. Members with the same data return the same
@@ -111,12 +112,14 @@ struct etcd_hash {
 };
 int etcd_hash(struct etcd *etcd, uint64_t revision, struct etcd_hash *hash, struct err *err);
 
-// Discards the history before `revision`. Also succeeds if that history is already compacted.
+// Discards etcd's history of key changes before `revision`. Also succeeds if that history is already
+// compacted.
 int etcd_compact(struct etcd *etcd, uint64_t revision, struct err *err);
 // Clears, on all members, the alarms that block writes: database full, and data corruption. etcd's own
 // corruption check is not enabled. member_coordinator.h compares the members instead, without blocking
 // writes.
 int etcd_end_alarms(struct etcd *etcd, struct err *err);
-// Defragments the member that responds, and clears alarms. Every member needs this to free space after a
-// compaction. The call may take longer than the timeout set by etcd_patience.
+// Defragments the database of the etcd member that answers the request, and clears etcd's alarms. Every
+// member needs this to free space after a compaction. The call may take longer than the timeout set by
+// etcd_patience.
 int etcd_make_room(struct etcd *etcd, struct err *err);

@@ -11,10 +11,10 @@ struct etcd {
 };
 
 enum etcd_effect {
-    READS,        // has no side effects, so it can always be retried
-    READS_HERE,   // like READS, but also works on a member without a leader
-    CHANGES,      // may have taken effect even if no response arrives
-    CHANGES_HERE, // like CHANGES, but also works on a member without a leader
+    READS,        // a request without side effects, which can always be retried
+    READS_HERE,   // like READS, but also works while etcd has no leader
+    CHANGES,      // a write, which may have taken effect even if no response arrives
+    CHANGES_HERE, // like CHANGES, but also works while etcd has no leader
 };
 
 // Sends a request and waits for the response, a single message that is valid until the next request. If an

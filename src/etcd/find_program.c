@@ -42,12 +42,14 @@ int child_find(const char *program, char version[16], struct err *err) {
     bool told = read_version(buf_str(&said), version);
     buf_free(&said);
     if (!told) return err_set(err, ERR_ABSENT, "%s did not report an etcd version", path);
-    if (is_of(version, "3.5") || is_of(version, "3.6")) return 0; // 3.7 lacks options that Herald passes
+    // etcd 3.7 lacks options that Herald passes.
+    if (is_of(version, "3.5") || is_of(version, "3.6")) return 0;
     return err_set(err, ERR_ABSENT, "%s is etcd %s, and Herald works with 3.5 and 3.6: install one of these",
                    path, version);
 }
 
-// Release series cannot be mixed: 3.6 misreads a member list written by 3.5, and 3.5 cannot read 3.6's data.
+// Minor versions of etcd cannot be mixed: 3.6 misreads a member list written by 3.5, and 3.5 cannot read
+// 3.6's data.
 int child_check(const char *version, const char *series, struct err *err) {
     if (is_of(version, series)) return 0;
     return err_set(err, ERR_VERSION,

@@ -19,30 +19,31 @@
 #include <stdint.h>
 
 #define JOURNAL_SLOTS       2
-#define JOURNAL_BATCH_MAX   (1u << 20) // bytes
+#define JOURNAL_BATCH_MAX   (1u << 20) // largest batch of database changes, in bytes
 #define JOURNAL_MEMBER_SIZE 17         // size of a node ID: 16 hex digits and the NUL
 
 enum journal_event_kind {
-    JOURNAL_BATCH, // the next batch of the log
-    // Each `write` results in one of these four events, which carries the slot and version of the write:
+    JOURNAL_BATCH, // the next batch of database changes in the replicated log
+    // Each `write` to the replicated log results in one of these four events, which names the etcd key (slot)
+    // and the version that the write was for:
     JOURNAL_WRITTEN, // the batch is in the log; its JOURNAL_BATCH event may come earlier or later
-    // The slot was not at the preceding version. `version` and `bytes` are its current state, and version 0
-    // means that the slot was deleted.
+    // The write failed because its etcd key (slot) was not at the preceding version. `version` and `bytes`
+    // are the key's current state, and version 0 means that the key was deleted.
     JOURNAL_PASSED,
     JOURNAL_REFUSED, // nothing was written (no leader, no connection); see `text`
     JOURNAL_UNSURE,  // the batch may be in the log, or may arrive later (timeout, no space); see `text`
-    // These two events stop the delivery of batches until the next `follow`:
+    // After either of these two events, no log entries are delivered until the caller calls `follow` again:
     JOURNAL_BROKEN, // no connection, no leader, or a timeout; see `text`
-    JOURNAL_GONE,   // batches after the requested revision have been compacted away
+    JOURNAL_GONE,   // etcd has already discarded (compacted) the requested part of the log
     // This event is final. It also ends pending writes, and later calls produce no events:
     JOURNAL_FOREIGN, // etcd holds a different log than the one opened, or an older state of it; see `text`
 };
 
 struct journal_event {
     enum journal_event_kind kind;
-    char member[JOURNAL_MEMBER_SIZE]; // JOURNAL_BATCH: the node that owns the slot
+    char member[JOURNAL_MEMBER_SIZE]; // JOURNAL_BATCH: ID of the node that wrote the batch
     unsigned slot;
-    uint64_t version;  // the slot's version with this batch
+    uint64_t version;  // version that the batch has in its etcd key (slot)
     uint64_t revision; // JOURNAL_BATCH: position in the log; increases with each batch
     struct str bytes;  // JOURNAL_BATCH, JOURNAL_PASSED: valid until the next call of `next`
     char text[160];    // human-readable reason
@@ -50,17 +51,18 @@ struct journal_event {
 
 struct journal;
 struct journal_ops {
-    // Writes `bytes` as `version` of this node's `slot`. The caller keeps `bytes` valid and unchanged until
-    // the result arrives. Each slot allows one write at a time. After `patience_ms`, the result is
-    // JOURNAL_UNSURE.
+    // Appends a batch of changes to the log by writing `bytes` as `version` of one of this node's etcd keys
+    // (`slot`). The caller keeps `bytes` valid and unchanged until the result arrives. Each slot allows one
+    // write at a time. After `patience_ms`, the result is JOURNAL_UNSURE.
     void (*write)(struct journal *journal, unsigned slot, uint64_t version, struct str bytes,
                   uint32_t patience_ms);
-    // Starts delivering the batches after `revision`, oldest first. Discards the events of any earlier
-    // `follow`.
+    // Starts delivering the log's batches of changes after etcd revision `revision`, oldest first. Discards
+    // the events of any earlier call of `follow`.
     void (*follow)(struct journal *journal, uint64_t revision);
     // Takes the next event. Returns false if none is waiting.
     bool (*next)(struct journal *journal, struct journal_event *event);
-    // Pending writes may still reach the log after this call. `journal` must not be NULL.
+    // Closes the replicated log. Pending writes may still reach the log after this call. `journal` must not
+    // be NULL.
     void (*close)(struct journal *journal);
 };
 struct journal { // must be the first field of an implementation's struct

@@ -52,7 +52,8 @@ static bool take_event(struct etcd_journal *journal, struct str message) {
         following->end = broken("malformed watch response from etcd");
         return false;
     }
-    // Skip deletions, which happen when a node is removed, and older events that etcd may send again.
+    // Skip deletions of keys, which happen when a node is removed, and older watch events that etcd may send
+    // again.
     if (deleted || pair.modified <= following->asked || pair.modified < following->last) return true;
     if (!read_key(pair.key, &event)) {
         following->end = broken("a newer Herald version writes to the replicated log: upgrade this node");
@@ -202,7 +203,8 @@ void following_break(struct etcd_journal *journal, const char *why) {
 void following_done(struct etcd_journal *journal, enum http_fault fault) {
     struct following *following = &journal->following;
     struct err err;
-    if (following->end.kind != JOURNAL_BATCH) { // this side ended the watch and recorded why
+    // This node, not etcd, ended the watch, and has recorded the reason.
+    if (following->end.kind != JOURNAL_BATCH) {
         end(journal, &following->end);
     } else if (rpc_end(&following->rpc, fault, &err) != 0) {
         following_break(journal, err.text);

@@ -15,13 +15,15 @@
 #include <stdint.h>
 
 #define IDENTITY_KEY  "herald/id"
-#define IDENTITY_SIZE 65   // with the terminator
-#define FOLLOW_SILENT 2500 // watch timeout in ms; etcd sends a message every second
+#define IDENTITY_SIZE 65 // with the terminator
+// Timeout of the etcd watch, in ms. etcd sends a message every second.
+#define FOLLOW_SILENT 2500
 #define WORDS(event)  (event)->text, sizeof(event)->text
 
 // The feed is the FIFO queue of events from the journal's thread to the consumer's thread.
 
-#define FEED_MOST (8u << 20) // queued bytes above which no more batches are read
+// Reading from etcd pauses while the event queue holds more bytes than this.
+#define FEED_MOST (8u << 20)
 
 struct feed_entry {
     struct feed_entry *next;
@@ -32,23 +34,26 @@ struct feed_entry {
 struct feed {
     pthread_mutex_t lock; // guards all fields below
     struct feed_entry *first, **last;
-    struct feed_entry *lent; // the entry taken last, whose bytes the consumer is still using
-    size_t bytes;            // memory used by the queued entries
-    uint64_t following;      // number of the latest `follow` call; events of earlier calls are dropped
-    bool ended;              // no more events will be queued
+    // The queue entry taken last, whose bytes the consuming thread is still using.
+    struct feed_entry *lent;
+    size_t bytes; // memory used by the queued entries
+    // Serial number of the latest request to read the log (`follow`). Events of earlier requests are dropped.
+    uint64_t following;
+    bool ended; // no more events will be queued
 };
 
 void feed_init(struct feed *feed);
 void feed_fini(struct feed *feed);
 
-// Queues a copy of the event and its bytes. `following` is the number of the `follow` call that it belongs
-// to, or 0 for none. Nothing is queued after a JOURNAL_FOREIGN event. Returns -1 if out of memory.
+// Queues a copy of the event and its bytes. `following` is the serial number of the request to read the log
+// (`follow`) that the event belongs to, or 0 for none. Nothing is queued after a JOURNAL_FOREIGN event.
+// Returns -1 if out of memory.
 int feed_put(struct feed *feed, const struct journal_event *event, uint64_t following);
 bool feed_full(struct feed *feed);
 
 // Takes the oldest event, or returns false if there is none. Sets *eased if a full queue has room again.
 bool feed_take(struct feed *feed, struct journal_event *event, bool *eased);
-// Starts a new `follow` and returns its number, which is never 0.
+// Registers a new request to read the log (`follow`) and returns its serial number, which is never 0.
 uint64_t feed_follow(struct feed *feed);
 
 struct journal_slot {
@@ -61,11 +66,11 @@ struct journal_slot {
 struct following {
     struct rpc rpc;
     enum { FOLLOW_IDLE, FOLLOW_CHECKS, FOLLOW_WATCHES } state;
-    uint64_t number;          // from feed_follow
-    uint64_t asked, last;     // the revision to start after, and the revision of the latest batch
-    uint64_t cluster;         // ID of the etcd cluster that passed the identity check
-    uint64_t deadline;        // time by which the next message must arrive
-    bool paused;              // the feed is full
+    uint64_t number;          // serial number of this request to read the log, from feed_follow
+    uint64_t asked, last;     // the etcd revision to start after, and that of the latest batch received
+    uint64_t cluster;         // ID of the etcd cluster that was verified to hold the expected log
+    uint64_t deadline;        // time by which etcd's next watch response must arrive
+    bool paused;              // reading from etcd is paused because the event queue is full
     struct journal_event end; // why the watch is ending, once that is known
 };
 
@@ -89,7 +94,7 @@ struct etcd_journal {
     uint64_t follow_number, follow_after;
     struct etcd_place move_to;
 
-    // Used only by the journal's thread:
+    // The remaining fields are used only by the thread that talks to etcd:
     struct etcd_place place;
     unsigned write_url, follow_url;
     struct journal_slot slots[JOURNAL_SLOTS];
@@ -99,23 +104,24 @@ struct etcd_journal {
 
 // Queues an event like feed_put, but retries while out of memory, because an event must not be lost.
 void journal_tell(struct etcd_journal *journal, const struct journal_event *event, uint64_t following);
-// Handles an etcd that holds a different log. With remote endpoints this is not final, because only some of
-// them may have moved to another cluster generation. With the local etcd, the journal ends. Returns true if
-// it ends.
+// Handles an etcd that holds a different replicated log than this node expects. With remote endpoints this is
+// not final, because only some of them may have switched to a new log after a cluster recovery. With the
+// local etcd, all reading and writing of the log ends. Returns true if it ends.
 bool journal_foreign(struct etcd_journal *journal, const char *why);
 void journal_drop(struct etcd_journal *journal); // cancels all requests in progress
 
 void slot_write(struct etcd_journal *journal, struct journal_slot *slot, const struct slot_wanted *wish);
-// Called when the slot's write request has finished.
+// Called when a request to write a batch of changes to an etcd key (`slot`) has finished.
 void slot_done(struct etcd_journal *journal, struct journal_slot *slot, enum http_fault fault);
 void slot_give_up(struct etcd_journal *journal, struct journal_slot *slot, const char *why);
 
 void following_init(struct etcd_journal *journal);
 void following_begin(struct etcd_journal *journal, uint64_t number, uint64_t after);
-// Called when the identity check or the watch request has finished.
+// Called when a request for reading the log has finished: either the check that etcd holds the expected log,
+// or the watch.
 void following_done(struct etcd_journal *journal, enum http_fault fault);
 // Handles one watch response. Returns false if the watch must end, with the reason in following.end.
 bool following_take(struct etcd_journal *journal, struct str message);
 void following_break(struct etcd_journal *journal, const char *why);
-// Checks the watch's timeout, and resumes a paused watch if the feed has room.
+// Checks the etcd watch for a timeout, and resumes a paused watch if the event queue has space again.
 void following_look(struct etcd_journal *journal, uint64_t now);

@@ -182,7 +182,7 @@ struct journal *etcd_journal_open(const struct etcd_place *place, const char *me
     }
     journal->journal.ops = &ops;
     journal->place = *place;
-    // Start with the first URL.
+    // Start with the first configured etcd URL.
     journal->write_url = journal->follow_url = rpc_next_url(place, ETCD_URLS_MAX - 1);
     journal->ready = ready;
     journal->context = context;

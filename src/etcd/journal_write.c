@@ -1,5 +1,6 @@
-// Writes a batch as the next version of a slot, provided that the slot is at the preceding version and etcd
-// holds this cluster's log.
+// Appends a batch of changes to the replicated log by writing the next version of one of this node's etcd
+// keys (a slot). The write succeeds only if the key is at the preceding version and etcd holds this cluster's
+// log.
 #include "base/clock.h"
 #include "etcd/journal_private.h"
 #include "etcd/txn.h"
@@ -38,7 +39,8 @@ void slot_write(struct etcd_journal *journal, struct journal_slot *slot, const s
         answer(journal, slot, JOURNAL_REFUSED, err.text);
 }
 
-// The current slot and log identity, which etcd returns when a write's conditions fail.
+// What etcd returns when a write's conditions fail: the current state of the key to be written (the slot),
+// and the ID of the log that etcd holds.
 struct found {
     struct journal_event event;
     struct str identity;

@@ -51,7 +51,7 @@ static int look(struct member_client *client, http_certificate_line *each, void 
 }
 
 struct search {
-    const char *wanted; // a fingerprint, or a name
+    const char *wanted; // the fingerprint or name to look for in the server's certificates
     struct buf *found;
     bool any;
 };

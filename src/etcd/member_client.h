@@ -15,7 +15,9 @@
 
 struct member_papers {             // TLS credentials; the strings must outlive the client
     const char *certificate, *key; // PEM files of the client certificate and key
-    const char *authority; // PEM file of the cluster's CA; if NULL, the CA with the fingerprint `print`
+    // PEM file of the cluster's CA. If NULL, the CA is taken from the server's chain by its fingerprint,
+    // `print`.
+    const char *authority;
     const char *print;
 };
 
@@ -25,16 +27,18 @@ struct member_papers {             // TLS credentials; the strings must outlive 
 //   ERR_LIMIT     the request or the response is too long
 //   ERR_INVALID   a certificate or key file is unusable
 struct member_client;
-// `address` is HOST:PORT.
+// Creates a client for the node at `address`, which is HOST:PORT.
 struct member_client *member_client_open(const char *address, const struct member_papers *papers,
                                          struct err *err);
 void member_client_close(struct member_client *ask); // accepts NULL
 // Sets the connect timeout and the idle timeout. The default is 10 s.
 void member_client_patience(struct member_client *ask, uint32_t ms);
 
-struct member_whole { // describes the whole snapshot when a response is one part; 0 if a header is absent
-    uint64_t size;    // Herald-Size
-    uint64_t image;   // Herald-Image
+// Describes a whole database snapshot when a response carries one part of it. A field is 0 if its header is
+// absent.
+struct member_whole {
+    uint64_t size;  // total size in bytes, from the Herald-Size header
+    uint64_t image; // identifies the snapshot; from the Herald-Image header
 };
 // Sends a GET, or a POST with a JSON body. Appends the response body of at most `most` bytes to `answer`,
 // whatever the status. `whole` may be NULL. After a failure, `answer` may hold a partial response.

@@ -65,7 +65,7 @@ static _Noreturn void become(const char *const *words, char *const *environment,
     sigset_t none;
     int null = open("/dev/null", O_RDONLY);
     sigemptyset(&none);
-    // Reset the handlers before unblocking signals.
+    // Reset the inherited signal handlers before unblocking signals.
     for (int number = 1; number < NSIG; number++) (void)signal(number, SIG_DFL);
     (void)sigprocmask(SIG_SETMASK, &none, NULL);
     (void)setpgid(0, 0); // use a separate process group, so that Ctrl-C reaches only the parent

@@ -1,4 +1,5 @@
-// A gRPC call is an HTTP/2 POST whose body is one frame. The response is a series of frames and a status.
+// A gRPC call is an HTTP/2 POST whose body is one length-prefixed message. The response is a series of such
+// messages and a status.
 #include "etcd/rpc.h"
 
 #include <arpa/inet.h>
@@ -31,7 +32,7 @@ int rpc_next(struct rpc *rpc, struct str *message) {
     if (left < FRAME_HEAD) return 0;
     memcpy(&len, at + 1, sizeof len);
     len = ntohl(len);
-    // A non-zero flag means compression, which was not requested.
+    // A non-zero first byte marks a compressed gRPC message, which was not requested.
     if (at[0] != 0 || len > rpc->most) return -1;
     if (left - FRAME_HEAD < len) return 0;
     *message = (struct str){at + FRAME_HEAD, len};
@@ -103,7 +104,7 @@ int rpc_begin(struct rpc *rpc, const struct proto *question, const char *method,
                            NULL,      NULL};
     size_t count = 4;
     if (manner != RPC_ANY) lines[count++] = "hasleader: true";
-    // gRPC allows at most eight digits.
+    // gRPC allows at most eight digits in the timeout.
     snprintf(deadline, sizeof deadline, "grpc-timeout: %um", patience_ms % 100000000);
     if (manner != RPC_STREAM) lines[count] = deadline;
     rpc->http.sent = rpc->told.len = rpc->taken = 0;

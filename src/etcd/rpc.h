@@ -16,11 +16,12 @@
 struct rpc {
     struct http2 http;
     char base[ETCD_URL_MAX + 1]; // the URL without the method
-    struct buf asked, told;      // request and response frames: a zero byte, a 4-byte length, a message
-    size_t taken;                // bytes of `told` that rpc_next has consumed
-    size_t most;                 // size limit of a response message, in bytes
-    int status;                  // grpc-status, or -1 if none has arrived
-    char words[160];             // grpc-message
+    // Request and response bodies. Each gRPC message in them follows a zero byte and a 4-byte length.
+    struct buf asked, told;
+    size_t taken;    // bytes of the response that rpc_next has consumed
+    size_t most;     // size limit of a response message, in bytes
+    int status;      // grpc-status, or -1 if none has arrived
+    char words[160]; // etcd's error text, from the grpc-message header
     // Called when response data arrives, to read it with rpc_next. Returns false to abort. If NULL, the
     // caller reads the response after the transfer.
     bool (*has_come)(void *context);

@@ -27,7 +27,7 @@ int etcd_members(struct etcd *etcd, struct etcd_member *members, size_t capacity
     struct proto_field field;
     struct str message;
     int more;
-    proto_number(&question, 1, 1); // linearizable
+    proto_number(&question, 1, 1); // request a linearizable read of the member list
     if (etcd_ask(etcd, &question, "Cluster/MemberList", READS, &message, err) != 0) return -1;
     *count = 0;
     while ((more = proto_next(&message, &field)) > 0) {
@@ -59,7 +59,7 @@ int etcd_member_add(struct etcd *etcd, const char *peer_url, uint64_t *id, struc
     struct str message;
     struct err why;
     proto_text(&question, 1, peer_url);
-    proto_number(&question, 2, 1); // as a learner
+    proto_number(&question, 2, 1); // add the member as a non-voting learner
     if (etcd_ask(etcd, &question, "Cluster/MemberAdd", CHANGES, &message, &why) != 0)
         return why.code == ERR_EXISTS ? find_added(etcd, peer_url, id, err)
                                       : err_set(err, why.code, "%s", why.text);

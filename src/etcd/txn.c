@@ -47,7 +47,8 @@ void txn_delete(struct proto *txn, const char *key) {
 void txn_look(struct proto *txn, enum txn_case when, const char *key, bool all_that_begin_so) {
     size_t request = proto_begin(txn, when), range = proto_begin(txn, LOOK);
     proto_text(txn, 1, key);
-    if (all_that_begin_so) { // the range ends at the prefix with its last byte incremented
+    // A prefix query's key range ends at the prefix with its last byte incremented.
+    if (all_that_begin_so) {
         char end[KEY_MAX + 1];
         size_t len = strlen(key);
         assert(len > 0 && len <= KEY_MAX && (uint8_t)key[len - 1] < 255);

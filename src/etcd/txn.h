@@ -9,7 +9,9 @@
 #include <stdint.h>
 
 // --- the request: write the conditions first ---------------------------------------------------------------
-enum txn_number { TXN_VERSION = 0, TXN_MODIFIED = 2 }; // both are 0 for a key that does not exist
+
+// Properties of a key that a condition can compare. Both are 0 for a key that does not exist.
+enum txn_number { TXN_VERSION = 0, TXN_MODIFIED = 2 };
 void txn_if_number(struct proto *txn, enum txn_number what, const char *key, uint64_t number);
 void txn_if_value(struct proto *txn, const char *key, const char *value);
 

@@ -35,7 +35,7 @@ struct log {
     size_t file_count;
     struct entry *entries;
     size_t count, capacity;
-    uint32_t checksum; // running checksum over all records so far
+    uint32_t checksum; // running checksum over all write-ahead log records so far
     uint32_t table[256];
 };
 
@@ -129,7 +129,7 @@ static bool read_record(struct str rest, struct record *record) {
         record->end = (size_t)(8 + length);
         if (read_fields(&message, record) && message.len == 0) return true;
     }
-    // The length may be damaged, so try parsing without it.
+    // The record's length field may be damaged, so try parsing the record without it.
     message = (struct str){rest.ptr + 8, rest.len - 8};
     if (!read_fields(&message, &own) || !own.data.ptr) return false;
     own.end = (size_t)(message.ptr - rest.ptr);
@@ -188,7 +188,8 @@ static int take_file(struct log *log, struct str file, struct err *err) {
             next = behind(rest, &record);
         } else {
             next = find_next(log, rest, &record);
-            // A torn last write is the normal end of the log.
+            // A last record that was only partly written (a torn write) is a normal end of the write-ahead
+            // log.
             if (next.len == 0 && is_torn(file, rest, &record)) return 0;
         }
         if ((record.type == RECORD_ENTRY || !whole) && take_entry(log, record.data, !whole, err) != 0)
@@ -251,7 +252,8 @@ static bool read_key(struct str key, struct wal_batch *batch) {
     return batch->slot < JOURNAL_SLOTS;
 }
 
-// Reads a condition on the version of a slot key ("log/..."). Ignores all other conditions.
+// Reads a transaction's condition on the version of a key of the replicated log ("log/..."). Ignores all
+// other conditions.
 static void read_condition(struct str message, struct str *key, uint64_t *version) {
     struct proto_field field;
     struct str about = {0};
@@ -266,7 +268,8 @@ static void read_condition(struct str message, struct str *key, uint64_t *versio
     *version = number;
 }
 
-// Reads the key and value of the put operation that writes a batch.
+// Reads the key and value of the put operation that appends a batch of database changes to the replicated
+// log.
 static void read_deed(struct str message, struct str *key, struct str *value) {
     struct proto_field field, inner;
     while (proto_next(&message, &field) > 0) {
@@ -278,8 +281,9 @@ static void read_deed(struct str message, struct str *key, struct str *value) {
     }
 }
 
-// Decodes a batch from a log entry, or returns false if the entry is not a batch. In a damaged entry, only
-// the condition, which comes first, may be readable.
+// Decodes a batch of database changes from an entry of etcd's write-ahead log, or returns false if the entry
+// holds something else. In a damaged entry, only the transaction's condition, which comes first, may be
+// readable.
 static bool read_batch(const struct entry *entry, struct wal_batch *batch) {
     struct proto_field field, part;
     struct str request = entry->data, expected = {0}, key = {0};

@@ -127,7 +127,7 @@ void http2_resume(struct http2 *http) {
 
 struct http2_many *http2_open(void) {
     CURLM *multi = curl_global_init(CURL_GLOBAL_DEFAULT) == CURLE_OK ? curl_multi_init() : NULL;
-    // Use one connection per request, so that no response waits behind another.
+    // Use one connection per concurrent request, so that no response waits behind another.
     if (multi) curl_multi_setopt(multi, CURLMOPT_PIPELINING, CURLPIPE_NOTHING);
     return (struct http2_many *)multi;
 }

@@ -11,22 +11,23 @@
 #include "net/http_client.h"
 
 struct http2_place {
-    const char *socket;                        // Unix socket of a local server; if NULL, TLS is used with:
+    // Unix socket of a local server; if NULL, TLS is used with the files below.
+    const char *socket;
     const char *authority, *certificate, *key; // PEM files of the CA, client certificate and key
 };
 
 struct http2 {
-    // Set by the caller:
+    // The caller sets these fields before a request:
 
     // Called before more response data is delivered. Returning false pauses until http2_resume. May be NULL.
     bool (*may_come)(void *context);
     bool (*take)(void *context, struct str bytes);     // receives response data; returns false to abort
     void (*take_line)(void *context, struct str line); // receives a header or trailer, with its line ending
     void *context;
-    // Results.
+    // The results of a finished request:
     size_t sent;     // bytes of the request body sent
     const char *why; // libcurl's description of the result
-    // Private.
+    // The remaining fields are private to http2.c.
     void *handle, *lines;
     struct str body;
     bool broken; // the last request was aborted

@@ -174,7 +174,8 @@ static int set_up(CURL *handle, struct client_request *request) {
     SET(SSLVERSION, (long)CURL_SSLVERSION_TLSv1_3);
     SET(USERAGENT, "herald/" HERALD_VERSION);
     SET(URL, request->url);
-    SET(PATH_AS_IS, 1L); // otherwise a key such as ".." would address another resource
+    // Do not normalize the URL path. Otherwise a segment such as ".." would address another resource.
+    SET(PATH_AS_IS, 1L);
     SET(CUSTOMREQUEST, request->method);
     SET(HTTPHEADER, request->lines);
     SET(CONNECTTIMEOUT_MS, (long)request->connect_ms);

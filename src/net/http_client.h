@@ -13,10 +13,12 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#define HTTP_BODY_MAX   (4u << 20) // default limit of a response body, in bytes
-#define HTTP_HEADERS    8
-#define HTTP_CLOCK_SIZE 44 // "EPOCH.CLOCK"
-#define HTTP_KEY_SIZE   52 // "SHA256:" and base64, with the terminator
+#define HTTP_BODY_MAX (4u << 20) // default limit of a response body, in bytes
+#define HTTP_HEADERS  8
+// Size of a database revision as text ("EPOCH.CLOCK"), as in the Herald-Clock header.
+#define HTTP_CLOCK_SIZE 44
+// Size of a public key fingerprint: "SHA256:", base64 and the terminator.
+#define HTTP_KEY_SIZE 52
 
 // The reason why a request got no response.
 enum http_fault {
@@ -43,7 +45,7 @@ enum http_end {
     HTTP_UNREACHED,  // the request was not sent; `err` has the reason
     HTTP_DISTRUSTED, // the request was not sent, because the server failed verification
     HTTP_LOST,       // the request was sent but got no response, so it may have taken effect
-    HTTP_STOPPED,    // on_bytes aborted the transfer
+    HTTP_STOPPED,    // the on_bytes callback aborted the transfer
 };
 
 struct client_request {
@@ -64,7 +66,7 @@ struct client_request {
     bool (*on_bytes)(struct client_request *request, struct str bytes);
     void *context;
 
-    // The result.
+    // The results of a finished request:
     enum http_end end;
     unsigned status;
     struct buf answer; // response body; the caller must wipe it
@@ -73,11 +75,12 @@ struct client_request {
     bool replayed; // the server replayed the response to an earlier request with the same idempotency key
     // For on_bytes: the total body length (0 if unknown), and the bytes delivered before the current call.
     uint64_t length, taken;
-    uint32_t connect_us;  // time taken to connect; 0 if a connection was reused
-    uint64_t size, image; // the Herald-Size and Herald-Image headers; 0 if absent
-    char here[64];        // local IP address of the connection
+    uint32_t connect_us; // time taken to connect; 0 if a connection was reused
+    // Size and ID of a database snapshot, from the Herald-Size and Herald-Image headers; 0 if absent.
+    uint64_t size, image;
+    char here[64]; // local IP address of the connection
     enum http_fault fault;
-    struct err err;              // `fault` as a message, without the server's name
+    struct err err;              // describes `fault` in words, without the server's name
     char words[HTTP_WORDS_SIZE]; // libcurl's error message
 
     // Private to the HTTP client.

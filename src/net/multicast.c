@@ -44,7 +44,8 @@ static int listen_in(int fd, struct in_addr at, uint16_t port) {
     const struct address group = group_at(port);
     const struct ip_mreqn where = {.imr_multiaddr = group.storage.v4.sin_addr, .imr_address = at};
     const int yes = 1, here = ntohl(at.s_addr) >> 24 == IN_LOOPBACKNET;
-    // On loopback, exclude datagrams for groups that other processes joined on other interfaces.
+    // When listening on loopback, exclude datagrams for multicast groups that other processes joined on other
+    // interfaces.
     const int all = !here;
     return setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &yes, sizeof yes) |
            bind(fd, &group.storage.any, group.len) |

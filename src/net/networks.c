@@ -6,7 +6,8 @@
 
 #define IPV4_BITS 96 // length of the prefix of an IPv4-mapped IPv6 address
 
-static const uint8_t mapped[IPV4_BITS / 8] = {[10] = 0xff, [11] = 0xff}; // that prefix, ::ffff:0:0/96
+// The prefix of IPv4-mapped addresses, ::ffff:0:0/96.
+static const uint8_t mapped[IPV4_BITS / 8] = {[10] = 0xff, [11] = 0xff};
 
 static bool bytes_of(const struct address *address, uint8_t bytes[16]) {
     switch (address->storage.any.sa_family) {

@@ -150,7 +150,8 @@ struct proxies {
     struct log_backoff news;
 };
 
-// Frees a pending connection and returns its descriptor, which the caller then owns.
+// Frees the state of a connection that was waiting for its PROXY header. Returns its descriptor, which the
+// caller then owns.
 static int knock_end(struct knock *knock) {
     int fd = sock_detach(knock->sock);
     DL_DELETE(knock->proxies->knocks, knock);
@@ -187,7 +188,8 @@ static bool look(struct knock *knock) {
     ssize_t got =
         recv(sock_fd(knock->sock), knock->header + before, PROXY_MAX - before, MSG_PEEK | MSG_DONTWAIT);
     if (got < 0 && (errno == EAGAIN || errno == EINTR)) return true;
-    if (got <= 0) { // probably the proxy's health check, so log nothing
+    // A connection that closes before its header is probably the proxy's health check, so log nothing.
+    if (got <= 0) {
         close(knock_end(knock));
         return false;
     }

@@ -8,8 +8,8 @@
 
 #include <stddef.h>
 
-// Bytes needed to parse any header. Version 2 may carry more data after them, such as the client's
-// certificate.
+// Bytes needed to parse any PROXY header. A version 2 header may carry more data after them, such as the
+// client's certificate.
 #define PROXY_MAX 107
 
 enum proxy_result {
@@ -26,7 +26,8 @@ enum proxy_result proxy_read(const char *bytes, size_t len, size_t *used, struct
 // --- proxy connections that are waiting for their header ---------------------------------------------------
 // These functions read nothing beyond the header. Call them on the event loop's thread.
 
-#define PROXIES_MOST 1024u // limit of pending connections; further connections are closed
+// Most connections that may wait for their PROXY header. Further connections are closed.
+#define PROXIES_MOST 1024u
 
 struct proxies;
 // `accepted` receives each connection, as from a listener, with the client address from its header. A

@@ -12,5 +12,6 @@ enum sent {
 // Sends as much as possible, and advances *bytes past the bytes sent.
 enum sent send_bytes(int fd, struct str *bytes);
 
-// Sends `held`, then `fresh`, and keeps the unsent bytes in `held`. Wipes and frees `held` once it is empty.
+// Sends the previously buffered bytes (`held`), then the new bytes (`fresh`), and keeps the unsent bytes in
+// `held`. Wipes and frees `held` once it is empty.
 enum sent send_held(int fd, struct buf *held, struct str fresh);

@@ -55,14 +55,15 @@ struct tls_certificate *tls_authority_of_token(struct str secret, struct err *er
     return authority(secret, "herald join token 1", STR("herald join token"), err);
 }
 
-// --- node and guest certificates ---------------------------------------------------------------------------
+// --- certificates of nodes and of joining machines (guests) ------------------------------------------------
 
 static int path_in(const char *directory, const char *name, char path[PATH_MOST], struct err *err) {
     int len = snprintf(path, PATH_MOST, "%s/%s", directory, name);
     return len > 0 && len < PATH_MOST ? 0 : err_set(err, ERR_INVALID, "%s: the path is too long", directory);
 }
 
-// Completes and signs `draft`. Returns the credentials to present: certificate, key and issuer certificate.
+// Completes and signs the certificate `draft`. Returns the TLS credentials: certificate, key and issuer
+// certificate.
 static struct tls_certificate *papers(const char *directory, struct tls_draft *draft, struct err *err) {
     char path[PATH_MOST];
     struct tls_certificate *made = tls_certificate_new(err);

@@ -24,8 +24,8 @@ struct tls_context *tls_context_mutual(const struct tls_certificate *own,
                                        struct err *err);
 
 struct tls_visitor {
-    char member[TLS_MEMBER_SIZE];     // node ID; empty for a guest
-    char token[TLS_FINGERPRINT_SIZE]; // for a guest, the fingerprint of its token's CA
+    char member[TLS_MEMBER_SIZE];     // node ID; empty for a machine that is still joining
+    char token[TLS_FINGERPRINT_SIZE]; // for a joining machine, the fingerprint of its join token's CA
     char key[TLS_FINGERPRINT_SIZE];   // fingerprint of the client's own key
 };
 // Identifies the client of a connection for which tls_ready is true. Returns -1 if out of memory.

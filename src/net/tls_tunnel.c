@@ -13,9 +13,9 @@
 
 struct side {
     struct sock *sock;
-    struct buf unsent; // bytes waiting to be written to this side
-    bool ended;        // this side has sent EOF
-    bool told;         // EOF has been sent to this side
+    struct buf unsent; // bytes waiting to be written to this end of the tunnel
+    bool ended;        // EOF has been received from this end of the tunnel
+    bool told;         // EOF has been sent to this end of the tunnel
 };
 
 struct tls_tunnel {
@@ -35,8 +35,8 @@ static void pipe_close(struct tls_tunnel *pipe) {
     free(pipe);
 }
 
-// Reads from one side. Returns the byte count, 0 if nothing is available, or -1 on error. EOF sets
-// side->ended.
+// Reads from one end of the tunnel. Returns the byte count, 0 if nothing is available, or -1 on error. EOF
+// sets side->ended.
 static ssize_t take(struct side *side, char *piece) {
     ssize_t got = recv(sock_fd(side->sock), piece, TLS_TUNNEL_PIECE, MSG_DONTWAIT);
     if (got == 0) side->ended = true;
@@ -65,7 +65,8 @@ static int flush(struct side *side) {
     return send_held(sock_fd(side->sock), &side->unsent, (struct str){0}) == SENT_LOST ? -1 : 0;
 }
 
-// Sends EOF to `side` once `other` has sent EOF and all of its data has been forwarded.
+// Sends EOF to one end of the tunnel (`side`) once the other end has sent EOF and all of its data has been
+// forwarded.
 static void tell_end(struct side *side, const struct side *other) {
     if (!other->ended || side->told || side->unsent.len > 0) return;
     side->told = true;

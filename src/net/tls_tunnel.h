@@ -22,8 +22,8 @@ struct tls_tunnel_end {
     struct tls *tls;
     struct buf out; // handshake bytes that are not sent yet
 };
-// Takes ownership of the contents of `far` and clears it. Returns the plaintext socket. On failure, returns
-// -1 and sets `err`, and the caller still owns `far`.
+// Starts a tunnel over the TLS connection `far`, takes ownership of its contents and clears it. Returns the
+// local plaintext socket. On failure, returns -1 and sets `err`, and the caller still owns `far`.
 int tls_tunnel_open(struct tls_tunnel **all, struct loop *loop, struct tls_tunnel_end *far, struct err *err);
 // Closes all tunnels and discards their buffered data. The thread's event loop must not be running.
 void tls_tunnel_close_all(struct tls_tunnel **all);

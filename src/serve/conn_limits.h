@@ -7,9 +7,10 @@
 #include "net/networks.h"
 
 struct visitor_limits {
-    unsigned most;          // max_connections; 0 means no limit
-    unsigned per_address;   // connections_per_address; 0 means no limit
-    struct networks exempt; // forwarded_from: per_address does not apply to reverse proxies
+    unsigned most;        // max_connections; 0 means no limit
+    unsigned per_address; // connections_per_address; 0 means no limit
+    // Reverse proxies (the option forwarded_from), to which the per-address limit does not apply.
+    struct networks exempt;
 };
 
 struct conn_limits;
@@ -23,5 +24,7 @@ void conn_limits_close(struct conn_limits *visitors); // accepts NULL
 
 // These counters may be read from any thread.
 unsigned conn_limits_now(const struct conn_limits *visitors);
-uint64_t conn_limits_seen(const struct conn_limits *visitors);    // total since startup, including refused
-uint64_t conn_limits_refused(const struct conn_limits *visitors); // total refused since startup
+// Returns the number of connections since startup, including refused ones.
+uint64_t conn_limits_seen(const struct conn_limits *visitors);
+// Returns the number of connections refused since startup.
+uint64_t conn_limits_refused(const struct conn_limits *visitors);

@@ -9,14 +9,14 @@
 
 #include "net/loop.h"
 
-#define WORKERS_PROTOCOLS 4u // maximum number of protocols
+#define WORKERS_PROTOCOLS 4u // most protocols that the worker threads can serve
 
 struct workers;
 struct workers *workers_open(unsigned count, struct err *err); // does not start the threads
 unsigned workers_count(const struct workers *workers);
 struct loop *workers_loop(const struct workers *workers, unsigned index);
-// Registers `turned` to run at the end of each iteration of worker `index`'s loop. Callbacks run in the order
-// of registration. Call this before workers_start.
+// Registers the callback `turned` to run at the end of each event loop iteration of worker thread `index`.
+// Callbacks run in the order of registration. Call this before workers_start.
 void workers_on_turn(struct workers *workers, unsigned index, void (*turned)(void *context), void *context);
 
 int workers_start(struct workers *workers, struct err *err); // on failure, returns -1 with no thread running

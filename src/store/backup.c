@@ -16,8 +16,9 @@
 #define MARK_SIZE  (sizeof MARK - 1)
 #define SEAL_SIZE  (MARK_SIZE + SECRET_DIGEST_SIZE)
 #define NO_BACKUP  "the file is damaged, truncated, or not a Herald backup"
-#define PAGE_LEAST 512u   // SQLite's smallest page size; a database consists of whole pages
-#define BLOCK      65536u // each block's digest is keyed with the digest of the blocks before it
+#define PAGE_LEAST 512u // SQLite's smallest page size; a database consists of whole pages
+// Bytes hashed at a time. Each block's digest is keyed with the digest of the blocks before it.
+#define BLOCK 65536u
 
 const char *const store_papers[STORE_PAPERS] = {"tls_key.pem", "tls_certificate.pem"};
 
@@ -117,15 +118,16 @@ static int add_papers(struct store *image, const char *directory, struct err *er
     return rc;
 }
 
-// Adds the TLS key and certificate to the snapshot if requested, and reads its revision. It first drops any
-// old table backup_papers, which exists if a backup was copied into place by hand.
+// Adds the TLS key and certificate to the database snapshot if requested, and reads the snapshot's revision.
+// It first drops any old table backup_papers, which exists if a backup was copied into place by hand.
 static int finish(const char *directory, const char *path, bool papers, uint64_t *clock, struct err *err) {
     struct store image = {.directory = (char *)path, .lock = -1};
     int64_t number = 0;
     int rc = sqlite3_open_v2(path, &image.db,
                              SQLITE_OPEN_READWRITE | SQLITE_OPEN_NOMUTEX | SQLITE_OPEN_EXRESCODE, NULL);
     if (rc != SQLITE_OK) rc = store_refused(&image, rc, err);
-    // The file is not a valid backup until it has its trailer, so these writes need not survive a crash.
+    // The file is not a valid backup until its checksum is appended, so these writes need not survive a
+    // crash.
     if (rc == 0)
         rc = store_exec(&image,
                         "PRAGMA journal_mode = MEMORY; PRAGMA synchronous = OFF; PRAGMA secure_delete = ON;"

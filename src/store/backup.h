@@ -20,9 +20,9 @@
 #define STORE_PAPERS 2
 extern const char *const store_papers[STORE_PAPERS];
 
-// Creates a backup, under the same conditions as store_image_make. If `papers` is set, the backup includes
-// the TLS key and certificate, and the call fails with ERR_ABSENT if they do not exist. Sets *clock to the
-// database revision of the backup.
+// Writes a backup of the database in `directory` to `path`, under the same conditions as store_image_make. If
+// `papers` is set, the backup includes the TLS key and certificate, and the call fails with ERR_ABSENT if
+// they do not exist. Sets *clock to the database revision of the backup.
 int store_backup_make(const char *directory, const char *path, bool papers, const atomic_bool *stop,
                       uint64_t *clock, struct err *err);
 
@@ -32,12 +32,13 @@ int store_backup_check(int fd, uint64_t *size, struct err *err);
 
 // --- restoring --------------------------------------------------------------------------------------------
 struct store_restore {
-    int from; // file descriptor that is read to its end; may be a pipe
-    // The path of `from`, or NULL if it has none. If a write-ahead log lies next to a copy of state.db, the
-    // log is restored too.
+    int from; // descriptor from which the whole backup is read; may be a pipe
+    // The path of the backup file, or NULL if it has none. If the file is a copy of state.db and a
+    // write-ahead log lies next to it, that log is restored too.
     const char *path;
     const char *directory; // created if missing; its parent must exist
-    int64_t now_ms;        // Unix time, used to choose an epoch that no server has used
+    // Unix time, from which the restored database derives a history number (epoch) that no server has used.
+    int64_t now_ms;
     // Called periodically to report progress. It returns false to cancel the restore.
     bool (*on)(void *context, uint64_t copied, const char *doing);
     void *context;
@@ -46,7 +47,8 @@ struct store_restored {
     uint64_t epoch, clock, accounts, settings, tokens; // as in struct store_meta
     int64_t at_ms;
     bool papers; // the backup contained a TLS key and certificate
-    bool stay;   // the directory already had its own, which were kept
+    // The data directory already had a TLS key and certificate, which were kept.
+    bool stay;
 };
 // Restores a backup as the database of a standalone server. The restored database belongs to no cluster and
 // starts a new epoch, so that clients do not wait for revisions that were created after the backup.

@@ -9,11 +9,11 @@
 // --- search ------------------------------------------------------------------------------------------------
 
 // Finds the accounts for which every word of `begins` is a prefix of the login or of a word of the full name,
-// ignoring case and accents. Results come in order of creation, starting after revision `after`. The time for
-// the first page does not depend on the number of accounts, provided that no word is longer than
-// SEARCH_LETTERS. A query of only whitespace matches nothing.
+// ignoring case and accents. Results come in order of creation, starting after database revision `after`. The
+// time for the first page of results does not depend on the number of accounts, provided that no word is
+// longer than SEARCH_LETTERS. A query of only whitespace matches nothing.
 #define SEARCH_LETTERS 16
-#define SEARCH_WORDS   4 // words of `begins` that are used; the rest are ignored
+#define SEARCH_WORDS   4 // number of search terms that are used; the rest are ignored
 int store_search(struct store *store, struct str begins, uint64_t after, unsigned limit,
                  bool (*each)(const struct account *account, void *context), void *context, struct err *err);
 // Like store_search, but also finds accounts whose e-mail address contains `begins`, if that has at least
@@ -24,40 +24,41 @@ int store_search_with_email(struct store *store, struct str begins, uint64_t aft
                             bool (*each)(const struct account *account, void *context), void *context,
                             struct err *err);
 // Spends a few milliseconds merging segments of the search index, because a search must read every segment.
-// The writer calls this when idle, outside a transaction. The database's contents do not change. Returns 1 if
-// more work may remain, 0 if none does, and -1 on an error, which loses no data.
+// The thread that writes the database calls this when idle, outside a transaction. The database's contents do
+// not change. Returns 1 if more work may remain, 0 if none does, and -1 on an error, which loses no data.
 int store_tidy(struct store *store, struct err *err);
 
 // Lists the accounts with this case-folded e-mail address (email_parse). The account that has the address
 // verified comes first, and the others follow in order of creation.
 int store_email(struct store *store, const char *fold, unsigned limit,
                 bool (*each)(const struct account *account, void *context), void *context, struct err *err);
-// Finds the account that has this case-folded address verified. Returns 1, 0 (there is none) or -1.
+// Finds the account that has verified this case-folded e-mail address. Returns 1 if found, 0 if there is
+// none, and -1 on error.
 int store_find_verified(struct store *store, const char *fold, struct account *account, struct err *err);
 
 // --- groups ------------------------------------------------------------------------------------------------
 // Groups contain only accounts, never other groups. Deleting an account removes it from its groups without a
 // separate event in the change feed.
 
-#define GROUPS_MOST         100000 // groups in one database
-#define GROUP_MEMBERS_MOST  100000 // members of one group
-#define ACCOUNT_GROUPS_MOST 1000   // groups of one account
+#define GROUPS_MOST         100000 // most groups in one database
+#define GROUP_MEMBERS_MOST  100000 // most members in one group
+#define ACCOUNT_GROUPS_MOST 1000   // most groups that one account can belong to
 
 struct group {
     struct uuid uuid;
     char name[LOGIN_MAX_BYTES + 1];
-    // Only members who are also in this second group may publish. If it is nil, all members may publish. If
-    // it names a group that does not exist, nobody may.
+    // The group whose members may publish in this group's chat room, provided that they belong to both. If it
+    // is nil, all members may publish. If it names a group that does not exist, nobody may.
     struct uuid speakers;
     int64_t created_ms, modified_ms;
-    uint64_t created; // revision that created the group; lists are in this order
-    uint64_t version; // revision of the last change, not counting membership changes
+    uint64_t created; // database revision at creation, by which groups are listed
+    uint64_t version; // database revision of the last change, except to membership
     uint64_t members; // number of members
 };
 
 struct membership {
-    // The revision at which the account joined. An account that was later disabled counts as having joined at
-    // account.enabled.
+    // The database revision at which the account joined the group. An account that was later disabled counts
+    // as having joined when it was enabled again (account.enabled).
     uint64_t joined;
     bool muted;
 };
@@ -69,15 +70,17 @@ int store_group_named(struct store *store, const char *fold, struct group *group
 int store_membership(struct store *store, const struct uuid *group, const struct uuid *account,
                      struct membership *membership, struct err *err);
 
-// Lists the groups created after revision `after`, in the same way as store_accounts.
+// Lists the groups created after database revision `after`, one page at a time, like store_accounts.
 int store_groups(struct store *store, uint64_t after, unsigned limit,
                  bool (*each)(const struct group *group, void *context), void *context, struct err *err);
-// Lists a group's members in the order in which they joined. The cursor is `joined`.
+// Lists a group's members in the order in which they joined. For the next page, pass the `joined` revision of
+// the last member as the cursor.
 int store_members(struct store *store, const struct uuid *group, uint64_t after, unsigned limit,
                   bool (*each)(const struct account *account, const struct membership *membership,
                                void *context),
                   void *context, struct err *err);
-// Lists the groups of an account. The cursor is the group's `created`.
+// Lists the groups of an account. For the next page, pass the `created` revision of the last group as the
+// cursor.
 int store_groups_of(struct store *store, const struct uuid *account, uint64_t after, unsigned limit,
                     bool (*each)(const struct group *group, const struct membership *membership,
                                  void *context),
@@ -89,7 +92,8 @@ int store_groups_of(struct store *store, const struct uuid *account, uint64_t af
 // writes nothing, and no notification is sent when a single session ends, so code that keeps a connection
 // open for a session must check it periodically. links.c lists the other events that end a link.
 
-#define ACCOUNT_SESSIONS_MOST 20 // for each kind; one more evicts the oldest
+// Most browser sessions, and separately most reset links, of one account. One more evicts the oldest.
+#define ACCOUNT_SESSIONS_MOST 20
 
 #define LINK_BY_MACHINE "control socket"
 
@@ -97,23 +101,23 @@ struct stored_session {
     struct uuid id;
     enum session_kind kind;
     struct uuid account;
-    // The name of the browser. A link has its issuer here: the UUID of a token or an admin account, or LINK_BY_MACHINE.
-    // Earlier releases left it empty for links.
+    // For a session, the name of the browser. For a password reset link, its issuer: the UUID of a token or
+    // an admin account, or LINK_BY_MACHINE. Earlier releases left it empty for links.
     char client[CHANGE_LABEL_MAX + 1];
-    char address[CHANGE_ADDRESS_MAX + 1]; // the client address that created it
-    // The creation time, by the creating server's wall clock, and the lifetime. The database expires sessions
-    // by its own elapsed time, which does not advance while it is idle or no server runs. Callers must
-    // therefore also reject a session once made_ms + lasts_ms has passed.
+    char address[CHANGE_ADDRESS_MAX + 1]; // IP address of the client that created the session
+    // The session's creation time, by the creating server's wall clock, and its lifetime. The database
+    // expires sessions by its own elapsed time, which does not advance while it is idle or no server runs.
+    // Callers must therefore also reject a session once made_ms + lasts_ms has passed.
     int64_t made_ms;
     uint32_t lasts_ms;
-    uint64_t number; // increases in order of creation
+    uint64_t number; // serial number; newer sessions have higher numbers
 };
 
-// Finds a session or link by the digest of its token, together with its account, which is always enabled.
-// Returns 1 if found, 0 if it does not exist or has ended, and -1 on error.
+// Finds a browser session or password reset link by the digest of its token, together with its account, which
+// is always enabled. Returns 1 if found, 0 if it does not exist or has ended, and -1 on error.
 int store_find_session(struct store *store, const struct secret_digest *secret,
                        struct stored_session *session, struct account *account, struct err *err);
-// Lists an account's sessions and links, oldest first.
+// Lists an account's browser sessions and password reset links, oldest first.
 int store_sessions(struct store *store, const struct uuid *account,
                    bool (*each)(const struct stored_session *session, void *context), void *context,
                    struct err *err);

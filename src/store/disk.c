@@ -23,8 +23,9 @@ int store_sync_each(struct store *store, bool each, struct err *err) {
     return store_exec(store, each ? "PRAGMA synchronous = FULL" : "PRAGMA synchronous = NORMAL", err);
 }
 
-// After a failed sync, the kernel may have dropped the unwritten pages and still report the next sync as
-// successful. A checkpoint writes all of the log's pages again, into the database file.
+// Runs an SQLite checkpoint, which writes all pages of the write-ahead log again, into the database file.
+// This is needed after a failed sync, because the kernel may have dropped the unwritten pages and still
+// report the next sync as successful.
 static int bring_home(struct store *store, struct err *err) {
     int frames, home;
     int rc = sqlite3_wal_checkpoint_v2(store->db, NULL, SQLITE_CHECKPOINT_PASSIVE, &frames, &home);

@@ -9,7 +9,7 @@
 struct store;
 
 struct store_disk { // Sizes in bytes; 0 means unknown.
-    uint64_t roll;  // the database and its write-ahead log
+    uint64_t roll;  // size of the account database plus its write-ahead log
     uint64_t free, all;
 };
 void store_disk(const struct store *store, struct store_disk *disk); // May be called on any thread.

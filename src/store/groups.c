@@ -43,7 +43,8 @@ static struct membership membership_at(struct row *row, int column) {
     return (struct membership){.joined = row_natural(row, column), .muted = row_number(row, column + 1) != 0};
 }
 
-// Finds a membership. The group and the account are identified by their `created` revisions.
+// Looks up an account's membership in a group. Both are identified by the database revision that created
+// them.
 static int find_member(struct store *store, uint64_t group, uint64_t account, struct membership *membership,
                        struct err *err) {
     struct row row = row_begin(store, STATEMENT_MEMBER);
@@ -214,7 +215,8 @@ static int grow(struct store *store, uint64_t group, int by, struct err *err) {
     return row_run(&row, err);
 }
 
-// Looks up the group and the account that a change names. Returns 1 if both exist, 0 if not, and -1 on error.
+// Looks up the group and the account that a membership change refers to. Returns 1 if both exist, 0 if not,
+// and -1 on error.
 static int meet_both(struct store *store, const struct change *change, struct group *group,
                      struct account *account, struct answer *answer, struct err *err) {
     int found = store_group(store, &change->uuid, group, err);

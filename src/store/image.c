@@ -13,7 +13,8 @@
 // SQLite VM steps between progress checks. A row takes a few steps and is at most 64 KiB.
 #define LOOK_EACH 200
 
-// Reports an SQLite error through store_refused for a database that is not open as a store.
+// Converts an SQLite error to `err` (through store_refused) for a plain SQLite connection that has no struct
+// store.
 static int refused(sqlite3 *db, const char *path, int rc, struct err *err) {
     struct store of = {.db = db, .directory = (char *)path};
     return store_refused(&of, rc, err);
@@ -30,7 +31,8 @@ static int open_file(const char *path, int flags, sqlite3 **db, struct err *err)
 struct making {
     const char *path;
     const atomic_bool *stop;
-    bool crowds; // the copy is using up the disk space reserved for other writers
+    // The snapshot is using up the disk space reserved for other writers.
+    bool crowds;
 };
 
 static int look_around(void *context) {
@@ -81,7 +83,8 @@ int store_image_make(const char *directory, const char *path, const atomic_bool 
 
 // --- installing a snapshot ---------------------------------------------------------------------------------
 
-// Reads a snapshot's revision and log position. An older schema has no log position.
+// Reads a snapshot's database revision and its position in the replicated log. A snapshot with an older
+// schema has no such position.
 static int look(struct store *image, int64_t version, struct store_image *found, struct err *err) {
     int64_t clock = 0, revision = 0;
     sqlite3_stmt *statement = NULL;

@@ -25,12 +25,16 @@ struct store_image {
 };
 int store_image_check(const char *path, struct store_image *image, struct err *err);
 
-// Opens a reader that is pinned to the current state of the database, and reports that state's position in
-// the replicated log. The writer calls this outside a transaction. Another thread may close the reader, and
-// must do so soon (see store_hold). Returns NULL and sets `err` on failure.
+// Opens a read-only connection that is pinned to the current state of the database, and reports that state's
+// position in the replicated log. The thread that writes the database calls this outside a transaction.
+// Another thread may close the connection, and must do so soon (see store_hold). Returns NULL and sets `err`
+// on failure.
 struct store *store_moment(const struct store *writer, struct store_journal *journal, struct err *err);
-unsigned store_moment_schema(void); // Digests are comparable only if this version is equal.
-// Computes store_digest for a reader from store_moment. Fails with ERR_BUSY soon after *stop becomes true.
+// Returns a hash of the database schema. Checksums of two databases are comparable only if these hashes are
+// equal.
+unsigned store_moment_schema(void);
+// Computes the checksum of the database's contents (store_digest) through a connection opened by
+// store_moment. Fails with ERR_BUSY soon after *stop becomes true.
 int store_moment_digest(struct store *moment, const atomic_bool *stop, struct secret_digest *digest,
                         struct err *err);
 
@@ -39,5 +43,5 @@ int store_moment_digest(struct store *moment, const atomic_bool *stop, struct se
 int store_check_pages(struct store *store, const atomic_bool *stop, struct err *err);
 
 // Atomically replaces the database's contents with the snapshot at `path`, and clears the account cache. The
-// snapshot file is kept. The writer calls this outside a transaction.
+// snapshot file is kept. The thread that writes the database calls this outside a transaction.
 int store_image_take(struct store *store, const char *path, struct err *err);

@@ -38,8 +38,8 @@ static int keep_journal(struct store *store, const struct store_journal *journal
     return row_run(&row, err);
 }
 
-// Remembers the id of the log that the database has followed so far. The table is created on demand, because
-// adding it to the schema would stop older nodes from reading the database.
+// Remembers the id of the replicated log from which the database has received its changes so far. The table
+// is created on demand, because adding it to the schema would stop older nodes from reading the database.
 static int note_before(struct store *store, struct err *err) {
     struct store_journal before = {0};
     if (store_journal(store, &before, err) != 0) return -1;
@@ -82,8 +82,8 @@ uint64_t epoch_next(uint64_t epoch, int64_t now_ms) {
     return now > epoch ? now : epoch + 1;
 }
 
-// Starts a new epoch. The previous epoch's change log is kept for store_history, within the usual retention
-// limit.
+// Starts a new epoch, a section of the database's history that begins when changes may have been lost. The
+// previous epoch's change log is kept for store_history, within the usual retention limit.
 static int begin_epoch(struct store *store, uint64_t epoch, uint64_t clock, struct err *err) {
     uint64_t until, before = store->meta.clock;
     if (store_history_back(store, before, (unsigned)store->changes_kept, &until, err) != 0) return -1;
@@ -100,8 +100,9 @@ int store_epoch_begin(struct store *store, int64_t now_ms, struct err *err) {
                        err);
 }
 
-// Starts an epoch above the epochs and revisions of both histories, so that clients of either history can
-// continue and no revision decreases.
+// Starts a new epoch (section of the database's history) after two copies of the database have diverged. Its
+// number and revisions exceed those of both copies, so that clients of either can continue and no revision
+// decreases.
 enum outcome apply_epoch(struct store *store, const struct change *change, struct answer *answer,
                          struct err *err) {
     const struct store_meta *meta = &store->meta;

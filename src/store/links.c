@@ -39,8 +39,9 @@ int links_follow(struct store *store, const struct change *change, const struct 
     return before->admin && revoked ? links_revoke(store, &before->uuid, err) : 0;
 }
 
-// This check covers revocations without the `strict` flag, which a cluster applies while it has an older or a
-// joining node.
+// Checks that the issuer of a password reset link is still authorized. A revocation normally ends the link at
+// once, but not without the change's `strict` flag, which a cluster omits while it has an older or a joining
+// node.
 int link_issuer_holds(struct store *store, const struct stored_session *link, const struct account *account,
                       struct err *err) {
     struct uuid issuer;

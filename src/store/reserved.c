@@ -66,7 +66,8 @@ int reserved_age(struct store *store, struct err *err) {
 
 // --- changes ----------------------------------------------------------------------------------------------
 
-// Repeating a reservation with the same UUID, as happens after an unknown outcome, changes nothing.
+// Reserves a username. Repeating a reservation with the same UUID, as happens when the outcome of the first
+// attempt is unknown, changes nothing.
 enum outcome apply_reserve(struct store *store, const struct change *change, struct answer *answer,
                            struct err *err) {
     uint64_t owner;

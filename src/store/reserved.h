@@ -9,8 +9,10 @@ struct reservation {
     struct uuid uuid;                   // the UUID that the account will get
     char server[CHANGE_SERVER_MAX + 1]; // the server id of the node that holds the reservation
 };
-// Finds a reservation by case-folded login. Returns 1 if found, 0 if not found, and -1 on a database error.
+// Finds a username reservation by case-folded login. Returns 1 if found, 0 if not found, and -1 on a database
+// error.
 int store_reserved(struct store *store, const char *fold, struct reservation *reservation, struct err *err);
 
-// Deletes all reservations. Call it within a transaction, and roll the transaction back if it returns -1.
+// Deletes all username reservations. Call it within a transaction, and roll the transaction back if it
+// returns -1.
 int store_forget_reserved(struct store *store, struct err *err);

@@ -89,7 +89,7 @@ static int enter(struct restoring *restoring, struct err *err) {
 // Opens the write-ahead log next to the source file, if there is one. Unless the server shut down cleanly,
 // its latest changes are only in that log.
 static int find_log(struct restoring *restoring, struct err *err) {
-    // SQLite puts the log next to the resolved path.
+    // SQLite puts the write-ahead log next to the real file, so resolve symbolic links.
     char *path = restoring->how->path ? realpath(restoring->how->path, NULL) : NULL;
     char beside[PATH_MOST + 16];
     int len = path ? snprintf(beside, sizeof beside, "%s-wal", path) : 0;
@@ -213,8 +213,8 @@ static int take_papers(const struct restoring *restoring, struct store *store, s
 
 // --- the database ------------------------------------------------------------------------------------------
 
-// Starts a new epoch, even if the same backup was restored before. Also deletes all sessions, because the
-// backup may contain sessions that were ended after it was taken.
+// Gives the restored database a new history number (epoch), even if the same backup was restored before. Also
+// deletes all sessions, because the backup may contain sessions that were ended after it was taken.
 static int begin_anew(const struct restoring *restoring, struct store *store, struct err *err) {
     const struct store_journal none = {0};
     if (store_begin(store, err) != 0) return -1;

@@ -17,7 +17,8 @@
 
 #include <string.h>
 
-// A search scans fewer unindexed accounts than this.
+// New accounts are indexed once every this many database revisions, so a search scans fewer unindexed
+// accounts than this.
 #define SEARCH_LATE 512u
 
 static uint64_t found_until(uint64_t clock) {
@@ -92,13 +93,14 @@ static bool one_begins(struct str words, struct str so) {
     return false;
 }
 
-// Appends a word unless it is a prefix of a word already in `out`, which matches the same searches.
+// Appends a word to an account's search terms in `out`, unless it is a prefix of a term already there, which
+// matches the same searches.
 static int append_word(struct str word, struct buf *out) {
     if (one_begins(buf_str(out), word)) return 0;
     return buf_append_str(out, word) | buf_append(out, " ", 1);
 }
 
-// Appends a word and its later parts: "meyer-schmidt" also yields "schmidt".
+// Appends a word of a name and its later parts as search terms: "meyer-schmidt" also yields "schmidt".
 static int append_words(struct str word, struct buf *out) {
     int rc = append_word(word, out);
     for (size_t at = 1, end; at < word.len && rc == 0; at = end) {
@@ -154,8 +156,8 @@ static int fill_one(struct row *from, sqlite3_stmt *insert, struct buf *words, s
     return row_run(&to, err);
 }
 
-// Indexes the accounts created at revisions in (after, until]. It prepares its own statements, because a
-// migration calls it before the store's statements are prepared.
+// Adds the accounts created at database revisions in (after, until] to the search index. It prepares its own
+// SQL statements, because a schema migration calls it before the store's statements are prepared.
 static int fill(struct store *store, uint64_t after, uint64_t until, struct err *err) {
     struct row from = {.store = store};
     sqlite3_stmt *insert = NULL;
@@ -203,7 +205,7 @@ int store_tidy(struct store *store, struct err *err) {
         store_rollback(store);
         return -1;
     }
-    // SQLite's documented test for whether a merge did any work.
+    // SQLite's documented test for whether merging index segments did any work.
     bool worked = sqlite3_total_changes64(store->db) - before >= 2;
     return store_commit(store, err) == 0 ? worked : -1;
 }
@@ -212,12 +214,14 @@ int store_tidy(struct store *store, struct err *err) {
 
 struct question {
     struct buf plain;
-    struct str words[SEARCH_WORDS]; // point into `plain`
+    struct str words[SEARCH_WORDS]; // the search terms, which point into `plain`
     unsigned count;
-    struct buf email; // The case-folded part of an address to look for, or empty.
+    struct buf email; // Case-folded text to find in e-mail addresses, or empty.
     bool (*each)(const struct account *account, void *context);
     void *context;
-    uint64_t last; // revision of the last account returned, or the starting cursor
+    // Pagination cursor: the database revision that created the last account returned, or the caller's
+    // starting point.
+    uint64_t last;
     unsigned left; // number of results that may still be returned
     int rc;
 };
@@ -281,8 +285,9 @@ static bool give_fitting(const struct account *account, void *context) {
     return question->rc == 0 && (!fits || give(account, question));
 }
 
-// Reads the revision before the index, so the index covers at least the accounts up to that revision's
-// boundary. The scan of newer accounts starts after the last result from the index.
+// Searches the index, then scans the newer accounts that are not indexed yet, starting after the last result
+// from the index. It reads the database revision first, so the index holds at least the accounts that were
+// indexed at that revision.
 static int find(struct store *store, struct question *question, struct str match, struct err *err) {
     struct store_meta meta;
     if (meta_read(store, &meta, err) != 0) return -1;

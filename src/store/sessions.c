@@ -1,7 +1,7 @@
 // Browser sessions and password reset links. See directory.h.
 //
 // They create no events in the change log, because sign-ins must not evict the changes that mirrors need.
-// They expire in the same way as reservations (reserved.c).
+// They expire in the same way as username reservations (reserved.c).
 #include "store/internal.h"
 
 #include <assert.h>
@@ -99,8 +99,8 @@ static int keep_few(struct store *store, uint64_t account, const struct change *
     return sessions_drop(store, &row, err);
 }
 
-// Adds a session or a reset link. A link to an admin's account grants that admin's rights, so creating one
-// needs a stricter permission check.
+// Adds a browser session or a password reset link. A link to an admin's account grants that admin's rights,
+// so creating such a link needs a stricter permission check.
 enum outcome apply_session_add(struct store *store, const struct change *change, struct answer *answer,
                                struct err *err) {
     struct account account;

@@ -24,9 +24,11 @@ enum {
 #define ACCOUNT_COLUMN(type, name) ACCOUNT_##name,
     ACCOUNT_FIELDS(ACCOUNT_COLUMN)
 #undef ACCOUNT_COLUMN
-        ACCOUNT_HAS_SECRET, // follows the account's columns in every row that has them
+    // In a query result, this column always follows the columns of the account.
+    ACCOUNT_HAS_SECRET,
     ACCOUNT_END,
-    ACCOUNT_SECRET_KEY = ACCOUNT_END, // only in ACCOUNT_ROW
+    // This column is present only in queries that select ACCOUNT_ROW.
+    ACCOUNT_SECRET_KEY = ACCOUNT_END,
     ACCOUNT_SECRET_HASH,
     ACCOUNT_FOLD,
 };
@@ -42,7 +44,8 @@ enum {
     ACCOUNT_COLUMNS "secret_hash IS NOT NULL, id, kind, client, address, made_ms, lasts_ms, number "         \
                     "FROM sessions JOIN accounts ON created = account "
 
-// These statements stay prepared while the store is open. Readers prepare only the read-only ones.
+// These SQL statements stay prepared while the database is open. Read-only connections prepare only the
+// queries.
 #define STATEMENTS(X)                                                                                        \
     X(FIND, true, "SELECT " ACCOUNT_ROW "WHERE fold = ?1")                                                   \
     X(FIND_UUID, true, "SELECT " ACCOUNT_ROW "WHERE uuid = ?1")                                              \

@@ -38,5 +38,6 @@ struct beacon {
 int beacon_write(const struct beacon *beacon, struct buf *out); // returns -1 if out of memory
 // Parses a datagram. Returns false if it is not a valid beacon.
 bool beacon_read(struct parser *parser, struct str text, struct beacon *beacon);
-// Returns whether the beacon names this cluster, or is a query to all clusters (rule 1).
+// Returns whether a discovery datagram names this cluster, or is a query without a cluster, which addresses
+// all clusters (rule 1).
 bool beacon_is_of(const struct beacon *beacon, const char *cluster);

@@ -5,19 +5,20 @@
 #include "base/uuid.h"
 #include "wire/message.h"
 
-// Room messages are numbered separately from public messages. In the message IDs that clients see, this
-// suffix follows the ID of the origin server.
+// Chat room messages are numbered separately from public messages. In the message IDs that clients see, this
+// suffix follows the ID of the server where the message was published.
 #define ROOM_ORIGIN ".rooms"
 
-// The audience of a room message.
+// Determines which users receive a chat room message.
 struct room_word {
-    // The room's group; nil for the placeholder of a deleted message, which nobody receives.
+    // The user group that forms the chat room. It is nil for the placeholder of a deleted message, which
+    // nobody receives.
     struct uuid group;
-    // The database revision at the origin server. A node delivers the message only after reaching this
-    // revision.
+    // The revision of the account database on the server where the message was published. A node delivers the
+    // message only after its own database has reached this revision.
     uint64_t clock;
-    // Only users who had joined by this revision receive the message. It equals `clock`, or for a deletion,
-    // the revision of the deleted message.
+    // Only users who had joined the chat room by this database revision receive the message. It equals
+    // `clock`, or for a deletion notice, the revision of the deleted message.
     uint64_t of;
 };
 
@@ -29,8 +30,9 @@ struct room_envelope {
     uint64_t at_ms, by;            // timestamp and author; `by` is omitted if 0
 };
 int room_write_word(struct buf *out, const struct room_envelope *envelope, struct str activity);
-// Like message_write_runs, but for room messages in the given generation of the account database. `clock` is
-// the highest database revision among the lost messages.
+// Encodes a list of message ID ranges like message_write_runs, but for chat room messages. `generation`
+// identifies the account database as it exists between two recoveries. `clock` is the highest database
+// revision among the lost messages.
 int room_write_runs(struct buf *out, struct str generation, bool heard, uint64_t clock,
                     const struct message_run *runs, size_t count, size_t *taken);
 
@@ -39,5 +41,6 @@ int room_write_runs(struct buf *out, struct str generation, bool heard, uint64_t
 int room_write_heard(struct buf *out, struct str to, struct str cursor, uint64_t at_ms,
                      const struct message_run *name, struct str activity);
 int room_write_missed(struct buf *out, struct str cursor);
-// Reports a rejected message. `number` is its position among the messages sent on this connection, from 1.
+// Tells a client that its chat room message was rejected. `number` is the message's position among those sent
+// on this connection, from 1.
 int room_write_refused(struct buf *out, const char *why, const char *code, uint64_t number);
