@@ -1,4 +1,5 @@
-// Saves abandoned databases and lists their conflicts. See conflicts.h.
+// Saves a node's old account database when the cluster's database replaces it, and lists the changes that
+// only the old ("abandoned") database has. See conflicts.h.
 #include "cluster/conflicts.h"
 
 #include "base/atomic_file.h"
@@ -23,15 +24,16 @@
 
 struct look {
     struct store *before, *now;
-    uint64_t ended;         // last revision of the abandoned database
+    uint64_t ended;         // maximum number of changes to compare between the two databases
     struct merge_ends ends; // deletions in the current database
     uint64_t shared;
     int rc;
     struct err *err;
 };
 
-// Checks whether the current database has a change; only an object's last change counts. Returns 1 if it has
-// the change or a later one that replaces it, 0 if not, and -1 on error.
+// Checks whether the current database contains a change from the abandoned (replaced) database. Only an
+// object's last change counts. Returns 1 if it has the change or a later one that replaces it, 0 if not, and
+// -1 on error.
 static int is_there(struct look *look, const struct logged *logged, int had, int has,
                     const uint64_t versions[2], const int64_t times[2]) {
     if (had < 0 || has < 0) return -1;
@@ -67,8 +69,8 @@ static int group_is_there(struct look *look, const struct logged *logged) {
                     (int64_t[]){before.modified_ms, now.modified_ms});
 }
 
-// A removal from a group is present if the user is not a member. An addition is present if the user is a
-// member or was removed later.
+// Checks whether the current database contains a change to a group's members. A removal counts as contained
+// if the user is not a member, and an addition if the user is a member or was removed later.
 static int member_is_there(struct look *look, const struct logged *logged) {
     struct membership before = {0}, now = {0};
     int had = store_membership(look->before, &logged->group, &logged->member, &before, look->err);
@@ -105,7 +107,8 @@ static bool compare(const struct logged *logged, void *context) {
     return look->rc == 1;
 }
 
-// Lowers look->shared to the revision before the first change that the current database lacks.
+// Finds the last revision that the abandoned and the current database share: lowers look->shared to just
+// before the first change that the current database lacks.
 static int find_shared(struct look *look, const struct store_meta *before, struct err *err) {
     uint64_t from;
     look->ended = before->clock;
@@ -210,8 +213,8 @@ static int read_journal(const char *data, char identity[STORE_JOURNAL_ID_SIZE], 
     return rc;
 }
 
-// Returns 1 if the saved database followed log `identity`, 0 if it followed another, and -1 if that is
-// unknown.
+// Returns 1 if the database saved in `directory` was fed by the replicated log with ID `identity`, 0 if by
+// another log, and -1 if that is unknown.
 static int is_of(const char *directory, const char *identity) {
     char path[PATH_MOST];
     struct buf text = {0};
@@ -223,7 +226,8 @@ static int is_of(const char *directory, const char *identity) {
     return same;
 }
 
-// Returns true if the directory holds a completed save, or a database that followed another log.
+// Returns true if `directory` cannot be reused for saving a database: it holds a completely saved one, or one
+// that was fed by a replicated log other than `identity`.
 static bool is_taken(const char *directory, const char *identity) {
     return has_file(directory, "shared") || is_of(directory, identity) == 0;
 }
@@ -231,7 +235,7 @@ static bool is_taken(const char *directory, const char *identity) {
 struct wrong {
     const char *identity;
     unsigned count;
-    uint64_t last; // directory number of the newest one
+    uint64_t last; // directory number of the newest saved database
     char oldest[CONFLICTS_PATH];
 };
 
@@ -250,7 +254,7 @@ int conflicts_keep(const char *home, const char *data, uint64_t number, uint64_t
     struct wrong wrong = {.identity = identity};
     for_each(home, find_wrong, &wrong);
     if (wrong.count >= CONFLICTS_WRONG && remove_roll(wrong.oldest, err) != 0) return -1;
-    if (wrong.last >= number) number = wrong.last + 1; // numbers must increase with time
+    if (wrong.last >= number) number = wrong.last + 1; // directory numbers must increase with time
     do                                                 // reuses the directory of an interrupted save
         (void)snprintf(directory, sizeof directory, "%s/abandoned-%" PRIu64, home, number++);
     while (is_taken(directory, identity));
@@ -298,8 +302,8 @@ int conflicts_note(const char *home, uint64_t since, char path[CONFLICTS_PATH], 
 
 // --- merging ------------------------------------------------------------------------------------------------
 
-// Calls `each` for every revision in the file `left`, which has one per line. Returns -1 if the file cannot
-// be read or `each` fails.
+// Calls `each` for every revision in the file `left`, which lists the unmerged changes, one per line. Returns
+// -1 if the file cannot be read or `each` fails.
 static int read_left(const char *path, int (*each)(uint64_t clock, void *context), void *context,
                      struct err *err) {
     char file[PATH_MOST];
@@ -420,7 +424,8 @@ static int list_left(uint64_t clock, void *context) {
     return listing->rc;
 }
 
-// Lists the changes that a merge has left over so far, or all unshared changes if there was no merge.
+// Lists the conflicts of one saved database: the changes that its merge has failed to apply so far or, if
+// there was no merge, all its changes that the cluster's database does not share.
 static int list_side(struct listing *listing, const char *path, uint64_t shared) {
     if (has_file(path, "merging") && !has_file(path, "left")) return 0;
     if (has_file(path, "left")) return read_left(path, list_left, listing, listing->err);

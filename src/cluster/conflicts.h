@@ -1,5 +1,6 @@
-// Conflicts: changes that this node accepted while another generation of the cluster continued without it.
-// When the node rejoins, it saves its old ("abandoned") account database:
+// Conflicts: changes that this node accepted while other nodes continued without it in another generation
+// (the cluster as it exists between two recoveries). When the node rejoins, it saves its old ("abandoned")
+// account database:
 //
 //   DATA/cluster/abandoned-NUMBER/state.db     the whole abandoned database
 //                                /journal      ID of the replicated log that the database followed
@@ -23,14 +24,14 @@
 // will be merged into the replacement.
 int conflicts_keep(const char *home, const char *data, uint64_t number, uint64_t since, bool merges,
                    struct err *err);
-// Call this after the cluster's database has been installed. Finds and records the last revision that it
-// shares with a saved database. `since` is the default for a saved database without a `since` file. Sets
-// `path` to the saved database (empty if there is none) and *count to the number of changes after the shared
-// revision.
+// Finds and records the last revision that the cluster's database shares with this node's saved old database.
+// Call it after the cluster's database has been installed. `since` is the upper bound to assume if the saved
+// database has no `since` file. Sets `path` to the saved database (empty if there is none) and *count to the
+// number of its changes after the shared revision.
 int conflicts_note(const char *home, uint64_t since, char path[CONFLICTS_PATH], uint64_t *count,
                    struct err *err);
 
-// Progress of merging an abandoned database.
+// Progress of merging a node's saved old ("abandoned") database into the cluster's database.
 struct merging {
     char path[CONFLICTS_PATH];
     uint64_t shared, at; // all changes up to revision `at` are merged, except those in `left`
@@ -40,7 +41,7 @@ struct merging {
 // Loads an unfinished merge. Returns 1 if there is one, 0 if not, and -1 if out of memory.
 int merging_find(const char *home, struct merging *merging);
 int merging_leave(struct merging *merging, uint64_t clock); // returns -1 if out of memory
-// Saves the progress. `over` means that the merge is finished.
+// Saves the progress of a merge to disk. `over` means that the merge is finished.
 int merging_keep(const struct merging *merging, bool over, struct err *err);
 void merging_free(struct merging *merging);
 

@@ -69,7 +69,7 @@ struct order *member_order(void *context, struct proposer *proposer, struct err 
     return order;
 }
 
-// --- the order in which nodes choose a parent to link to ---------------------------------------------------
+// --- the order in which nodes pick another node to relay messages through ---------------------------------
 
 static bool is_before(const struct roster *roster, const struct roster_member *one,
                       const struct roster_member *other) {
@@ -78,7 +78,8 @@ static bool is_before(const struct roster *roster, const struct roster_member *o
     return leads || (!follows && one->rank < other->rank);
 }
 
-// Appends a peer. Peers are in rank order, except that the coordinator comes first.
+// Appends a node to the list of peers that relay messages. The coordinator comes first, and the others follow
+// by rank (the number that each node gets when it joins).
 static void add(struct cluster_peers *cluster, const struct roster_member *member, bool first) {
     struct cluster_peer one = {.target.member = true};
     if (!str_copy(str_of(member->server), one.id, sizeof one.id) ||

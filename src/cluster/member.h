@@ -20,20 +20,22 @@ struct member_settings {
     const char *etcd;    // the etcd executable; NULL to search PATH
     const char *version; // version of this Herald
     bool discovers;      // also look for other nodes by multicast discovery (beacon.h)
-    uint64_t survive_ms; // continue alone after this long without quorum; 0 leaves that to an operator
+    uint64_t survive_ms; // recover automatically after this long without quorum; 0 for never
     struct policy policy;
 };
 #define MEMBER_PORT 3782
 
 struct member;
-// Returns true if this data directory belongs to a node. Such a node rejoins without any cluster options.
+// Returns true if this data directory belongs to a cluster node. Such a server rejoins its cluster at startup
+// without any cluster options.
 bool member_is_there(const char *data);
 int member_check_left(const char *data, struct err *err); // returns -1 if the node has left its cluster
 // Starts the node and blocks until the account database is present, which may include downloading a snapshot.
 // Returns NULL and sets `err` on failure.
 struct member *member_open(const struct member_settings *settings, struct err *err);
 order_opener member_order; // opens the replicated log; its context is the struct member
-// Arguments of member_serve, which attaches the proposer that follows the log and publishes these addresses.
+// Arguments of member_serve, which publishes these addresses to the cluster and connects the node to the
+// proposer (the writer of the account database).
 struct member_served {
     char http[ROSTER_ADDRESS], stream[ROSTER_ADDRESS]; // HOST:PORT; empty if not served
     // This server's ID among the servers that relay messages.
@@ -45,16 +47,17 @@ void member_serve(struct member *member, struct proposer *proposer, const struct
 struct tls_context *member_context(struct member *member, struct address *address, struct err *err);
 int member_address(const struct member *member, struct address *address, struct err *err);
 const char *member_cluster(const struct member *member); // fingerprint of the cluster's CA
-// Notes that another node may be at `address` (HOST:PORT), to be tried while there is no quorum. Any thread.
+// Records that another node may be at `address` (HOST:PORT). This node tries the address while it has no
+// quorum. Any thread may call this.
 void member_hear_of(struct member *member, struct str address);
 // Returns a TLS context for connections to other nodes' cluster ports. The caller owns it. Returns NULL and
 // sets `err` on failure.
 struct tls_context *member_visitor(const struct member *member, struct err *err);
-// Reports that this server has no link to the coordinator. If the coordinator does not answer a probe either,
-// it is replaced at once instead of when its lease expires. Any thread.
+// Reports that this server has no message link to the coordinator. If the coordinator does not answer a
+// status request either, it is replaced at once instead of when its lease expires. Any thread may call this.
 void member_miss_coordinator(struct member *member);
-// Reports the nodes whose messages do not reach this one, for example "s2, s3". An empty text means none. Any
-// thread.
+// Reports the nodes whose messages do not reach this node, for example "s2, s3". An empty text means none.
+// Any thread may call this.
 #define MEMBER_UNLINKED_SIZE 200
 void member_note_unlinked(struct member *member, const char *names);
 // Shut down in this order: member_leave_off stops all cluster changes, then close the proposer, then
@@ -63,7 +66,7 @@ void member_leave_off(struct member *member);
 void member_close(struct member *member); // accepts NULL
 
 // --- cluster status, for the cluster port and the API; any thread ------------------------------------------
-// The roster as it was last read, and which of its nodes are online.
+// The cluster state ("roster") as it was last read from etcd, and which nodes are online.
 struct member_view {
     struct roster roster;
     bool there[ROSTER_MEMBERS]; // whether each node is online, indexed like roster.members
@@ -72,7 +75,7 @@ struct member_view {
     bool reached; // etcd responds, so there is quorum
     // Without quorum: the nodes that still answer on their cluster port, including this one.
     bool answers[ROSTER_MEMBERS];
-    // A problem of the whole cluster, or empty; each node's own problems are in the roster.
+    // A problem of the whole cluster, or empty. The problems of single nodes are in `roster`.
     char trouble[ROSTER_TROUBLE];
     char journal[STORE_JOURNAL_ID_SIZE];
     uint64_t generation, root, began; // see struct state
@@ -80,7 +83,7 @@ struct member_view {
     const char *election;             // name of the election rule (member_election.h)
     // Valid only without quorum:
     bool looked;                 // the other nodes have been asked for their status
-    char better[ROSTER_ADDRESS]; // a node that has quorum, or else more changes; empty if none
+    char better[ROSTER_ADDRESS]; // a node with quorum, or else with newer data; empty if none
     bool better_reached;
 };
 void member_look(struct member *member, struct member_view *view);
@@ -88,8 +91,8 @@ void member_look(struct member *member, struct member_view *view);
 // false if the list is unknown, because there is no quorum or this node has not published its server ID yet.
 struct cluster_peers;
 bool cluster_peers_of(const struct member_view *view, struct cluster_peers *cluster);
-// Fills in the discovery beacon of the node at `address`. Returns false if the node must stay silent, because
-// only the coordinator sends this kind of beacon (rule 2 of wire/beacon.h).
+// Fills in the multicast discovery announcement ("beacon") of the node at `address`. Returns false if the
+// node must not send it, because only the coordinator sends this kind (rule 2 of wire/beacon.h).
 bool beacon_tell(const struct member_view *view, const char *cluster, const char *address,
                  enum beacon_word word, struct beacon *beacon);
 // Writes the cluster's problem, or else this node's, as a sentence with its remedy; the text is empty if all
@@ -102,14 +105,14 @@ bool member_say_trouble(struct member *member, char text[ROSTER_TROUBLE]);
 bool member_is_starting(struct member *member);
 
 // --- requests from other nodes on the cluster port; any thread, non-blocking -------------------------------
-// A machine that asks to join. It has presented a join token (empty for a node of another generation) and the
-// key `key`. It is reachable at `address`, and its database is at `epoch` and `clock`. member_host_join
-// returns 1 once it is admitted, with the response in `out`, which contains secrets and must be wiped. It
-// returns 0 if the machine must ask again, and -1 with `err` set on failure.
+// A machine that asks to join. It has presented a join token (empty for a node that returns after the cluster
+// was recovered without it) and the key `key`. It is reachable at `address`, and its database is at `epoch`
+// and `clock`. member_host_join returns 1 once it is admitted, with the response in `out`, which contains
+// secrets and must be wiped. It returns 0 if the machine must ask again, and -1 with `err` set on failure.
 struct member_comer {
     const char *token, *key;
-    struct str address, journal; // `journal` is the log ID of the generation that it comes from
-    struct str name;             // its name in that generation; `rank` likewise
+    struct str address, journal; // `journal` is the ID of a returning node's replicated log
+    struct str name;             // a returning node's former name; `rank` likewise
     uint64_t rank, epoch, clock;
 };
 int member_host_join(struct member *member, const struct member_comer *comer, struct buf *out,
@@ -122,11 +125,12 @@ int member_host_join(struct member *member, const struct member_comer *comer, st
 int member_host_image(struct member *member, uint64_t from, uint64_t clock, uint64_t *of, struct buf *out,
                       uint64_t *size, struct err *err);
 bool member_token_is_open(void *member, const char *print); // callback for struct tls_tokens
-// Returns true if a node may join without a token, because it belongs to an earlier or a parallel generation.
+// Returns true if a node may join without a token, because it comes from an earlier or a parallel generation
+// of this cluster. A generation is the cluster as it exists between two recoveries.
 bool member_may_come(struct member *member, uint64_t generation, struct str journal);
-// Writes this node's status for the node `who`. `run` identifies the requesting process (0 if not given).
-// `at` lists the requester's address and those it has recently learned, as HOST:PORT,... Returns -1 if out of
-// memory.
+// Writes the response to a status request from the node `who`. `run` identifies the requesting process (0 if
+// not given). `at` lists the requester's address and the node addresses that it has recently learned, as
+// HOST:PORT,... Returns -1 if out of memory.
 int member_host_standing(struct member *member, const char *who, uint64_t run, struct str at,
                          struct buf *out);
 
@@ -136,9 +140,9 @@ int member_make_token(struct member *member, struct buf *text, struct err *err);
 // Removes the node `name`, or this node if `name` is empty. The cluster ends when the last node removes
 // itself. Fails with ERR_ABSENT if there is no such node, and with ERR_INVALID if `name` names the last node.
 int member_dismiss(struct member *member, struct str name, struct err *err);
-// Recovers from a permanent loss of quorum by bootstrapping the next generation of the cluster on this node.
-// Fails with ERR_INVALID if quorum exists or another node has more changes, and with ERR_BUSY if that is not
-// known yet.
+// Recovers from a permanent loss of quorum by bootstrapping the cluster again from this node's data. Fails
+// with ERR_INVALID if quorum exists or another node has more changes, and with ERR_BUSY if that is not known
+// yet.
 int member_recover(struct member *member, struct err *err);
 int member_may_recover(struct member *member, struct err *err); // runs only the checks of member_recover
 // Lists the changes that this node accepted and that are missing from the cluster's database (conflicts.h).

@@ -30,7 +30,8 @@ static void put_slots(struct writing *writing, const char *member, bool deletes)
     for (unsigned slot = 0; slot < JOURNAL_SLOTS; slot++) {
         char name[JOURNAL_MEMBER_SIZE + 8];
         (void)snprintf(name, sizeof name, "%s/%u", member, slot);
-        (void)put(writing, "log/", name); // version 1 is empty, so a removal may delete it
+        // Version 1 of a log key holds no data, so removing a node may delete it.
+        (void)put(writing, "log/", name);
         writing->writes[writing->count - 1].deletes = deletes;
     }
 }
@@ -48,7 +49,7 @@ static int commit(struct etcd *etcd, struct writing *writing, const struct etcd_
                  ? etcd_commit(etcd, guards, count, writing->writes, writing->count, &done, err)
                  : err_set(err, ERR_MEMORY, "out of memory");
     for (size_t i = 0; i < writing->count; i++) buf_free(&writing->values[i]);
-    return rc; // a failed guard means that another node was faster; the next roster read shows that
+    return rc; // if the transaction's condition failed, another node made the change first
 }
 
 static void put_record(struct writing *writing, const struct roster_member *member) {
@@ -73,14 +74,15 @@ static void make_id(char id[STORE_MEMBER_SIZE]) {
     (void)snprintf(id, STORE_MEMBER_SIZE, "%016" PRIx64, secret_random_u64());
 }
 
-// Deletes all keys of a node that is removed.
+// Deletes all etcd keys of a node that is being removed from the cluster.
 static void drop_member(struct writing *writing, const char *id) {
     drop(writing, "member/", id);
     drop(writing, "at/", id);
     put_slots(writing, id, true);
 }
 
-// Returns true if the name and rank that the node had in its previous generation are both free.
+// Returns true if a node that rejoins after a recovery can keep its former name and rank (node number),
+// because no other node has taken either.
 static bool keeps_name(const struct roster *roster, const struct roster_join *join) {
     bool keeps = join->name[0] && join->rank > 0;
     for (size_t i = 0; i < roster->count; i++)
@@ -94,8 +96,8 @@ static int admit(struct etcd *etcd, const struct roster *roster, const struct ro
     struct roster_join join = *asked;
     struct roster_member member = {.rank = roster_free_rank(roster)};
     char key[ROSTER_PRINT + 8];
-    // A node that returns from another generation replaces the record at its address. That record's node is
-    // offline, or the join request would have been refused.
+    // A node that rejoins after a recovery, and so has no token, replaces the node record with the same
+    // address. That record's node is offline, or the join request would have been refused.
     const struct roster_member *before = join.token[0] ? NULL : roster_at(roster, join.address, NULL);
     bool keeps = !before && keeps_name(roster, &join);
     if (before || keeps) member.rank = before ? before->rank : join.rank;
@@ -147,7 +149,8 @@ static int known_peer(struct etcd *etcd, const char *url, uint64_t *id, struct e
     return 0;
 }
 
-// Makes a standby a learner. Its etcd must be registered with the other etcd members before it may start.
+// Turns a standby (a node without its own etcd) into a learner (a non-voting etcd member). The new etcd must
+// be registered with the other etcd members before it may start.
 static int add(struct etcd *etcd, const struct roster *roster, const struct roster_member *member,
                struct err *err) {
     char url[ETCD_URL_MAX + 1];
@@ -161,7 +164,7 @@ static int add(struct etcd *etcd, const struct roster *roster, const struct rost
 
 static int promote(struct etcd *etcd, const struct roster *roster, const struct roster_member *member,
                    struct err *err) {
-    // ERR_BUSY means that the learner has not caught up yet.
+    // ERR_BUSY means that the new, still non-voting etcd member has not caught up yet.
     if (etcd_member_promote(etcd, member->etcd, err) != 0) return err->code == ERR_BUSY ? 0 : -1;
     return change_role(etcd, roster, member, ROSTER_VOTER, member->etcd, err);
 }
@@ -172,7 +175,7 @@ static int demote(struct etcd *etcd, const struct roster *roster, const struct r
     return change_role(etcd, roster, member, ROSTER_STANDBY, 0, err);
 }
 
-// Updates this node's own record, which needs no coordinator.
+// Updates this node's own membership record in etcd. A node may do that without being the coordinator.
 static int change_own(struct etcd *etcd, const struct roster_member *self,
                       const struct roster_member *changed, struct err *err) {
     struct writing writing = {0};

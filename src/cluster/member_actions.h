@@ -4,15 +4,17 @@
 
 #include "cluster/member_coordinator.h"
 
-// Returns 0 if the change was made or another node got there first; read the roster again in either case.
-// Returns -1 and sets `err` on failure.
+// Carries out one membership decision. Returns 0 if the change was made or another node made it first; read
+// the cluster state again in either case. Returns -1 and sets `err` on failure.
 int change_membership(struct etcd *etcd, const struct roster *roster, const struct decision *decision,
                       const char *self, int64_t lease, struct err *err);
 
-// Writes the initial keys of a new cluster: the log ID, this node's record and its log slots.
+// Writes the initial etcd keys of a new cluster: the ID of the replicated log, this node's membership record,
+// and the keys through which this node appends to the log.
 int found_journal(struct etcd *etcd, const char *identity, const struct roster_member *self, struct err *err);
 
-// Demotes this node to standby. A node calls it when its etcd was removed or has lost its data directory.
+// Demotes this node to a standby, which runs no etcd of its own. A node calls this when its etcd was removed
+// from the etcd cluster or has lost its data directory.
 int stand_by(struct etcd *etcd, const struct roster_member *self, struct err *err);
-// Updates this node's address in etcd's member list and in its roster record.
+// Updates this node's address in etcd's member list and in the node's membership record.
 int move_to(struct etcd *etcd, const struct roster_member *self, const char *address, struct err *err);

@@ -25,7 +25,7 @@
 #include <unistd.h>
 
 #define ASK_MS     500u
-#define GREET_MS   5000u // between probes of offline nodes
+#define GREET_MS   5000u // interval between status requests to offline nodes
 #define TELLS_MOST 6u
 #define SPLIT_MS   60000u // how long a split-cluster warning stays before it is checked again
 
@@ -43,7 +43,7 @@ static bool read_standing(struct member *member, const char *address, struct str
                 text_parse_u64(value_member_text(object, "generation"), &standing->generation) &&
                 text_parse_u64(value_member_text(object, "clock"), &standing->clock);
     if (!text_parse_u64(value_member_text(object, "root"), &standing->root))
-        standing->root = standing->generation; // older nodes do not send `root`
+        standing->root = standing->generation; // nodes of older releases do not send `root`
     standing->survives = str_equal_text(value_member_text(object, "survives"), "1");
     standing->there = str_equal_text(value_member_text(object, "there"), "1");
     standing->twin = str_equal_text(value_member_text(object, "twin"), "1");
@@ -64,7 +64,8 @@ static int write_path(const struct member *member, struct buf *path) {
     return rc | buf_append(path, "", 1);
 }
 
-// If `host` is not NULL, it receives this machine's local address on the connection.
+// Requests the status of the node at `address`. If `host` is not NULL, it receives this machine's local
+// address on that connection.
 static bool ask_standing(struct member *member, const char *address, struct standing *standing,
                          char host[64]) {
     struct member_papers papers = member_papers(member);
@@ -91,7 +92,7 @@ bool member_ask_standing(struct member *member, const char *address, struct stan
     return ask_standing(member, address, standing, NULL);
 }
 
-// Queues addresses for the next iteration of the cluster thread. The caller holds the mutex.
+// Queues node addresses from a status request, for the cluster thread to store. The caller holds the mutex.
 static void hear(struct member *member, struct str at) {
     size_t len = strlen(member->asked.heard);
     if (at.len == 0 || at.len + len + 2 > sizeof member->asked.heard ||
@@ -150,8 +151,8 @@ int member_host_standing(struct member *member, const char *who, uint64_t run, s
 
 // --- addresses of the other nodes --------------------------------------------------------------------------
 
-// Adds an address as a presumed voter, until a request shows otherwise. Returns false if it is known or
-// invalid.
+// Adds an address to the list of other nodes, and assumes that the node there runs a voting etcd until a
+// request shows otherwise. Returns false if the address is already known or invalid.
 static bool learn(struct member *member, struct str text) {
     struct state *state = &member->state;
     char host[ADDRESS_HOST_MAX + 1], address[STATE_ADDRESS_SIZE];
@@ -196,8 +197,8 @@ void member_take_heard(struct member *member) {
     member->etcd = NULL;
 }
 
-// Warns that the cluster is split. Neither side leaves automatically, because only an operator knows which
-// side is right. It is most likely the newer one.
+// Warns that the cluster has split into two clusters that both run. Neither stops automatically, because only
+// an operator knows which one is right. It is most likely the newer one.
 static void tell_split(struct member *member, const char *address, const struct standing *other,
                        uint64_t now_ms) {
     char text[ROSTER_TROUBLE] = "";
@@ -247,7 +248,8 @@ static int learn_from_token(struct member *member, struct err *err) {
 
 // --- this node's address -----------------------------------------------------------------------------------
 
-// Returns true if this machine no longer has the address, and false if it does or that cannot be determined.
+// Returns true if the IP address in `text` is no longer assigned to this machine, and false if it still is or
+// that cannot be determined.
 static bool is_gone(const char *text) {
     struct address address;
     char host[ADDRESS_HOST_MAX + 1];

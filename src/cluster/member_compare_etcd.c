@@ -3,7 +3,7 @@
 
 #include <stdio.h>
 
-#define COMPARE_MS 600000u // interval between checks
+#define COMPARE_MS 600000u // interval between comparisons of the voting nodes' etcd data
 #define AGAIN_MS   60000u  // interval while the data differs
 
 static struct etcd *open_at(struct member *member, const struct roster_member *voter, struct err *err) {
@@ -28,7 +28,7 @@ static bool is_asked(const struct comparison *comparison, const struct roster_me
     return false;
 }
 
-// Returns the next voter to query, or NULL if all have been queried.
+// Returns the next voting node to ask for the hash of its etcd data, or NULL if all have been asked.
 static const struct roster_member *next_voter(const struct comparison *comparison,
                                               const struct roster *roster) {
     for (size_t i = 0; i < roster->count && comparison->count < ROSTER_MEMBERS; i++)
@@ -51,8 +51,9 @@ static void ask(struct member *member, const struct roster_member *voter, uint64
                   L_STR("why", err.text));
 }
 
-// Returns the delay before the next check if a voter did not respond, or 0 if all did. The silent voter may
-// be the corrupt one, so the retry is soon. It backs off, because the voter may stay offline for a long time.
+// Returns the delay before the next comparison of etcd data if a voting node did not respond, or 0 if all
+// did. The silent node may be the corrupt one, so the first retry is soon. The delay then grows, because the
+// node may stay offline for a long time.
 static uint64_t pause_for_silent(const struct comparison *comparison) {
     uint64_t pause_ms = comparison->pause_ms ? 2 * comparison->pause_ms : COORDINATOR_SETTLE_MS;
     for (size_t i = 0; i < comparison->count; i++)
@@ -89,7 +90,7 @@ void member_compare(struct member *member, uint64_t now_ms) {
     bool differ;
     if (comparison->next_ms == 0) comparison->next_ms = now_ms + COORDINATOR_SETTLE_MS;
     if (now_ms < comparison->next_ms) return;
-    if (count_voters(roster) < 2) { // nothing to compare, so do not delay compaction
+    if (count_voters(roster) < 2) { // nothing to compare, so do not delay log compaction
         *comparison = (struct comparison){.next_ms = now_ms + COMPARE_MS};
         return;
     }
@@ -101,7 +102,7 @@ void member_compare(struct member *member, uint64_t now_ms) {
         return;
     }
     uint64_t odd = odd_one(comparison->holdings, comparison->count, &differ);
-    bool sure = odd == comparison->suspect; // never discard data on a single result
+    bool sure = odd == comparison->suspect; // discard a node's etcd data only if it differs twice in a row
     uint64_t pause_ms = pause_for_silent(comparison), wait_ms = odd != 0 || differ ? AGAIN_MS : COMPARE_MS;
     if (pause_ms != 0 && pause_ms < wait_ms) wait_ms = pause_ms;
     *comparison = (struct comparison){.suspect = odd, .odd = sure ? odd : 0, .pause_ms = pause_ms};

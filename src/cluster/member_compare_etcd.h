@@ -15,9 +15,10 @@ struct comparison {    // zero-initialised whenever this node becomes the coordi
     uint64_t revision; // revision being compared; 0 if no check is running
     struct etcd_holding holdings[ROSTER_MEMBERS];
     size_t count;
-    uint64_t suspect, odd; // etcd IDs: the outlier of the last check, and of two checks in a row
+    uint64_t suspect, odd; // etcd member whose hash differed in the last check; in the last two checks
 };
 
 void member_compare(struct member *member, uint64_t now_ms); // coordinator only
-// Call this before `voter` is demoted. If its etcd is the leader, leadership is transferred to another voter.
+// Call this before the node `voter` loses its vote in etcd. If its etcd is the leader, leadership is
+// transferred to another voting node.
 void member_unseat(struct member *member, const struct roster_member *voter, uint64_t now_ms);

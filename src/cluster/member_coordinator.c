@@ -41,7 +41,8 @@ static bool decides(const struct roster_member *member) {
     return member->role == ROSTER_VOTER || member->role == ROSTER_LEARNER;
 }
 
-// Rule 1: take or release the coordinator key, so that the elected node holds it.
+// Rule 1: decides whether this node takes or releases the etcd key that marks the coordinator, so that the
+// elected node ends up holding it.
 static struct decision lead(const struct election *election, const struct roster *roster,
                             const struct presence *presence, const char *self, uint64_t now_ms) {
     const struct roster_member *own = roster_find(roster, self);
@@ -55,12 +56,12 @@ static struct decision lead(const struct election *election, const struct roster
     return of(settled ? MEMBERSHIP_HAND_OVER : MEMBERSHIP_NONE, first);
 }
 
-// A summary of the current voters and the candidates.
+// A summary of the nodes that vote in etcd, and of the nodes that could be promoted to vote.
 struct staff {
     const struct roster_member *learner, *next, *last,
         *lost; // lost: the voter that has been offline longest
     const struct roster_member *odd;
-    size_t voters, there, staying; // there: online voters, excluding `odd`
+    size_t voters, there, staying; // there: online voters, except one whose etcd data diverged
     uint64_t lost_ms;
 };
 
@@ -71,7 +72,8 @@ static struct staff count_staff(const struct roster *roster, const struct presen
         const struct roster_member *member = &roster->members[i];
         uint64_t away_ms = presence_away_ms(presence, member->id, now_ms);
         if (member->role == ROSTER_LEARNER) staff.learner = member;
-        // Ignore an `unfit` report from the node's previous role: from a voter it may only mean a slow disk.
+        // Ignore an `unfit` flag that the node reported before its role last changed. From a voting node, the
+        // flag may only have meant a slow disk, not that etcd cannot run.
         bool unable = member->unfit && member->report > member->record;
         if (member->role == ROSTER_VOTER || (member->role != ROSTER_LEAVING && !unable)) staff.staying++;
         if (member->role == ROSTER_STANDBY && away_ms == 0 && member->ready && !member->unfit && !staff.next)
@@ -88,7 +90,8 @@ static struct staff count_staff(const struct roster *roster, const struct presen
     return staff;
 }
 
-// Rules 5 to 8: adjust the number of voters, and replace unfit, offline or diverged ones.
+// Rules 5 to 8: adjusts the number of nodes that vote in etcd, and replaces a voting node that is offline,
+// cannot run etcd or has diverged etcd data.
 static struct decision choose_voters(const struct policy *policy, const struct roster *roster,
                                      const struct presence *presence, const char *self, uint64_t now_ms) {
     struct staff staff = count_staff(roster, presence, self, now_ms);
@@ -112,7 +115,7 @@ struct decision decide(const struct policy *policy, const struct election *elect
                        uint64_t now_ms) {
     struct decision decision = lead(election, roster, presence, self, now_ms);
     if (decision.change != MEMBERSHIP_NONE || strcmp(roster->coordinator, self) != 0)
-        return decision;                            // rule 2: only the coordinator continues
+        return decision;                            // rule 2: only the coordinator changes the membership
     for (size_t i = 0; i < roster->join_count; i++) // rule 3: admit waiting machines
         if (!roster->joins[i].member[0] && roster->count < ROSTER_MEMBERS)
             return (struct decision){.change = MEMBERSHIP_ADMIT, .join = &roster->joins[i]};

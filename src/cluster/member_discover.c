@@ -22,7 +22,7 @@ static void ask(int fd, const char *cluster, bool master) {
     buf_free(&text);
 }
 
-// Waits for a beacon of the cluster. Returns false if none arrives within `ms`.
+// Waits for a multicast announcement from a node of the cluster. Returns false if none arrives within `ms`.
 static bool await(struct member *member, int fd, const char *cluster, uint64_t ms, struct beacon *found) {
     uint64_t end_ms = clock_monotonic_ms() + ms;
     char text[MULTICAST_MAX];

@@ -47,14 +47,15 @@ const char *election_name(const struct election *election) {
 
 // --- choosing the winner -----------------------------------------------------------------------------------
 
-// Rule 1: a candidate is online, has caught up and is not leaving.
+// Rule 1: a node may become the coordinator if it is online, has caught up and is not leaving the cluster.
 static bool is_candidate(const struct roster_member *member, const struct presence *presence,
                          const char *self, uint64_t now_ms) {
     return member->ready && member->role != ROSTER_LEAVING &&
            (strcmp(member->id, self) == 0 || presence_is_there(presence, member->id, now_ms));
 }
 
-// Returns a node's score. The highest score wins, and the lowest rank breaks ties.
+// Returns a node's score in the coordinator election. The highest score wins, and the lowest rank (node
+// number) breaks ties.
 static uint64_t place_of(const struct election *election, const struct roster *roster,
                          const struct roster_member *member) {
     size_t at = 0;

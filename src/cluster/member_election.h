@@ -1,6 +1,6 @@
 // Elects the coordinator. The setting `cluster.election` selects the rule, and every node applies it to its
-// own view. The coordinator key in etcd, which only one node can hold, is authoritative
-// (member_coordinator.h).
+// own view of the cluster. A node's rank is the number that it got when it joined. The coordinator key in
+// etcd, which only one node can hold, is authoritative (member_coordinator.h).
 //
 // Rules:
 //  1. A candidate is online, has caught up and is not leaving the cluster.

@@ -85,8 +85,8 @@ static int take_from(struct member *member, const char *address, uint64_t clock,
     return rc;
 }
 
-// Validates a downloaded snapshot. A newer node may send one that this version cannot read, and a node that
-// lags or has moved to another generation may send a useless one.
+// Validates a downloaded database snapshot. A newer release may send one that this version cannot read. A
+// node that lags, or that now follows another replicated log, may send one that is of no use here.
 static int check_image(const struct member *member, uint64_t clock, struct err *err) {
     struct store_image image;
     char path[4200];
@@ -97,15 +97,16 @@ static int check_image(const struct member *member, uint64_t clock, struct err *
                    "the other node's snapshot is older than this database, or from another generation");
 }
 
-// Tries each other node in turn. The snapshot must not be older than the revision of `proposer`, which is
-// NULL during startup.
+// Tries to download a database snapshot from each other node in turn. The snapshot must not be older than the
+// revision of `proposer`, which is NULL during startup.
 static int take_any(struct member *member, struct proposer *proposer, struct err *err) {
     struct err more;
     bool asked = false;
     (void)err_set(err, ERR_ABSENT, "no other node can provide a database snapshot");
     for (size_t i = 0; i < member->state.count; i++) {
         const char *address = member->state.others[i].address;
-        // Keep the first error: later nodes may be of other generations.
+        // Keep the first error, because the nodes that are tried later may belong to the cluster from before
+        // or after a recovery.
         struct err *why = asked ? &more : err;
         uint64_t clock;
         if (!member_may_take_from(member, proposer, address, &clock)) continue;
@@ -122,7 +123,7 @@ static void drop(const struct member *member) {
     (void)unlink(path);
 }
 
-// Logs the conflicts of one saved database. Returns true if there may be another saved database.
+// Logs the changes that only one saved old database has. Returns true if there may be another saved database.
 static bool tell_conflicts(const struct member *member) {
     char path[CONFLICTS_PATH];
     struct err err;
@@ -146,7 +147,8 @@ void member_fetch_image(struct member *member, struct proposer *proposer) {
     char path[4200];
     file_of(member, path);
     int rc = take_any(member, proposer, &err);
-    if (rc != 0 && err.code == ERR_ABSENT) return; // no node has caught up with this one yet
+    // No other node has a snapshot as recent as this database yet.
+    if (rc != 0 && err.code == ERR_ABSENT) return;
     if (rc == 0) rc = proposer_take_image(proposer, path, &err);
     if (rc == 0)
         log_info(L_MSG("installed a database snapshot from another node"));

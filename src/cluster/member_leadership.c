@@ -8,7 +8,7 @@
 #include <string.h>
 
 #define SLOW_MS       100u // a disk is slow if a write takes this long
-#define SLOW_TIMES    3u   // this many times in a row
+#define SLOW_TIMES    3u   // number of slow writes in a row that mark the disk as slow
 #define SLOW_LEAST_MS 60000u
 #define SLOW_MOST_MS  3600000u
 
@@ -56,12 +56,13 @@ void member_time_write(struct member *member, uint64_t took_ms, uint64_t now_ms)
     member->slow.for_ms = member->slow.for_ms == 0 ? SLOW_LEAST_MS : 2 * member->slow.for_ms;
     if (member->slow.for_ms > SLOW_MOST_MS) member->slow.for_ms = SLOW_MOST_MS;
     member->slow.until_ms = now_ms + member->slow.for_ms;
-    member->last.reported_ms = 0; // report at once, or the next leader hands the leadership back
+    member->last.reported_ms = 0; // report the slow disk now, or the next leader hands leadership back
     log_warn(L_MSG("writes are slow on this node, so etcd leadership moves to another node: check this disk"),
              L_UINT("ms", took_ms));
 }
 
-// For this node, use the current disk state instead of the last report.
+// Returns true if the etcd of node `one` is fit to be the leader. For this node, it uses the current state of
+// the disk instead of the last status report.
 static bool can_lead(const struct member *member, const struct roster_member *one, uint64_t now_ms) {
     if (!one || one->role != ROSTER_VOTER || !one->ready) return false;
     if (strcmp(one->id, member->state.id) == 0) return now_ms >= member->slow.until_ms;
@@ -101,8 +102,8 @@ void member_miss_coordinator(struct member *member) {
     pthread_mutex_unlock(&member->mutex);
 }
 
-// Revokes the lease of a coordinator that does not respond. A false alarm is harmless: the coordinator's
-// writes are guarded by its key, and it gets the role back.
+// Revokes the etcd lease of a coordinator that does not respond, so that another node can take over. A false
+// alarm is harmless: the old coordinator's writes fail without its key, and it gets the role back.
 void member_look_after_coordinator(struct member *member, uint64_t now_ms) {
     const struct roster *roster = &member->view.roster;
     const struct roster_member *coordinator = roster_find(roster, roster->coordinator);
@@ -129,9 +130,9 @@ void member_look_after_coordinator(struct member *member, uint64_t now_ms) {
 //   standby ── etcd is missing or of another release series ──► unfit until the right one is installed
 //   learner ── its etcd fails to start ──► unfit for a period that doubles each time
 
-#define STUMBLE_MS 15000u // time for a learner's etcd to get a missing port or disk space
+#define STUMBLE_MS 15000u // how long a new etcd may keep failing for lack of a port or disk space
 #define LOOK_MS    60000u // interval between checks of the etcd executable
-#define LEAST_MS   10000u // initial delay before another attempt
+#define LEAST_MS   10000u // initial delay before trying to start etcd again
 #define MOST_MS    3600000u
 
 static bool fails(const struct member *member, uint64_t now_ms) {

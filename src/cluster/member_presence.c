@@ -8,7 +8,7 @@
 void presence_hear(struct presence *presence, const struct roster *roster, uint64_t now_ms) {
     struct presence before = *presence;
     presence->count = 0;
-    for (size_t i = 0; i < roster->count; i++) { // drops nodes that have left the roster
+    for (size_t i = 0; i < roster->count; i++) { // forgets nodes that have left the cluster
         const struct roster_member *member = &roster->members[i];
         size_t at = 0, to = presence->count++;
         while (at < before.count && strcmp(before.members[at].id, member->id) != 0) at++;
@@ -65,5 +65,5 @@ unsigned presence_level(const struct presence *presence, const struct roster *ro
         level = member->level;
         *oldest = member;
     }
-    return level > 1 ? level : 1; // the first release with clustering did not report a level
+    return level > 1 ? level : 1; // the first release with clustering reported no feature level
 }

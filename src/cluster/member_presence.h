@@ -1,5 +1,5 @@
-// Failure detection: tracks, by the local clock, how long each node has been reporting or silent. The roster
-// itself does not say which nodes are online. This module does no I/O.
+// Failure detection: tracks, by the local clock, for how long each node has been sending status reports or
+// has been silent. The cluster state in etcd does not say which nodes are online. This module does no I/O.
 #pragma once
 
 #include "cluster/member_roster.h"
@@ -9,7 +9,7 @@
 struct presence { // zero-initialised
     struct {
         char id[STORE_MEMBER_SIZE];
-        uint64_t report;   // revision of its last report
+        uint64_t report;   // etcd revision of the node's last status report
         uint64_t heard_ms; // when `report` last changed
         uint64_t since_ms; // online without interruption since this time
     } members[ROSTER_MEMBERS];
@@ -23,9 +23,9 @@ uint64_t presence_ms(const struct presence *presence, const char *id,
                      uint64_t now_ms); // time online; 0 if offline
 uint64_t presence_away_ms(const struct presence *presence, const char *id,
                           uint64_t now_ms); // time offline; 0 if the node is online or unknown
-// Returns the highest batch level (order_batch.h) that all nodes can apply. An online node that has not
-// reported yet may be older, and counts as level 1. An offline node that has never reported is ignored, since
-// it may have been admitted and never started. Sets *oldest to the first node at that level, or to NULL if no
-// node is at a lower level than this one.
+// Returns the highest feature level of database changes (order_batch.h) that all nodes can apply. An online
+// node that has not reported its level yet may run an older release, and counts as level 1. An offline node
+// that has never reported is ignored, since it may have been admitted and never started. Sets *oldest to the
+// first node at the returned level, or to NULL if no node is at a lower level than this node.
 unsigned presence_level(const struct presence *presence, const struct roster *roster, uint64_t now_ms,
                         const struct roster_member **oldest);

@@ -32,10 +32,10 @@
 #include <pthread.h>
 #include <stdatomic.h>
 
-#define MEMBER_TURN_MS   200u // interval between roster reads
-#define MEMBER_HURRY_MS  50u  // the interval while a change is in progress
+#define MEMBER_TURN_MS   200u // interval between reads of the cluster state from etcd
+#define MEMBER_HURRY_MS  50u  // the same interval during a membership change
 #define MEMBER_REPORT_MS 1000u
-#define MEMBER_LEASE_S   2 // how long the coordinator key outlives its holder
+#define MEMBER_LEASE_S   2 // how long a dead coordinator's key stays in etcd
 #define HEARD_MOST       512u
 
 struct member_write {               // a queued write to etcd
@@ -47,13 +47,13 @@ struct member_write {               // a queued write to etcd
     struct member_write *next;
 };
 
-// State of the local etcd, beyond what `state.votes` and the roster record.
+// State of the local etcd, where it differs from the role in `state.votes` and in the node's record.
 enum own_etcd {
-    ETCD_AS_KNOWN,  // as recorded there
-    ETCD_BESIDE,    // it is queried, although its promotion to voter has not been seen yet
-    ETCD_WAITS,     // its release series is not the cluster's, so the other nodes' etcd is used
-    ETCD_SURPASSED, // stopped, because the other nodes are in a later generation
-    ETCD_OUSTED,    // no longer a voter, and this node's new role has not been seen yet
+    ETCD_AS_KNOWN,  // it matches the node's recorded role
+    ETCD_BESIDE,    // in use, although its promotion to a voter has not been seen yet
+    ETCD_WAITS,     // its major.minor version is not the cluster's, so another node's etcd is used
+    ETCD_SURPASSED, // stopped, because the cluster was recovered without this node
+    ETCD_OUSTED,    // it lost its vote, and this node's new role has not been seen yet
 };
 
 struct member {
@@ -75,13 +75,13 @@ struct member {
     struct { // requests from operators and other nodes, for the next iteration
         struct member_write *writes;
         unsigned write_count;
-        bool recovers, ends;                 // bootstrap the next generation; leave as the last node
-        bool misses;                         // probe the coordinator, which may be down
+        bool recovers, ends;                 // requests: recover from lost quorum; leave as the last node
+        bool misses;                         // check whether the coordinator still responds
         char heard[HEARD_MOST];              // node addresses from status requests, each as "HOST:PORT,"
         char twin[ROSTER_ADDRESS];           // address of a duplicate of this node (recover_rejoin.c)
         uint64_t twin_ms;                    // when the duplicate was seen
         char unlinked[MEMBER_UNLINKED_SIZE]; // see member_note_unlinked
-        uint64_t raise_ms;                   // earliest time to propose raising the revision again
+        uint64_t raise_ms;                   // earliest next proposal to raise the database revision
     } asked;
     struct { // the database snapshot served to other nodes, in cluster/image
         enum { IMAGE_NONE, IMAGE_MAKING, IMAGE_MADE, IMAGE_FAILED } state;
@@ -102,19 +102,19 @@ struct member {
     struct token_times tokens;
     char troubles[TROUBLE_COUNT][ROSTER_TROUBLE];
     bool hurries, gone; // run the next iteration soon; the node is stopping
-    bool moves;         // the database does not yet belong to the generation in `state`
+    bool moves;         // the database is not yet on the replicated log named in `state`
 
     // The etcd connection and the local etcd process.
     struct etcd_place place;
     struct etcd *etcd;
-    _Atomic(struct journal *) journal; // the proposer's log client; told when etcd moves
+    _Atomic(struct journal *) journal; // client of the replicated log; told if etcd moves
     struct child *child;               // NULL if there is no local etcd
     enum own_etcd stands;
-    uint64_t former; // ID of the local etcd when it was ousted; 0 if unknown
+    uint64_t former; // member ID of the local etcd when it lost its vote; 0 if unknown
     struct {         // member_leadership.c: whether etcd can run on this machine
         bool fails;
         uint64_t look_ms, pause_ms; // time of the next check; last backoff delay
-        uint64_t stumbled_ms;       // since when a learner's etcd keeps exiting; 0 if it does not
+        uint64_t stumbled_ms;       // since when a newly added etcd keeps exiting; else 0
     } able;
     struct {                       // member_leadership.c: slow disk detection
         unsigned writes;           // consecutive slow writes
@@ -124,9 +124,9 @@ struct member {
     struct { // contact with a quorum
         uint64_t last_ms, looked_ms;
         bool lost;                  // the loss of quorum has been logged
-        size_t turn;                // which node of another generation to probe next
+        size_t turn;                // which address of `state.lost` to ask for its status next
         size_t learned;             // entries at the end of state.others learned without quorum
-        char found[ROSTER_ADDRESS]; // the last learned address, until the roster has it too
+        char found[ROSTER_ADDRESS]; // last learned node address, until etcd records it too
     } reach;
     struct { // when each periodic action or log message last happened
         uint64_t reported_ms, told_ms, split_ms, roomed_ms, tried_ms;
@@ -143,12 +143,12 @@ struct member {
         uint64_t led_ms;      // when etcd was last asked for its leader
     } election;
     struct {      // used only while this node is the coordinator
-        bool now; // this node was the coordinator at the last roster read
+        bool now; // this node was the coordinator when etcd was last read
         int64_t lease;
         struct trim trim;
         struct comparison comparison;
         uint64_t trimmed_ms, greeted_ms;
-        size_t greets; // which offline node to probe next
+        size_t greets; // which offline node to ask for its status next
     } leads;
     struct comparer *comparer;    // recover_compare.c
     struct {                      // recover_merge.c
@@ -158,8 +158,8 @@ struct member {
     } merging;
     struct {                        // recover_rejoin.c
         char place[ROSTER_ADDRESS]; // this node's address when its record last matched it
-        uint64_t report;            // revision of the last report seen
-        unsigned strange;           // number of reports that another process wrote
+        uint64_t report;            // etcd revision of this node's last status report seen
+        unsigned strange;           // status reports that another process wrote under this node's ID
         bool asked;                 // before startup, another node reported this node's address
     } own_record;
 };
@@ -167,7 +167,7 @@ struct member {
 // member.c
 struct member_papers member_papers(const struct member *member); // this node's TLS credentials
 #define WRITES_MAX 32u
-// Queues `made`; frees it on failure.
+// Queues the write `made` for the cluster thread to send to etcd. Frees it on failure.
 int member_note(struct member *member, struct member_write *made, struct err *err);
 
 // member_address.c
@@ -176,12 +176,12 @@ int member_settle(struct member *member, struct err *err); // sets the address; 
 // Exchanges status (recover_decide.h) with the node at `address`. Returns false if it does not respond.
 bool member_ask_standing(struct member *member, const char *address, struct standing *standing);
 void member_take_heard(struct member *member);    // stores addresses learned from status requests
-void member_look_for_lost(struct member *member); // the same, for nodes of another generation
+void member_look_for_lost(struct member *member); // adds the learned addresses to `state.lost`
 void member_tell_address(struct member *member, const struct roster_member *own); // fixes a stale record
-void member_greet(struct member *member, uint64_t now_ms); // coordinator only: probes offline nodes
+void member_greet(struct member *member, uint64_t now_ms); // coordinator only: polls offline nodes
 
 // member_discover.c
-void member_call(struct member *member, struct token *token); // replaces the token's addresses by discovery
+void member_call(struct member *member, struct token *token); // finds the cluster by multicast
 
 // member_leadership.c
 void member_read_election(struct member *member, struct proposer *proposer);

@@ -41,7 +41,7 @@ void member_check_links(struct member *member) {
         log_warn(L_MSG("links to other nodes are missing"), L_STR("why", text));
 }
 
-// Lists the unreachable voters, such as " (s2, s3)". The text is empty if they do not all fit.
+// Lists the unreachable voting nodes, such as " (s2, s3)". The text is empty if their names do not all fit.
 static void name_silent(const struct member_view *view, char *text, size_t size) {
     size_t len = 0;
     for (size_t i = 0; i < view->roster.count && len < size; i++) {

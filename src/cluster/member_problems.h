@@ -1,7 +1,7 @@
 // Problem reports ("troubles"), each one sentence with its remedy. All nodes show the same reports, because
-// each publishes its own in the roster (member_roster.h). A node without quorum reports that instead. The
-// reports appear in `herald cluster status`, `GET /v1/cluster`, /health/ready and the metrics. The node that
-// detects a problem also logs it.
+// each publishes its own in the cluster state in etcd (member_roster.h). A node without quorum reports the
+// lost quorum instead. The reports appear in `herald cluster status`, `GET /v1/cluster`, /health/ready and
+// the metrics. The node that detects a problem also logs it.
 #pragma once
 
 #include <stdbool.h>
@@ -16,8 +16,8 @@ enum member_trouble {
     TROUBLE_DIFFERS, // the voters' etcd data differs; reported by the coordinator
     TROUBLE_ROLL,    // the account database differs from that of the other nodes
     TROUBLE_TWIN,    // a copy of this node's data was started elsewhere
-    TROUBLE_ANEW,    // the cluster also continues elsewhere; reported by the coordinator
-    TROUBLE_LINKS,   // this node has no link for messages to some of the nodes that are online
+    TROUBLE_ANEW,    // a second cluster runs on this cluster's data; reported by the coordinator
+    TROUBLE_LINKS,   // messages from some online nodes do not reach this node
     TROUBLE_COUNT
 };
 

@@ -20,11 +20,11 @@
 
 #define TOKEN_S       3600u
 #define TOKEN_TELL_S  60u  // interval for rewriting a token's remaining lifetime
-#define JOIN_LEASE_S  3600 // how long a lost join response can be requested again
+#define JOIN_LEASE_S  3600 // how long a machine can ask again for a lost join response
 #define PIECE         (1u << 20)
 #define IMAGE_IDLE_MS 60000u // a snapshot is deleted after this long without a request
 #define IMAGE_GOOD_MS 60000u // a snapshot is reused for new downloads up to this age
-#define RAISE_MS      2000u  // minimum interval between proposals to raise the revision
+#define RAISE_MS      2000u  // minimum interval between proposals to raise the database revision
 
 // --- writes -----------------------------------------------------------------------------------------------
 
@@ -50,7 +50,8 @@ static struct member_write *take_writes(struct member *member) {
     return writes;
 }
 
-// Marks a node as leaving. Sets *done unless its record has changed since the last roster read.
+// Marks a node as leaving the cluster. Sets *done to false if the node's record in etcd has changed since it
+// was last read, so that the caller must retry.
 static int take_out(struct member *member, const char *id, bool *done, struct err *err) {
     const struct roster_member *found = roster_find(&member->view.roster, id);
     struct buf value = {0};
@@ -69,7 +70,7 @@ static int take_out(struct member *member, const char *id, bool *done, struct er
 }
 
 static int write_one(struct member *member, const struct member_write *one, struct err *err) {
-    bool done; // false if another machine was faster; the requester then asks again
+    bool done; // false if another machine wrote the key first; the joining machine then asks again
     struct etcd_guard guard = {.key = one->key, .modified = one->modified};
     struct etcd_write write = {.key = one->key, .value = buf_str(&one->value)};
     if (one->lease_s > 0 && etcd_lease(member->etcd, one->lease_s, &write.lease, err) != 0) return -1;
@@ -109,8 +110,8 @@ bool member_token_is_open(void *context, const char *print) {
     return open;
 }
 
-// Updates the token expiry times. A known earlier expiry is kept, because an older Herald that records a use
-// of a token drops its remaining lifetime.
+// Updates the expiry times of the join tokens. An earlier expiry that is already known is kept, because an
+// older Herald omits the remaining lifetime when it records a use of a token.
 void member_time_tokens(struct member *member, const struct roster *roster, uint64_t now_ms) {
     struct token_times before = member->tokens, *times = &member->tokens;
     times->count = 0;
@@ -248,7 +249,7 @@ static int ask_in(struct member *member, const struct member_view *view, const s
                   struct err *err) {
     const struct roster_token *token = NULL;
     struct buf value = {0};
-    if (join->token[0] == '\0') { // a node of another generation needs no token
+    if (join->token[0] == '\0') { // a node that rejoins after a recovery needs no token
         int rc = roster_write_join(join, &value) == 0
                      ? note_write(member, "join/", join->key, &value, JOIN_LEASE_S, 0, err)
                      : err_set(err, ERR_MEMORY, "out of memory");
@@ -285,8 +286,9 @@ bool member_may_come(struct member *member, uint64_t generation, struct str jour
     return may;
 }
 
-// A process's revision must never decrease, so a node with a higher revision can join only after the
-// cluster's revision has been raised to match. Proposes that, and returns false until it has happened.
+// The database revision that a running server reports must never decrease. A node whose revision is higher
+// than the cluster's can therefore join only after the cluster's has been raised to match. This function
+// proposes that increase, and returns false until it has happened.
 static bool is_as_late(struct member *member, uint64_t epoch, uint64_t clock) {
     struct proposal *raise = NULL;
     uint64_t now_ms = clock_monotonic_ms();
@@ -318,8 +320,8 @@ static int host_join(struct member *member, const struct member_view *view, cons
                    : err_set(err, ERR_MEMORY, "out of memory");
     }
     if (!is_as_late(member, comer->epoch, comer->clock)) return 0;
-    // A node that returns from another generation takes over its old record (member_coordinator.h), but only
-    // if no node is online at that address.
+    // A node that rejoins after a recovery takes over its old membership record (member_coordinator.h), but
+    // only if no node is online at that address.
     const struct roster_member *owner =
         join->token[0] ? NULL : roster_at(&view->roster, join->address, view->there);
     if (owner) return err_set(err, ERR_BUSY, "node %s is still online at %s", owner->name, join->address);
@@ -332,7 +334,8 @@ int member_host_join(struct member *member, const struct member_comer *comer, st
     struct roster_join join = {0};
     (void)str_copy(str_of(comer->token), join.token, sizeof join.token);
     if (str_copy(comer->name, join.name, sizeof join.name)) join.rank = (unsigned)comer->rank;
-    // The same key may have joined with a token before, so use a distinct join key for each generation.
+    // The machine may have joined with the same TLS key before. Include the ID of its replicated log in the
+    // etcd key of the join request, so that each rejoin counts as a new request.
     if (comer->token[0] == '\0' && comer->journal.len > 0)
         (void)snprintf(join.key, sizeof join.key, "%.*s:%.20s",
                        (int)(comer->journal.len < 16 ? comer->journal.len : 16), comer->journal.ptr,
@@ -365,8 +368,8 @@ static void *make_image(void *context) {
     return NULL;
 }
 
-// Starts creating a snapshot. Later log entries are kept from now on, which the other nodes learn from the
-// next report. The caller holds the mutex.
+// Starts creating a database snapshot for another node. Log entries after the snapshot must not be compacted
+// from now on, which this node announces in its next status report. The caller holds the mutex.
 static int begin_image(struct member *member, uint64_t clock, uint64_t now_ms, struct err *err) {
     pthread_t thread;
     if (member->image.state == IMAGE_MAKING) return 0;
@@ -384,7 +387,7 @@ static int begin_image(struct member *member, uint64_t clock, uint64_t now_ms, s
     return errnum == 0 ? 0 : err_system(err, errnum, "cannot create a database snapshot");
 }
 
-// The caller holds the mutex, because the next snapshot reuses the file name.
+// Opens the snapshot file. The caller holds the mutex, because the next snapshot reuses the file name.
 static int open_image(const struct member *member, struct err *err) {
     char path[4200];
     (void)snprintf(path, sizeof path, "%s/image", member->home);

@@ -9,14 +9,15 @@ struct member_view;
 struct member_write;
 
 void member_write_free(struct member_write *one);
-void member_write_noted(struct member *member);                // sends the queued writes to etcd
-uint64_t member_holds(struct member *member, uint64_t now_ms); // log revision held for a snapshot, or 0
+void member_write_noted(struct member *member); // sends the queued writes to etcd
+// Returns the log revision after which entries must be kept for a node that downloads a snapshot, or 0.
+uint64_t member_holds(struct member *member, uint64_t now_ms);
 
 // --- join tokens --------------------------------------------------------------------------------------------
 int member_write_token(struct member *member, const struct member_view *view, unsigned uses, struct buf *text,
                        struct err *err);
-// Token expiry times by the local clock. Leases are not enough, because etcd renews them on every leader
-// change.
+// Expiry times of the join tokens, by the local clock. etcd leases alone are not enough, because etcd renews
+// them on every leader change.
 struct token_times {
     struct {
         char print[ROSTER_PRINT];

@@ -1,4 +1,4 @@
-// Parses and serializes the roster. See member_roster.h.
+// Parses and serializes the cluster state that is stored in etcd (the "roster"). See member_roster.h.
 #include "cluster/member_roster.h"
 
 #include "base/address.h"

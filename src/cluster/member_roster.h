@@ -30,35 +30,35 @@
 #define ROSTER_PREFIXES {"at/", "coordinator", "herald/", "join/", "member/", "token/"}
 
 enum roster_role {
-    ROSTER_STANDBY, // has the account database, and follows another node's etcd
-    ROSTER_LEARNER, // is starting its own etcd
+    ROSTER_STANDBY, // has the account database but no etcd; uses another node's etcd
+    ROSTER_LEARNER, // is starting its own etcd, which has no vote yet
     ROSTER_VOTER,   // runs a voting etcd member
     ROSTER_LEAVING, // is being removed
 };
 const char *roster_role_name(enum roster_role role);
 
 struct roster_roll {            // a node's database digest at one log revision (recover_compare.h)
-    uint64_t moment;            // the log revision; 0 if there was none since the node started
-    unsigned schema;            // 0 for an older node, which is not compared
+    uint64_t moment;            // log revision of the digest; 0 if none since the node started
+    unsigned schema;            // database schema version; 0 for an older node, which is not compared
     char digest[ROSTER_DIGEST]; // empty if it could not be computed this time
 };
 
 struct roster_member {
     char id[STORE_MEMBER_SIZE];
-    // The node's record.
+    // The node's membership record (the etcd key member/ID).
     char name[ROSTER_NAME];
-    unsigned rank; // the lowest rank that was free at admission, starting at 1
+    unsigned rank; // node number: the lowest that was free when it joined, from 1
     enum roster_role role;
     char address[ROSTER_ADDRESS]; // cluster port; etcd uses port + 1 for peers, port + 2 for standbys
     uint64_t etcd;                // its etcd member ID, or 0
     uint64_t record;              // revision of the record, or 0 if there is none
-    // The node's last report.
+    // The node's last status report (the etcd key at/ID).
     uint64_t report; // revision of the report, or 0 if there is none
     uint64_t applied, synced, holds, clock, epoch;
     char http[ROSTER_ADDRESS], stream[ROSTER_ADDRESS]; // client addresses; empty if not served
     char server[SECRET_TOKEN_SIZE];                    // its ID on server links (stream/links/server_id.h)
     char version[16];
-    unsigned level;  // highest batch level that it can apply (order_batch.h)
+    unsigned level;  // highest feature level of changes that it can apply (order_batch.h)
     uint64_t number; // random number drawn at startup (member_election.h)
     struct roster_roll roll;
     bool ready;
@@ -71,15 +71,15 @@ struct roster_join {
     char key[ROSTER_PRINT];       // fingerprint of the key that the machine presented
     char address[ROSTER_ADDRESS]; // where other nodes reach it
     char token[ROSTER_PRINT];
-    char name[ROSTER_NAME];         // its name in its previous generation; empty if not given
-    unsigned rank;                  // its rank there; 0 if not given
+    char name[ROSTER_NAME];         // a rejoining node's former name; empty if not given
+    unsigned rank;                  // its former rank (node number); 0 if not given
     char member[STORE_MEMBER_SIZE]; // its node ID once admitted; empty while it waits
     uint64_t revision;
 };
 
 struct roster_token {
     char print[ROSTER_PRINT];
-    unsigned uses;   // remaining uses
+    unsigned uses;   // how many more machines may join with this token
     unsigned left_s; // remaining lifetime when the key was written; 0 if not recorded
     uint64_t revision;
     int64_t lease;
@@ -100,11 +100,14 @@ struct roster {
     bool damaged; // a key could not be read and was skipped
 };
 
-// Adds one etcd key to the roster. Sets `damaged` if the key does not fit or cannot be parsed.
+// Parses one etcd key and its value into `roster`. Sets `damaged` if the key does not fit or cannot be
+// parsed.
 void roster_add(struct roster *roster, struct parser *parser, const struct etcd_pair *pair);
-void roster_sort(struct roster *roster); // call after the last key: sorts, and drops reports without a record
+// Call this after the last roster_add. It sorts the nodes, and drops those that have a status report but no
+// membership record.
+void roster_sort(struct roster *roster);
 
-unsigned roster_free_rank(const struct roster *roster); // the lowest unused rank; ranks are reused
+unsigned roster_free_rank(const struct roster *roster); // the lowest unused node number; numbers are reused
 const struct roster_member *roster_find(const struct roster *roster, const char *id); // NULL if not found
 // Returns the first node at `address`. If `there` is not NULL, only the nodes flagged in it are considered.
 const struct roster_member *roster_at(const struct roster *roster, const char *address, const bool *there);

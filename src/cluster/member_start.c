@@ -94,7 +94,7 @@ int member_make_papers(struct member *member, struct err *err) {
     for (size_t i = 0; i < count; i++) names[3 + i] = str_of(before[i]);
     tls_certificate_close(member->own); // it was issued for another node ID
     member->own = NULL;
-    if (!member->authority) member->authority = tls_authority_of_cluster(secret, err); // loops read it
+    if (!member->authority) member->authority = tls_authority_of_cluster(secret, err); // event loops read it
     if (member->authority)
         member->own =
             tls_member_papers(member->home, member->authority, member->state.id, names, 3 + count, err);
@@ -122,7 +122,8 @@ int member_place(struct member *member, struct err *err) {
         if (port_after(member->state.others[i].address, 2, address, err) != 0) return -1;
         (void)snprintf(place->urls[count++], sizeof place->urls[0], "https://%s", address);
     }
-    // Also try the last learned address, because the roster may not show a moved node's address yet.
+    // Also try the most recently learned node address, because the cluster state in etcd may not show a moved
+    // node's new address yet.
     if (count > 0 && count < ETCD_URLS_MAX && roster_etcd_at(member->reach.found, 2, address) == 0)
         (void)snprintf(place->urls[count++], sizeof place->urls[0], "https://%s", address);
     return count > 0 ? 0 : err_set(err, ERR_ABSENT, "no other voter is known");
@@ -215,7 +216,7 @@ int member_begin_journal(void *context, struct store *store, struct err *err) {
     return order_begin(store, member->state.journal, member->state.founding, err);
 }
 
-// Marks the current contents of the database as preceding the log's first batch.
+// Makes the current contents of the database the starting point of the new replicated log.
 static int stand_at_beginning(struct member *member, struct err *err) {
     struct store *store = store_open_writer(member->data, err);
     int rc = store ? member_begin_journal(member, store, err) : -1;
@@ -248,7 +249,7 @@ static int leave_token(struct member *member, unsigned uses, char path[4200], st
     return rc;
 }
 
-// The first token admits two machines, because three nodes survive the loss of one.
+// Writes and logs the first join token. It admits two machines, since three nodes survive the loss of one.
 int member_tell_founded(struct member *member, struct err *err) {
     char path[4200];
     int rc = leave_token(member, 2, path, err);
@@ -259,7 +260,7 @@ int member_tell_founded(struct member *member, struct err *err) {
     return rc;
 }
 
-// Skips the steps that an earlier attempt has completed.
+// Bootstraps a single-member etcd, skipping the steps that an earlier attempt has completed.
 int member_found_etcd(struct member *member, struct err *err) {
     struct roster_member self = {.rank = member->state.rank ? (unsigned)member->state.rank : 1,
                                  .role = ROSTER_VOTER};
@@ -404,7 +405,7 @@ int member_check_etcd(const struct member *member, struct err *err) {
                                                                 : -1;
 }
 
-// Refuses an incompatible etcd early, so the join can be retried. A node without etcd stays a standby.
+// Rejects an incompatible etcd early, so the join can be retried. A node without etcd joins but never votes.
 static int check_etcd(struct member *member, struct err *err) {
     if (member_check_etcd(member, err) != 0) return err->code == ERR_VERSION ? -1 : 0;
     member->able.look_ms = UINT64_MAX; // member_leadership.c need not check again
@@ -436,14 +437,14 @@ static int join(struct member *member, struct err *err) {
 
 // --- restarting --------------------------------------------------------------------------------------------
 
-// Completes a bootstrap of the next generation that was interrupted.
+// Completes an interrupted recovery, in which this node was bootstrapping the cluster again.
 static int found_again(struct member *member, struct err *err) {
     if (member_found_etcd(member, err) != 0 || stand_at_beginning(member, err) != 0) return -1;
     member->state.founding = false;
     return state_write(member->home, &member->state, err) == 0 ? member_tell_founded(member, err) : -1;
 }
 
-// Writes a token that admits no machine, but gives this node's address to other nodes that moved.
+// Writes a join token that admits no machine, but tells other nodes that moved this node's address.
 static int tell_moved(struct member *member, struct err *err) {
     char path[4200];
     if (leave_token(member, 0, path, err) != 0) return -1;
@@ -462,7 +463,7 @@ static int come_back(struct member *member, struct err *err) {
     if (member->state.votes && !has_etcd(member) && !member_lose_etcd(member))
         log_error(
             L_MSG("this node was the only voter, and its etcd data is gone: run herald cluster recover"));
-    // Start etcd whenever it has data: the node may have become a voter just before it stopped.
+    // Start etcd whenever it has data: this node may have been given a vote just before it stopped.
     if ((has_etcd(member) && member->stands != ETCD_SURPASSED && member->stands != ETCD_OUSTED &&
          member_run_etcd(member, false, err) != 0) ||
         member_place(member, err) != 0)

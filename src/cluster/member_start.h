@@ -20,22 +20,23 @@ bool member_lose_etcd(struct member *member);
 // Checks for a compatible etcd executable.
 int member_check_etcd(const struct member *member, struct err *err);
 bool member_try_etcd(struct member *member);   // restarts etcd with its old data; false on failure
-bool member_keep_state(struct member *member); // saves the state from the roster; true if it changed
-// Deletes all cluster files except abandoned databases. Returns -1 if the server is still a node.
+bool member_keep_state(struct member *member); // saves the cluster state to disk; true if it changed
+// Deletes all cluster files except saved old databases (conflicts.h). Returns -1 if the server is still a
+// node.
 int member_forget(struct member *member, struct err *err);
 void member_mark_left(struct member *member);         // prevents an automatic rejoin
 void member_go(struct member *member);                // stops a removed node permanently
 void member_remove_etcd(const struct member *member); // deletes etcd's data; it must be stopped
 int member_make_papers(struct member *member, struct err *err);
 void member_name_journal(struct state *state); // assigns a new random log ID
-// Bootstraps a single-member etcd that holds the start of the log named in `state`.
+// Bootstraps a single-member etcd and creates in it the replicated log whose ID is in `state`.
 int member_found_etcd(struct member *member, struct err *err);
-// A replica_prepare callback. Places the current database before the first batch of the new log, in a new
-// epoch if order_begin requires one.
+// A replica_prepare callback. Makes the current database the starting point of the new replicated log, and
+// starts a new epoch (history of revisions) if order_begin requires one.
 int member_begin_journal(void *context, struct store *store, struct err *err);
 int member_tell_founded(struct member *member, struct err *err); // writes and logs a join token
-// Asks the node at `address` to admit this node, which reached `epoch` and `clock` in another generation. On
-// success member->state holds the new state, which is not saved yet.
+// Asks the node at `address` to readmit this node after a recovery. `epoch` and `clock` are the position of
+// this node's database. On success member->state holds the new state, which is not saved yet.
 int member_ask_in_again(struct member *member, const char *address, uint64_t epoch, uint64_t clock,
                         struct err *err);
 
@@ -52,7 +53,7 @@ extern const struct member_shown {
 struct proposer;
 void member_fetch_image(struct member *member, struct proposer *proposer);
 int member_first_image(struct member *member, struct err *err); // at startup, if a snapshot is needed
-// Replaces the database with a snapshot from another generation, and switches the proposer to that
-// generation's log.
+// Replaces the database with a snapshot from the cluster that this node rejoins after a recovery, and
+// switches the proposer (the database writer) to that cluster's replicated log.
 int member_take_over(struct member *member, struct proposer *proposer, struct err *err);
 void member_tell_conflicts(struct member *member); // logs changes that only this node accepted

@@ -57,7 +57,7 @@ static bool take_line(struct str *text, uint8_t secret[STATE_SECRET_SIZE]) {
     return fits;
 }
 
-// Reads the secret whose CA has the fingerprint `print`.
+// Reads the cluster secret from which the CA with the fingerprint `print` is derived.
 static int read_secret(const char *home, const char *print, uint8_t secret[STATE_SECRET_SIZE],
                        struct err *err) {
     struct buf bytes = {0};
@@ -122,7 +122,7 @@ static bool take_lost(const struct value *list, struct state *state) {
 
 static bool take_member(const struct value *object, struct state *state, char print[TLS_FINGERPRINT_SIZE]) {
     state->founding = str_equal_text(value_member_text(object, "founding"), "1");
-    (void)take_number(object, "began", &state->began); // absent in the first generation
+    (void)take_number(object, "began", &state->began); // absent if the cluster has never been recovered
     (void)take_text(object, "name", state->name, sizeof state->name);
     (void)take_number(object, "rank", &state->rank);
     return take_text(object, "etcd", state->etcd, sizeof state->etcd) &&
@@ -179,7 +179,7 @@ int state_read(const char *home, struct parser *parser, struct state *state, str
 
 // --- writing ----------------------------------------------------------------------------------------------
 
-// Writes `root` and `lost`, which exist only in a generation that a node bootstrapped automatically
+// Writes the fields `root` and `lost`, which exist only after a node has recovered the cluster automatically
 // (--survive).
 static int write_survived(struct buf *text, const struct state *state) {
     if (state->root == state->generation) return 0;

@@ -18,34 +18,34 @@
 #define STATE_ADDRESS_SIZE 112 // HOST:PORT and the terminator
 #define STATE_OTHERS       32
 #define STATE_NAME_SIZE    64
-#define STATE_ETCD_SIZE    8 // a release series such as "3.5", and the terminator
+#define STATE_ETCD_SIZE    8 // a major.minor version such as "3.5", and the terminator
 
 struct state {
     char id[TLS_MEMBER_SIZE];   // empty if this server is not a node
-    char name[STATE_NAME_SIZE]; // name and rank (member_roster.h); empty and 0 until recorded
+    char name[STATE_NAME_SIZE]; // node name and number (member_roster.h); empty and 0 until known
     uint64_t rank;
     char address[STATE_ADDRESS_SIZE];
     char journal[STATE_JOURNAL_SIZE]; // ID of the replicated log that the node follows
     uint64_t generation;              // increases with each bootstrap or recovery
-    uint64_t root;                    // the generation's root (recover_decide.h)
-    char etcd[STATE_ETCD_SIZE];       // the cluster's etcd release series; empty in old files means 3.5
-    uint64_t began;                   // last revision of the previous generation at bootstrap
-    bool votes;                       // the node runs a voting etcd member
-    bool founding;                    // the bootstrap of this generation is unfinished
-    struct {                          // the other nodes; a standby uses their etcd
+    uint64_t root;              // last generation that an operator, not --survive, began (recover_decide.h)
+    char etcd[STATE_ETCD_SIZE]; // major.minor version of the cluster's etcd; empty means 3.5
+    uint64_t began;             // database revision at which the last recovery started
+    bool votes;                 // the node runs a voting etcd member
+    bool founding;              // this node's bootstrap or recovery of the cluster is unfinished
+    struct {                    // the other nodes; a node without its own etcd uses theirs
         char address[STATE_ADDRESS_SIZE];
         bool votes;
     } others[STATE_OTHERS];
     size_t count;
-    // Possible addresses of nodes of another generation that this node may have to rejoin.
+    // Possible addresses of nodes from which a recovery separated this node, and which it may have to rejoin.
     char lost[STATE_OTHERS][STATE_ADDRESS_SIZE];
     size_t lost_count;
     uint8_t secret[STATE_SECRET_SIZE];
 };
 
-// Adds `address` to `lost`, unless it belongs to this node or to one of `others`.
+// Adds `address` to state->lost, unless it is this node's own address or is in state->others.
 void state_lose(struct state *state, const char *address);
-void state_find(struct state *state); // removes from `lost` the addresses that are in `others`
+void state_find(struct state *state); // removes from state->lost the addresses that are in state->others
 
 struct parser; // wire/message.h
 

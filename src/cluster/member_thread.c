@@ -2,7 +2,8 @@
 //
 //   supervise etcd ──► read the roster ──► update presence ──► adopt our role ──► report ──► one change ──► compact
 //
-// The thread keeps no record of unfinished work, because the next roster read shows what remains to be done.
+// The roster is the cluster state in etcd. The thread keeps no record of unfinished work, because the next
+// roster read shows what remains to be done.
 #include "cluster/member_private.h"
 
 #include "base/clock.h"
@@ -21,7 +22,7 @@
 #include <unistd.h>
 
 #define ROOM_MS 10000u // minimum interval between attempts to free space in etcd
-#define TRY_MS  10000u // time without quorum before an abandoned etcd is restarted
+#define TRY_MS  10000u // time without quorum before a local etcd that was given up is restarted
 
 static const struct trim_settings trims = {
     .away_ms = 60000, .keep_ms = 600000, .keep_bytes = 64u << 20, .most_bytes = 512u << 20};
@@ -30,7 +31,7 @@ static const struct roster_member *own_of(const struct member *member) {
     return roster_find(&member->view.roster, member->state.id);
 }
 
-// --- reading the roster ------------------------------------------------------------------------------------
+// --- reading the cluster state from etcd ------------------------------------------------------------------
 
 struct roster_reading {
     struct roster *roster;
@@ -90,7 +91,8 @@ static int look(struct member *member, struct proposer *proposer, uint64_t now_m
     if (etcd_read(member->etcd, prefixes, sizeof prefixes / sizeof *prefixes, read_pair, &reading,
                   &roster.revision, err) != 0)
         return -1;
-    // A node that uses another node's etcd may reach the etcd of a later generation at the same address.
+    // Check the ID of the replicated log. A node that uses another node's etcd may find a new etcd at the
+    // same address, if the cluster has been recovered meanwhile.
     if (strcmp(roster.journal, member->state.journal) != 0)
         return err_set(err, ERR_INVALID, "the other nodes are in another generation of the cluster");
     bool lost = proposer && !member->moves && proposer_is_over(proposer); // a disk lost synced data
@@ -119,27 +121,27 @@ static void move_etcd(struct member *member) {
     if (journal) etcd_journal_move(journal, &member->place);
 }
 
-// Starts or stops the local etcd to match this node's role in the roster, and saves the other nodes'
-// addresses.
+// Starts or stops the local etcd to match the role that the cluster has assigned to this node, and saves the
+// other nodes' addresses.
 static void play_role(struct member *member) {
     const struct roster_member *own = own_of(member);
     struct err err;
     if (!own) return;
     bool wanted = own->role == ROSTER_VOTER || own->role == ROSTER_LEARNER;
     bool decides = own->role == ROSTER_VOTER, decided = member->state.votes;
-    bool another = member->former != 0 && own->etcd != member->former; // already re-added with a new ID
+    bool another = member->former != 0 && own->etcd != member->former; // etcd re-added under a new ID
     bool ousted = member->stands == ETCD_OUSTED, beside = member->stands == ETCD_BESIDE;
-    if (ousted && wanted && !another) { // the roster does not show the demotion yet
+    if (ousted && wanted && !another) { // the cluster state does not show this node's demotion yet
         if (stand_by(member->etcd, own, &err) != 0)
             log_warn(L_MSG("cannot write to the cluster state in etcd"), L_STR("why", err.text));
         return;
     }
-    if (ousted) member_remove_etcd(member); // the quorum has everything that it held
+    if (ousted) member_remove_etcd(member); // the remaining voters have all its data
     if (ousted) member->stands = ETCD_AS_KNOWN;
     if (wanted && !member->child && member_run_etcd(member, false, &err) != 0)
         log_error(L_MSG("etcd failed to start"), L_STR("why", err.text));
     if (!wanted) member_drop_etcd(member);
-    bool news = member_keep_state(member); // a standby must track the voters' addresses
+    bool news = member_keep_state(member); // a node without etcd must track the voters' addresses
     if (decides == decided && !beside && (decides || !news)) return;
     if (beside) member->stands = ETCD_AS_KNOWN;
     if (decides != decided)
@@ -147,7 +149,7 @@ static void play_role(struct member *member) {
     move_etcd(member);
 }
 
-// Stops this node, and returns true, if it has been removed from the roster.
+// Stops this node, and returns true, if it has been removed from the cluster.
 static bool has_left(struct member *member) {
     const struct roster *roster = &member->view.roster;
     if (own_of(member) || roster->count == 0) return false;
@@ -155,8 +157,8 @@ static bool has_left(struct member *member) {
     return true;
 }
 
-// Abandons the local etcd and switches to another voter's, which shows whether this node is now a standby or
-// has been removed. Returns false if there is no other voter.
+// Gives up the local etcd and connects to the etcd of another voting node, to learn whether this node has
+// lost its vote or has been removed. Returns false if there is no other voting node.
 static bool give_up_etcd(struct member *member) {
     const struct roster_member *own = own_of(member);
     if (!member_lose_etcd(member)) return false;
@@ -212,7 +214,7 @@ static void make_room(struct member *member, uint64_t now_ms) {
         log_error(L_MSG("the etcd database is full"), L_STR("why", err.text));
 }
 
-// Limits proposals to the batch level that all nodes support.
+// Limits new database changes to the feature level (order_batch.h) that all nodes can apply.
 static void agree(struct member *member, struct proposer *proposer, uint64_t now_ms) {
     const struct roster_member *oldest;
     char why[PROPOSER_WHY] = "";
@@ -235,7 +237,8 @@ static void report(struct member *member, struct proposer *proposer, uint64_t no
     now.level = BATCH_LEVEL;
     now.roll = member_roll(member);
     now.number = member->number;
-    bool slow = member->state.votes && now_ms < member->slow.until_ms; // a slow standby must stay eligible
+    // Only a voting node reports a slow disk. Any other node must remain eligible for promotion.
+    bool slow = member->state.votes && now_ms < member->slow.until_ms;
     now.unfit = slow || member->stands == ETCD_WAITS || member->able.fails;
     if (proposer) {
         now.applied = proposer_revision(proposer, NULL);
@@ -357,15 +360,16 @@ static void turn(struct member *member, struct proposer *proposer) {
     bool reached = member->etcd && look(member, proposer, now_ms, &err) == 0;
     if (!reached) publish(member, NULL, now_ms);
     if (!reached && member->child && !member->state.votes) {
-        // The remote etcd is unreachable, perhaps just after the local one became a voter. Alternate between
-        // the two.
+        // The other nodes' etcd is unreachable, perhaps just after the local etcd was given a vote. Alternate
+        // between the local and the remote etcd.
         if (member->stands != ETCD_WAITS)
             member->stands = member->stands == ETCD_BESIDE ? ETCD_AS_KNOWN : ETCD_BESIDE;
         move_etcd(member);
     }
     if (!reached && member->stands == ETCD_OUSTED && now_ms - member->reach.last_ms >= TRY_MS &&
         now_ms - member->last.tried_ms >= TRY_MS) {
-        member->last.tried_ms = now_ms; // quorum may need it, and it may only have been killed repeatedly
+        // Quorum may need this etcd, which may only have been killed repeatedly.
+        member->last.tried_ms = now_ms;
         if (member_try_etcd(member)) move_etcd(member);
     }
     if (proposer) note_reach(member, reached, &err);

@@ -1,4 +1,4 @@
-// Merges an abandoned database into the cluster's. Rule numbers refer to merge.h.
+// Merges a node's saved old ("abandoned") database into the cluster's. Rule numbers refer to merge.h.
 #include "cluster/merge.h"
 
 #include "cluster/conflicts.h"
@@ -70,30 +70,30 @@ void merge_ends_free(struct merge_ends *ends) {
     *ends = (struct merge_ends){0};
 }
 
-// --- advice ---------------------------------------------------------------------------------------------------
+// --- deciding what to do with one change ------------------------------------------------------------------
 
 // The state of one object in the abandoned database (`had`) and in the cluster's (`has`).
 struct stand {
     bool had, has;
-    uint64_t made;    // revision of its creation on the abandoned side
-    uint64_t changed; // revision of its last change on the abandoned side
+    uint64_t made;    // revision of its creation in the abandoned database
+    uint64_t changed; // revision of its last change in the abandoned database
     uint64_t version; // its version in the cluster's database
     bool same;
 };
 
-// Applies rules 1 to 3. A proposal names the version that it replaces, so it cannot overwrite a concurrent
-// change.
+// Decides by rules 1 to 3 whether a change is already present, can be merged or is a conflict. The merged
+// change names the object version that it replaces, so it cannot overwrite a concurrent change.
 static int judge(const struct merge *merge, const struct logged *logged, const struct stand *stand,
                  struct change *change) {
     bool deletes = change_deletes(logged->kind);
     if (deletes == stand->had || (stand->had && stand->changed != logged->clock))
         return MERGE_NOTHING; // a later change supersedes this one
     if (deletes ? !stand->has : stand->has && stand->same) return MERGE_NOTHING; // rule 1: already identical
-    // Rule 3: the cluster has changed the object since the split.
+    // Rule 3: it is a conflict if the cluster has changed the object since the two databases diverged.
     if (stand->has && stand->version > merge->shared) return MERGE_CONFLICT;
     if (!stand->has && !deletes && stand->made <= merge->shared)
         return MERGE_CONFLICT;     // rule 3: deleted in the cluster
-    change->at_ms = logged->at_ms; // rule 2: take the abandoned side's state
+    change->at_ms = logged->at_ms; // rule 2: take the object's state from the abandoned database
     change->expects = stand->has;
     change->expected = stand->version;
     return MERGE_PROPOSE;
@@ -118,8 +118,8 @@ static bool same_email(const struct account *had, const struct account *has) {
     return strcmp(had->email, has->email) == 0 && had->verified == has->verified;
 }
 
-// Fills in the change without lifting any restriction (rule 5). Returns false if that rule left something
-// out.
+// Fills in the change that merges an account, but never enables the account or grants it admin rights (rule
+// 5). Returns false if it left something out for that reason.
 static bool fill_account(const struct merge *merge, const struct person *had, const struct person *has,
                          bool there, struct change *change) {
     const struct account *account = &had->account;
@@ -150,7 +150,8 @@ static bool fill_account(const struct merge *merge, const struct person *had, co
     return !account->admin;
 }
 
-// Rule 4: returns the restrictions to apply to an account that the cluster has also changed.
+// Rule 4: returns the restrictions (disabling, revoking admin rights) that must be merged into an account
+// even though the cluster has also changed the account.
 static unsigned takes(const struct logged *logged, const struct account *had, const struct account *has) {
     if (logged->kind != CHANGE_MODIFY) return 0;
     return (logged->sets & CHANGE_SETS_DISABLED && had->disabled && !has->disabled ? CHANGE_SETS_DISABLED
@@ -158,7 +159,7 @@ static unsigned takes(const struct logged *logged, const struct account *had, co
            (logged->sets & CHANGE_SETS_ADMIN && !had->admin && has->admin ? CHANGE_SETS_ADMIN : 0u);
 }
 
-// Gives the change the authority that it needs, since it was already authorized on the abandoned side.
+// Gives a merged change the permissions that it needs, since it was authorized when it was first made.
 static void allow(struct change *change, bool of_admin) {
     change->machine = of_admin || change_is_later(change);
 }
@@ -234,7 +235,8 @@ static int advise_group(const struct merge *merge, const struct logged *logged, 
     return advice;
 }
 
-// Each membership change concerns one user, and is judged regardless of later changes to the group.
+// Decides how to merge a change to one user's membership in a group, regardless of later changes to the
+// group.
 static int advise_member(const struct merge *merge, const struct logged *logged, struct change *change,
                          struct err *err) {
     struct membership had = {0}, has = {0};
@@ -284,7 +286,7 @@ static int advise_setting(const struct merge *merge, const struct logged *logged
 
 // --- admin tokens -------------------------------------------------------------------------------------------
 
-// A token that was revoked on either side stays revoked.
+// Decides how to merge a change to an admin token. A token revoked in either database stays revoked.
 static int advise_token(const struct merge *merge, const struct logged *logged, struct change *change,
                         struct err *err) {
     struct admin_token token = {0};
@@ -327,7 +329,7 @@ struct attempt { // a proposal in progress
     struct proposal proposal;
     struct buf value;
     uint64_t clock; // revision of the original change
-    bool partly;    // the rest of the original change is a conflict
+    bool partly;    // only part of the change is merged; the rest is a conflict
 };
 
 struct merger {
@@ -336,10 +338,10 @@ struct merger {
     struct attempt *attempts; // array of PAGE entries
     size_t asked, open;
     struct proposal *wanted;
-    uint64_t done, round; // changes merged in total, and in this round
-    uint64_t *again;      // revisions to retry in this round; NULL in the first round, which reads all
+    uint64_t done, round; // changes merged in total, and in this pass over the changes
+    uint64_t *again;      // revisions to retry in this pass; NULL in the first pass, which reads all
     size_t again_count, again_at;
-    bool unsure; // a result was inconclusive, so another round is needed
+    bool unsure; // a write had an unknown outcome, so another pass is needed
 };
 
 void merger_take(struct merger *merger, struct proposal *answered) {
@@ -406,8 +408,8 @@ static int take_page(struct merger *merger, struct err *err) {
     return merger->again_at < merger->again_count;
 }
 
-// Starts another round for the rejected changes: a login may be free by now, or a failed write may succeed.
-// Returns false if there is nothing to retry or nothing has changed.
+// Starts another pass over the changes that the cluster rejected: a username may be free by now, or a failed
+// write may succeed. Returns false if there is nothing to retry or nothing has changed.
 static bool begin_again(struct merger *merger) {
     if (merger->merging.left_count == 0 || (merger->round == 0 && !merger->unsure)) return false;
     free(merger->again);
@@ -421,8 +423,8 @@ static bool begin_again(struct merger *merger) {
     return true;
 }
 
-// Saves progress and processes the next page. Later rounds save only at their end, because the saved list is
-// the only durable record of the changes that are still to be retried.
+// Saves the merge's progress and processes the next page of changes. Retry passes save only at their end,
+// because the saved list is the only durable record of the changes that are still to be retried.
 static int go_on(struct merger *merger, struct err *err) {
     clear(merger);
     if (!merger->again && merging_keep(&merger->merging, false, err) != 0) return -1;

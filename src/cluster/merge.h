@@ -1,5 +1,6 @@
-// Merges the changes of an abandoned database (conflicts.h) into the cluster's database. For each object that
-// was changed on the abandoned side, its last change determines what to do.
+// Merges the changes of an abandoned database (the one that a node had before it rejoined, conflicts.h) into
+// the cluster's database. For each object that was changed on the abandoned side, its last change determines
+// what to do.
 //
 // Rules:
 //  1. An object that is identical in the cluster's database needs no change.
@@ -34,14 +35,15 @@ void merge_ends_free(struct merge_ends *ends);
 
 struct merge {
     struct store *had, *has; // readers of the abandoned database and of the cluster's
-    uint64_t shared;         // no change after this revision is in both
+    uint64_t shared;         // last revision that the two databases have in common
     struct merge_ends ends;  // deletions in the cluster's database after `shared`
 };
 
 enum merge_advice { MERGE_NOTHING, MERGE_PROPOSE, MERGE_CONFLICT, MERGE_PARTLY };
-// Returns the merge_advice for one change of the abandoned side, or -1 if a database cannot be read. With
-// MERGE_PROPOSE, `change` is the change to propose, including its preconditions, and `value` holds a
-// setting's value. MERGE_PARTLY is the same, but the rest of the original change is a conflict.
+// Decides what to do with one change of the abandoned (old) database. Returns a merge_advice, or -1 if a
+// database cannot be read. With MERGE_PROPOSE, `change` is the change to submit, including its preconditions,
+// and `value` holds a setting's value. MERGE_PARTLY is the same, but the rest of the original change is a
+// conflict.
 int merge_advise(const struct merge *merge, const struct logged *logged, struct change *change,
                  struct buf *value, struct err *err);
 
@@ -54,8 +56,8 @@ int merge_advise(const struct merge *merge, const struct logged *logged, struct 
 //                                                 │
 //                                                 └── rejected changes are retried, since others may unblock them
 struct merger;
-// `home` is DATA/cluster, and `data` holds the cluster's database. Returns 1 if there is something to merge,
-// 0 if not, and -1 on error.
+// Starts merging a saved old database into the cluster's database, which is in `data`. `home` is
+// DATA/cluster. Returns 1 if there is something to merge, 0 if not, and -1 on error.
 int merger_open(struct merger **merger, const char *home, const char *data, struct err *err);
 void merger_close(struct merger *merger); // no proposal may be outstanding; accepts NULL
 

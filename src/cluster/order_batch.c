@@ -5,12 +5,13 @@
 #include <string.h>
 
 #define BATCH_FORMAT 1
-// Maximum size of a change without a setting's value, in the format from before groups and in the later
-// format.
+// Maximum encoded size of a change, not counting a setting's value: in the format that predates groups, and
+// in the later format.
 #define FIXED 2048
 #define LATER 3072
 
-// Header flags. An older node treats any flag as ASKS, which is harmless.
+// Flags in a batch's header. An older release treats any flag as ASKS (a request to sync the disk and confirm
+// it), which is harmless.
 enum { ASKS = 1, COMPARES = 2, FLAGS_ALL = 3 };
 
 bool proposal_is_mark(const struct proposal *proposal) {

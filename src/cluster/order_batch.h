@@ -23,23 +23,24 @@ struct batch {
     struct proposal *first; // proposals in order; NULL if none is waiting
     struct buf bytes;       // the encoding; empty on a single server
     uint64_t since_ms;      // when the batch was created
-    bool unsure;            // set by the order: a write may have reached the log
+    bool unsure;            // an attempt to write this batch may have reached the log
     bool greets;            // the node's first batch: once it is applied, the node has caught up
-    bool told;              // its proposals have been answered with an unknown outcome
-    unsigned slot;          // used by the order, like `version`
+    bool told;              // its proposals have already been reported as "outcome unknown"
+    unsigned slot;          // the etcd key to which it is written, at `version`
     uint64_t version;
     uint32_t elapsed_ms;       // as in its header
     uint64_t revision;         // its position in the log
     struct batch *prev, *next; // the replica's list of batches with waiting proposals
-    struct batch *link;        // the order's list of delivered or missed batches
+    struct batch *link;        // list of batches that were delivered, or skipped by a snapshot
 };
 
-// A proposal without a change is a barrier ("mark"). It is answered once everything before it has been
-// applied.
+// Returns true if the proposal (write request) carries no change. Such a proposal is a barrier ("mark"),
+// which completes once everything submitted before it has been applied.
 bool proposal_is_mark(const struct proposal *proposal);
 // Returns an upper bound on the proposal's encoded size.
 size_t batch_room(const struct proposal *proposal);
-bool batch_asks(const struct proposal *first); // true if a barrier in the list waits for copies
+// Returns true if the list has a barrier (a proposal without a change) that waits for other nodes to sync.
+bool batch_asks(const struct proposal *first);
 
 // The feature level that a node needs in order to apply a change:
 //   1  the original changes
@@ -48,18 +49,18 @@ bool batch_asks(const struct proposal *first); // true if a barrier in the list 
 //   4  groups, sessions and everything else for which change_is_later is true
 //   5  changes with the `strict` flag
 #define BATCH_STRICT 5
-uint8_t batch_level_of(enum change_kind kind); // the minimum level for this kind
+uint8_t batch_level_of(enum change_kind kind); // the lowest feature level that can apply this kind
 uint8_t batch_level_for(const struct change *change);
-uint8_t batch_level(const struct proposal *first); // the highest level in the list
+uint8_t batch_level(const struct proposal *first); // the feature level that the whole list needs
 
 struct batch_header {
     uint8_t level;
     uint8_t process[BATCH_PROCESS];
     uint64_t number;
-    uint32_t elapsed_ms; // time since the timekeeping node's previous batch
+    uint32_t elapsed_ms; // time since the previous batch of the node that advances cluster time
     uint64_t durable;    // revision up to which the sending node has synced its disk
     bool asks;           // other nodes must report when they have synced this batch
-    bool compares;       // every node digests its database after this batch (recover_compare.h)
+    bool compares;       // every node hashes its database after this batch (recover_compare.h)
 };
 // Returns -1 if out of memory.
 int batch_encode(struct batch *batch, const struct batch_header *header);

@@ -1,5 +1,5 @@
-// The order of a cluster: a replicated log ("journal") in which each node writes to two slots (versioned
-// keys).
+// Orders a cluster's batches of changes through a replicated log ("journal") in etcd. Each node appends by
+// writing new versions of its own two etcd keys, called slots.
 //
 //              append            write                      WRITTEN
 //   batch ───────────► slot ──────────────► the log ──────┬────────────► awaits delivery ──BATCH──► own
@@ -37,7 +37,7 @@
 
 static_assert(JOURNAL_MEMBER_SIZE == STORE_MEMBER_SIZE, "node IDs must have the same size");
 
-struct slot_seen { // the latest version seen in one slot of one node
+struct slot_seen { // the latest version seen of one node's log key ("slot")
     struct {
         char member[STORE_MEMBER_SIZE];
         uint8_t slot;
@@ -50,7 +50,7 @@ struct own_slot {
     struct batch *batch; // NULL if the slot is empty or its batch has been delivered
     bool writing;        // a write is awaiting its response
     bool written;        // the batch is in the log
-    bool late;           // a snapshot covers its version; report it as missed once the write ends
+    bool late;           // a snapshot has passed this write; return ORDER_MISSED when it ends
     struct buf lent;     // bytes of a delivered batch that a pending retry still refers to
     uint64_t again_ms;   // time of the next retry; 0 if none
     uint32_t patience_ms;
@@ -68,10 +68,10 @@ struct journaled {
     struct own_slot slots[JOURNAL_SLOTS];
     struct batch *given;  // own batches that were delivered but are not applied yet
     struct batch *again;  // own batches that failed to apply and will be delivered again
-    struct batch *missed; // own batches that a snapshot may cover
+    struct batch *missed; // own batches that an installed snapshot may already contain
 };
 
-// --- slot versions -----------------------------------------------------------------------------------------
+// --- versions of the nodes' log keys ("slots") ------------------------------------------------------------
 
 static struct slot_seen *seen_of(struct journaled *to, const char *member, unsigned slot) {
     struct slot_seen *seen, look;
@@ -83,7 +83,7 @@ static struct slot_seen *seen_of(struct journaled *to, const char *member, unsig
     seen = calloc(1, sizeof *seen);
     if (!seen) return NULL;
     seen->key = look.key;
-    seen->version = 1; // slots are created at version 1, without a batch, when a node is admitted
+    seen->version = 1; // a node's log keys are created empty, at version 1, when it is admitted
     HASH_ADD(hh, to->seen, key, sizeof seen->key, seen);
     return seen;
 }
@@ -113,9 +113,9 @@ static void write_slot(struct journaled *to, unsigned number) {
     slot->patience_ms = slot->patience_ms * 2 < PATIENCE_MAX ? slot->patience_ms * 2 : PATIENCE_MAX;
 }
 
-// Only one batch is in flight, and new proposals accumulate meanwhile. Two in flight would mean twice as many
-// batches of half the size, and etcd's cost is per batch. The second slot is used when a batch has been
-// delivered but the response to its write is still pending.
+// Only one batch is written to etcd at a time, and new changes accumulate meanwhile. Two at a time would mean
+// twice as many batches of half the size, and etcd's cost is per batch. The node's second log key ("slot") is
+// used when a batch has been delivered but the response to its write is still pending.
 static bool ready(const struct order *order) {
     const struct journaled *to = (const struct journaled *)order;
     bool room = false;
@@ -153,7 +153,7 @@ static void answered(struct journaled *to, const struct journal_event *event) {
         return;
     }
     if (event->kind == JOURNAL_PASSED && event->version > 0 &&
-        event->version < version_of(to, event->slot)) { // rule 6: data loss
+        event->version < version_of(to, event->slot)) { // rule 6: etcd has lost batches
         to->ended = true;
         (void)snprintf(to->order.why, sizeof to->order.why,
                        "the replicated log has lost changes of this server");
@@ -195,7 +195,7 @@ static enum order_news take_batch(struct journaled *to, const struct journal_eve
                                   struct ordered *ordered) {
     if (event->revision <= to->revision || event->version == 1) return ORDER_NOTHING;
     struct slot_seen *seen = event->slot < JOURNAL_SLOTS ? seen_of(to, event->member, event->slot) : NULL;
-    if (!seen || event->version != seen->version + 1) { // rule 3: a gap needs a snapshot
+    if (!seen || event->version != seen->version + 1) { // rule 3: after a gap, download a snapshot
         to->following = false;
         to->lost = true;
         return ORDER_LOST;
@@ -237,8 +237,8 @@ static enum order_news take_event(struct journaled *to, const struct journal_eve
     return ORDER_NOTHING;
 }
 
-// Before a batch goes back to the caller, moves its bytes to the slot if a pending write still refers to
-// them.
+// Call this before a batch is handed back to the caller. If a pending etcd write still refers to the batch's
+// bytes, they are moved out of the batch so that they stay valid.
 static void let_go(struct journaled *to, struct batch *batch) {
     struct own_slot *slot = &to->slots[batch->slot];
     if (!slot->writing || slot->batch || slot->lent.data) return;
@@ -291,8 +291,8 @@ static void read_slot(void *context, const struct store_slot *slot) {
     reading->failed |= !seen;
 }
 
-// Handles own batches whose slot version the store already has: a snapshot brought it, so their results are
-// unknown.
+// Finds this node's pending batches that an installed database snapshot has already passed. They will never
+// be delivered, so they are reported with an unknown result.
 static void pass_own(struct journaled *to) {
     struct batch *batch, *after;
     LL_CONCAT2(to->again, to->given, link);
@@ -363,7 +363,7 @@ static uint64_t step(struct order *order, uint64_t now_ms) {
         else if (slot->again_ms < again_ms)
             again_ms = slot->again_ms;
     }
-    if (to->following && !busy) to->order.why[0] = '\0'; // without a pending write, an old refusal is stale
+    if (to->following && !busy) to->order.why[0] = '\0'; // no write is pending, so an old error is stale
     return again_ms;
 }
 

@@ -16,10 +16,10 @@
 
 #define UNKNOWN_FORM "this Herald cannot read an entry of the replicated log: run one version on all nodes"
 
-// --- copies -----------------------------------------------------------------------------------------------
+// --- counting the nodes that have a change on disk --------------------------------------------------------
 
-// Picks an entry for a new node. A full table includes nodes that have left, so reuse the one furthest
-// behind.
+// Picks an entry for a new node in the table of synced revisions. If the table is full, it includes nodes
+// that have left the cluster, so the entry that is furthest behind is reused.
 static size_t place_for(const struct copies *copies) {
     size_t last = 0;
     if (copies->count < COPIES_MEMBERS) return copies->count;
@@ -28,7 +28,7 @@ static size_t place_for(const struct copies *copies) {
     return last;
 }
 
-// Records the synced revision that another node has reported.
+// Records the log revision up to which another node reports that it has synced its disk.
 static void copies_hear(struct copies *copies, const char *member, uint64_t revision) {
     size_t i = 0;
     while (i < copies->count && strcmp(copies->heard[i].member, member) != 0) i++;
@@ -47,7 +47,7 @@ static unsigned count_of(const struct copies *copies, uint64_t revision) {
     return count;
 }
 
-// Holds a barrier that was delivered at `revision` until enough nodes have synced it, or until `due_ms`.
+// Delays the answer to the request `mark` until enough nodes have synced `revision` to disk, or `due_ms`.
 static void copies_await(struct copies *copies, struct proposal *mark, uint64_t revision, uint64_t due_ms) {
     mark->place = revision;
     mark->due_ms = due_ms;
@@ -63,7 +63,8 @@ static bool copies_wanted(const struct copies *copies) {
     return copies->asked > copies->own;
 }
 
-// Returns the finished barriers, with `copies` set to the count including this node. May lower *again_ms.
+// Returns the requests that have finished waiting for other nodes to sync, with `copies` set to the number of
+// nodes that have synced, including this one. May lower *again_ms.
 static struct proposal *copies_step(struct copies *copies, uint64_t now_ms, uint64_t *again_ms) {
     struct proposal **at = &copies->waiting, *answered = NULL, **end = &answered;
     while (*at) {
@@ -85,13 +86,13 @@ static struct proposal *copies_step(struct copies *copies, uint64_t now_ms, uint
 
 // --- opening and closing -----------------------------------------------------------------------------------
 
-// Returns the interval at which elapsed time must be reported.
+// Returns how often elapsed time must be written to the log, so that keys, sessions and names expire.
 static uint64_t tick_of(const struct store_meta *meta) {
     if (meta->reserved > 0) return REPLICA_TOCK_MS;
     return meta->requests > 0 || meta->sessions > 0 ? REPLICA_TICK_MS : UINT64_MAX;
 }
 
-// On a single server, reservations at startup come from an earlier process. If this fails, they expire later.
+// Drops the name reservations that a single server's previous process left. If this fails, they expire later.
 static void forget_reserved(struct store *store) {
     if (store_begin(store, NULL) != 0) return;
     if (store_forget_reserved(store, NULL) != 0)
@@ -152,7 +153,7 @@ const char *replica_trouble(const struct replica *replica) {
     return replica->failing || is_stuck(replica) ? replica->why : replica->order->why;
 }
 
-// A new timekeeper reports only the time from now on, because its predecessor reported the time before.
+// A node that takes over advancing cluster time counts only from now; its predecessor logged the time before.
 static void begin_time(struct replica *replica, uint64_t now_ms) {
     bool keeps = replica->keeps_time;
     if (keeps && !replica->kept_time) replica->ticked_ms = now_ms;
@@ -187,10 +188,10 @@ struct step {
     uint64_t last, ended; // database revisions after the step
     uint64_t revision, bytes, now_ms;
     unsigned taken; // number of batches
-    bool compares;  // the last batch marks a comparison point
+    bool compares;  // the nodes compare their databases as of the last batch
 };
 
-// A barrier has no change. Its answer is the database revision at its position in the log.
+// Answers a barrier (a proposal without a change) with the database revision at its position in the log.
 static int answer_mark(struct replica *replica, struct proposal *proposal, struct err *err) {
     struct store_meta meta;
     if (store_meta(replica->store, &meta, err) != 0) return -1;
@@ -267,7 +268,7 @@ static int apply_bytes(struct replica *replica, const struct ordered *ordered, s
 
 // --- answering --------------------------------------------------------------------------------------------
 
-// Moves the barriers that want copies from the batch to the list that waits for them.
+// Moves the batch's requests that wait for other nodes to sync their disks to the list of waiting requests.
 static void await_copies(struct replica *replica, struct batch *batch, uint64_t now_ms) {
     struct proposal **at = &batch->first;
     while (*at) {
@@ -300,7 +301,7 @@ static void release_missed(struct replica *replica, struct batch *batch, struct 
     tell_all(batch, OUTCOME_UNKNOWN, ERR_UNKNOWN,
              "this server fell behind and installed a database snapshot from another node");
     if (!batch->told) release(replica, batch, answered);
-    if (batch->greets) replica->greeted = false; // send the first batch again
+    if (batch->greets) replica->greeted = false; // repeat the empty batch that detects catching up
     batch_free(batch);
 }
 
@@ -364,7 +365,8 @@ static int apply_all(struct replica *replica, struct step *step, struct proposal
     return 1;
 }
 
-// Keeps a read snapshot as of the last batch. If that fails, this node skips the current comparison.
+// Opens a read snapshot for the comparison of the nodes' databases. On failure this node skips the
+// comparison.
 static void keep_moment(struct replica *replica) {
     struct store_journal journal;
     struct err err;
@@ -419,8 +421,8 @@ int replica_sync(struct replica *replica, struct err *err) {
     return 0;
 }
 
-// Syncs within a second, or at once on request (rule 1). After a failure, proposals are refused until a sync
-// works.
+// Syncs applied changes to disk within a second, or at once on request (rule 1). After a failed sync, new
+// writes are refused until a sync succeeds.
 static void sync_in_time(struct replica *replica, uint64_t now_ms) {
     struct err err;
     if (replica->synced == replica->revision || !replica->order->encodes) return;
@@ -437,8 +439,8 @@ static int start_over(struct replica *replica, struct err *err) {
     return replica->order->ops->resume(replica->order, replica->store, err);
 }
 
-// Sends an empty batch if one is needed: at startup, to detect when this replica has caught up; to advance
-// time; to confirm a sync that another node asked for; or to mark a comparison point.
+// Appends an empty batch to the log when needed: to detect at startup that this replica has caught up, to
+// advance cluster time, to confirm a disk sync to another node, or to start a comparison of the databases.
 static void say_something(struct replica *replica, uint64_t now_ms) {
     begin_time(replica, now_ms);
     bool ticks = replica->kept_time && now_ms - replica->ticked_ms >= replica->tick_ms;
@@ -450,7 +452,7 @@ static void say_something(struct replica *replica, uint64_t now_ms) {
     replica->greeted = true;
 }
 
-// Schedules the next time report, with a delay if it is overdue because it could not be sent.
+// Schedules the next batch that advances cluster time, with a delay if it is overdue and could not be sent.
 static void note_tick(const struct replica *replica, uint64_t now_ms, uint64_t *again_ms) {
     if (!replica->order->encodes || !replica->kept_time || replica->tick_ms == UINT64_MAX) return;
     uint64_t due_ms = replica->ticked_ms + replica->tick_ms;
@@ -528,7 +530,7 @@ static void end_sessions(struct replica *replica, uint64_t clock, struct err *er
     (void)watches_end(replica->watches, &everybody);
 }
 
-// Clears all failures and publishes the position of the store's new contents.
+// Clears all failures, and publishes the revision and epoch of the database after it has been replaced.
 static void stand_at(struct replica *replica, const struct store_meta *meta, uint64_t revision) {
     replica->needs_image = replica->renounced = replica->failing = false;
     replica->again_ms = 0;
@@ -561,9 +563,9 @@ int replica_take_image(struct replica *replica, const char *path, struct err *er
     return 0;
 }
 
-// --- switching to another order ----------------------------------------------------------------------------
+// --- switching to another replicated log ------------------------------------------------------------------
 
-// Ends all sessions when the epoch changes, because an account or token may not exist in the new history.
+// Ends all sessions when a new epoch (history of revisions) begins, since their accounts may not exist in it.
 static void begin_history(struct replica *replica, const struct store_meta *meta) {
     struct answer everybody = {.clock = meta->clock};
     if (meta->epoch == replica->epoch) return;
@@ -589,6 +591,6 @@ int replica_change_order(struct replica *replica, struct order *order, replica_p
     begin_history(replica, &meta);
     stand_at(replica, &meta, journal.revision);
     replica->sync_ms = 0;
-    replica->synced = replica->copies.own = 0; // revisions of different orders are not comparable
+    replica->synced = replica->copies.own = 0; // revisions of different logs are not comparable
     return 0;
 }

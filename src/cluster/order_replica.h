@@ -1,14 +1,15 @@
-// A replica is one copy of the account database. It submits local proposals to the order (order.h), applies
-// and commits the batches that the order delivers, and answers the proposals. It is a step function that
-// takes the time as an argument and never waits, so a test can simulate a day of faults on several replicas
-// in a second. In production the storage thread drives it (propose.c).
+// A replica is one copy of the account database. It submits local proposals (write requests) to the order
+// (the log that sequences them, order.h), applies and commits the batches that the order delivers, and
+// answers the proposals. It is a step function that takes the time as an argument and never waits, so a test
+// can simulate a day of faults on several replicas in a second. In production the storage thread drives it
+// (propose.c).
 //
 //   replica_take ──► batch ──► order ──► replica_step: apply all delivered batches, commit once ──► answers
 //
 // Rules:
 //  1. A proposal is answered when its change is applied locally and is durable. On a single server that means
 //     the local disk. In a cluster it means the disks of a majority, which have the change before it is
-//     delivered. The local disk is then synced within a second, or at once if a request is counting copies.
+//     delivered. The local disk is then synced within a second, or at once if a request waits for that.
 //  2. After REPLICA_FATE_MS without a result, the outcome is FAILED if the change is certainly not ordered.
 //     Otherwise it is UNKNOWN, and the order keeps trying.
 //  3. An ordered batch that cannot be applied (for example on a full disk) is retried and never skipped.
@@ -28,8 +29,9 @@
 
 #define REPLICA_FATE_MS  5000u
 #define REPLICA_AGAIN_MS 100u
-// An idle timekeeping node sends empty batches to advance time: every REPLICA_TICK_MS while idempotency keys
-// or sessions can expire, and every REPLICA_TOCK_MS while names are reserved.
+// Expiry depends on the elapsed time that one node writes to the log. When idle, that node sends empty
+// batches for this purpose: every REPLICA_TICK_MS while idempotency keys or sessions can expire, and every
+// REPLICA_TOCK_MS while names are reserved.
 #define REPLICA_TICK_MS  60000u
 #define REPLICA_SYNC_MS  1000u // in a cluster, the maximum delay between a change and its fsync
 #define REPLICA_TOCK_MS  1000u
@@ -43,13 +45,13 @@
 struct copies {
     struct {
         char member[STORE_MEMBER_SIZE];
-        uint64_t revision; // synced on that node
+        uint64_t revision; // log revision that the node has synced to disk
     } heard[COPIES_MEMBERS];
     size_t count;
     uint64_t own;             // revision synced on this node
     uint64_t asked;           // another node wants to know when this revision is synced
     uint64_t said;            // synced revision that this node last reported
-    struct proposal *waiting; // delivered barriers that wait for copies, oldest first
+    struct proposal *waiting; // requests that wait for other nodes to sync, oldest first
 };
 
 struct watches;
@@ -62,15 +64,15 @@ struct replica {
     _Atomic uint64_t revision;            // applied log revision; 0 on a single server
     _Atomic uint64_t synced;              // log revision synced to the local disk
     _Atomic uint64_t batches, bytes;      // totals applied since the replica was opened
-    // A read snapshot of the database at the last comparison point (recover_compare.h). Another thread takes
-    // it by exchanging it for NULL.
+    // A read snapshot of the database, for the comparison of the nodes' databases (recover_compare.h).
+    // Another thread takes it by exchanging it for NULL.
     _Atomic(struct store *) moment;
-    atomic_bool compares;   // the next batch must mark a comparison point
+    atomic_bool compares;   // the next batch must start a comparison of the nodes' databases
     atomic_bool keeps_time; // this replica's batches carry elapsed time: single server or coordinator
     // Fields of the thread that steps the replica:
-    uint64_t ticked_ms; // elapsed time has been reported up to here
+    uint64_t ticked_ms; // elapsed time has been written to the log up to this time
     bool kept_time;     // `keeps_time` at the last check
-    uint64_t tick_ms;   // interval between time reports; UINT64_MAX if nothing can expire
+    uint64_t tick_ms;   // interval between batches that advance time; UINT64_MAX if nothing can expire
     uint8_t process[BATCH_PROCESS];
     uint64_t number;       // number of the last batch
     struct batch *waiting; // own batches with unanswered proposals, oldest first
@@ -83,7 +85,7 @@ struct replica {
     atomic_bool needs_image;
     atomic_bool current; // has caught up since it was opened; true at once on a single server
     bool greeted;
-    atomic_bool over; // the order has ended and must be replaced
+    atomic_bool over; // the replicated log is no longer usable and must be replaced
     bool stopped;
     bool renounced; // a snapshot is needed because the local database diverged
     char why[240];  // the last problem; not cleared on recovery
@@ -113,9 +115,9 @@ void replica_renounce(struct replica *replica, const char *why);
 // time, not only when `needs_image` is set. Returns -1 on failure, leaving the replica as it was.
 int replica_take_image(struct replica *replica, const char *path, struct err *err);
 
-// replica_change_order switches to another order and takes ownership of it; call replica_give_up first.
-// `prepare` (may be NULL) can first modify the database through the writer's store. Returns -1 on failure,
-// leaving the replica as it was; the caller then still owns the order.
+// replica_change_order switches the replica to another source of batches (order.h) and takes ownership of it;
+// call replica_give_up first. `prepare` (may be NULL) can first modify the database through the writer's
+// store. Returns -1 on failure, leaving the replica as it was; the caller then still owns `order`.
 typedef int replica_prepare(void *context, struct store *store, struct err *err);
 int replica_change_order(struct replica *replica, struct order *order, replica_prepare *prepare,
                          void *context, struct err *err);

@@ -1,4 +1,5 @@
-// The order of a single server: it holds one batch at a time and delivers it immediately.
+// Implements order.h for a single server: it holds one batch of changes at a time and delivers it
+// immediately.
 #include "cluster/order.h"
 
 #include "base/clock.h"

@@ -65,7 +65,7 @@ static int compare(const void *one, const void *other) {
     return a < b ? -1 : a > b;
 }
 
-// Returns the highest revision that more than half of all nodes have synced.
+// Returns the highest log revision that more than half of all nodes have synced to disk.
 static uint64_t of_majority(const struct trim_member *members, size_t count) {
     uint64_t applied[TRIM_MEMBERS];
     for (size_t i = 0; i < count; i++) applied[i] = members[i].applied;
@@ -94,5 +94,5 @@ uint64_t trim_to(struct trim *trim, const struct trim_settings *settings, const 
         if (member->holds > 0 && member->holds < to && journal->used < settings->most_bytes)
             to = member->holds;
     }
-    return to < majority ? to : majority; // rule 2: never pass the majority
+    return to < majority ? to : majority; // rule 2: keep entries that a majority has not synced
 }

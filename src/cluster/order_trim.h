@@ -22,7 +22,7 @@ struct trim_settings {
 
 struct trim_member {
     uint64_t report;  // revision of the node's last report; changes with each report
-    uint64_t applied; // revision synced to its disk
+    uint64_t applied; // log revision that the node has synced to disk
     uint64_t holds;   // entries after this revision are needed for a snapshot; 0 if none
 };
 

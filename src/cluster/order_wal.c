@@ -1,5 +1,5 @@
-// A read-only order over the write-ahead log of the stopped local etcd. It delivers the batches that the
-// account database lacks. Afterwards the database has every change that this machine ever received.
+// Implements order.h, read-only, over the write-ahead log of the stopped local etcd. It delivers the batches
+// that the account database lacks. Afterwards the database has every change that this machine ever received.
 #include "base/log.h"
 #include "cluster/member_roster.h"
 #include "cluster/order.h"
@@ -12,7 +12,7 @@
 #include <utlist.h>
 
 struct remain {
-    struct store_slot slot; // the slot and version of this batch
+    struct store_slot slot; // the etcd key and key version under which it was written
     struct buf bytes;
     struct remain *next;
 };
@@ -67,10 +67,10 @@ static bool ready(const struct order *order) {
 
 static void append(struct order *order, struct batch *batch) {
     (void)order, (void)batch;
-    abort(); // unreachable: this order is never ready
+    abort(); // unreachable: a read-only log never accepts a batch
 }
 
-// The current version of each slot.
+// The latest version seen of each node's log keys ("slots").
 struct remains_seen {
     struct store_slot *slots;
     size_t count;
@@ -91,14 +91,15 @@ static struct store_slot *find(struct remains_seen *seen, const struct store_slo
         if (seen->slots[i].slot == slot->slot && strcmp(seen->slots[i].member, slot->member) == 0)
             return &seen->slots[i];
     struct store_slot made = *slot;
-    made.version = 1; // slots are created at version 1, without a batch, when a node is admitted
+    made.version = 1; // a node's log keys are created empty, at version 1, when it is admitted
     see(seen, &made);
     return seen->failed ? NULL : &seen->slots[seen->count - 1];
 }
 
-// Keeps the batches whose slot versions continue consecutively from the database, and drops retries. A gap
-// means that a batch which other nodes had is missing, so everything after it is dropped instead of being
-// reordered. Adds the number of batches from the gap onwards to *lost.
+// Filters the batches from etcd's write-ahead log. Keeps those that continue the database without a gap in
+// the versions of their etcd key, and drops repeated writes. A gap means that a batch which other nodes had
+// is missing, so everything after it is dropped instead of being reordered. Adds the number of batches from
+// the gap onwards to *lost.
 static int sift(struct remains *remains, struct remains_seen *seen, uint64_t *lost, struct err *err) {
     struct remain **at = &remains->left;
     while (*at) {

@@ -25,8 +25,8 @@ struct watch {
     bool mailed; // the mailbox message is in flight
     bool left;   // the watch was removed; delivering the message frees it
     uint64_t clock;
-    struct ended *pending; // from the batch that is being applied
-    struct ended *ended;   // committed but not delivered yet
+    struct ended *pending; // accounts whose sessions the batch being applied ends
+    struct ended *ended;   // accounts whose sessions have ended; the watcher has not been told yet
 };
 
 struct watches {

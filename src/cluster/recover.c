@@ -2,9 +2,9 @@
 // ports, and acts as recover_decide.h determines. It stops if it was removed, joins a later generation, or
 // bootstraps the next generation when an operator asks. It therefore never abandons a reachable quorum.
 //
-// Each generation has its own etcd cluster and replicated log; the account database carries over. The saved
-// state records unfinished work (`founding`, or a log ID that differs from the database's), and the next
-// iteration or the next start resumes that work.
+// A generation is the cluster as it exists between two recoveries. Each generation has its own etcd cluster
+// and replicated log; the account database carries over. The saved state records unfinished work (`founding`,
+// or a log ID that differs from the database's), and the next iteration or the next start resumes that work.
 #include "cluster/member_private.h"
 
 #include "base/atomic_file.h"
@@ -24,11 +24,11 @@
 #include <unistd.h>
 
 #define LOOK_MS      2000u
-#define LOST_MS      3000u    // time without quorum before the other nodes are probed
-#define MEANWHILE    1000000u // margin for changes accepted until this node switches over
-#define LOST_LOOK_MS 1000u    // interval for probing other generations while there is quorum
+#define LOST_MS      3000u    // time without quorum before the other nodes are asked for their status
+#define MEANWHILE    1000000u // revisions to allow for writes that this node accepts while it rejoins
+#define LOST_LOOK_MS 1000u    // interval between searches for nodes that a recovery separated
 
-// --- joining another generation ----------------------------------------------------------------------------
+// --- joining a cluster that continued without this node ---------------------------------------------------
 
 struct remains_of {
     const struct member *member;
@@ -57,7 +57,8 @@ static int gather_remains(struct member *member, struct proposer *proposer, cons
     return err->code == ERR_ABSENT ? 0 : -1; // there was no local etcd
 }
 
-// Returns to the current generation after a failed attempt to leave it.
+// Resumes this node's previous etcd and replicated log after a failed attempt to recover the cluster or to
+// join a recovered one.
 static void return_to_old(struct member *member, struct proposer *proposer) {
     struct err err;
     if (member->child) return;
@@ -70,7 +71,8 @@ static void return_to_old(struct member *member, struct proposer *proposer) {
 
 static void forget_role(struct member *member) {
     pthread_mutex_lock(&member->mutex);
-    if (member->image.state == IMAGE_MADE) member->image.state = IMAGE_NONE; // it is from the old generation
+    // The snapshot that was prepared for other nodes predates the recovery, so discard it.
+    if (member->image.state == IMAGE_MADE) member->image.state = IMAGE_NONE;
     pthread_mutex_unlock(&member->mutex);
     member->presence = (struct presence){0};
     member->leads.trim = (struct trim){0};
@@ -82,14 +84,16 @@ static void forget_role(struct member *member) {
     member->last.reported_ms = member->lag.count = 0;
 }
 
-// Returns the last revision up to which the two generations may have the same changes.
+// Returns the last database revision up to which this node's old cluster and the cluster that it joins may
+// have the same changes.
 static uint64_t since(const struct state *before, const struct state *after) {
     if (after->generation > before->generation) return after->began;
     if (after->generation < before->generation) return before->began;
     return after->began < before->began ? after->began : before->began;
 }
 
-// In an automatically bootstrapped generation, records the addresses of the nodes that it may have to rejoin.
+// After an automatic recovery (--survive), records the addresses of the nodes that were left out, because
+// this node may have to rejoin them.
 static void note_lost(struct state *now, const struct state *before) {
     now->lost_count = 0;
     if (now->root == now->generation) return;
@@ -126,7 +130,7 @@ static int follow(struct member *member, struct proposer *proposer, const char *
     return member_make_papers(member, err);
 }
 
-// Replaces the local database with that of the new generation.
+// Replaces the local database with that of the cluster which this node is rejoining after a recovery.
 static void move(struct member *member, struct proposer *proposer) {
     struct err err;
     if (member_place(member, &err) != 0 || member_take_over(member, proposer, &err) != 0) {
@@ -137,9 +141,10 @@ static void move(struct member *member, struct proposer *proposer) {
     member_tell_conflicts(member);
 }
 
-// --- bootstrapping the next generation ---------------------------------------------------------------------
+// --- recovering: bootstrapping the cluster again on this node ---------------------------------------------
 
-// Each step is idempotent, because an earlier attempt may have completed it.
+// Bootstraps the recovered cluster from this node's database. Each step is idempotent, because an earlier
+// attempt may have completed it.
 static int found_next(struct member *member, struct proposer *proposer, struct err *err) {
     if (member_found_etcd(member, err) != 0 ||
         proposer_change_order(proposer, member_order, member_begin_journal, member, err) != 0)
@@ -149,8 +154,8 @@ static int found_next(struct member *member, struct proposer *proposer, struct e
     return state_write(member->home, &member->state, err) == 0 ? member_tell_founded(member, err) : -1;
 }
 
-// Finds another voter that responds although there is no quorum. It may have log entries that are damaged
-// here.
+// Finds another voting node that responds although there is no quorum. It may have intact copies of log
+// entries that are damaged on this node.
 static void find_elsewhere(struct member *member, char address[ROSTER_ADDRESS]) {
     pthread_mutex_lock(&member->mutex);
     const struct member_view *view = &member->view;
@@ -190,7 +195,7 @@ static void recover(struct member *member, struct proposer *proposer, bool perso
     secret_wipe(&next, sizeof next);
 }
 
-// The caller holds the mutex.
+// Checks whether this node may recover the cluster from a loss of quorum. The caller holds the mutex.
 static int may_recover(const struct member_view *view, struct err *err) {
     if (view->reached)
         return err_set(err, ERR_INVALID, "the cluster has quorum: there is nothing to recover");
@@ -269,8 +274,8 @@ static void look_around(struct member *member, struct proposer *proposer, uint64
     }
     note_answers(member, others, count);
     struct outlook outlook = standing_judge(&own, others, count, now_ms - member->reach.last_ms, survive_ms);
-    bool late =
-        now_ms - member->reach.last_ms >= STANDING_PATIENCE_MS; // earlier, the others may be restarting
+    // Wait STANDING_PATIENCE_MS before giving up on the other nodes, because they may just be restarting.
+    bool late = now_ms - member->reach.last_ms >= STANDING_PATIENCE_MS;
     if (anew && late && outlook.move == MOVE_STAY && !(outlook.better && outlook.better->reached)) {
         (void)member_refuse_old(member, anew, &err);
         member_stop(member, &err);

@@ -13,32 +13,35 @@ struct proposer;
 struct token;
 
 // --- continuing without the other nodes (recover.c) --------------------------------------------------------
-// Runs in each iteration without quorum, and continues a recovery or a move to another generation.
+// Call this in each iteration of the cluster thread without quorum. It continues recovering the cluster, or
+// joining a cluster that continued without this node.
 void member_renew(struct member *member, struct proposer *proposer, uint64_t now_ms);
 // Handles a request for the last node to leave. It runs as a single server from its next start. Returns false
 // if the node stays.
 bool member_end(struct member *member, struct proposer *proposer);
-// In a generation that a node bootstrapped automatically (--survive), looks for a generation that takes
-// precedence and tries to join it. Returns true if it found one.
+// After an automatic recovery (--survive), looks for another running part of the cluster that takes
+// precedence (recover_decide.h), and tries to join it. Returns true if it found one.
 bool member_give_way(struct member *member, struct proposer *proposer, uint64_t now_ms);
 
 // --- merging changes that only this node accepted (recover_merge.c) ----------------------------------------
 void member_merge(struct member *member, struct proposer *proposer); // does one step per iteration
-void member_merge_end(struct member *member);                        // no result may arrive afterwards
+void member_merge_end(struct member *member); // ends the merge; no write result may arrive afterwards
 
 // --- checking whether this node may rejoin with its data (recover_rejoin.c) --------------------------------
 // Call this before starting etcd. `before` is the node's previous address. Returns -1 if the node is running
 // elsewhere or its cluster was replaced by a new one; `err` gives the address. It also detects whether a
-// later generation has superseded the local etcd.
+// recovery on other nodes has made the local etcd obsolete.
 int member_may_return(struct member *member, const char *before, struct err *err);
-// Call in each iteration; true if the node stops or must not report yet.
+// Checks whether a second process runs as this node. Call it in each iteration of the cluster thread. Returns
+// true if this node is stopping for that reason, or must not write its status report yet.
 bool member_has_twin(struct member *member);
 
 // A cluster that was bootstrapped from another cluster's database lists, in its certificates, one name for
 // each log that the database followed before.
 #define MEMBER_AFTER_SIZE 40
 size_t member_names_before(const struct member *member, char names[STORE_JOURNALS_BEFORE][MEMBER_AFTER_SIZE]);
-// Returns true if the peer that `ask` failed to query belongs to such a cluster.
+// Returns true if the server that `ask` failed to query belongs to a new cluster that was bootstrapped from
+// this cluster's database.
 bool member_is_anew(const struct member *member, struct member_client *ask);
 int member_check_cluster(const struct member *member, const struct token *token,
                          struct err *err); // fails if the token belongs to another cluster

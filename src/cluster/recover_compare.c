@@ -46,7 +46,7 @@ enum rolls_stand rolls_judge(const struct roster *roster, const bool *there, siz
     if (has_majority(roster, own)) return ROLLS_SAME;
     for (size_t i = 0; i < roster->count; i++) {
         const struct roster_roll *other = &roster->members[i].roll;
-        // Rule 3: the majority differs.
+        // Rule 3: this node has diverged if a majority of the nodes agrees on a different digest.
         if (are_compared(own, other) && has_majority(roster, other)) return ROLLS_APART;
         awaited |= there[i] && other->schema == own->schema && other->moment != own->moment;
     }
@@ -74,7 +74,7 @@ bool rolls_due(const struct roster *roster, const bool *there, uint64_t since_ms
 // until the next one.
 #define LOG_MOST (128u << 20)
 #define AGAIN_MS 10000u
-#define SPLIT_MS 10000u // delay before reporting a split: a node that just started may resolve it
+#define SPLIT_MS 10000u // delay before reporting that no majority agrees; a starting node may fix it
 
 static const char mended[] = "this node's database diverged from the majority and is replaced with the "
                              "majority's copy; if this happens again, check the disk and memory of this "
@@ -92,7 +92,7 @@ struct comparer {
     uint64_t named_ms;                // when a comparison was last requested; 0 if never
     uint64_t again_ms;                // earliest retry after a failure
     uint64_t mended_ms;               // when the diverged database was abandoned
-    uint64_t split_ms;                // since when no majority agrees; 0 if not split
+    uint64_t split_ms;                // since when no digest has had a majority; otherwise 0
     bool apart;                       // a snapshot is needed because of divergence
 };
 
@@ -122,7 +122,7 @@ static uint64_t log_size(const struct member *member) {
     return stat(path, &stat_of) == 0 ? (uint64_t)stat_of.st_size : 0;
 }
 
-// Starts digesting a new read snapshot, unless it belongs to another generation.
+// Starts hashing a new read snapshot of the database, unless it belongs to another replicated log.
 static void begin(struct member *member, struct proposer *proposer) {
     struct comparer *comparer = member->comparer;
     struct store_journal journal;
@@ -151,7 +151,7 @@ static void await(struct member *member) {
 
 // --- judging --------------------------------------------------------------------------------------------------
 
-// Returns this node's index in the roster, after replacing its last reported digest with the current one.
+// Returns this node's index in the list of nodes, after updating its entry with its current database digest.
 static size_t find_own(struct member *member) {
     size_t own = 0;
     pthread_mutex_lock(&member->mutex);

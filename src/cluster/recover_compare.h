@@ -1,6 +1,6 @@
-// Detects diverged account databases. A batch marks a comparison point ("moment"). Each node digests its
-// database as of that batch and reports the digest (member_roster.h). The verdict depends on the roster
-// alone, so all nodes reach the same one.
+// Detects diverged account databases. A flagged batch in the replicated log marks the point ("moment") at
+// which the nodes compare them. Each node digests its database as of that batch and reports the digest
+// (member_roster.h). The verdict depends on the cluster state in etcd alone, so all nodes reach the same one.
 //
 //   coordinator's batch ──► each replica keeps a read snapshot ──► a thread digests it ──► at/ID ──► rolls_judge
 //
@@ -28,21 +28,22 @@ enum rolls_stand {
     ROLLS_APART, // a majority agrees, and the node differs from it
     ROLLS_SPLIT, // some nodes differ, and no majority agrees
 };
-// Returns the verdict for the node at index `member`. `there` flags the online nodes, indexed like
-// roster->members.
+// Returns whether the database of the node at index `member` agrees with the majority. `there` flags the
+// online nodes, indexed like roster->members.
 enum rolls_stand rolls_judge(const struct roster *roster, const bool *there, size_t member);
 // Returns the index of a node whose digest differs from that of `member`, or roster->count if there is none.
 size_t rolls_other(const struct roster *roster, size_t member);
-// Returns true if a comparison is due, `since_ms` after the last one.
+// Returns true if the nodes' databases should be compared again, `since_ms` after the last comparison.
 bool rolls_due(const struct roster *roster, const bool *there, uint64_t since_ms);
 
 // --- this node's part in the comparison --------------------------------------------------------------------
 
 struct member;
 struct proposer;
-// Does one step of the comparison. Call it in each iteration with quorum.
+// Does one step of comparing the nodes' databases. Call it in each iteration of the cluster thread with
+// quorum.
 void member_check_roll(struct member *member, struct proposer *proposer, uint64_t now_ms);
-struct roster_roll member_roll(const struct member *member); // the digest to report
+struct roster_roll member_roll(const struct member *member); // this node's database digest, for its status
 // Returns true if a snapshot may be downloaded from the node at `address`. Sets *clock to the minimum
 // revision that the snapshot must have, which is normally the local one.
 bool member_may_take_from(const struct member *member, struct proposer *proposer, const char *address,

@@ -13,7 +13,8 @@ bool standing_yields(const struct standing *own, const struct standing *other) {
     return other->reached && own->root < own->generation && goes_before(other, own);
 }
 
-// Returns true if `other` would bootstrap instead of this node: it has the same revision and a lower address.
+// Returns true if the node `other` would recover the cluster automatically instead of this node, because it
+// has the same database revision and a lower address.
 static bool survives_first(const struct standing *own, const struct standing *other) {
     return other->survives && strcmp(other->journal, own->journal) == 0 && other->clock == own->clock &&
            strcmp(other->address, own->address) < 0;
@@ -26,19 +27,21 @@ struct outlook standing_judge(const struct standing *own, const struct standing 
     for (size_t i = 0; i < count; i++) {
         const struct standing *other = &others[i];
         bool same = strcmp(other->journal, own->journal) == 0;
-        // Rule 1: the quorum of this generation has removed this node.
+        // Rule 1: a node of the same cluster has quorum and does not list this node, so this node was
+        // removed.
         if (other->reached && same && !other->member) return (struct outlook){.move = MOVE_GO};
-        // Rule 2: join another generation that has quorum, after waiting for this one to return.
+        // Rule 2: join the nodes that have quorum on the other side of a recovery, after waiting for this
+        // node's own quorum to return.
         if (other->reached && !same && alone_ms >= STANDING_PATIENCE_MS && other->root >= own->root &&
             (!outlook.other || goes_before(other, outlook.other)))
             outlook = (struct outlook){MOVE_JOIN, other, NULL};
         const struct standing *best = outlook.better;
         bool ahead = same && other->clock > (best ? best->clock : own->clock);
-        // Rule 3: recovery must not happen here.
+        // Rule 3: this node must not recover the cluster if another node has quorum or more changes.
         if (other->reached || (ahead && !(best && best->reached))) outlook.better = other;
         first &= !survives_first(own, other);
     }
     if (outlook.move == MOVE_STAY && !outlook.better && first && survive_ms > 0 && alone_ms >= survive_ms)
-        outlook.move = MOVE_FOUND; // rule 4: bootstrap automatically
+        outlook.move = MOVE_FOUND; // rule 4: recover the cluster automatically on this node
     return outlook;
 }

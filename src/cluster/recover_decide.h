@@ -1,5 +1,5 @@
 // Decides how a node recovers, from the status ("standing") that the other nodes report. This module does no
-// I/O.
+// I/O. A generation is the cluster as it exists between two recoveries; its root is defined below.
 //
 // Without quorum:
 //  1. If another node has quorum in this generation and does not list this node, this node was removed and
@@ -34,13 +34,13 @@ struct standing {
     uint64_t synced; // log revision that the requester had synced, as far as the responder knows
     bool reached;    // the responder has quorum
     bool member;     // the requester is in the responder's roster
-    bool survives;   // the responder would bootstrap the next generation automatically
+    bool survives;   // the responder would recover the cluster automatically (--survive)
     bool there;      // the responder sees the requester as online
     bool twin;       // the responder is the same node as the requester, in another process
     bool anew;       // no status: the peer is in a new cluster bootstrapped from this cluster's database
     char journal[STORE_JOURNAL_ID_SIZE];
-    // The requester's name and address in the responder's roster, or empty. They reveal a duplicate that runs
-    // elsewhere (recover_rejoin.c).
+    // The name and address that the responder's cluster has on record for the requester, or empty. They
+    // reveal a duplicate of the requester that runs elsewhere (recover_rejoin.c).
     char name[ROSTER_NAME], place[ROSTER_ADDRESS];
 };
 
@@ -50,9 +50,11 @@ struct outlook {
     const struct standing *other;  // the node to join
     const struct standing *better; // with MOVE_STAY: a node with quorum or more changes, or NULL
 };
-// Applies rules 1 to 4. `alone_ms` is the time without quorum. `survive_ms` is the timeout of rule 4, or 0 if
-// only an operator may recover.
+// Decides whether a node without quorum stops, joins other nodes, waits or recovers (rules 1 to 4).
+// `alone_ms` is the time without quorum. `survive_ms` is the delay of an automatic recovery, or 0 if only an
+// operator may recover.
 struct outlook standing_judge(const struct standing *own, const struct standing *others, size_t count,
                               uint64_t alone_ms, uint64_t survive_ms);
-// Returns true if `own` must yield to the generation of `other` (rule 5).
+// Returns true if the automatically recovered cluster of `own` must be given up in favour of the cluster of
+// `other` (rule 5).
 bool standing_yields(const struct standing *own, const struct standing *other);

@@ -84,7 +84,7 @@ void member_merge(struct member *member, struct proposer *proposer) {
         more = begin(member, &err);
         member->merging.wanted = more != 0;
     } else {
-        bool elsewhere = strcmp(merge->journal, member->state.journal) != 0; // the generation has changed
+        bool elsewhere = strcmp(merge->journal, member->state.journal) != 0; // the node has switched logs
         more = elsewhere ? 0 : go_on(merge, proposer, &err);
         if (more <= 0) member_merge_end(member); // the next iteration looks for another merge
     }

@@ -29,14 +29,16 @@
 #include <unistd.h>
 
 #define LOOK_MS  1500u                     // time limit for one round of status requests
-#define MOVES_MS (PRESENCE_AWAY_MS + 500u) // how long a node at a new address looks for a twin
+#define MOVES_MS (PRESENCE_AWAY_MS + 500u) // how long a moved node looks for a duplicate of itself
 #define THERE_MS 10000u                    // how long a stopped node may still appear online
-#define TELL_MS  60000u                    // how long a refused twin is reported
-#define STRANGE  3u // foreign reports that prove a twin; the previous process may have left one in flight
+#define TELL_MS  60000u // how long a rejected duplicate of this node is reported as a problem
+// Number of status reports under this node's ID, written by another process, that prove that a duplicate is
+// running. One is not enough, because this node's previous process may have left a write in flight.
+#define STRANGE 3u
 
 struct elsewhere {
-    bool later;   // a later generation has quorum, and this one does not
-    bool awaited; // a node of this generation responded, and may need only this node for quorum
+    bool later;   // the cluster was recovered elsewhere and has quorum only there
+    bool awaited; // a node on the same replicated log responded, and may need this one for quorum
     struct standing place;
     char anew[ROSTER_ADDRESS]; // address of a new cluster bootstrapped from this database
 };
@@ -45,8 +47,8 @@ static bool is_elsewhere(const struct member *member, const struct standing *pla
     return place->place[0] && strcmp(place->place, member->address) != 0;
 }
 
-// Requests a node's status. Returns true if the node is a twin of this one, or has quorum in the same
-// generation.
+// Requests the status of the node at `address`. Returns true if it is a duplicate of this node, or has quorum
+// and no recovery separates it from this node.
 static bool ask(struct member *member, const char *address, struct elsewhere *seen) {
     struct standing other;
     if (!member_ask_standing(member, address, &other)) {
@@ -82,8 +84,8 @@ static int say(const char *name, const char *place, struct err *err) {
                    name[0] ? " (" : "", name, name[0] ? ")" : "", place);
 }
 
-// Detects data that is older than this node last reported. Such a copy lacks writes that its etcd has
-// acknowledged, so its etcd must not vote.
+// Detects that this node's data is older than what the node last reported to the cluster, as after a restore.
+// Such data lacks writes that the local etcd has acknowledged, so that etcd must not vote.
 static int compare(struct member *member, const struct standing *place, struct err *err) {
     struct store_journal journal;
     struct store *store = store_open_writer(member->data, err);
@@ -109,8 +111,9 @@ int member_may_return(struct member *member, const char *before, struct err *err
         uint64_t looked_ms = clock_monotonic_ms() - began_ms;
         if (place->twin || (there && looked_ms >= THERE_MS)) return say(place->name, place->place, err);
         if (seen.anew[0] && !seen.awaited) return member_refuse_old(member, seen.anew, err);
-        // Do not start a superseded etcd: alone or with other returning nodes, it could form a quorum in a
-        // generation that an operator has abandoned. recover.c joins the later generation instead.
+        // Do not start the local etcd if the cluster has been recovered without this node. Alone or with
+        // other returning nodes, it could form a quorum in the old cluster that an operator has abandoned.
+        // recover.c joins the recovered cluster instead.
         member->stands = member->state.votes && seen.later ? ETCD_SURPASSED : ETCD_AS_KNOWN;
         member->own_record.asked = place->place[0] != '\0';
         if (!there && (looked_ms >= MOVES_MS || !(moves || elsewhere))) return compare(member, place, err);
@@ -138,7 +141,8 @@ static void tell_twin(struct member *member, uint64_t now_ms) {
     if (member_trouble(member, TROUBLE_TWIN, text) && text[0]) log_warn(L_MSG(text));
 }
 
-// If twins have the same address, such as two machines from one disk image, the higher random number wins.
+// Detects a second process that runs as this node. If both have the same address, such as two machines from
+// one disk image, the process that drew the higher random number at startup keeps running.
 bool member_has_twin(struct member *member) {
     const struct roster_member *own = roster_find(&member->view.roster, member->state.id);
     struct err err;
@@ -151,8 +155,8 @@ bool member_has_twin(struct member *member) {
     bool displaced =
         !here && member->own_record.place[0] && strcmp(own->address, member->own_record.place) != 0;
     bool yields = member->own_record.strange >= STRANGE && own->number > member->number;
-    // If no node responded before startup, a twin may be running. Take over the record only once it has gone
-    // silent.
+    // If no node responded before startup, a duplicate of this node may be running at the recorded address.
+    // Take over the node's record only once the status reports from that address have stopped.
     bool unsure = !here && !member->own_record.place[0] && !member->own_record.asked;
     displaced |= unsure && member->own_record.strange > 1;
     if (here) memcpy(member->own_record.place, own->address, sizeof member->own_record.place);
