@@ -6,7 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#define REST_MS   300u // pause between two rounds
+#define REST_MS   300u // pause between two passes over the server list
 #define SILENCE_S 30u  // two heartbeat intervals of the change feed
 
 static void settle(struct ask *ask, enum ask_end end);
@@ -81,7 +81,7 @@ static void attempt(struct ask *ask, size_t server, uint64_t now) {
     ask->server = server;
     struct buf kept = ask->request.answer;
     unsigned silence_s = ask->silence_s ? ask->silence_s : SILENCE_S;
-    if (!ask->tried) buf_truncate(&ask->why, 0); // report only the last round
+    if (!ask->tried) buf_truncate(&ask->why, 0); // report only the errors of the last pass
     ask->tried |= bit_of(server);
     ask->sent = servers->clock;
     ask->request =
@@ -113,13 +113,14 @@ static void attempt(struct ask *ask, size_t server, uint64_t now) {
 
 // --- server selection ------------------------------------------------------------------------------------
 
-// Rule 7: retry a lagging server only if there is time for it to wait for the revision again.
+// Rule 7: retry a server whose database was out of date only if the deadline leaves it time to catch up.
 static bool has_time(const struct ask *ask, size_t server, uint64_t now) {
     if (!(ask->behind & bit_of(server)) || !ask->due_ms) return true;
     return ask->due_ms >= now + SERVERS_ANSWER_MS;
 }
 
-// Rule 1: choose servers in ranking order, but put those that failed or were busy in this run last.
+// Rule 1: try the best-ranked server first, but try servers last if they have failed or been busy since this
+// process started.
 static bool choose(const struct ask *ask, uint64_t now, size_t *chosen) {
     const struct servers *servers = ask->servers;
     for (int last = 0; last < 2; last++) {
@@ -159,7 +160,8 @@ static void settle(struct ask *ask, enum ask_end end) {
     ask->servers->over = ask;
 }
 
-// Tries the next server (rules 3 to 5 and 7). The request ends when a round has no server left to try.
+// Sends the request to the next server (rules 3 to 5 and 7). The request ends when a whole pass over the
+// server list finds no server to try.
 static void ask_next(struct ask *ask) {
     uint64_t now = clock_monotonic_ms();
     size_t server;
@@ -226,7 +228,7 @@ static void take_answer(struct ask *ask) {
     ask->replayed = request->replayed;
     str_copy(str_of(request->etag), ask->etag, sizeof ask->etag);
     ask->answer = request->answer;
-    request->answer = before; // reuse its memory
+    request->answer = before; // reuse the previous response buffer
     if (!ask->servers->list[ask->server].busy) {
         settle(ask, ASK_ANSWERED);
         return;
@@ -262,7 +264,8 @@ static void take_stranger(struct ask *ask) {
     ask_next(ask);
 }
 
-// Returns true if the server may still have been waiting for the revision when the attempt timed out.
+// Returns true if the attempt may have timed out while the server was still catching up to the requested
+// database revision.
 static bool may_wait(const struct ask *ask) {
     const struct client_request *request = &ask->request;
     const struct stamp none = {0};

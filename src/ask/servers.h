@@ -30,7 +30,7 @@
 
 #define SERVERS_MAX        64
 #define SERVERS_CONNECT_MS 3000u
-#define SERVERS_ANSWER_MS  6000u // timeout if another server is left; exceeds the 5 s revision wait
+#define SERVERS_ANSWER_MS  6000u // timeout before failover; a server may take 5 s to catch up
 #define SERVERS_PATH_MAX   2048
 
 enum ask_end { ASK_ANSWERED, ASK_UNREACHED, ASK_DISTRUSTED, ASK_UNKNOWN };
@@ -43,7 +43,7 @@ struct ask {
     const char *type, *authorization, *key, *condition;
     bool changes;
     unsigned timeout_ms; // for all attempts together; 0 means no limit
-    bool patient;        // keep retrying in rounds (rule 5)
+    bool patient;        // start over after the last server has failed (rule 5)
     bool (*on_bytes)(struct ask *ask,
                      struct str bytes); // see struct client_request; restarts after a lost connection
     unsigned silence_s;                 // see struct client_request
@@ -56,18 +56,18 @@ struct ask {
     struct buf answer; // the body, NUL-terminated; the caller wipes it
     char etag[32];
     size_t server;  // index of the server that responded
-    struct buf why; // "URL: reason" for each failed server; NUL-terminated; the caller frees it
+    struct buf why; // "URL: reason" per failed server; NUL-terminated; the caller frees it
     bool strange;   // a server's certificate is untrusted, or its key has changed
     bool misnamed;  // a server's certificate is trusted but is for another name
     bool silent;    // a silent stream was retried and has sent nothing since (rule 9)
-    bool held;      // a server lacked the revision, or may have been waiting for it at the timeout
+    bool held;      // a server's database was out of date, or may have been catching up at the timeout
 
     // Private to servers.c.
     struct servers *servers;
     struct client_request request;
     char url[RANKING_URL_MAX + SERVERS_PATH_MAX], clock[64];
-    struct stamp sent;         // the revision sent, or 0.0 for none
-    uint64_t tried, behind;    // server bitmasks: tried in this round; lacked the revision
+    struct stamp sent;         // the database revision that the request required, or 0.0 for none
+    uint64_t tried, behind;    // server bitmasks: tried in this pass; database was out of date
     bool doubt;                // a request was sent and got no response
     uint64_t begin_ms, due_ms; // due_ms is 0 if there is no deadline
     struct ask *next;
@@ -77,10 +77,10 @@ struct server_known {
     const char *url;
     char key[HTTP_KEY_SIZE]; // the pinned key of an https server, or ""
     bool told_of;            // discovered through another server (rule 8)
-    // Observed during this run.
+    // What this process has observed about the server.
     bool reached, failed;
     bool busy;           // its last response was 502, 503 or 504 (rule 2)
-    bool behind;         // it was busy because it lacked the required revision
+    bool behind;         // the server refused because its database was out of date
     uint32_t connect_us; // 0 if not measured
     struct stamp clock;
 };
@@ -89,7 +89,7 @@ struct servers_options {
     const char *const *urls; // must outlive the struct servers
     size_t count;
     const char *ca;
-    struct stamp clock; // initial revision, or 0.0 for none
+    struct stamp clock; // the database revision to require at first, or 0.0 for none
     size_t order[SERVERS_MAX];
     // Called for a server with an untrusted certificate and no pinned key. Fills server->key, or returns
     // false to reject the server.
@@ -101,9 +101,9 @@ struct servers {
     struct servers_options options;
     struct server_known list[SERVERS_MAX];
     struct http_client *client;
-    struct ask *resting; // requests that are not started yet or are between rounds
+    struct ask *resting; // requests that wait for their first attempt or for a retry
     struct ask *over;
-    struct stamp clock; // the latest revision seen
+    struct stamp clock; // the latest database revision seen in a response
     unsigned asks;      // requests started and not yet returned
 };
 
@@ -120,5 +120,5 @@ void servers_start(struct servers *servers, struct ask *ask, unsigned delay_ms);
 struct ask *servers_wait(struct servers *servers, int timeout_ms, int also);
 // Cancels a pending request.
 void servers_drop(struct servers *servers, struct ask *ask);
-// Frees the result. The struct can then be reused.
+// Frees the response and the error text of a request. `ask` can then be reused.
 void ask_fini(struct ask *ask);

@@ -174,7 +174,7 @@ static int take_fingerprint(struct walk *walk, const char *value) {
                  "needs the fingerprint that heraldd prints at startup: SHA256: and 44 characters");
 }
 
-// The password of a messaging command. `--secret=-` gives the password "-".
+// Stores the password option of a messaging command. `--secret=-` gives the literal password "-".
 static int take_secret(struct walk *walk, const char *name, char *value) {
     struct args *args = walk->args;
     bool literal = strcmp(name, "--secret") == 0 && value != walk->at[-1];

@@ -25,7 +25,7 @@ struct args {
     enum cli_command command;
     bool help, version, save, json, raw, forget, tls, with_key, yes, with_secrets, with_settings, once,
         both_ways, dry_run, update, disable_missing;
-    bool replace_groups, enable_listed, reassign; // options of import; each implies `update`
+    bool replace_groups, enable_listed, reassign; // import options; each implies `update`
     bool discover;                                // find the servers on the local network (discover.h)
     bool servers_given;                           // an option named the servers
     bool named_only; // the command concerns the named server, so do not fail over to another node
@@ -34,7 +34,8 @@ struct args {
     // such a URL until locate_streams has replaced it.
     char servers[ARGS_SERVERS][ARGS_SERVER_MAX + 1];
     size_t server_count;
-    // The URLs that locate_streams has replaced: comma-separated and terminated, or empty.
+    // The HTTP API URLs that locate_streams has replaced with "host:port" in `servers`. The text is
+    // comma-separated and NUL-terminated, or empty.
     struct buf api_urls;
     // 1-based index of a server argument that has no dot or port and so may be a password, or 0.
     size_t unsure;

@@ -100,7 +100,9 @@ static bool of_environment(const char **at, struct str *server) {
     return server->len > 0;
 }
 
-// Adds the entries of the preferred kind, or else the others. An HTTP command replaces the stream's default port with its own.
+// Adds servers from HERALD_SERVERS: URLs for an HTTP command and the other entries for a messaging command,
+// or else whichever kind is there. An HTTP command replaces the default messaging port with the default HTTP
+// port.
 static int add_environment(struct args *args, const char *servers, bool http, struct err *err) {
     struct str server;
     char text[MOST], host[MOST], path[MOST];
@@ -138,7 +140,7 @@ static bool is_unsure(const char *server, const char *port) {
     return !port && !strpbrk(server, ".:/[") && !is_here(server);
 }
 
-// Completes a server of a messaging command in place.
+// Normalizes, in place, a server address that was given to a messaging command.
 static int settle_stream(char server[MOST], const char *numport, struct err *err) {
     char host[MOST];
     const char *port;

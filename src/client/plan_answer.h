@@ -7,12 +7,13 @@
 
 #include "client/plan_state.h"
 
-// Handle a message from a server with a pending login, and from the logged-in server, respectively. Both
-// return false if the message is unexpected in this state.
+// plan_take_answer handles a message from a server while the login is pending. plan_take_word handles a
+// message after the login. Both return false if the message is unexpected in the current state.
 bool plan_take_answer(struct plan *plan, unsigned slot, const struct message *message);
 bool plan_take_word(struct plan *plan, const struct message *message);
 
 void plan_leave(struct plan *plan);                 // sends LOGOUT
-void plan_lost(struct plan *plan, const char *why); // goes from PLAN_IN to PLAN_PAUSE, or ends
-void plan_left(struct plan *plan, bool in_order);   // ends the session from PLAN_LEAVING
-void plan_stay_or_leave(struct plan *plan); // at plan->until, waits longer if the logout progresses (rule 8)
+void plan_lost(struct plan *plan, const char *why); // after a lost connection, backs off or ends the session
+void plan_left(struct plan *plan, bool in_order);   // ends the session after a logout
+// Extends the logout timeout if the server is still active (rule 8).
+void plan_stay_or_leave(struct plan *plan);

@@ -1,5 +1,5 @@
-// Rounds of connection attempts, from the first connect to a login. See plan_connect.h; the rules are in
-// plan.h.
+// Tries the servers until a login succeeds. One pass over the server list is called a round. See
+// plan_connect.h; the rules are in plan.h.
 #include "client/plan_connect.h"
 
 #include "client/plan_words.h"
@@ -37,7 +37,7 @@ void plan_end(struct plan *plan, enum herald_status status) {
     plan->ops->tell(plan->context, &event);
 }
 
-// Ends the session after a logout, and reports any unconfirmed messages (rule 7).
+// Ends the session after a logout, and reports how many sent messages the server never confirmed (rule 7).
 void plan_end_asked(struct plan *plan) {
     plan->text[0] = '\0';
     plan_add_doubt(plan, plan->doubtful);
@@ -57,7 +57,7 @@ void plan_pause(struct plan *plan, const char *server) {
     plan->ops->tell(plan->context, &event);
 }
 
-// --- rounds --------------------------------------------------------------------------------------------
+// --- passes over the server list (rounds) --------------------------------------------------------------
 
 bool plan_leaves_nothing(const struct plan *plan) {
     return plan->leaving && plan->registering == REGISTER_NO && !plan->ops->unsent(plan->context);
@@ -138,14 +138,14 @@ void plan_round_begin(struct plan *plan) {
     plan_round_of(plan);
 }
 
-// No server accepted the login in this round.
+// Handles the case that every server in the list was tried and none accepted the login.
 static void round_failed(struct plan *plan) {
     const char *server = "";
     plan->text[0] = '\0';
     if (round_is_of_target(plan)) {
         server = plan->servers[plan->count].where.text;
         plan_add(plan->text, sizeof plan->text, "redirected to a server that did not accept the connection");
-        plan->redirects = 0; // not a redirect loop
+        plan->redirects = 0; // restart the detection of redirect loops
         if (plan->settings.once && !plan->returned) {
             plan->returned = true;
             plan_round_begin(plan);
@@ -217,7 +217,7 @@ void plan_go_on(struct plan *plan) {
     if (!any_slot(plan, SLOT_DIALLING) && plan->next == plan->line_len) round_failed(plan);
 }
 
-// The caller has already recorded the reason for the failure.
+// Closes a failed connection attempt. The caller has already recorded the reason for the failure.
 void plan_slot_failed(struct plan *plan, unsigned slot) {
     struct plan_server *server = plan_server_at(plan, slot);
     if (plan->slots[slot].state == SLOT_ASKED && plan->slots[slot].asked == COMMAND_REGISTER &&

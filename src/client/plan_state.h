@@ -1,4 +1,5 @@
-// The state and callbacks of the connection state machine (the "plan"). The numbered rules are in plan.h.
+// The state and callbacks of the connection state machine (the "plan"). A slot holds one connection or
+// connection attempt, and a round is one pass over the server list. The numbered rules are in plan.h.
 #pragma once
 
 #include "base/dice.h"
@@ -31,16 +32,17 @@ struct plan_settings {
     uint32_t connect_timeout_ms, give_up_ms, max_redirects;
 };
 
-// The callbacks that perform I/O. None of them may call back into the plan.
+// The callbacks through which the connection state machine performs I/O. They must not call any plan_
+// function.
 struct plan_ops {
-    // Connects the slot to the server, skipping its first `skip` addresses. plan_accepted or plan_closed must
-    // follow, but not before this returns.
+    // Opens connection number `slot` to the server, skipping the server's first `skip` addresses. The
+    // implementation must call plan_accepted or plan_closed later, after this callback has returned.
     void (*dial)(void *context, unsigned slot, const struct where *where, unsigned skip);
     // Returns how many of the server's addresses were tried or skipped, or 0 if no address is left.
     unsigned (*dialled)(void *context, unsigned slot);
-    void (*hang_up)(void *context, unsigned slot); // closes the slot; no more events may follow
-    // Sends LOGIN, REGISTER or LOGOUT. Returns true for a LOGIN that includes `since`, which `bare`
-    // suppresses.
+    void (*hang_up)(void *context, unsigned slot); // closes the connection; no more events may follow
+    // Sends LOGIN, REGISTER or LOGOUT. Returns true if it sent a LOGIN with a resume position (`since`). With
+    // `bare`, the position is left out.
     bool (*say)(void *context, unsigned slot, enum command command, bool bare);
     void (*tell)(void *context, const struct herald_event *event); // the caller adds user and password
     bool (*unsent)(void *context);                                 // true if messages are queued
@@ -58,18 +60,18 @@ enum slot_state { SLOT_FREE, SLOT_DIALLING, SLOT_IN_LINE, SLOT_ASKED, SLOT_CHOSE
 struct plan_server {
     struct where where;
     uint32_t latency_ms;
-    uint64_t arrival;                // order of connecting in this round; 0 if it did not connect
-    char trouble[PLAN_TROUBLE_SIZE]; // why it failed in this round
+    uint64_t arrival;                // rank by connect time in the current pass; 0 if not connected
+    char trouble[PLAN_TROUBLE_SIZE]; // why the server failed in the current pass
     bool spoke;                      // `trouble` is the server's own error message
     unsigned skip;                   // number of addresses that accepted but did not respond
-    bool bare;                       // omit `since` from the next LOGIN (rule 10)
+    bool bare;                       // omit the resume position from the next LOGIN (rule 10)
 };
 
 struct plan_slot {
     enum slot_state state;
     size_t server;
     enum command asked;
-    bool goes_on; // the LOGIN included `since` (rule 10)
+    bool goes_on; // the LOGIN included a resume position (rule 10)
     bool welcome; // got LOGIN_SUCCESS, awaiting the database ID (rule 11)
     uint64_t since, deadline;
     uint64_t arrival; // position in the queue for a login
@@ -82,20 +84,20 @@ struct plan {
     struct dice dice;
     enum plan_phase phase;
     struct plan_slot slots[PLAN_SLOTS];
-    unsigned chosen; // the slot in use in PLAN_IN and PLAN_LEAVING
+    unsigned chosen; // index of the logged-in connection
 
     struct plan_server *servers; // `count` servers, plus the target of the last REDIRECT
-    size_t count, listed;        // all servers; the configured servers, which come first
+    size_t count, listed;        // number of all servers; number of configured servers, which come first
     size_t *order;               // server indexes, nearest first (rule 1)
-    bool measured;               // `order` was measured in a first round
-    size_t *line;                // the servers to try in this round, in order
+    bool measured;               // `order` has been measured by connecting to all servers
+    size_t *line;                // the servers to try in the current pass, in order
     size_t line_len, next;
-    uint64_t next_dial; // when the next staggered connect starts
+    uint64_t next_dial; // when to start connecting to the next server
     uint64_t arrivals;
-    size_t redirector; // the server to try last in the next round; `count` for none
+    size_t redirector; // the server that redirected, to be tried last; `count` for none
 
-    uint64_t now, until;       // time of the latest call; end of the pause or of PLAN_LEAVING
-    uint64_t apart;            // since when there has been no stable login
+    uint64_t now, until;       // current time; end of the retry pause or logout timeout
+    uint64_t apart;            // start of the period without a stable login
     uint64_t in;               // time of the login
     unsigned failures;         // consecutive failures, which determine the backoff
     unsigned refusals;         // consecutive LOGIN_FAILED after a successful login
@@ -103,11 +105,11 @@ struct plan {
     char roll[PLAN_ROLL_SIZE]; // account database ID (rule 11); "" if not known yet
     enum plan_register registering;
     bool leaving;  // plan_logout was called
-    bool returned; // with `once`: returned to the list after a failed redirect
+    bool returned; // with `once`: the server list was retried after a failed redirect
 
     uint64_t hops[PLAN_HOPS]; // hashes of the redirects (from, to)
     unsigned redirects;
     char trail[PLAN_TEXT_SIZE];
-    uint64_t doubtful; // number of unconfirmed messages
+    uint64_t doubtful; // sent messages that no server confirmed
     char text[PLAN_TEXT_SIZE];
 };

@@ -1,4 +1,5 @@
-// Tracks a session's position in the stream. See resume_point.h.
+// Tracks how far a client has read the message stream, so that it can resume after reconnecting. See
+// resume_point.h.
 #include "client/resume_point.h"
 
 void resume_point_fini(struct resume_point *tally) {
@@ -18,7 +19,7 @@ void resume_point_enter(struct resume_point *tally) {
 }
 
 void resume_point_hear(struct resume_point *tally) {
-    if (tally->entered) tally->id[0] = '\0'; // the server did not report its position
+    if (tally->entered) tally->id[0] = '\0'; // the server did not report its message number
     tally->entered = false;
     tally->next++;
 }
@@ -32,7 +33,7 @@ bool resume_point_has_names(const struct resume_point *tally) {
 }
 
 uint64_t resume_point_place(struct resume_point *tally, struct str id, uint64_t next) {
-    if (!tally->entered) return 0; // the position is only useful directly after the login
+    if (!tally->entered) return 0; // the server's message number counts only right after login
     uint64_t missed =
         id.len > 0 && str_equal_text(id, tally->id) && next > tally->next ? next - tally->next : 0;
     tally->entered = false;

@@ -1,4 +1,4 @@
-// Writes all responses to HTTP calls, and the JSON forms of database records and errors.
+// Writes all HTTP responses, and the JSON forms of database records and errors.
 #include "http/call_answer.h"
 #include "base/clock.h"
 #include "base/hash_text.h"
@@ -42,16 +42,16 @@ static void put_about(struct call *call) {
         call->conn->doomed = true;
 }
 
-// The object is at least as new as the snapshot's revision. If it is newer, its version is the revision at
-// which it changed.
+// Sets the database revision for the response to a read of one object. That is the revision of the read
+// snapshot, or the object's version (the revision of its last change) if that is newer.
 void call_saw(struct call *call, uint64_t version) {
     uint64_t held = call->worker->held_clock;
     call->saw = true;
     call->seen = version > held ? version : held;
 }
 
-// The snapshot may be newer than the revision that was durable when it was opened, so read the revision from
-// the snapshot itself.
+// Sets the database revision for the response by reading it from the snapshot itself. The snapshot may be
+// newer than the revision that was recorded when it was opened.
 bool call_saw_all(struct call *call) {
     struct store_meta meta;
     struct err err;
@@ -260,8 +260,8 @@ static void answer_failed(struct call *call) {
     call_problem(call, PROBLEM_STORAGE, detail, NULL);
 }
 
-// Responds with a conflict. An account migrated from another server brings its own UUID, so the conflict may
-// be about the UUID and not the login.
+// Responds with 409 Conflict. An account migrated from another server brings its own UUID, so the conflict
+// may be about the UUID and not the login.
 static void answer_taken(struct call *call, const struct answer *answer) {
     const struct change *change = &call->edit->proposal.change;
     if (answer->email) {
@@ -386,7 +386,7 @@ int identity_write(struct buf *out, const struct account *account, const struct 
     rc |= value_write_text(out, str_of(account->name));
     clock_rfc3339(account->created_ms, time);
     rc |= put_time(out, "created_at", time);
-    // Most accounts are unmodified, so the formatted time can be reused.
+    // Most accounts were never modified, so the formatted creation time is reused as the modification time.
     if (account->modified_ms != account->created_ms) clock_rfc3339(account->modified_ms, time);
     rc |= put_time(out, "modified_at", time);
     rc |= buf_append_text(out, ",\"created_from\":") |

@@ -12,7 +12,7 @@ void call_broken(struct call *call, const struct err *err);
 void call_json(struct call *call, unsigned status);
 // `type` is NULL for a response without a body.
 void call_reply(struct call *call, unsigned status, const char *type);
-// Responds with the result of the request's write.
+// Sends the HTTP response for the result of the request's database write.
 void call_changed(struct call *call, const struct answer *answer);
 
 // --- building a response ----------------------------------------------------------------------------------
@@ -30,6 +30,6 @@ void call_saw(struct call *call, uint64_t version);
 bool call_saw_all(struct call *call);
 // Runs route->handle again in the next event loop iteration. For handlers that cannot respond yet.
 void call_again(struct call *call);
-// Returns true if this server has reached revision `clock`, or if the wait for it is over. Otherwise it
-// suspends the call and returns false, and steps.c runs route->handle again later.
+// Returns true if this server's database has reached revision `clock`, or if the wait for that revision has
+// timed out. Otherwise it suspends the request and returns false, and steps.c runs route->handle again later.
 bool call_reaches(struct call *call, uint64_t clock);

@@ -6,7 +6,7 @@ static struct audit with_actor(const struct call *call, struct audit what, char 
     what.address = address;
     if (call->asker == ASKER_ADMIN) what.token = call->label;
     if (call->credentials.kind == CREDENTIALS_LINK)
-        what.via = "link"; // The holder of a link is not necessarily the account's owner.
+        what.via = "link"; // Anyone may hold a reset link, not only the account's owner.
     else if (call->asker == ASKER_ACCOUNT)
         what.by = &call->account;
     return what;

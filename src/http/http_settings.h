@@ -17,15 +17,15 @@ enum web { WEB_NO, WEB_YES };
 
 struct http_settings {
     struct address listen;
-    struct networks proxy_from;     // peers that send a PROXY protocol header; shared with the stream
-    struct networks forwarded_from; // reverse proxies whose X-Forwarded-For is trusted
-    enum registration registration; // permission to create accounts
-    enum directory directory;       // permission to look up users
-    enum addresses addresses;       // permission to see the IP address that created an account
-    enum directory metrics;         // the clients that may read /metrics
-    enum self_service self_service; // what users may change in their own account
-    unsigned password_min;          // minimum characters in a new password
-    enum web web;                   // whether the web UI is served
+    struct networks proxy_from;              // peers that use the PROXY protocol, also on the messaging port
+    struct networks forwarded_from;          // reverse proxies whose X-Forwarded-For is trusted
+    enum registration registration;          // permission to create accounts
+    enum directory directory;                // permission to look up users
+    enum addresses addresses;                // permission to see the IP address that created an account
+    enum directory metrics;                  // the clients that may read /metrics
+    enum self_service self_service;          // what users may change in their own account
+    unsigned password_min;                   // minimum characters in a new password
+    enum web web;                            // whether the web UI is served
     char allow_origin[CORS_ORIGINS_MAX + 1]; // origins allowed by CORS; empty for none
     char address[256];           // public URL, such as https://herald.example.org; empty if not configured
     uint64_t request_timeout_ms; // time limit for receiving a complete request
@@ -34,7 +34,7 @@ struct http_settings {
     // Used for clients that start with a TLS ClientHello. NULL if TLS is disabled. Not owned.
     struct tls_context *tls;
     bool plaintext;            // whether remote clients may connect without TLS
-    size_t max_message;        // message size limit; shared with the stream
+    size_t max_message;        // message size limit, the same as on the messaging port
     bool anonymous;            // whether unauthenticated clients may subscribe, and publish over a WebSocket
     char name[65];             // the server's name
     bool counts_registrations; // whether new accounts are rate limited per client address

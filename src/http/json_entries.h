@@ -13,7 +13,7 @@ struct identity_more {
 };
 int identity_write(struct buf *out, const struct account *account, const struct identity_more *more);
 int group_write(struct buf *out, const struct group *group);
-int setting_write(struct buf *out, const struct setting *setting); // Omits the value.
+int setting_write(struct buf *out, const struct setting *setting); // Omits the setting's value.
 // Writes one event of the change feed. `own` adds the details that only admins and the affected user may see.
 int change_write(struct buf *out, uint64_t epoch, const struct logged *logged, bool own);
 int time_write(struct buf *out, const char *name, int64_t wall_ms); // Appends ,"name":"2026-..."

@@ -41,7 +41,7 @@ struct route {
     void (*handle)(struct call *call); // For routes that do not write to the database: sends the response.
     // For database writes: fills call->edit. Returns false if it has sent a response instead.
     bool (*prepare)(struct call *call);
-    bool many;           // If true, `prepare` runs again after each write until a response has been sent.
+    bool many;           // `prepare` runs again after each database write, until it responds.
     const char *query;   // accepted query parameters, separated by spaces
     const char *headers; // route-specific request headers, separated by spaces
     // The OpenAPI operation ID, tag and description. A route without a tag is left out of the document.

@@ -153,7 +153,7 @@ void http_server_reload(struct http_server *server, const struct http_settings *
 // --- shutdown ---------------------------------------------------------------------------------------------
 
 static void on_gate_drained(struct mail *mail, void *context) {
-    (void)mail; // It is an element of drain_mails, which is freed as a whole.
+    (void)mail; // The message is part of drain_mails, which is freed as a whole.
     struct http_server *server = context;
     if (--server->workers_draining > 0) return;
     server->drained(server->drained_context);

@@ -16,7 +16,7 @@ struct tls_context;
 // everything and returns NULL.
 struct http_server *http_server_open(const struct serving *on, const struct http_settings *settings,
                                      struct stream *stream, struct member *member, struct err *err);
-// Returns -1 on failure. The server can keep running without the listener.
+// Starts listening for HTTP. Returns -1 on failure; the server can keep running without the listener.
 int http_server_listen(struct http_server *server, struct err *err);
 // Opens the port for other cluster nodes, which authenticate with mutual TLS (net/tls_mutual.h). The caller
 // keeps ownership of `mutual`.
@@ -39,7 +39,7 @@ void http_server_drain(struct http_server *server, void (*drained)(void *context
 // Stops watching for database changes. Call it after the worker threads have ended and before the proposer is
 // closed. Accepts NULL.
 void http_server_stop(struct http_server *server);
-// Call it before closing the authenticator (desk). Accepts NULL.
+// Frees the HTTP server. Call it before closing the password authenticator (struct desk). Accepts NULL.
 void http_server_close(struct http_server *server);
 
 // Generates docs/openapi.yaml from the route table. Returns -1 when out of memory.

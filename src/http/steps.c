@@ -23,7 +23,7 @@
 #include <stdlib.h>
 #include <utlist.h>
 
-#define CLOCK_WAIT_MS 5000u // maximum wait for a revision that this server has not reached
+#define CLOCK_WAIT_MS 5000u // maximum wait for the database to reach a client's revision
 
 static step step_request, step_started, step_clock, step_session, step_change, step_repeat, step_who,
     step_may, step_allowance, step_hash, step_propose, step_copies, step_tell, step_look;
@@ -31,26 +31,27 @@ static step step_request, step_started, step_clock, step_session, step_change, s
 static step *const changes[] = {
     step_request,   // Validate the parameters and headers.
     step_started,   // Wait until a starting node can check credentials.
-    step_clock,     // Wait for the revision in Herald-Clock.
+    step_clock,     // Wait for the database revision in Herald-Clock.
     step_session,   // Look up the session cookie.
-    step_change,    // Build the write from the request.
+    step_change,    // Build the database write from the request.
     step_repeat,    // Look for an earlier result under the same Idempotency-Key.
     step_who,       // Authenticate the client.
     step_may,       // Check permissions.
     step_allowance, // Apply the per-address rate limit for new accounts.
     step_hash,      // Hash a new password with argon2id.
     step_propose,   // Submit the write and wait until it is durable.
-    step_copies,    // Wait for the number of nodes in Herald-Write-Concern.
+    step_copies,    // Wait until enough nodes have the write (Herald-Write-Concern).
     step_tell,      // Send the result.
 };
 static step *const imports[] = {step_request, step_started, step_clock, step_session, step_who, step_may,
-                                step_change, // Repeated from here for each write.
+                                step_change, // The steps from here on repeat for each database write.
                                 step_hash,    step_propose, step_tell};
 static step *const reads[] = {step_request, step_started, step_clock, step_session,
                               step_who,     step_may,     step_look};
 static step *const anyones[] = {step_look}; // Public routes skip authentication and Herald-Clock.
 
-// Runs steps until one waits or responds. The last step of a list never returns STEP_DONE.
+// Runs the request's processing steps until one of them waits or responds. The last step never returns
+// STEP_DONE.
 static void take_steps(struct call *call) {
     while ((*call->step)(call) == STEP_DONE) call->step++;
 }
@@ -128,7 +129,7 @@ static bool is_stopping(struct call *call) {
 }
 
 struct mark {
-    struct proposal proposal; // A barrier: a proposal without a write. Must be the first field.
+    struct proposal proposal; // An empty log entry (barrier). Must be the first field.
     struct call *call;
 };
 
@@ -141,7 +142,7 @@ static bool end_mark(struct call *call) {
     call->certain = call->mark->answer.outcome == OUTCOME_DONE;
     free(call->mark);
     call->mark = NULL;
-    worker_let_go(call->worker); // The open snapshot may predate the barrier.
+    worker_let_go(call->worker); // The open snapshot may lack the writes just waited for.
     return call->certain;
 }
 
@@ -155,8 +156,8 @@ static enum went take_mark(struct call *call) {
     return STEP_OVER;
 }
 
-// Submits a barrier, which takes a position in the replicated log together with any concurrent writes.
-// Returns false when out of memory.
+// Submits a barrier: an empty entry in the replicated log. When the barrier completes, this node has applied
+// all earlier writes. Returns false when out of memory.
 static bool take_place(struct call *call, unsigned copies) {
     struct mark *mark = calloc(1, sizeof *mark);
     if (mark == NULL) return false;
@@ -177,7 +178,8 @@ static enum went be_certain(struct call *call) {
 }
 
 // A node that is starting does not know which credentials were revoked while it was down. A request with
-// credentials therefore waits for a barrier in the replicated log, which takes at most REPLICA_FATE_MS.
+// credentials therefore waits until the node has caught up with the replicated log, for at most
+// REPLICA_FATE_MS.
 static enum went step_started(struct call *call) {
     bool authenticates = call->credentials.kind != CREDENTIALS_NONE || call->route->who == WHO_SIGNS_IN;
     bool waited = call->mark != NULL;
@@ -235,13 +237,14 @@ static bool is_cut_off(struct call *call) {
 }
 
 // Looks up a session or reset link by its token. Another node may have just created it, so an unknown token
-// is looked up once more after a barrier. Sets *is if a session of the given kind was found.
+// is looked up again after this node has caught up with the replicated log. Sets *is if a session of the
+// given kind was found.
 static enum went find_session(struct call *call, enum session_kind kind, bool *is) {
     struct http_worker *worker = call->worker;
     bool looked = call->mark != NULL;
     struct err err;
     if (looked) (void)end_mark(call);
-    worker_let_go(worker); // Session changes do not advance the revision, so take a new snapshot.
+    worker_let_go(worker); // Reopen the snapshot: session writes do not refresh it.
     int found = signed_in_find(worker->server->signed_in, worker_store(worker), &call->credentials.token,
                                clock_wall_ms(), &call->session, &call->account, &err);
     if (found < 0) {
@@ -314,7 +317,7 @@ static enum went ask(struct call *call, enum request_kind kind, struct str login
     return STEP_WAITING;
 }
 
-// Handles the result from the authenticator (desk). `wait` is the error detail for a rate-limited client.
+// Handles the result of a password check. `wait` is the error detail for a rate-limited client.
 static enum went take_verdict(struct call *call, const char *wait) {
     struct request *told = call->told;
     call->told = NULL;
@@ -350,7 +353,7 @@ static enum went look_again(struct call *call) {
 }
 
 // Verifies an admin token. Another node may have just created the token, so an unknown token is checked again
-// after a barrier.
+// after this node has caught up with the replicated log.
 static enum went step_admin(struct call *call) {
     if (call->mark != NULL ||
         (call->worker->server->member != NULL && !call->certain && !credentials_is_admin(call))) {
@@ -392,13 +395,14 @@ static enum went step_who(struct call *call) {
     return take_verdict(call, "too many failed logins from your address; wait for the time in Retry-After");
 }
 
-// Applies the option self_service. Returns false after it has sent a refusal.
+// Checks that the option self_service lets users make this change to their own account. Returns false after
+// it has sent an error response.
 static bool permit_self_service(struct call *call) {
     if (call->worker->settings.self_service == SELF_SERVICE_ALL || call->route->who != WHO_OWNER ||
         call->edit == NULL || call_is_admins(call))
         return true;
     const struct change *change = &call->edit->proposal.change;
-    // Users who remove their password lock themselves out, which is as good as deleting the account.
+    // Users who remove their password lock themselves out, so that is treated like deleting the account.
     bool sets_password = change->sets == CHANGE_SETS_SECRET && call->edit->hashes;
     if (change->kind != CHANGE_DELETE && (change->kind != CHANGE_MODIFY || sets_password)) return true;
     call_problem(call, PROBLEM_FORBIDDEN,
@@ -460,8 +464,8 @@ static void on_proposed(struct proposal *proposal, void *context) {
     go_on(((struct edit *)((char *)proposal - offsetof(struct edit, proposal)))->call);
 }
 
-// Marks an account with new credentials as local. Other servers of the federation tree do not learn these
-// credentials, so its clients must not be redirected to them.
+// Marks an account with new credentials as local to this server. Other federated servers do not learn these
+// credentials, so the account's clients must not be redirected to them.
 static void keep_here(const struct call *call) {
     const struct change *change = &call->edit->proposal.change;
     const struct answer *answer = &call->edit->proposal.answer;
@@ -530,8 +534,8 @@ static enum went step_propose(struct call *call) {
     return STEP_WAITING;
 }
 
-// Waits for the write concern. The write has already succeeded, so the response only reports how many nodes
-// have it.
+// Waits until as many nodes have the write as Herald-Write-Concern requests. The write has already succeeded,
+// so the response only reports how many nodes have it.
 static enum went step_copies(struct call *call) {
     enum outcome outcome = call->edit->proposal.answer.outcome;
     bool done = outcome == OUTCOME_DONE || outcome == OUTCOME_REPEATED;

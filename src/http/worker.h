@@ -44,14 +44,14 @@ struct http_worker {
     struct proposer *proposer;
     struct http_settings settings; // the worker's own copy
     struct store *store;           // read-only database connection; use worker_store
-    uint64_t held_clock;           // the durable revision when the read snapshot was opened
+    uint64_t held_clock;           // the database revision on disk when the read snapshot was opened
     bool holds;                    // whether a read snapshot is open in this loop iteration
     struct parser *parser;
     struct timer *timer;
     bool ticking;
     struct watch *watch;
-    // Subscribers have been notified of all changes up to this revision, and those that lost access have been
-    // disconnected.
+    // Subscribers have been notified of all database changes up to this revision, and subscribers who lost
+    // access have been disconnected.
     uint64_t told;
     char *input;             // WORKER_INPUT bytes
     struct buf plain;        // decrypted TLS input
@@ -62,7 +62,7 @@ struct http_worker {
     int64_t date_s; // the Unix time that `date` represents
     struct conn *all;
     struct conn *waits[CONN_WAITS]; // one list per kind of timeout, earliest deadline first
-    struct call *parked;            // calls that wait for a database revision
+    struct call *parked;            // requests that wait for a database revision
     struct follow *followers;
     bool draining;
     uint64_t drain_until_ms;
@@ -92,5 +92,5 @@ void worker_reload(struct http_worker *worker, const struct http_settings *setti
 void worker_drain(struct http_worker *worker, struct mail *drained);
 // Stops watching for database changes. Call it after the worker thread has ended.
 void worker_stop(struct http_worker *worker);
-// Call it after worker_stop, once the authenticator (desk) has answered all requests.
+// Frees the worker's HTTP state. Call it after worker_stop, once all pending password checks have finished.
 void worker_close(struct http_worker *worker);

@@ -27,7 +27,7 @@ static int time_truth(struct str text) {
 }
 
 int account_status_truth(struct str text) {
-    // The lists include the translations that localized spreadsheets write.
+    // The words for true and false include the translations that localized spreadsheets write.
     static const char *const yes[] = {"1",    "true", "yes",  "y",    "t",         "on",         "x",
                                       "1.0",  "1,0",  "ja",   "oui",  "si",        "s\u00ed",    "sim",
                                       "tak",  "WAHR", "VRAI", "VERO", "VERDADERO", "VERDADEIRO", "WAAR",
@@ -44,13 +44,14 @@ int account_status_truth(struct str text) {
     return time_truth(text);
 }
 
-// Parses a status word into *standing. Returns -1 if the word is not recognized.
+// Parses an account status such as "active" or "suspended" into *standing. Returns -1 if the text is not
+// recognized.
 static int read_status(struct str text, bool loose, enum account_status *standing) {
-    // These words come from Google, GitLab, Okta, Canvas, Zammad and others.
+    // These status values come from the exports of Google, GitLab, Okta, Canvas, Zammad and others.
     static const char *const free[] = {
         "active", "enabled", "ok", "normal", "current", "unlocked", "unblocked", "provisioned", "staged",
         "recovery", "password_expired", "aktiv", "actif", "activo",
-        // Slack writes the role of an active user.
+        // For an active user, Slack exports the user's role as the status.
         "member", "full member", "admin", "owner", "primary owner", "workspace admin", "workspace owner",
         "workspace primary owner", "org admin", "org owner", "guest", "single-channel guest",
         "multi-channel guest", "bot"};
@@ -63,7 +64,7 @@ static int read_status(struct str text, bool loose, enum account_status *standin
     static const char *const deleted[] = {"deleted",       "removed",   "gel\u00f6scht",
                                           "supprim\u00e9", "eliminado", "tobedeleted"};
     uint64_t code;
-    // Each product has its own numeric codes, so only 0 and 1 are understood.
+    // Each product has its own numeric status codes, so only 0 and 1 are understood.
     int truth = loose || (text_parse_u64(text, &code) && code > 1) ? -1 : account_status_truth(text);
     if (IS_ONE_OF(text, deleted))
         *standing = ACCOUNT_STATUS_DELETED;
@@ -85,7 +86,8 @@ bool account_status_blocks(enum column column, struct str text) {
 
 // --- headings -----------------------------------------------------------------------------------------------
 
-// The lists have a space between words. "inactive" comes before "active", which it contains.
+// Words that mark a column heading as an account status, separated by spaces. "inactive" must come before
+// "active", which it contains.
 static const struct {
     enum column column;
     const char *words;
@@ -113,7 +115,8 @@ static bool consists_of(struct str text, const char *words) {
     return true;
 }
 
-// Finds the first status word in a heading. *plain tells whether the rest of the heading leaves its meaning unchanged.
+// Finds the first status word, such as "banned", in a column heading. Sets *plain if the rest of the heading
+// does not change that word's meaning, as in "isbanned".
 static enum column find_word(const char *heading, bool *plain) {
     size_t heading_len = strlen(heading);
     for (size_t i = 0; i < sizeof heading_words / sizeof *heading_words; i++) {
@@ -134,7 +137,8 @@ static enum column find_word(const char *heading, bool *plain) {
 enum column account_status_column(const char *heading) {
     bool plain = false;
     enum column column = find_word(heading, &plain);
-    // "user_status" is 0 for every user of WordPress, so a status needs one of its exact headings.
+    // A heading that merely contains "status" is not taken as the account status. WordPress, for example,
+    // exports "user_status" as 0 for every user.
     return plain && column != COLUMN_STATUS ? column : COLUMN_COUNT;
 }
 

@@ -13,8 +13,8 @@ enum account_status {
 // timestamp, and -1 for anything else.
 int account_status_truth(struct str text);
 
-// Combines all status columns of a row. A missing column has an empty text. With `loose`, an unknown status
-// word is ignored. Returns -1 and sets `err` if a value is not recognized.
+// Determines an account's status from all status columns of its row. A missing column has an empty text. With
+// `loose`, an unknown status value is ignored. Returns -1 and sets `err` if a value is not recognized.
 int account_status_of(const struct str texts[COLUMN_COUNT], bool loose, enum account_status *standing,
                       struct err *err);
 
@@ -25,5 +25,6 @@ enum column account_status_column(const char *heading);
 // Returns COLUMN_DISABLED, COLUMN_ENABLED or COLUMN_STATUS for a heading that merely contains a status word, such as
 // "mailblocked", and COLUMN_COUNT for any other heading.
 enum column account_status_suspect(const char *heading);
-// Returns true if this value in a column of account_status_suspect suggests that the user must not sign in.
+// Returns true if a cell suggests that the user must not sign in. `column` is the result of
+// account_status_suspect for the cell's heading.
 bool account_status_blocks(enum column column, struct str text);

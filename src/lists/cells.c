@@ -1,4 +1,4 @@
-// Chooses the cells of a row. See cells.h.
+// Chooses which cells of an imported row give the login, name and e-mail address. See cells.h.
 #include "lists/cells.h"
 
 #include "base/uuid.h"
@@ -21,7 +21,8 @@ static struct str heading_of(const struct list *reader, size_t at) {
 
 // --- the login ----------------------------------------------------------------------------------------------
 
-// Recognizes a number, a UUID, "provider|1234", a long random string, and capitals mixed with digits like "U01ABC".
+// Returns true if the text looks like an internal ID rather than a login: a number, a UUID, "provider|1234",
+// a long random string, or capitals mixed with digits like "U01ABC".
 static bool is_internal_id(struct str text) {
     size_t digits = 0, upper = 0, lower = 0;
     struct uuid uuid;
@@ -87,7 +88,7 @@ static void check_former_logins(struct list *reader, const struct str *cells, si
 
 // --- the name and the address -------------------------------------------------------------------------------
 
-// Returns the best candidate that has a value, or NULL.
+// Returns the most preferred candidate column that is not empty in this row, or NULL.
 static const struct column_candidate *first_filled(const struct column_places *row, const struct str *cells,
                                                    enum column column) {
     for (size_t i = 0; i < row->candidate_count; i++) {
@@ -106,7 +107,8 @@ static void choose_name(struct column_places *row, const struct str *cells) {
         if (*first != COLUMN_ABSENT || *last != COLUMN_ABSENT) row->at[COLUMN_NAME] = COLUMN_ABSENT;
         return;
     }
-    // In "Name, First name" the name is the surname, unless it contains the first name.
+    // In a file with the columns "Name" and "First name", "Name" is the surname unless its value contains the
+    // first name.
     if (name->kind == CANDIDATE_PARTIAL_NAME && (*first == COLUMN_ABSENT) != (*last == COLUMN_ABSENT)) {
         struct str whole = cells[name->at],
                    part = record_trim(cells[*first != COLUMN_ABSENT ? *first : *last]);

@@ -9,5 +9,6 @@
 void cells_choose(struct list *reader, const struct str *cells, struct column_places *row,
                   struct texts *texts);
 
-// Fills `err` with the reason to refuse a row that has texts->suspect, and returns -1.
+// Sets `err` to explain that a row is rejected because an unused column (texts->suspect) suggests that the
+// user is blocked. Returns -1.
 int cells_refuse_suspect(const struct list *reader, const struct column_candidate *suspect, struct err *err);

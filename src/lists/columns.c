@@ -7,7 +7,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-// Herald 0.1.0 knew only FIRST_LOGINS, FIRST_IDS, "id" and EMAILS as logins, so these lists must not change.
+// Herald 0.1.0 took logins only from the headings in FIRST_LOGINS, FIRST_IDS, "id" and EMAILS. These lists
+// identify accounts that it imported, so they must not change.
 #define FIRST_LOGINS "login, username, user_login, login name, login id, userPrincipalName, sAMAccountName"
 #define FIRST_IDS    "uid, user id"
 #define EMAILS       "email, email address, mail, user_email, primary email"
@@ -63,9 +64,9 @@ static const char mixed_passwords[] = "user_pass, user password";
 static const char weak_logins[] = "id, " EMAILS ", " TRANSLATED_EMAILS;
 // These columns hold the login in some products and an internal ID in others.
 static const char id_logins[] = IDS;
-// Beside a column for the first or the last name, these columns may hold the other part.
+// If the file also has a first-name or last-name column, these columns may hold the other part of the name.
 static const char partial_names[] = "name, nom, nombre";
-// These columns hold a status in some products and a part of the address in others.
+// These columns hold an account status in some products and a state or province in others.
 static const char loose_statuses[] = "state, estado";
 
 #define NAME_MAX_BYTES 128 // a longer heading matches no column
@@ -138,7 +139,7 @@ static void forms_of(struct str text, struct name forms[FORMS]) {
     forms[2] = fold((struct str){text.ptr, before});
 }
 
-// The headings of a file, each with its folded forms.
+// The column headings of a file, each with its normalized forms for matching.
 struct headings {
     const struct str *texts;
     struct name (*forms)[FORMS];
@@ -212,7 +213,8 @@ static int find_known(const char *list, const struct headings *all, size_t *at, 
     return 0;
 }
 
-// Returns the first column of the list that the file has. A column that appears twice is not used.
+// Returns the index of the file's column for the first matching heading in `list`. A heading that appears
+// twice is not used.
 static size_t find_one(const char *list, const struct headings *all) {
     size_t at = COLUMN_ABSENT;
     return find_known(list, all, &at, NULL) ? COLUMN_ABSENT : at;
@@ -222,13 +224,13 @@ static bool says_more(enum column column) {
     return (column >= COLUMN_DISABLED && column <= COLUMN_DELETED) || column == COLUMN_GROUPS;
 }
 
-// Matches "group1" and "Cohort 2".
+// Returns true for a numbered heading such as "group1" or "Cohort 2".
 static bool is_numbered(const char *heading, const char *name) {
     size_t len = strlen(name);
     return strncmp(heading, name, len) == 0 && !heading[len + strspn(heading + len, "0123456789")];
 }
 
-// Finds every column of a kind that a file may have several times, in the order of the file.
+// Finds all columns of a kind that can repeat, such as groups, in file order.
 static void find_all(enum column column, const struct headings *all, struct column_places *columns) {
     const char *list = known[column].names;
     struct name names[32];
@@ -256,7 +258,8 @@ static void add_candidate(struct column_places *columns, enum column column, siz
         columns->candidates[columns->candidate_count++] = (struct column_candidate){column, at, kind};
 }
 
-// Adds the columns of `list` as candidates, in the order of the list. Returns how many there are.
+// Adds the file's columns whose headings are in `list` to the candidates for a field, in the order of `list`.
+// Returns how many there are.
 static size_t add_candidates(const char *list, const struct headings *all, enum column column,
                              struct column_places *columns) {
     size_t before = columns->candidate_count;
@@ -303,7 +306,8 @@ static void find_former_logins(const struct headings *all, struct column_places 
     former[1] = find_one(EMAILS, all);
 }
 
-// Lists the candidates for the login. An ID or an e-mail address is a candidate only if no column is a real login.
+// Lists the columns that could supply the login. An ID or e-mail column is a candidate only if the file has
+// no real login column.
 static int find_logins(const struct columns_choice *args, const struct headings *all,
                        struct column_places *columns, struct err *err) {
     size_t *login = &columns->at[COLUMN_LOGIN];
@@ -315,7 +319,7 @@ static int find_logins(const struct columns_choice *args, const struct headings 
     if (*login == COLUMN_ABSENT && find_weak_login(all, login, err)) return -1;
     if (!is_listed(all, *login, id_logins) && !is_listed(all, *login, "id")) return 0;
     add_candidate(columns, COLUMN_LOGIN, *login, CANDIDATE_ID);
-    // Beside a full name, "name" is the username, as in Slack.
+    // If the file also has a full-name column, "name" is the username, as in Slack exports.
     if (find_one("real name, full name", all) != COLUMN_ABSENT && !args->given[COLUMN_NAME])
         add_candidate(columns, COLUMN_LOGIN, find_one("name", all), CANDIDATE_REPLACES_ID);
     add_candidate(columns, COLUMN_LOGIN, find_one(known[COLUMN_EMAIL].names, all), CANDIDATE_REPLACES_ID);
@@ -359,7 +363,8 @@ static void settle_standing(const struct columns_choice *args, const struct head
     if (*enabled == *disabled) *enabled = COLUMN_ABSENT;
 }
 
-// Lists the unused columns whose heading suggests a status, unless the admin has chosen the column of that kind.
+// Lists the unused columns whose heading suggests an account status, unless the admin has chosen that kind of
+// status column with --columns.
 static void find_suspects(const struct columns_choice *args, const struct headings *all,
                           struct column_places *columns) {
     for (size_t i = 0; i < all->count && columns->suspect_count < COLUMN_MORE; i++) {
@@ -519,7 +524,8 @@ bool columns_chosen(const struct columns_choice *args) {
     return any;
 }
 
-// A comma ends a heading only if another FIELD= follows, because headings may contain commas.
+// In the value of --columns, a comma ends a heading only if another FIELD= follows, because headings may
+// contain commas.
 int columns_choose(const char *text, struct columns_choice *args, struct err *err) {
     enum column column = COLUMN_COUNT;
     for (const char *at = text;; at++) {

@@ -41,7 +41,7 @@ enum column {
 enum candidate_kind {
     CANDIDATE_PLAIN,
     CANDIDATE_ID,           // The column holds either the login or an internal ID.
-    CANDIDATE_REPLACES_ID,  // The column is the login in rows whose ID is internal.
+    CANDIDATE_REPLACES_ID,  // The column supplies the login when the ID column holds an internal ID.
     CANDIDATE_PARTIAL_NAME, // The column holds either the full name or one part of it.
 };
 
@@ -59,10 +59,11 @@ struct column_places {
         size_t at;
     } more[COLUMN_MORE];
     size_t more_count;
-    // The columns that can give the login, the name and the address, best first. cells.h chooses among them for each row.
+    // The columns that can supply the login, the name and the e-mail address, best first. cells.h chooses
+    // among them for each row.
     struct column_candidate candidates[COLUMN_CANDIDATES];
     size_t candidate_count;
-    // The unused columns whose heading suggests a status.
+    // The unused columns whose heading suggests an account status, such as "mailblocked".
     struct column_candidate suspects[COLUMN_MORE];
     size_t suspect_count;
     size_t former_logins[2]; // The columns from which Herald 0.1.0 may have taken the login.

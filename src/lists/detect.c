@@ -22,7 +22,7 @@ static bool read_more(struct list *reader) {
     return false;
 }
 
-// Makes the reader read `csv`, which it takes, instead of the file.
+// Makes the reader read the converted text `csv` instead of the file. The reader takes ownership of `csv`.
 static void replace_with_csv(struct list *reader, struct buf *csv) {
     buf_wipe(&reader->held);
     reader->held = *csv;
@@ -47,7 +47,7 @@ static void convert_workbook(struct list *reader) {
 
 enum scan { SCAN_NO, SCAN_MORE, SCAN_YES };
 
-// Takes one of the given punctuation marks off *text.
+// Consumes one of the given punctuation characters from the start of *text.
 static enum scan take_mark(struct str *text, const char *marks, char *mark) {
     while (text->len > 0 && text->ptr[0] && strchr(" \t\r\n", text->ptr[0]))
         *text = (struct str){text->ptr + 1, text->len - 1};
@@ -57,7 +57,8 @@ static enum scan take_mark(struct str *text, const char *marks, char *mark) {
     return *mark && strchr(marks, *mark) ? SCAN_YES : SCAN_NO;
 }
 
-// Takes a JSON string and the mark after it off *text. The string lives until the parser is used again.
+// Consumes a JSON string and the punctuation character after it from *text. The string is valid until the
+// parser is used again.
 static enum scan take_string(struct list *reader, struct str *text, struct str *string, const char *marks,
                              char *mark) {
     struct err ignored;
@@ -73,7 +74,8 @@ static enum scan take_string(struct list *reader, struct str *text, struct str *
     return value ? take_mark(text, marks, mark) : SCAN_NO;
 }
 
-// An object with a key that is a column, or that belongs to an error response, is not a list of names.
+// Returns true if the key is a known column heading or a field of an error response. An object with such a
+// key is not a map from logins to names.
 static bool is_field_name(struct str key) {
     struct column_places columns;
     return text_has("setting group_settings type error message code detail title description", key) ||
@@ -81,7 +83,8 @@ static bool is_field_name(struct str key) {
            columns_known(&columns) > 0;
 }
 
-// Writes the object as CSV. SCAN_YES means that the file is one such object, and that most of its values look like names.
+// Converts a JSON object that maps logins to names into CSV. Returns SCAN_YES if the file is one such object
+// and most of its values look like names.
 static enum scan scan_names(struct list *reader, struct buf *csv) {
     struct str text = decode_unmarked(buf_str(&reader->held)), string = {0};
     struct buf key = {0};
@@ -94,7 +97,8 @@ static enum scan scan_names(struct list *reader, struct buf *csv) {
     enum scan scan = take_mark(&text, "{", &mark);
     while (scan == SCAN_YES && mark != '}' && !failed) {
         scan = take_string(reader, &text, &string, ":", &mark);
-        // One user has at most MEMBERS_MOST fields, so later keys need no check.
+        // An object that describes one user has at most MEMBERS_MOST fields, so later keys need no check for
+        // field names.
         if (scan == SCAN_YES && count < MEMBERS_MOST &&
             (chosen ? str_equal_text(string, "key") : is_field_name(string)))
             scan = SCAN_NO;
@@ -134,7 +138,7 @@ static void convert_names(struct list *reader) {
 
 // --- lines with colons --------------------------------------------------------------------------------------
 
-// Takes the text before the next colon, and the colon, off *line.
+// Removes the first colon-separated field from *line and returns it.
 static struct str take_field(struct str *line) {
     const char *colon = line->len > 0 ? memchr(line->ptr, ':', line->len) : NULL;
     struct str field = {line->ptr, colon ? (size_t)(colon - line->ptr) : line->len};
@@ -174,7 +178,7 @@ static void begin_htpasswd(struct list *reader) {
 
 static void detect_lines(struct list *reader, const char *name) {
     struct str line = first_line(reader), rest = line, login = take_field(&rest), hash = take_field(&rest);
-    struct str third = take_field(&rest); // In passwd this is the user ID, and in shadow a day.
+    struct str third = take_field(&rest); // the user ID in /etc/passwd, or a date in /etc/shadow
     size_t colons = count_bytes(line, ":");
     bool named = strlen(name) >= 8 && strcasecmp(name + strlen(name) - 8, "htpasswd") == 0;
     if (reader->failure.code || colons == 0 || count_bytes(login, CSV_SEPARATORS "\" ") > 0) return;
@@ -204,7 +208,7 @@ enum list_result detect_take_htpasswd(struct list *reader, struct str line, stru
         return LIST_WRONG;
     }
     record_add(&texts, COLUMN_LOGIN, take_field(&line), false);
-    // A third field is a comment.
+    // The second field of an htpasswd line is the hash. A third field is a comment and is ignored.
     if (reader->columns.at[COLUMN_HASH] != COLUMN_ABSENT)
         record_add(&texts, COLUMN_HASH, take_field(&line), false);
     return record_take(reader, &texts, record, err);

@@ -51,7 +51,7 @@ static int guess(struct list *reader, struct str text, char separator, struct gu
     struct column_places columns;
     size_t filled;
     if (csv_parse(&form, text, &reader->row, err)) {
-        err->code = ERR_ABSENT; // a title need not be valid CSV
+        err->code = ERR_ABSENT; // a title line above the header need not be valid CSV
         return -1;
     }
     size_t count = names_of(&reader->row, names, &filled);

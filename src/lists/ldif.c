@@ -204,7 +204,8 @@ static int take_all(struct list *reader, struct str entry, struct members *membe
     return 0;
 }
 
-// ldapsearch ends with a result code. Any code but 0 means that entries are missing, usually because of a size limit.
+// The output of ldapsearch ends with a result code. Any code but 0 means that entries are missing, usually
+// because of a size limit.
 static void check_outcome(struct list *reader, const struct about *about) {
     struct str outcome = about->outcome;
     size_t len = 0;

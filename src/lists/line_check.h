@@ -13,8 +13,9 @@ int line_check(const struct list_record *record, enum importer importer, struct 
 // Checks that the importer may create this account. Returns -1 with the cause and the remedy in `err`.
 int line_check_new(const struct list_record *record, enum importer importer, struct err *err);
 
-// A dry run or preview creates nothing, so the server cannot notice that two new accounts have the same UUID or verified
-// address. This remembers both in `unique`, which starts zeroed and ends with seen_fini. Returns -1 with `err` for a repeat.
+// Detects two new accounts in the file with the same UUID or verified e-mail address. A dry run or preview
+// creates nothing, so the database cannot detect this. `unique` remembers the values; zero it first and free
+// it with seen_fini. Returns -1 and sets `err` for a duplicate.
 int line_check_unique(const struct list_record *record, uint64_t line, struct seen *unique, struct err *err);
 
 bool line_is_admin(const struct list_record *record); // the line asks for an admin account

@@ -86,10 +86,12 @@ static int gather_groups(struct list *reader, const struct list_source *source, 
     return status;
 }
 
-// Reads the first records ahead, so that a doubt about the login column stops the import before it creates anything.
+// Checks the first records in advance for users who already exist with a login from a different column. The
+// import then stops before it creates duplicate accounts.
 static int check_logins(struct list *reader, const struct list_source *source, off_t start, struct err *err) {
     off_t resume = source->fd < 0 ? 0 : lseek(source->fd, 0, SEEK_CUR);
-    // A pipe cannot be read ahead. It is refused at the first row that would need a lookup.
+    // A pipe cannot be read twice, so its rows are checked during the import. The import stops at the first
+    // row whose login would have to be looked up on the server.
     reader->checks_logins = start < 0;
     if (start < 0) return 0;
     if (source->fd >= 0 && lseek(source->fd, start, SEEK_SET) < 0)
@@ -104,7 +106,8 @@ static int check_logins(struct list *reader, const struct list_source *source, o
     for (unsigned i = 0; i < LIST_CHECKED_MAX && !status && result != LIST_END && result != LIST_FAILED; i++)
         result = list_next(&first, &record, &ignored);
     if (first.failure.code == ERR_EXISTS) {
-        // The preview lists the columns, so that the admin can choose the login.
+        // Keep the error for later, so that the import preview can still list the columns and the admin can
+        // choose the login column.
         reader->failure = first.failure;
         reader->columns = first.columns;
         reader->columns.at[COLUMN_LOGIN] = COLUMN_ABSENT;
@@ -174,8 +177,8 @@ static size_t measure_line(struct str text) {
     return 0;
 }
 
-// Returns the length of the next record, or 0 if it is incomplete. Sets *passed if those bytes are only the
-// JSON around the users.
+// Returns the length of the next record, or 0 if it is incomplete. Sets *passed if those bytes are not a
+// record but the enclosing JSON to skip.
 static size_t measure(struct list *reader, struct str left, bool *passed) {
     struct str text = without_mark(reader, left);
     bool last = reader->source.ended;
@@ -227,8 +230,8 @@ static void count_lines(struct list *reader, struct str record, bool passed) {
         reader->lines += (ends_line(record, i) && !reader->converted) || (i + 1 == record.len && lines);
 }
 
-// Consumes a record. Skipped bytes are left out of the running digest, because their boundaries depend on the
-// size of each read.
+// Consumes a record and adds it to the digest that identifies the file on resume. Skipped bytes are left out
+// of the digest, because their boundaries depend on the size of each read.
 static void take(struct list *reader, struct str record, bool passed) {
     count_lines(reader, record, passed);
     if (!passed)
@@ -271,7 +274,7 @@ static bool is_empty(const struct csv_row *row, size_t from) {
 }
 
 static int check_fields(const struct list *reader, struct err *err) {
-    if (reader->converted) return 0; // The cells of a sheet cannot slip into another column.
+    if (reader->converted) return 0; // CSV converted from a spreadsheet has no misplaced fields.
     for (size_t i = 0; i < COLUMN_COUNT; i++)
         if (reader->columns.at[i] != COLUMN_ABSENT && reader->columns.at[i] >= reader->row.count)
             return err_set(err, ERR_INVALID, "the line has fewer fields than the header");

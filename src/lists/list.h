@@ -34,10 +34,11 @@ struct list_source {
     struct str text;
     enum list_format format;
     const char *encoding,
-        *columns;                 // as typed, or NULL; different options make a different import
+        *columns;                 // as typed, or NULL; an import resumes only with the same values
     bool makes_passwords;         // --passwords is set, so "changeme" counts as no password
     struct columns_choice chosen; // the parsed form of `columns`
-    // If set, list_open refuses a file whose users already exist under the values of another column.
+    // If set, list_open rejects a file whose users already exist on the server with logins taken from a
+    // different column.
     struct list_accounts accounts;
 };
 
@@ -51,8 +52,8 @@ struct list {
     const struct columns_choice *chosen;
     bool makes_passwords;
     bool converted;         // The file was converted to CSV, and each record counts as one line.
-    bool fell_back;         // A row has taken its login from a fallback column, and `words` has reported it.
-    bool checks_logins;     // Each row is checked against `accounts`.
+    bool fell_back;         // A login from a fallback column has been reported in `words`.
+    bool checks_logins;     // Each row is checked for an existing account under another login.
     const char *undetected; // The name of the file until detect_format has run, and then NULL.
     struct decode source;
     struct buf held;
@@ -71,7 +72,7 @@ struct list {
     struct buf room;              // scratch space for a decoded LDIF entry or an assembled hash
     struct parser *inner;         // parses JSON nested in strings; NULL until needed
     unsigned tries;               // CSV: lines rejected as the header
-    size_t filled;                // the largest number of fields in those lines
+    size_t filled;                // the largest field count among lines rejected as the header
     struct err headless;          // the error to report if no header is found
     struct err failure;           // If set, the whole file is refused, and list_next returns LIST_FAILED.
     struct buf words;             // a notice for the user; the caller prints and clears it
@@ -91,7 +92,7 @@ struct list {
 struct list_record {
     // The record is a setting from `herald export --settings`. `login` is its key, and `body` is its value.
     bool setting;
-    bool of_group; // It is a setting of a group (cli/manage/group_settings.h), and `body` is the whole line.
+    bool of_group; // The record is a group setting (cli/manage/group_settings.h); `body` is the whole line.
     struct buf login, name, email; // `name` and `email` may be empty
     bool named;                    // the record has a column or field for the name
     bool disabled, told;           // the user is disabled; the record states a status

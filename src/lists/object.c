@@ -83,7 +83,8 @@ static int tell_columns(struct list *reader, const struct members *members) {
     return columns_tell(&reader->columns, names, members->count, &reader->words);
 }
 
-// Maps the fields again only if their names differ from those of the previous record.
+// Recomputes the mapping from JSON fields to account fields, but only if the field names differ from those of
+// the previous record.
 static int find_members(struct list *reader, const struct members *members, struct err *err) {
     struct buf names = {0};
     int status = 0;
@@ -266,7 +267,8 @@ static enum list_result take_setting(struct list *reader, const struct value *ob
     }
     if (buf_append_str(&record->login, key) || buf_append_str(&record->body, text) ||
         buf_reserve(&record->body, 1) || // allocate a body even for an empty value
-        buf_append_text(&record->name, " ") || buf_append_str(&record->name, key)) // cannot match a login
+        buf_append_text(&record->name, " ") ||
+        buf_append_str(&record->name, key)) // the space keeps the key distinct from any login
         return record_no_memory(err);
     int64_t before =
         seen_add(&reader->seen, buf_str(&record->name), buf_str(&record->body), reader->line, &same);

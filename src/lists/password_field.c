@@ -16,7 +16,7 @@ static struct str skip(struct str text, size_t len) {
     return (struct str){text.ptr + len, text.len - len};
 }
 
-// Returns the length of the longest prefix that consists of `bytes`.
+// Returns the length of the longest prefix of `text` that contains only characters from `bytes`.
 static size_t span(struct str text, const char *bytes) {
     size_t len = 0;
     while (len < text.len && text.ptr[len] && strchr(bytes, text.ptr[len])) len++;
@@ -35,12 +35,12 @@ static bool repeats(struct str text, const char *mark) {
 
 static bool is_placeholder(struct str text) {
     static const char *const words[] = {
-        // Unix
+        // Password placeholders in Unix account files.
         "x", "!", "!!", "!*", "!x", "*0", "*1", "*LK*", "*NP*", "NP", "*LOCKED*",
-        // Databases, scripts and spreadsheets
+        // Placeholders for a missing value in databases, scripts and spreadsheets.
         "NULL", "(null)", "\\N", "None", "(none)", "nil", "undefined", "N/A", "#N/A", "#REF!", "#VALUE!",
         "#NAME?", "-",
-        // Exports that hide passwords
+        // Placeholders in exports that hide passwords.
         "REDACTED", "[REDACTED]", "<redacted>", "[FILTERED]", "<hidden>", "(hidden)",
         // Moodle and Active Directory write these for passwords that are stored elsewhere.
         "not cached", "ABCD!efgh12345$67890"};
@@ -58,7 +58,7 @@ static size_t scheme_length(struct str text) {
     return name > 0 && name <= SCHEME_MAX && starts_with(skip(text, 1 + name), "}") ? name + 2 : 0;
 }
 
-// Returns the length of the marks that lock a hash, or 0.
+// Returns the length of the prefix, such as "!" or "*LK*", that marks a password hash as locked, or 0.
 static size_t lock_length(struct str text) {
     static const char *const words[] = {"*LK*", "*LOCKED*"};
     for (size_t i = 0; i < sizeof words / sizeof *words; i++)
@@ -66,7 +66,8 @@ static size_t lock_length(struct str text) {
     return span(text, "!*");
 }
 
-// With these schemes, the directory asks another service to check the password.
+// Returns true for an LDAP value such as "{SASL}ann@REALM", which delegates the password check to another
+// service.
 static bool is_reference(struct str text) {
     return starts_with(text, "{SASL}") || starts_with(text, "{KERBEROS}") || starts_with(text, "{K5KEY}") ||
            starts_with(text, "{UNIX}") || starts_with(text, "{RADIUS}");

@@ -8,7 +8,7 @@ struct texts {
     struct str of[COLUMN_COUNT];       // the pointer is NULL if the column is missing
     bool literal[COLUMN_COUNT];        // the value was quoted
     char times[2][CLOCK_RFC3339_SIZE]; // storage for normalized timestamps
-    bool wraps;          // The texts are cells of a table, so a line break in a name becomes a space.
+    bool wraps;          // The values are table cells, so a line break in a name becomes a space.
     bool login_is_email; // The login comes from the e-mail column.
     const struct column_candidate *suspect; // An unused column suggests that the user is blocked; or NULL.
 };
@@ -21,12 +21,12 @@ void record_add(struct texts *texts, enum column column, struct str text, bool l
 
 void record_note(struct list_doubt *doubt, uint64_t line);
 void record_clear(struct list_record *record);
-// Skips a duplicate; returns -1 if out of memory.
+// Adds a group to the user's record, unless it is already there. Returns -1 if out of memory.
 int record_add_group(struct list_record *record, struct str name);
-// The same, but takes the name literally.
+// Like record_add_group, but uses the group name exactly as given.
 int record_add_own_group(struct list_record *record, struct str name);
-// Adds several groups. They are separated by semicolons or line breaks; failing that, by vertical bars;
-// failing that, by commas.
+// Adds the groups listed in `text`. The separator is a semicolon or line break if the text has one, otherwise
+// a vertical bar, otherwise a comma.
 int record_add_groups(struct list_record *record, struct str text);
 // Appends a group name so that the functions above read it back unchanged. A name that they would split or
 // change is written in LDAP form: "cn=Sales\3B North".

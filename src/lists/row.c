@@ -75,7 +75,8 @@ int row_heading(struct buf *out, const struct row_columns *columns) {
     return status || buf_append_text(out, "\r\n") ? -1 : 0;
 }
 
-// Leading apostrophes are skipped, so that a value that starts with them survives an export and import.
+// Returns true if a spreadsheet would treat the value as a formula. Leading apostrophes are skipped, so that
+// a value that starts with them survives an export and import.
 bool row_is_computed(struct str text) {
     size_t i = 0;
     while (i < text.len && text.ptr[i] == '\'') i++;

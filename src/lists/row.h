@@ -13,13 +13,15 @@ struct row_columns {
     const char *names[ROW_COLUMNS_MOST];
     size_t count;
 };
-// Sets of the optional columns: email, email_verified, disabled, admin and groups.
+// These functions use bit masks of the optional CSV columns: email, email_verified, disabled, admin and
+// groups.
 unsigned row_filled(const struct value *identity);        // the columns for which this account has a value
 unsigned row_included(const struct row_columns *columns); // the columns that the file has
 int row_names(unsigned set, struct buf *out); // appends "email, groups"; returns -1 if out of memory
 
-// The default columns: those of every export, the password hash if `secrets` is set, and then the optional columns in `filled`.
-// `admin` is never a default, because an import with an admin token would refuse those lines.
+// Selects the default CSV columns: those of every export, the password hash if `secrets` is set, and then the
+// optional columns in `filled`. `admin` is never a default, because an import with an admin token would
+// refuse those lines.
 void row_usual(bool secrets, unsigned filled, struct row_columns *columns);
 // Parses a list of account fields, such as "login,email,groups". Returns -1 and sets `err` if it is invalid.
 int row_choose(const char *list, struct row_columns *columns, struct err *err);
@@ -27,5 +29,5 @@ int row_choose(const char *list, struct row_columns *columns, struct err *err);
 int row_heading(struct buf *out, const struct row_columns *columns);
 // Writes a row. A value that a spreadsheet would treat as a formula (= + - @) gets a leading apostrophe.
 int row_write(struct buf *out, const struct value *identity, const struct row_columns *columns);
-bool row_is_computed(struct str text);  // true if the value needs that apostrophe
-struct str row_plain(struct str field); // removes that apostrophe
+bool row_is_computed(struct str text);  // true if a spreadsheet would treat it as a formula
+struct str row_plain(struct str field); // removes the apostrophe that escapes a formula

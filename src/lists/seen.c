@@ -15,7 +15,7 @@ void seen_fini(struct seen *seen) {
     *seen = (struct seen){0};
 }
 
-// Returns the slot that holds this login, or the empty slot where it belongs.
+// Returns the hash table entry that holds this login, or the empty entry where it belongs.
 static struct seen_login *place_of(struct seen_login *logins, size_t places, uint64_t login) {
     size_t at = login & (places - 1);
     while (logins[at].line && logins[at].login != login) at = (at + 1) & (places - 1);

@@ -1,4 +1,4 @@
-// The interface between workbook.c and the readers of its two formats.
+// The interface between workbook.c and the readers for xlsx and ods spreadsheets.
 #pragma once
 
 #include "lists/workbook.h"
@@ -16,7 +16,7 @@ struct workbook {
     struct buf *csv;
 };
 
-// The handlers get the names of elements without their namespace prefix. `end` may be NULL.
+// Callbacks for XML elements. They get element names without the namespace prefix. `end` may be NULL.
 struct sheet_handlers {
     void (*start)(void *context, const char *name, const char **attributes);
     void (*end)(void *context, const char *name);

@@ -4,7 +4,7 @@
 #include <string.h>
 
 #define STYLE_NAME_SIZE 64
-#define HIDDEN_MAX      8 // Hidden sheets share a few table styles.
+#define HIDDEN_MAX      8 // maximum number of table styles that mark a sheet as hidden
 
 struct ods {
     struct workbook *book;

@@ -12,15 +12,15 @@
 #define FORMATS_MAX 1024u // Custom number formats have IDs from 164 on.
 #define FORMAT_DATE UINT8_MAX
 #define ZEROS_MAX   32u
-#define DAYS_1900   25569 // The serial number of 1970-01-01 in the usual date system.
+#define DAYS_1900   25569 // 1970-01-01 as a day number in Excel's 1900 date system
 #define DAYS_1904   24107
-#define DAYS_MAX    2958466 // The serial number of the year 10000.
+#define DAYS_MAX    2958466 // the start of the year 10000 as an Excel day number
 
 struct xlsx {
     struct workbook *book;
     char relationship[64], path[256]; // These identify the first visible sheet.
     bool from_1904;
-    // A format is FORMAT_DATE, or the number of digits to which zeros pad a number.
+    // Each number format is stored as FORMAT_DATE, or as the width to which it pads numbers with zeros.
     uint8_t formats[FORMATS_MAX];
     struct buf styles; // One format for each cell style.
     bool in_styles;
@@ -144,7 +144,7 @@ static void start_sheet(void *context, const char *name, const char **attributes
         xlsx->row = workbook_number(attributes, "r", xlsx->row + 1);
         xlsx->column = 0;
     } else if (is(name, "c")) {
-        // The reference, such as "AB12", is optional.
+        // The cell reference, such as "AB12", is an optional attribute.
         const char *letters = workbook_attribute(attributes, "r");
         uint64_t column = 0, style = workbook_number(attributes, "s", 0);
         for (size_t i = 0; i < 4 && letters[i] >= 'A' && letters[i] <= 'Z'; i++)
@@ -167,7 +167,7 @@ static void end_sheet(void *context, const char *name) {
 }
 
 void sheet_read_xlsx(struct workbook *book) {
-    // The built-in formats 14 to 17 and 22 are dates.
+    // Excel's built-in number formats 14 to 17 and 22 are dates.
     struct xlsx xlsx = {
         .book = book,
         .formats = {[14] = FORMAT_DATE, FORMAT_DATE, FORMAT_DATE, FORMAT_DATE, [22] = FORMAT_DATE}};

@@ -31,7 +31,7 @@ void workbook_append(struct workbook *book, struct buf *out, struct str text) {
 
 void workbook_put_cell(struct workbook *book, uint64_t column, uint64_t count) {
     struct str text = buf_str(&book->cell);
-    // Empty cells are never written, because formatting extends them to the edge of the sheet.
+    // Skip empty cells, because a formatted sheet can have empty cells up to its last column.
     for (uint64_t i = 0; i < count && text.len > 0 && !book->err.code; i++) {
         if (column + i >= CSV_FIELDS) too_large(book, "columns", CSV_FIELDS);
         if (book->row.len > 0 && column + i <= book->commas) workbook_damaged(book);
@@ -74,10 +74,11 @@ const char *workbook_attribute(const char **attributes, const char *name) {
 uint64_t workbook_number(const char **attributes, const char *name, uint64_t otherwise) {
     uint64_t number = otherwise;
     (void)text_parse_u64(str_of(workbook_attribute(attributes, name)), &number);
-    return number < UINT32_MAX ? number : UINT32_MAX; // Sums of these numbers cannot overflow.
+    return number < UINT32_MAX ? number : UINT32_MAX; // Capped so that sums cannot overflow.
 }
 
-// Expat's allocator takes no context. One budget bounds the nesting depth, the longest tag and the number of names.
+// The memory that Expat may still allocate. It is thread-local because Expat's allocator takes no context.
+// This one limit bounds the nesting depth, the longest tag and the number of names.
 static _Thread_local size_t budget;
 
 static void *resize(void *block, size_t size) {
@@ -112,7 +113,7 @@ static void on_text(void *data, const char *text, int len) {
     if (book->collects) workbook_append(book, &book->cell, (struct str){text, (size_t)len});
 }
 
-// No spreadsheet program writes a DOCTYPE, and its entities could expand past the limits.
+// Rejects a DOCTYPE. No spreadsheet program writes one, and its entities could expand past the size limits.
 static void on_doctype(void *data, const char *name, const char *system, const char *public, int has_subset) {
     const struct parsing *parsing = data;
     (void)name, (void)system, (void)public, (void)has_subset;
@@ -120,7 +121,8 @@ static void on_doctype(void *data, const char *name, const char *system, const c
     (void)XML_StopParser(parsing->parser, XML_FALSE);
 }
 
-// Counts the bytes that really come out of the archive, because the size in its directory may be false.
+// Decompresses one XML file into the parser. It counts the bytes actually produced, because the size in the
+// ZIP directory may be false.
 static void feed(struct workbook *book, XML_Parser parser) {
     char piece[16 * 1024];
     for (int len = 1; len > 0 && !book->err.code;) {
@@ -135,7 +137,7 @@ static void feed(struct workbook *book, XML_Parser parser) {
 }
 
 bool workbook_has(struct workbook *book, const char *path) {
-    return unzLocateFile(book->archive, path, 2) == UNZ_OK; // 2 ignores case.
+    return unzLocateFile(book->archive, path, 2) == UNZ_OK; // The argument 2 means case-insensitive.
 }
 
 void workbook_parse(struct workbook *book, const char *path, const struct sheet_handlers *handlers,
@@ -158,7 +160,7 @@ void workbook_parse(struct workbook *book, const char *path, const struct sheet_
     } else {
         err_set(&book->err, ERR_MEMORY, "out of memory");
     }
-    if (unzCloseCurrentFile(book->archive) != UNZ_OK) workbook_damaged(book); // This checks the CRC.
+    if (unzCloseCurrentFile(book->archive) != UNZ_OK) workbook_damaged(book); // Closing checks the CRC.
 }
 
 // --- the archive --------------------------------------------------------------------------------------------

@@ -1,7 +1,8 @@
-// Decides what a record does to an account that already has its login.
+// Decides how an imported record affects an existing account with the same login.
 //
-// A login can pass to another person: a pupil leaves and a new pupil gets the same login, or a visitor registers a teacher's
-// login first. The previous owner's password must not open the new owner's groups.
+// A login can pass to another person: a pupil leaves and a new pupil gets the same login, or a visitor
+// registers a teacher's login first. The previous owner's password must not give access to the new owner's
+// groups.
 #include "cli/import/work.h"
 
 #include "wire/change.h"
@@ -50,7 +51,8 @@ static bool has_other_email(const struct value *identity, const struct slot *slo
            strcmp(held.fold, listed.fold) != 0;
 }
 
-// A disabled account usually belongs to someone who has left, so a new name is enough there, even in a list without addresses.
+// A disabled account usually belongs to someone who has left. For such an account, a changed name suggests a
+// new owner even if the import file has no e-mail addresses.
 bool existing_changes_owner(const struct import *import, const struct value *identity,
                             const struct slot *slot) {
     return existing_is_renamed(identity, slot) &&

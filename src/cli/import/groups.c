@@ -1,4 +1,5 @@
-// Adds each imported user to the groups named in the record. A record is finished only after this step.
+// Adds each imported user to the groups named in the record. A record of the import file is finished only
+// after this step.
 //
 //   group name ──GET──► 200: cache the UUID ──PUT──► user added; next group
 //                    └► 404 ──POST──► 201: created; 409: another record created it first, so GET again
@@ -102,7 +103,7 @@ bool groups_take(struct import *import, struct slot *slot, const char **why) {
         groups_ask(import, slot, 0);
         return true;
     }
-    if (status == 409 && slot->joins == JOINS_MAKES) { // another record or another client created the group
+    if (status == 409 && slot->joins == JOINS_MAKES) { // another record or client created the group
         slot->joins = JOINS_FINDS;
         groups_ask(import, slot, 0);
         return true;

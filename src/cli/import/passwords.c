@@ -91,7 +91,7 @@ bool handout_open(struct handout *handout, const char *path, bool goes_on) {
     if (handout->fd < 0) return false;
     if (goes_on) return true;
     handout->fresh = true;
-    // The byte order mark tells spreadsheets that the file is UTF-8.
+    // The byte order mark tells spreadsheets that the password list is UTF-8.
     bool headed = buf_append_text(&handout->lines, "\xef\xbb\xbf") == 0 &&
                   add_row(handout, STR("login"), STR("name"), STR("password")) == 0;
     if (!headed) say("out of memory");

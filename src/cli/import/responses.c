@@ -1,4 +1,5 @@
-// Handles the server's response for one record: it finishes the record, retries, or sends the next request.
+// Handles the server's response for one record of an import file: finishes the record, retries the request,
+// or sends the record's next request.
 #include "cli/import/work.h"
 
 #include "base/clock.h"
@@ -24,7 +25,7 @@ static void ask_again(struct import *import, struct slot *slot, uint64_t pause_m
         work_create(import, slot, (unsigned)pause_ms);
 }
 
-// Waits out a rate limit. The limit expires by itself, so the timeout does not apply.
+// Waits until the server's rate limit expires. This wait does not count toward the import's timeout.
 static void wait_limit(struct import *import, struct slot *slot) {
     unsigned seconds = slot->ask.retry_after_s ? slot->ask.retry_after_s : 1;
     (void)snprintf(import->pause, sizeof import->pause, "waiting %u s, as the server requested", seconds);
@@ -68,8 +69,9 @@ static struct str uuid_in(struct import *import, const struct slot *slot) {
     return value_member_text(value_read(import->api.parser, buf_str(&slot->ask.answer), &err), "uuid");
 }
 
-// Handles a replayed response, which means that this import (before a resume or a retry) or an earlier import
-// already created the user. That user may have been deleted or renamed since.
+// Handles a stored response that the server repeated for an idempotency key. It means that this import
+// (before a resume or a retry) or an earlier import already created the user, who may have been deleted or
+// renamed since.
 static void take_replay(struct import *import, struct slot *slot) {
     str_copy(uuid_in(import, slot), slot->made, sizeof slot->made);
     slot->ours = import->resumed || slot->doubt || slot->ask.doubt;
@@ -105,7 +107,8 @@ static void take_setting(struct import *import, struct slot *slot) {
     }
 }
 
-// Lines about a new name are always printed, however many there are, because the admin has to check each of them.
+// Reports that the import changes an account's name. These reports are never suppressed, because the admin
+// has to check each of them.
 static void say_rename(struct import *import, const struct value *identity, const struct slot *slot,
                        const char *what) {
     struct str login = buf_str(&slot->record.login), name = buf_str(&slot->record.name);
@@ -125,7 +128,9 @@ static void send_change(struct import *import, struct slot *slot, bool new_owner
         work_refuse(import, slot, "out of memory");
         return;
     }
-    // A generated password is listed before it is set, because a resumed import will find nothing left to change.
+    // Add the generated password to the password list before it is set on the server. If the import is
+    // interrupted after that request, the resumed import finds nothing to change and would not list the
+    // password.
     if (new_owner) handout_add(&import->handout, slot);
     if (new_owner && !handout_write(&import->handout))
         work_stop(import, EXIT_REFUSED);
@@ -201,7 +206,8 @@ static void would_create(struct import *import, struct slot *slot) {
     work_finish(import, slot, CREATED);
 }
 
-// An older server has no preview. Its response names no refused line, and the local checks decide.
+// Handles the server's --dry-run check of a record. An older server cannot check records and reports no
+// error, so only the client's own checks apply.
 static void take_preview(struct import *import, struct slot *slot) {
     struct err err;
     const struct value *preview = value_read(import->api.parser, buf_str(&slot->ask.answer), &err);
@@ -278,10 +284,11 @@ static bool names_field(struct import *import, const struct slot *slot, const ch
     return str_equal_text(value_member_text(problem, "field"), field);
 }
 
-// Returns true if the response concerns the whole import, not this record.
+// Returns true if the response affects the whole import rather than just this record.
 static bool take_general(struct import *import, struct slot *slot) {
     unsigned status = slot->ask.status;
-    // A valid token may do everything except create or change an admin, so its 403 is about this record.
+    // A valid admin token may do everything except create or change an admin, so a 403 for such a token
+    // rejects only this record.
     if (status == 401 || (status == 403 && !import->api.is_token)) {
         give_up(import, slot);
     } else if (status == 429) {
@@ -289,7 +296,7 @@ static bool take_general(struct import *import, struct slot *slot) {
     } else if (status == 503) {
         try_again(import, slot);
     } else if (status == 400 && slot->looks && !slot->joins && names_field(import, slot, "groups")) {
-        import->no_groups = true; // An older server does not know the parameter.
+        import->no_groups = true; // An older server cannot list groups.
         work_look(import, slot, 0);
     } else {
         return false;
@@ -322,7 +329,8 @@ static void take_answer(struct import *import, struct slot *slot) {
             work_begin(import, slot);
         return;
     case 409:
-        // A conflict that repeats although the login is free has another cause, such as a verified address.
+        // If 409 Conflict repeats although no account has the login, the cause is something else, such as a
+        // verified e-mail address that is already in use.
         if (!slot->changes && !is_uuid_taken(import, slot) && slot->conflicts++ < CONFLICTS_MOST) {
             work_look(import, slot, 0);
             return;

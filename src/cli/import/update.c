@@ -17,7 +17,7 @@ static int add(struct buf *out, const char *name, struct str text) {
            buf_append_text(out, "\":") || value_write_text(out, text);
 }
 
-// An empty cell changes nothing.
+// Compares an imported record with the existing account. An empty cell leaves the account's field unchanged.
 int update_find(const struct import *import, const struct value *identity, struct slot *slot) {
     const struct list_record *record = &slot->record;
     struct buf *out = &slot->change;
@@ -105,7 +105,7 @@ struct moves {
     struct import *import;
     struct seen stay;   // memberships that the file confirms
     struct buf leaving; // UUID, login and group of each membership to remove, NUL-terminated
-    struct noted kept;  // memberships in groups that the list does not name
+    struct noted kept;  // memberships in groups that the file does not mention
 };
 
 static int add_moves(void *context, struct buf *out, const struct value *identity) {

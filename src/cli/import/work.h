@@ -20,35 +20,35 @@ struct slot {
     struct list_record record;
     char key[INTENT_HEADER_SIZE];
     uint64_t line;
-    struct import_mark mark;   // the checkpoint after this record, without the counts
-    char made[UUID_TEXT_SIZE]; // UUID of the user that an earlier request created for this record, or ""
-    bool ours;                 // this import created the user in `made`
-    bool looks;                // the current request looks up the existing account
-    bool previews;             // --dry-run: the server is checking the record
-    bool changes;              // the current request updates the existing account (--update)
-    struct buf change;         // the update, as a JSON object
-    struct buf told;           // --dry-run: the line to print for this record
+    struct import_mark mark;         // resume checkpoint after this record, without totals
+    char made[UUID_TEXT_SIZE];       // UUID of the user already created for this record, or ""
+    bool ours;                       // this import created the user in `made`
+    bool looks;                      // the current request looks up the existing account
+    bool previews;                   // --dry-run: the server is checking the record
+    bool changes;                    // the current request updates the existing account (--update)
+    struct buf change;               // the update, as a JSON object
+    struct buf told;                 // --dry-run: the line to print for this record
     char password[HANDOUT_PASSWORD]; // the generated password, or ""
     enum joins joins;                // the current step of adding the user to a group
     size_t group_at;                 // position of that group in the record's groups
     bool joined;                     // all of the record's groups have been handled
     unsigned conflicts;              // 409 responses so far
-    bool doubt;                      // an earlier request got no response
+    bool doubt;                      // an earlier request for this record got no response
     bool busy, done;                 // a request is in flight; the record is finished
     uint64_t begun_ms, due_ms;       // when the record was read; when its next request is due
     enum record_end end;             // the result, once `done` is set
 };
 
-// The list of generated passwords that --passwords writes (passwords.c).
+// The file of generated passwords that --passwords writes (passwords.c).
 struct handout {
-    int fd; // -1 if no list is written
+    int fd; // -1 if no password file is written
     char separator;
     struct buf lines;
     uint64_t count;
-    bool fresh; // this run created the file
+    bool fresh; // this process created the password file
 };
 
-// Accounts that the report names at the end: how many there are, and the first few.
+// A set of accounts for the import's final report: their number, and the names of the first few.
 struct noted {
     uint64_t count;
     struct buf names;
@@ -58,9 +58,9 @@ struct import {
     struct api api;
     struct list_source source;
     struct list reader;
-    struct slot *slots; // array of WINDOW slots
+    struct slot *slots; // WINDOW entries, one for each record in progress
     uint64_t first, next;
-    unsigned busy, most; // current and maximum number of busy slots
+    unsigned busy, most; // current and maximum number of records with a request in flight
     uint64_t leave_ms;   // after a signal, the deadline for pending requests; 0 if there was no signal
     struct import_mark mark;
     char name[IMPORT_MARK_NAME];
@@ -76,19 +76,20 @@ struct import {
         struct seen refused; // logins of refused lines, whose groups are left alone
         struct buf pairs;    // --dry-run: the memberships as written; login and group, NUL-terminated
     } listed;
-    // Group settings, applied after the accounts: a line number and a terminated line each.
+    // Lines of the file that hold group settings, which are applied after the accounts. Each entry is a line
+    // number and the NUL-terminated line.
     struct buf deferred;
     struct seen unique;                                 // --dry-run: see line_check_unique
-    struct noted joined, still_disabled, still_enabled; // existing accounts
+    struct noted joined, still_disabled, still_enabled; // existing accounts to report
     bool incomplete;                                    // a group could not be changed as the file asks
-    bool refused_earlier;                               // the run that this one resumes has refused lines
-    struct buf words;                                   // buffer for the text of a refusal
-    uint64_t unread;                                    // refused lines whose user is unknown
+    bool refused_earlier;                               // lines were rejected before the import resumed
+    struct buf words;                                   // buffer for the reason why a line was rejected
+    uint64_t unread;                                    // rejected lines whose login could not be read
     const char *note;
     char pause[80]; // buffer for a progress note
     bool at_end, stopped, limited;
     bool plain;         // the server is too old to support e-mail addresses and disabled accounts
-    bool resumed;       // this run resumes an earlier import
+    bool resumed;       // this process resumes an interrupted import
     bool faulty;        // the rest of the file cannot be read
     uint64_t said;      // number of refused lines reported so far
     enum exits outcome; // the exit status if the import stopped early
@@ -97,11 +98,12 @@ struct import {
 struct slot *work_slot(struct import *import, uint64_t number);
 void work_count(struct import_mark *mark, const struct slot *slot); // counts a finished record
 
-// Sends a request for a record, unless the import is stopping.
+// Sends an HTTP request for one record of the file, unless the import is stopping.
 void work_ask(struct import *import, struct slot *slot, const char *method, const char *path, struct str tail,
               unsigned delay_ms);
 
-// import.c: the requests for one record. Each is sent after `delay_ms`, unless the import was interrupted.
+// import.c: these functions send the HTTP requests for one record of the file. Each request is sent after
+// `delay_ms`, unless the import was interrupted.
 void work_begin(struct import *import, struct slot *slot); // sends the record's first request
 void work_create(struct import *import, struct slot *slot, unsigned delay_ms);
 void work_look(struct import *import, struct slot *slot, unsigned delay_ms);
@@ -109,19 +111,20 @@ void work_change(struct import *import, struct slot *slot, unsigned delay_ms);
 void work_preview(struct import *import, struct slot *slot, unsigned delay_ms);
 enum importer work_importer(const struct import *import);
 bool work_has_groups(const struct import *import, const struct slot *slot); // the record has groups to add
-// Derives the idempotency key from the record. With `anew` the key is random instead.
+// Derives the idempotency key from the imported record. If `anew` is true, generates a random key instead.
 void work_make_key(const struct import *import, struct slot *slot, bool anew);
 
 // import.c: finishing a record or the whole import.
-void work_finish(struct import *import, struct slot *slot, enum record_end end); // adds its groups first
+// Adds the user to groups first.
+void work_finish(struct import *import, struct slot *slot, enum record_end end);
 void work_refuse(struct import *import, struct slot *slot, const char *why);
-void work_rest(struct import *import, struct slot *slot); // the slot has no request in flight any more
+void work_rest(struct import *import, struct slot *slot); // marks the record's request as ended
 void work_stop(struct import *import, enum exits outcome);
 void work_say_lines(struct import *import, uint64_t from, uint64_t to, const char *why);
 void work_moved(struct import *import, uint64_t at_ms); // notes progress, which restarts the timeout
 unsigned work_timeout(const struct import *import);     // in milliseconds
 
-// responses.c: handles the end of the slot's request, with or without a response.
+// responses.c: handles the result of the request for the record in `slot`, whether or not a server responded.
 void response_take(struct import *import, struct slot *slot);
 
 // groups.c: adds the user to the record's groups. Both functions return true if they sent a request for a
@@ -149,25 +152,28 @@ void noted_add(struct noted *noted, struct str login, struct str group); // `gro
 // Prints "WHAT: a, b and 7 more; REMEDY" unless the list is empty, and frees the list.
 void noted_say(struct noted *noted, const char *what, const char *remedy);
 
-// passwords.c: opens the password list. With `goes_on` (a resumed import), the file may already exist. Prints
-// the cause and returns false on failure.
+// passwords.c: opens the file that lists the generated passwords. With `goes_on` (a resumed import), the file
+// may already exist. Prints the cause and returns false on failure.
 bool handout_open(struct handout *handout, const char *path, bool goes_on);
 // Gives the record a generated password, which depends only on the seed and the login. Returns -1 if out of
 // memory.
 int handout_make(const struct secret_key *seed, struct slot *slot);
 void handout_add(struct handout *handout, const struct slot *slot); // call once the account exists
-// Writes the added rows; prints the cause and returns false on failure.
+// Writes the pending rows to the password file. Prints the cause and returns false on failure.
 bool handout_write(struct handout *handout);
-void handout_close(struct handout *handout, const char *path); // reports the path, or removes an empty list
+void handout_close(struct handout *handout, const char *path); // prints the path, or deletes an empty file
 
-// existing.c: decides what a record does to the account that already has its login. `identity` is that account.
+// existing.c: decides how an imported record affects the existing account with the same login. `identity` is
+// that account.
 bool existing_gains_group(const struct import *import, const struct value *identity, const struct slot *slot);
 // Returns true if updating the account would probably hand it to another person.
 bool existing_changes_owner(const struct import *import, const struct value *identity,
                             const struct slot *slot);
-// Adds the record's password, or null, to slot->change. This reuses the parser. Returns -1 if out of memory.
+// Adds the record's password, or null, to the JSON update in slot->change. Invalidates earlier results of the
+// JSON parser. Returns -1 if out of memory.
 int existing_replace_password(struct import *import, struct slot *slot);
-// Notes for the report what an accepted record changes, or leaves unchanged, that the admin may not expect.
+// Remembers, for the final report, surprising effects of a record on an existing account: the user joins a
+// group, or stays disabled or enabled although the file says otherwise.
 void existing_note(struct import *import, const struct value *identity, const struct slot *slot);
 bool existing_is_renamed(const struct value *identity, const struct slot *slot);
 bool existing_is_enabled(const struct import *import, const struct value *identity, const struct slot *slot);
@@ -175,8 +181,8 @@ bool existing_is_enabled(const struct import *import, const struct value *identi
 // update.c: builds the JSON object of changes that --update makes to an existing account. It is empty if
 // nothing differs. Returns -1 if out of memory.
 int update_find(const struct import *import, const struct value *identity, struct slot *slot);
-// --update removes a user in the file from each group that the file lists only for other users. Groups that
-// the file does not mention are left unchanged.
+// Records the group memberships that the file lists. --update later removes a user in the file from each
+// group that the file lists only for other users. Groups that the file does not mention are left unchanged.
 int update_note(struct import *import, const struct list_record *record);     // returns -1 if out of memory
 void update_refused(struct import *import, const struct list_record *record); // keeps this user's groups
 void update_forget(struct import *import);       // frees the recorded memberships

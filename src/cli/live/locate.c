@@ -1,7 +1,8 @@
-// Finds the stream port that belongs to the URL of an HTTP API. See locate.h.
+// Asks a server's HTTP API for the port of its messaging protocol (the stream port). See locate.h.
 //
-// A server that is offline or too old does not report its port. The default port is then assumed only where it is the
-// obvious one, because a wrong guess would send the password and the messages to a different server.
+// A server that is offline or too old does not report its port. The default port is then assumed only where
+// it is the obvious one, because a wrong guess would send the password and the messages to a different
+// server.
 #include "cli/live/locate.h"
 
 #include "base/address.h"
@@ -15,7 +16,7 @@
 
 #define STREAM_PORT 3780u
 #define ASK_MS      5000u // timeout for one server
-#define PAUSE_MS    250u  // between two rounds, while --timeout lasts
+#define PAUSE_MS    250u  // pause before asking all servers again, until --timeout
 
 struct lookup {
     struct args *args;
@@ -23,7 +24,7 @@ struct lookup {
     char streams[ARGS_SERVERS][ARGS_SERVER_MAX + 1];
     size_t count;
     bool last_round;
-    struct buf failures; // this round's errors, shown to the user
+    struct buf failures; // errors of this pass over the servers, shown to the user
 };
 
 static struct str host_of(const char *url, struct str *port) {
@@ -41,7 +42,8 @@ static const char *add_stream(struct lookup *lookup, const char *url, unsigned p
     return stream;
 }
 
-// A server uses one certificate for both ports, so a key that is pinned for the URL also holds for the stream.
+// A server uses one certificate for its HTTP and messaging ports, so a TLS key that is pinned for the URL
+// also applies to the messaging port.
 static void inherit_key(const struct api *api, const char *stream) {
     char key[HTTP_KEY_SIZE];
     struct err err = {0};

@@ -1,4 +1,5 @@
-// Lets the messaging commands take the URL of a server's HTTP API in place of the address of its stream.
+// Lets the messaging commands accept the URL of a server's HTTP API in place of its messaging address,
+// "host:port".
 #pragma once
 
 #include "cli/args.h"

@@ -11,7 +11,7 @@ size_t recent_note(struct recent *said, const struct herald_event *activity, str
     said->of[at].own = said->of[at].asked = false;
     said->of[at].number = activity->number;
     if (!str_copy(str_of(activity->origin), said->of[at].origin, sizeof said->of[at].origin))
-        said->of[at].origin[0] = '\0'; // too long for a Herald origin
+        said->of[at].origin[0] = '\0'; // too long to be a Herald message ID
     who.len = plain_fit(who, 40);
     if (!str_copy(who, said->of[at].who, sizeof said->of[at].who)) said->of[at].who[0] = '\0';
     said->of[at].said_ms = said_ms;

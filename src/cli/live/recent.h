@@ -13,7 +13,7 @@
 
 struct recent {
     struct {
-        char origin[144]; // with `number`, the message ID; "" if it has none
+        char origin[144]; // prefix of the message ID (`number` is the rest); "" if there is no ID
         uint64_t number;
         char who[256]; // the sender, truncated to fit
         int64_t said_ms;
@@ -21,7 +21,7 @@ struct recent {
         bool own;   // sent by the user, who may delete it
         bool asked; // a deletion request is pending
     } of[RECENT_KEPT];
-    size_t count; // total ever added; the index is this modulo RECENT_KEPT
+    size_t count; // messages ever added; the next array index is this modulo RECENT_KEPT
 };
 
 // Records that a message from `who` (sanitized) was displayed as the caller's `line`. Returns its index in

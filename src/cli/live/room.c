@@ -1,4 +1,4 @@
-// Restricts a session to one room. See room.h.
+// Restricts a messaging command to one chat room. See room.h.
 #include "cli/live/room.h"
 
 #include "base/clock.h"
@@ -12,8 +12,8 @@
 #include <string.h>
 
 #define ASK_MS    2000
-#define FRESH_MS  60000u // lifetime of cached names; this room may be renamed to another group's old name
-#define TOLD_MOST (64u << 10) // bytes of reported names, after which they are reported again
+#define FRESH_MS  60000u      // cache lifetime of group names, which can change
+#define TOLD_MOST (64u << 10) // bytes of room names remembered to avoid repeated notices
 #define LIST      "herald group list --user LOGIN lists a user's groups"
 
 static bool is_this(const struct args *args, struct str room) {
@@ -28,7 +28,8 @@ static bool is_among(const struct buf *names, const char *name) {
     return false;
 }
 
-// If out of memory, the name is skipped, which only costs an extra request or notice.
+// Remembers a room name. If memory runs out, the name is skipped, which only costs an extra request or
+// notice.
 static void add_name(struct buf *names, struct str name) {
     size_t len = names->len;
     if (buf_append_str(names, name) || buf_append(names, "", 1)) buf_truncate(names, len);
@@ -68,7 +69,8 @@ static const struct value *get(struct api *api, const char *path, struct str tai
     return value;
 }
 
-// Lists the user's own groups, because an admin could look up any group by name. The list fits on one page.
+// Fetches the groups that the user belongs to, which fit on one page. A lookup by name would not prove
+// membership, because an admin can look up any group.
 static const struct value *get_groups(struct api *api, const char *user) {
     char path[120];
     struct str uuid = value_member_text(get(api, "/v1/identities?login=", str_of(user)), "uuid");

@@ -9,9 +9,10 @@
 
 #define ROOM_MISSED "some messages of this room may have been missed"
 
-// The stream does not report room membership, and a message carries its group's current name. So the user's
-// groups are looked up over HTTP, if possible: at the first login, and when an unknown name arrives that may
-// be this room's new name. If the lookup cannot decide, the user is notified of that name.
+// The messaging protocol does not report room membership, and a message names its room by the current name of
+// the room's group. So the user's groups are looked up over HTTP, if possible: at the first login, and when
+// an unknown room name arrives that may be this room's new name. If the lookup cannot decide, the user is
+// notified of that name.
 struct room_watch {            // initialize to zero, except for args
     struct args *args;         // args->to is updated when the group is renamed
     struct login name;         // the new name after a rename
@@ -25,9 +26,9 @@ struct room_watch {            // initialize to zero, except for args
 void room_watch_fini(struct room_watch *room);
 
 // Filters an event. The library delivers public messages and those of all the user's rooms; events outside
-// this room become HERALD_PLACE, so that their cursor is still saved. May block on an HTTP lookup for several
-// seconds, or up to --timeout.
+// this room become HERALD_PLACE (a position update without a message), so that the resume position is still
+// saved. May block on an HTTP lookup for several seconds, or up to --timeout.
 void room_sift(struct room_watch *room, struct herald_event *event);
 
-// Returns a remedy for a HERALD_LEFT_OUT event, or NULL if there is none.
+// Returns advice for the user whose message the server rejected (HERALD_LEFT_OUT), or NULL if there is none.
 const char *room_cure(const struct herald_event *left_out);

@@ -154,7 +154,7 @@ static bool go_on(void *context, uint64_t copied, const char *doing) {
     if (!doing) progress->done = copied;
     progress->count = progress->done >> 20;
     progress->note = doing;
-    // Show this note now, as the next update may take a while.
+    // Show the name of a new restore step at once, because the next progress update may take a while.
     if (doing) progress->shown_ms = progress->shown_ms ? 1 : 0;
     progress_show(progress, clock_monotonic_ms());
     return signals_take(restoring->signals) == 0;

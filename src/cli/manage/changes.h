@@ -1,5 +1,5 @@
-// Follows the change feed. The response streams until the connection ends. The caller then resumes from the
-// last revision, at any server.
+// Follows the change feed, an HTTP response that reports database changes until the connection ends. The
+// caller then resumes from the last database revision, at any server.
 //
 //   changes_begin ──► servers_start, servers_wait ──► take, take, ... ──► response ends ──► changes_end, repeat
 #pragma once

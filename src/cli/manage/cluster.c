@@ -196,7 +196,7 @@ static void tell_losses(const struct value *losses) {
     say("changes made just before the other nodes failed may also be missing");
 }
 
-// Waits until recovery has started the new generation of the cluster, or until the timeout.
+// Waits until `herald cluster recover` has restarted the cluster from this node's data, or until the timeout.
 static enum exits await_generation(const struct args *args) {
     uint64_t end_ms = clock_monotonic_ms() + (args->timeout_ms ? args->timeout_ms : API_TIMEOUT_MS);
     struct timespec pause = {.tv_nsec = LOOK_MS * 1000000L};
@@ -238,6 +238,7 @@ static enum exits recover_run(struct args *args) {
 
 // --- conflicts ----------------------------------------------------------------------------------------------
 
+// Formats one conflicting write, for example:
 // 2026-12-19T18:14:55Z  modify  alice  Alice Liddell  (in the cluster: alice Alice Hargreaves)
 static int put_change(struct buf *line, const struct value *change) {
     struct str name = value_member_text(change, "name"), login = value_member_text(change, "login");

@@ -86,7 +86,8 @@ static const struct scene_member *find(const struct scene *scene, const char *na
     return NULL;
 }
 
-// Reports how one node changed. If the node is offline, `now` inherits the unobservable fields from `before`.
+// Reports how one node changed between two polls. If the node is offline, the fields that cannot be observed
+// are copied from `before` to `now`.
 static void compare_member(struct page *page, const struct scene_member *before, struct scene_member *now) {
     const struct scene_member none = {0};
     if (!before) put(page, JOINED, now->name);
@@ -109,7 +110,8 @@ static void compare(struct page *page, const struct scene *before, struct scene 
     for (size_t i = 0; i < now->count; i++)
         compare_member(page, find(before, now->members[i].name), &now->members[i]);
     if (strcmp(before->election, now->election) != 0) put(page, ELECTION, now->election);
-    // During a handover there is briefly no coordinator. That is not reported as an event.
+    // While the coordinator role moves to another node, there is briefly no coordinator. That is not reported
+    // as an event.
     if (!now->coordinator[0]) memcpy(now->coordinator, before->coordinator, SCENE_NAME);
     if (strcmp(before->coordinator, now->coordinator) != 0) put(page, COORDINATOR, now->coordinator);
 }
@@ -170,7 +172,7 @@ static bool look(struct watch *watch, bool first, struct scene *now, enum exits 
         say("%s: cannot parse the response; check that this is a Herald server", api->urls[ask.server]);
         *outcome = EXIT_REFUSED;
     }
-    // Prefer another node for the next poll.
+    // If this node gave no usable status or has no quorum, prefer another node for the next poll.
     if (ask.end == ASK_ANSWERED && (!seen || !now->majority)) api->servers.list[ask.server].busy = true;
     ask_fini(&ask);
     return seen;

@@ -28,8 +28,9 @@ struct scene {
 // Parses a response of /v1/cluster. Returns false if it is malformed.
 bool scene_read(const struct value *cluster, struct scene *scene);
 
-// Appends the events between `scene` and `now`, and then updates `scene`. A node without quorum has no
-// reliable view of the other nodes, so their previous state is kept. Returns -1 if out of memory.
+// Appends the events that lead from the previous cluster status (`scene`) to `now`, and then updates `scene`.
+// A node without quorum has no reliable view of the other nodes, so their previous state is kept. Returns -1
+// if out of memory.
 int events_write(struct scene *scene, const struct scene *now, int64_t time_s, bool json, struct buf *out);
 
 // --- herald cluster events ---------------------------------------------------------------------------------

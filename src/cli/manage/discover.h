@@ -24,7 +24,7 @@ struct find {
 // Fills args->servers. On failure, prints the cause and returns the exit status.
 enum exits discover_servers(struct args *args);
 
-// Converts one response into a candidate server. `here` means that the response came from this machine only.
-// Returns false if the response has no address that this command can use.
+// Converts one discovery response into a candidate server. `here` means that the response came from this
+// machine only. Returns false if the response has no address that this command can use.
 bool discover_read(const struct args *args, const struct beacon *answer, bool here, struct find *find);
 enum exits discover_choose(struct args *args, const struct find *finds, size_t count);

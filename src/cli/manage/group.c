@@ -21,10 +21,10 @@ struct talk {
     bool is_in;    // the last user that was looked up is a member
 };
 
-// An action to apply to each of several users.
+// A membership change, such as add or mute, to apply to each of several users.
 struct deed {
     const char *body; // NULL removes the user from the group
-    bool of_members;  // only for existing members; the request would otherwise add the user to the room
+    bool of_members;  // skip non-members, whom the request would add to the group
     const char *words, *json;
 };
 
@@ -186,7 +186,8 @@ static enum exits change_member(struct talk *talk, const char *login, const stru
     return tell(talk, login, deed->words, deed->json);
 }
 
-// Applies the action to every user, continuing after a refusal. Returns the worst exit status.
+// Applies a membership change to each user on the command line, even after the server refuses one. Returns
+// the worst exit status.
 static enum exits change_members(struct talk *talk, const struct deed *deed) {
     const struct args *args = talk->api.args;
     enum exits worst = EXIT_DONE;
@@ -226,8 +227,8 @@ static enum exits unmute(struct talk *talk) {
     return change_within(talk, &(struct deed){"{\"muted\":false}", true, "is not muted", "\"muted\":false"});
 }
 
-// Prints who can post in the group. The speakers group may be deleted, or hidden from a user who is not its
-// member.
+// Prints who can post in the group's room. Posting can be limited to the members of a second group (the
+// "speakers"), which may have been deleted or may be hidden from this user.
 static enum exits tell_speakers(struct talk *talk, const struct ask *group) {
     struct ask ask = {0};
     struct buf words = {0};

@@ -1,4 +1,4 @@
-// Exports and imports mutes, speakers and empty groups. See group_settings.h.
+// Exports and imports muted members, posting restrictions and empty groups. See group_settings.h.
 #include "cli/manage/group_settings.h"
 
 #include "base/clock.h"
@@ -40,7 +40,7 @@ bool group_settings_may_exist(struct api *api) {
 // --- export ---------------------------------------------------------------------------------------------
 
 struct group_entry {
-    char uuid[UUID_TEXT_SIZE], speakers[UUID_TEXT_SIZE]; // `speakers` is "" if every member may post
+    char uuid[UUID_TEXT_SIZE], speakers[UUID_TEXT_SIZE]; // `speakers`: group that may post; "" for all
     char name[sizeof((struct login *)0)->name];
     bool empty;
 };
@@ -54,7 +54,7 @@ static int add_entry(void *context, struct buf *out, const struct value *group) 
     return buf_append(context, &entry, sizeof entry);
 }
 
-// `field` is NULL for a line that only names the group.
+// Appends one group_settings line to the export. If `field` is NULL, the line only names the group.
 static int add_line(struct buf *out, const struct group_entry *group, const char *field, struct str value) {
     return buf_append_text(out, "{\"group_settings\":") || value_write_text(out, str_of(group->name)) ||
            (field && (buf_printf(out, ",\"%s\":", field) || value_write_text(out, value))) ||
@@ -141,7 +141,7 @@ static enum exits settle(struct applying *applying, unsigned status) {
     return outcome;
 }
 
-// Sends an object with one text field.
+// Sends a request whose body is a JSON object with one text field.
 static enum exits send_field(struct applying *applying, const char *method, const char *path,
                              const char *field, const char *value) {
     struct buf *body = &applying->body;
@@ -164,7 +164,8 @@ static enum exits find_or_create(struct applying *applying, const char *name, st
     return value ? EXIT_DONE : EXIT_REFUSED;
 }
 
-// `name` is "" for a deleted group. A new UUID has the same effect: no member may post.
+// Limits posting in `group` to the members of the group `name`. An empty `name` stands for a deleted group. A
+// newly generated UUID is then used, so that no member may post.
 static enum exits set_speakers(struct applying *applying, const struct group_entry *group, const char *name) {
     struct group_entry speakers = {0};
     struct uuid nobody;
@@ -192,8 +193,8 @@ static bool is_in(const struct value *identity, const struct login *group) {
     return false;
 }
 
-// The request that mutes a user would also add them. If their own line was refused, the login belongs to someone else, who must
-// not get into the group.
+// Mutes a user only if the user is already a member, because the mute request would also add the user to the
+// group. If the import rejected the user's account line, the login may belong to someone else.
 static enum exits mute(struct applying *applying, const struct group_entry *group, const struct login *name,
                        const char *login) {
     char path[128], uuid[UUID_TEXT_SIZE] = "";
@@ -223,7 +224,7 @@ enum exits group_settings_import(struct api *api, uint64_t line, struct str text
         (member && login_parse(value_text(member), &muted, &err) != 0))
         return refuse(&applying, err.text);
     if (api->args->dry_run) return EXIT_DONE;
-    bool restricts = restricted != NULL; // The requests below reuse the parser.
+    bool restricts = restricted != NULL; // Read now: later requests reuse the parser.
     enum exits outcome = find_or_create(&applying, name.name, &group);
     if (outcome == EXIT_DONE && restricts) outcome = set_speakers(&applying, &group, speakers.name);
     if (outcome == EXIT_DONE && muted.name[0]) outcome = mute(&applying, &group, &name, muted.name);

@@ -13,6 +13,6 @@ bool group_settings_may_exist(struct api *api);
 // Writes the lines of all groups to `fd`. If the result is not EXIT_DONE, the cause was printed.
 enum exits group_settings_export(struct api *api, int fd);
 
-// Applies one line, and creates its groups if they do not exist. It never adds a member. If the result is not EXIT_DONE, the
-// cause was printed; EXIT_REFUSED concerns only this line.
+// Imports one group_settings line, and creates the groups that it names if they do not exist. It never adds a
+// member. If the result is not EXIT_DONE, the cause was printed; EXIT_REFUSED concerns only this line.
 enum exits group_settings_import(struct api *api, uint64_t line, struct str text);

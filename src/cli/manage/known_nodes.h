@@ -31,7 +31,7 @@ struct known_nodes {
 };
 
 void known_nodes_recall(struct api *api); // adds the cached nodes to the servers to try
-// Silently refreshes the cache if it is stale and a server has been reached.
+// Silently refreshes the cached list of cluster nodes if it is stale and a server has been reached.
 void known_nodes_learn(struct api *api);
 // Refreshes the cache from a response to GET /v1/cluster from the server with index `by`. `cluster` is NULL
 // if that server is not in a cluster.

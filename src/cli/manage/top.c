@@ -29,8 +29,8 @@ struct top {
 
 // --- polling ----------------------------------------------------------------------------------------------
 
-// Fetches a sample. Returns false if there is no new sample. After a permanent failure, the cause is printed
-// and *outcome is not EXIT_DONE.
+// Fetches the server's metrics. Returns false if there is no new sample. After a permanent failure, the cause
+// is printed and *outcome is not EXIT_DONE.
 static bool look(struct top *top, enum exits *outcome) {
     struct api *api = &top->api;
     struct ask ask;

@@ -19,7 +19,7 @@ struct transfer {
     const char *name;
     bool leads, absent; // the node is the coordinator; the node is not in the cluster
     const char *why;    // why the node cannot be the coordinator, or NULL if it can
-    struct buf before;  // the previous election setting; there was none if it has no version
+    struct buf before;  // the election setting before the transfer, if it has a version
     uint64_t version;
 };
 
@@ -51,8 +51,8 @@ static enum exits look(struct transfer *transfer) {
     return outcome == EXIT_DONE && !cluster ? EXIT_REFUSED : outcome;
 }
 
-// Waits until the node is the coordinator (if `role` is set) or is eligible. A busy node may briefly appear
-// to be offline.
+// Waits until the node is the coordinator (if `role` is set) or is able to become the coordinator. A busy
+// node may briefly appear to be offline.
 static enum exits await(struct transfer *transfer, bool role, uint64_t patience_ms) {
     struct api *api = transfer->api;
     uint64_t end_ms = clock_monotonic_ms() + patience_ms;
@@ -85,7 +85,8 @@ static enum exits read_setting(struct transfer *transfer) {
 
 // --- changing the election rule ---------------------------------------------------------------------------
 
-// Takes the next word of the election rule, split as the nodes split it. Returns an empty string at the end.
+// Removes and returns the next token of the setting that selects the coordinator. It splits the text as the
+// servers do. Returns an empty string at the end.
 static struct str next_word(struct str *rule) {
     while (rule->len > 0 && strchr(" \t\r\n,", rule->ptr[0])) rule->ptr++, rule->len--;
     if (rule->len == 0) return *rule; // the pointer is NULL if there is no setting
@@ -105,8 +106,8 @@ int transfer_chain(struct str rule, const char *name, struct buf *chain) {
     return status ? -1 : 0;
 }
 
-// Writes the election setting if it still has transfer->version, and then stores the new version there. A
-// null value deletes the setting.
+// Writes the setting that selects the coordinator, provided that it still has transfer->version, and stores
+// the new version there. A null value deletes the setting.
 static enum exits set(struct transfer *transfer, struct str value) {
     struct setting_change change = {.method = value.len > 0 ? "PUT" : "DELETE",
                                     .key = ELECTION,

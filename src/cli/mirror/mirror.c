@@ -29,10 +29,10 @@
 #include <unistd.h>
 
 #define GATHER_MS 100u   // delay after the first change, to batch the changes that follow
-#define SHARE     4u     // writing takes at most 1/SHARE of the time
+#define SHARE     4u     // writing files takes at most 1/SHARE of the elapsed time
 #define REST_DISK 60000u // longest retry pause after a write error, which is logged each time
-// The pause between two restorations of locally changed files, in case a program keeps rewriting them. It
-// doubles up to MEND_MOST.
+// The minimum pause between two rewrites of files that another program changed, in case that program keeps
+// changing them. The pause doubles up to MEND_MOST.
 #define MEND_FIRST 100u
 #define MEND_MOST  600000u
 
@@ -44,16 +44,16 @@ struct mirror {
     struct accounts accounts;
     struct setting_files settings;
     struct hook hook;
-    struct stamp seen;    // revision reached in the change feed
-    struct stamp written; // revision of the files; 0.0 if unknown or with --forget
+    struct stamp seen;    // database revision reached in the change feed
+    struct stamp written; // database revision of the files; 0.0 if unknown or with --forget
     struct changes changes;
-    uint64_t due_ms;   // when the noted changes are written; 0 if there are none
+    uint64_t due_ms;   // when to write the pending changes; 0 if there are none
     bool troubled;     // "no server reachable" has been reported
     bool unwritten;    // the last write failed
     unsigned pause_ms; // current retry backoff
     uint64_t busy_ms;  // duration of the last write
-    unsigned mend_ms;  // current pause between restorations
-    uint64_t mend_at;  // no file is restored before this time
+    unsigned mend_ms;  // current pause between repairs of locally changed files
+    uint64_t mend_at;  // no locally changed file is repaired before this time
 };
 
 // --- the directory --------------------------------------------------------------------------------------
@@ -107,7 +107,7 @@ static enum exits open_directory(struct mirror *mirror) {
         return EXIT_REFUSED;
     }
     if (mirror->state.absent && !is_free(mirror->directory)) return EXIT_USAGE;
-    if (mirror->state.absent) return keep_state(mirror); // claim the directory
+    if (mirror->state.absent) return keep_state(mirror); // mark the directory as a mirror
     if (args->forget || !mirror->state.known || !settings_are_there(&mirror->settings)) {
         settings_forget(&mirror->settings, true);
         mirror->state.clock = (struct stamp){0};
@@ -128,7 +128,8 @@ static bool open_ears(struct mirror *mirror) {
     return false;
 }
 
-// The watch is optional without --both-ways: local changes are then found at the next start.
+// Starts watching the files for local changes. Without --both-ways a failure is tolerated, and local changes
+// are then found at the next start.
 static bool open_watch(struct mirror *mirror) {
     struct epoll_event event = {.events = EPOLLIN};
     struct err err = {0};
@@ -152,8 +153,8 @@ static void tell_whole(const struct mirror *mirror) {
     buf_free(&line);
 }
 
-// Runs the --exec command. The pending run is saved first, so that it survives a kill. With `news`, the
-// command runs even during its retry backoff.
+// Runs the --exec command. The state file first records that the command is due, so that it still runs if the
+// mirror is killed and restarted. With `news`, the command runs even during its retry backoff.
 static enum exits tell(struct mirror *mirror, bool news) {
     struct hook *hook = &mirror->hook;
     if (!hook->command) buf_truncate(&hook->changed, 0);
@@ -166,7 +167,8 @@ static enum exits tell(struct mirror *mirror, bool news) {
     return keep_state(mirror);
 }
 
-// Gets the current revision. Changes made while the lists are read appear in the change feed after *clock.
+// Gets the server's current database revision. Changes made while the accounts and settings are downloaded
+// appear in the change feed after *clock.
 static enum exits find_clock(struct api *api, struct stamp *clock) {
     struct ask ask;
     api_fill(api, &ask, "GET", "/v1/identities?limit=1", (struct str){0});
@@ -179,7 +181,8 @@ static enum exits find_clock(struct api *api, struct stamp *clock) {
     return outcome;
 }
 
-// Uploads local edits and saves the state, so that after a kill they are not mistaken for remote changes.
+// Uploads local edits and saves the state file, so that a restarted mirror does not mistake its own uploads
+// for remote changes.
 static enum exits send_edits(struct mirror *mirror) {
     struct buf *changed = &mirror->hook.changed;
     size_t before = changed->len;
@@ -187,7 +190,7 @@ static enum exits send_edits(struct mirror *mirror) {
     return changed->len > before && keep_state(mirror) != EXIT_DONE ? EXIT_REFUSED : outcome;
 }
 
-// Backs off after restoring files, in case a program keeps changing them.
+// Delays the next repair of locally changed files, in case another program keeps changing them.
 static void pause_mending(struct mirror *mirror) {
     uint64_t now = clock_monotonic_ms();
     bool again = mirror->mend_ms && now < mirror->mend_at + 2 * (uint64_t)mirror->mend_ms;
@@ -195,7 +198,7 @@ static void pause_mending(struct mirror *mirror) {
     mirror->mend_at = now + mirror->mend_ms;
 }
 
-// Writes the noted changes, or everything.
+// Updates the mirror's files, either with the pending changes from the change feed or with a full download.
 static enum exits update(struct mirror *mirror) {
     struct mirror_state *state = &mirror->state;
     const struct stamp none = {0};
@@ -213,7 +216,7 @@ static enum exits update(struct mirror *mirror) {
     if (outcome == EXIT_DONE && mirror->settings.both_ways) outcome = send_edits(mirror);
     if (outcome == EXIT_DONE) outcome = settings_update(&mirror->settings, all, changed);
     mirror->unwritten = outcome != EXIT_DONE;
-    mirror->busy_ms = 0; // a failed wait does not count as writing time
+    mirror->busy_ms = 0; // a failed update does not count as writing time
     if (outcome != EXIT_DONE) return outcome;
     mirror->busy_ms = clock_monotonic_ms() - began;
     state->clock = mirror->written = clock;
@@ -227,7 +230,7 @@ static enum exits update(struct mirror *mirror) {
 
 // --- following the change feed ---------------------------------------------------------------------------
 
-// Schedules a write in `ms`, with a minimum delay that grows after a slow write.
+// Schedules an update of the files in `ms` milliseconds. The delay is longer if the previous update was slow.
 static void make_due(struct mirror *mirror, uint64_t ms) {
     if (ms < mirror->busy_ms * (SHARE - 1)) ms = mirror->busy_ms * (SHARE - 1);
     if (ms < GATHER_MS) ms = GATHER_MS;
@@ -266,7 +269,7 @@ static bool take_change(void *context, const struct value *change) {
     if (member.len > 0)
         accounts_note(&mirror->accounts, member);
     else if (group.len > 0 && !str_equal_text(value_member_text(change, "kind"), "group_add"))
-        mirror->accounts.all = true; // the change affects every member's record
+        mirror->accounts.all = true; // a group change affects each member's account line
     if (key.len > 0 && settings_note(&mirror->settings, key) != 0) return false;
     if (uuid.len > 0 || key.len > 0 || group.len > 0) make_due(mirror, 0);
     return true;
@@ -285,7 +288,7 @@ static struct ask *listen(struct mirror *mirror) {
     struct api *api = &mirror->api;
     uint64_t times;
     mirror->due_ms = 0;
-    accounts_forget(&mirror->accounts); // the feed repeats changes that were noted but not written
+    accounts_forget(&mirror->accounts); // the feed will resend the unwritten changes
     mirror->seen = mirror->state.clock;
     stamp_format(&mirror->seen, mirror->changes.since);
     changes_begin(&mirror->changes);
@@ -316,7 +319,7 @@ static enum exits take_over(struct mirror *mirror, const struct ask *over) {
     bool answered = over->end == ASK_ANSWERED;
     if (answered && over->status == 200 && !mirror->changes.broken)
         return EXIT_DONE;                  // the server is shutting down cleanly
-    if (answered && over->status == 410) { // the revision is too old or from another epoch
+    if (answered && over->status == 410) { // the server cannot resume from this revision
         settings_forget(&mirror->settings, false);
         mirror->state.clock = (struct stamp){0};
         return EXIT_DONE;
@@ -356,8 +359,9 @@ static enum exits run(struct mirror *mirror) {
     if (outcome != EXIT_DONE) return outcome;
     bool watches = mirror->settings.both_ways || !mirror->api.args->once;
     if (!open_ears(mirror) || (watches && !open_watch(mirror))) return EXIT_REFUSED;
-    mirror->hook.all = mirror->state.untold; // the list of changed files was not saved
-    // Require the saved revision from every server, so that the mirror never goes back in time.
+    mirror->hook.all = mirror->state.untold; // the changed names were lost in the restart
+    // Accept only servers that have reached the saved database revision, so that older data never replaces
+    // the files.
     if (stamp_later(&mirror->state.clock, &mirror->api.servers.clock))
         mirror->api.servers.clock = mirror->state.clock;
     if (mirror->api.args->once) mirror->state.clock = none;

@@ -1,4 +1,4 @@
-// The accounts of a mirror. See mirror_accounts.h.
+// Writes the account files of `herald mirror`. See mirror_accounts.h.
 #include "cli/mirror/mirror_accounts.h"
 
 #include "cli/local/place.h"
@@ -16,7 +16,7 @@
 #define IDENTITIES "/v1/identities"
 #define LINE_MOST  (64u * 1024)
 #define INPUT      (64u * 1024)
-#define FIRST_MOST 64u // accounts from the file that are looked for after an epoch change
+#define FIRST_MOST 64u // accounts compared to tell a restored database from an unrelated one
 
 // --- noting changes --------------------------------------------------------------------------------------
 
@@ -66,12 +66,12 @@ struct pair {
     uint64_t count;
     char first[FIRST_MOST][UUID_TEXT_SIZE]; // the first UUIDs of the existing file
     size_t first_count;
-    char first_of[STAMP_OF_FILE_SIZE]; // that file's stamp; it may change during the download
-    bool known;                        // one of `first` is in the server's list
+    char first_of[STAMP_OF_FILE_SIZE]; // that file's size, time and inode, to detect edits
+    bool known;                        // the server has one of the accounts in `first`
 };
 
 static void path_of(const struct accounts *accounts, const char *name, char path[PLACE_MAX]) {
-    // No longer than the state file's path.
+    // The path fits, because it is no longer than the path of the state file.
     (void)snprintf(path, PLACE_MAX, "%s/%s", accounts->directory, name);
 }
 
@@ -99,7 +99,8 @@ static void pair_drop(struct pair *pair) {
     buf_free(&pair->row);
 }
 
-// Adds an account to both files. `line` is its JSON line; if absent, the line is generated from `identity`.
+// Adds an account to accounts.jsonl and accounts.csv. `line` is its JSON line; if absent, the line is
+// generated from `identity`.
 static int pair_add(struct pair *pair, const struct value *identity, struct str line) {
     buf_truncate(&pair->row, 0);
     if (!line.ptr) {
@@ -116,7 +117,8 @@ static int pair_add(struct pair *pair, const struct value *identity, struct str 
     return 0;
 }
 
-// Finishes both files, and appends the names of those that changed to `changed`.
+// Finishes writing accounts.jsonl and accounts.csv, and appends the names of the files that changed to
+// `changed`.
 static int pair_end(struct pair *pair, struct buf *changed, struct err *err) {
     bool lines = false, table = false;
     if (atomic_file_sync(&pair->lines, err) != 0 || atomic_file_sync(&pair->table, err) != 0) {
@@ -173,7 +175,8 @@ bool accounts_are_strange(const struct accounts *accounts, const struct stamp *c
            accounts->strange.clock == clock->clock && strcmp(accounts->strange_to, lines) == 0;
 }
 
-// Returns true if the server's list belongs to an unrelated database, and reports that once.
+// Returns true if the server's accounts come from a different database than the mirrored files, and reports
+// that once.
 static bool is_strange(const struct pair *pair) {
     struct accounts *accounts = pair->accounts;
     if (pair->first_count == 0 || pair->known) return false;
@@ -274,7 +277,8 @@ out:
     return status;
 }
 
-// Returns -1 if the existing file cannot be updated incrementally.
+// Writes the existing accounts.jsonl merged with the changed accounts. Returns -1 if that file cannot be
+// updated incrementally.
 static int add_changed(struct pair *pair) {
     struct accounts *accounts = pair->accounts;
     char path[PLACE_MAX];
@@ -301,8 +305,9 @@ bool accounts_as_left(const struct accounts *accounts, const struct mirror_state
     return lines[0] && table[0] && strcmp(lines, state->accounts) == 0 && strcmp(table, state->table) == 0;
 }
 
-// Writes nothing and sets *from_list if the existing file turns out to be modified. Also writes nothing if
-// the accounts need other CSV columns than accounts->filled, which is then corrected.
+// Makes one attempt to write the account files. Writes nothing and sets *from_list if the existing file was
+// modified locally. Also writes nothing if the accounts need other CSV columns than accounts->filled, which
+// is then corrected.
 static enum exits try_files(struct accounts *accounts, bool *from_list, struct buf *changed) {
     struct err err = {0};
     struct pair pair;
@@ -331,7 +336,8 @@ static enum exits try_files(struct accounts *accounts, bool *from_list, struct b
     return outcome;
 }
 
-// The CSV heading is written before the accounts are known, so a pass is repeated when its columns turn out wrong.
+// The CSV header is written before the accounts are known, so the files are written again if the header turns
+// out to have the wrong columns.
 static enum exits write_files(struct accounts *accounts, bool *from_list, struct buf *changed) {
     for (;;) {
         unsigned assumed = accounts->filled;

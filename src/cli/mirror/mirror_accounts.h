@@ -10,7 +10,7 @@
 #include "cli/manage/api.h"
 #include "cli/mirror/mirror_state.h"
 
-#define ACCOUNTS_CHANGED 256u // with more changes, the full list is downloaded
+#define ACCOUNTS_CHANGED 256u // if more accounts change, all accounts are downloaded
 
 struct account_change {
     char uuid[UUID_TEXT_SIZE];
@@ -25,31 +25,32 @@ struct accounts {
     uint64_t count; // number of accounts in the files
     struct account_change changes[ACCOUNTS_CHANGED];
     size_t change_count;
-    bool all;        // too many changes to note; download everything
+    bool all;        // too many changes to track; download all accounts
     bool groups;     // the server reports group membership
     unsigned filled; // the optional columns of accounts.csv (row_filled)
-    // The server's database has a new epoch since the files were written. A restored database still has
-    // accounts from the files. If it has none of the first accounts, it is unrelated or empty, and the files
-    // are kept.
+    // True if the server's database was restored or replaced (it has a new epoch) since the files were
+    // written. A restored database still has accounts from the files. If the database has none of the first
+    // accounts in the files, it is unrelated or empty, and the files are kept.
     bool anew;
-    struct stamp clock;                  // revision of the list being read
-    struct stamp strange;                // revision of a list found to be unrelated; 0.0 for none
-    char strange_to[STAMP_OF_FILE_SIZE]; // stamp of accounts.jsonl at that time
+    struct stamp clock;                  // database revision of the accounts being downloaded
+    struct stamp strange;                // revision at which the database proved unrelated; 0.0 for none
+    char strange_to[STAMP_OF_FILE_SIZE]; // size, time and inode of accounts.jsonl at that point
 };
 
-void accounts_note(struct accounts *accounts, struct str uuid); // notes a created, changed or deleted account
-void accounts_forget(struct accounts *accounts);                // discards all noted changes
+// Records that an account must be fetched again.
+void accounts_note(struct accounts *accounts, struct str uuid);
+void accounts_forget(struct accounts *accounts); // discards all pending changes
 
-// Returns true if both files are unmodified since the mirror wrote them.
+// Returns true if accounts.jsonl and accounts.csv are unmodified since the mirror wrote them.
 bool accounts_as_left(const struct accounts *accounts, const struct mirror_state *state);
 
-// Returns true if the list at revision `clock` is already known to be unrelated, and so need not be
-// downloaded.
+// Returns true if the server's database at revision `clock` is already known to be unrelated to the mirrored
+// files, so that its accounts need not be downloaded again.
 bool accounts_are_strange(const struct accounts *accounts, const struct stamp *clock);
 
-// Updates the files and clears the noted changes. Downloads the full list if `all` is set, if there are too
-// many changes, or if the files do not match the state. Appends the names of changed files to `changed`, one
-// per line. On failure the files are unchanged, and the error has been reported unless it is
+// Updates the account files and clears the pending changes. Downloads all accounts if `all` is set, if there
+// are too many changes, or if the files do not match the state file. Appends the names of changed files to
+// `changed`, one per line. On failure the files are unchanged, and the error has been reported unless it is
 // EXIT_UNREACHABLE.
 enum exits accounts_update(struct accounts *accounts, struct mirror_state *state, bool all,
                            struct buf *changed);

@@ -42,8 +42,9 @@ static enum exits take_answer(struct setting_files *settings, struct mirror_sett
 
 #define CONDITION_SIZE 64
 
-// Prepares a conditional upload of the content with digest `sum`, based on the version that the file came
-// from. The idempotency key stays the same on a retry, even after a restart. Returns -1 if out of memory.
+// Prepares the upload of an edited file whose content has the digest `sum`. The server accepts it only if the
+// setting still has the version that the file came from. The idempotency key stays the same on a retry, even
+// after a restart. Returns -1 if out of memory.
 static int begin(const struct setting_files *settings, const struct mirror_setting *setting, const char *sum,
                  struct intent *intent, char condition[CONDITION_SIZE]) {
     struct buf what = {0};
@@ -176,7 +177,8 @@ static bool copy(const char *path, const char *place) {
     return copied;
 }
 
-// Saves the file at `path` as a conflict copy if it was edited. With `moved`, the file may be renamed away.
+// If the user edited the file at `path`, saves it as NAME%mine so that the edit is not lost. With `moved`,
+// the file may be renamed instead of linked or copied.
 static int keep(struct aside *aside, const char *path, bool moved, struct err *err) {
     char place[PLACE_MAX], mine[SETTING_NAME_SIZE];
     struct stat file;
@@ -221,7 +223,7 @@ int aside_replace(const struct setting_files *settings, const struct mirror_sett
     // For a symlink, the target is replaced.
     const char *place = value.ptr ? whole.path : path, *old = value.ptr ? whole.fresh : beside;
     (void)keep(&aside, place, false,
-               err); // save edits first in case of a kill; retried below
+               err); // save local edits now, in case the process is killed
     if (value.ptr) atomic_file_piece(&whole, value);
     int status =
         value.ptr ? place_swap(&whole, changed, &displaced, err) : take_away(path, beside, &displaced, err);

@@ -14,12 +14,12 @@
 #include "cli/mirror/mirror_settings.h"
 
 // Uploads each edited file once its writer has closed it, and appends the uploaded names to `changed`.
-// Settings edited on both sides are noted for fetching. Also returns EXIT_DONE if the server rejects a file:
-// the error is reported, and the file is not retried until the next edit or restart.
+// Settings edited on both sides are marked to be fetched from the server. Also returns EXIT_DONE if the
+// server rejects a file: the error is reported, and the file is not retried until the next edit or restart.
 enum exits edits_send(struct setting_files *settings, struct buf *changed);
 
-// Returns true if the server's value (digest `sum`, or "" if absent) is one that this mirror already knows,
-// so that the local file is newer.
+// Returns true if the mirror has already seen or uploaded the server's value of the setting, which means that
+// the local file is not out of date. `sum` is the value's digest, or "" if the setting is absent.
 bool edits_know(const struct setting_files *settings, const struct mirror_setting *setting,
                 const char sum[MIRROR_SUM_SIZE]);
 

@@ -63,8 +63,8 @@ static int start(const char *command, char **variables, pid_t *pid) {
     return failed;
 }
 
-// Escalates on each timeout: warn, then terminate, then kill. Returns when the next step is due, or 0 after
-// the last.
+// Handles a timeout of the --exec command: the first timeout warns, the second terminates it, and the third
+// kills it. Returns when the next step is due, or 0 after the last.
 static uint64_t lose_patience(const struct hook *hook, pid_t pid, unsigned step) {
     unsigned first_ms = hook->most_ms / 10;
     if (step == 0) {
@@ -102,7 +102,8 @@ static int await_end(const struct hook *hook, struct api *api, pid_t pid) {
     return status;
 }
 
-// Removes duplicate names, since a file may have changed several times since the last successful run.
+// Removes duplicates from the list of changed files. A file may have changed several times since the --exec
+// command last succeeded.
 static void tidy(struct hook *hook) {
     struct buf *changed = &hook->changed;
     size_t kept = 0;

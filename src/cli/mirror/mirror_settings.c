@@ -1,4 +1,4 @@
-// The settings of a mirror. See mirror_settings.h.
+// Writes the setting files of `herald mirror`. See mirror_settings.h.
 #include "cli/mirror/mirror_settings.h"
 
 #include "base/atomic_file.h"
@@ -94,8 +94,8 @@ void settings_forget(struct setting_files *settings, bool all) {
     }
 }
 
-// Returns true if the file is unmodified. With both_ways a missing file counts too: it was deleted on
-// purpose.
+// Returns true if a setting's file is unmodified since the mirror wrote it. With both_ways, a missing file
+// counts as unmodified, because the user deleted it on purpose.
 static bool is_as_left(const struct setting_files *settings, const struct mirror_setting *setting) {
     char name[SETTING_NAME_SIZE], path[PLACE_MAX], sum[MIRROR_SUM_SIZE] = "";
     struct buf value = {0};
@@ -152,7 +152,7 @@ static int take_value(struct setting_files *settings, struct mirror_setting *set
     return settings_add_changed(changed, name) == 0 ? 0 : err_set(err, ERR_MEMORY, "out of memory");
 }
 
-// Updates the file from the response. On failure, reports the error and returns false.
+// Updates a setting's file from the server's response. On failure, reports the error and returns false.
 static bool take_answer(struct setting_files *settings, struct mirror_setting *setting, const struct ask *ask,
                         struct buf *changed) {
     char sum[MIRROR_SUM_SIZE] = "";
@@ -160,7 +160,7 @@ static bool take_answer(struct setting_files *settings, struct mirror_setting *s
     struct str value = ask->status == 200 ? buf_str(&ask->answer) : (struct str){0};
     if (value.ptr) mirror_sum(value, sum);
     if (settings->both_ways && edits_know(settings, setting, sum)) {
-        setting->edit = EDIT_MADE; // the file is unmodified or newer
+        setting->edit = EDIT_MADE; // keep the local file, which is not out of date
     } else if (take_value(settings, setting, value, changed, &err) != 0) {
         say("%s", err.text);
         if (err.code != ERR_INVALID) return false;
@@ -204,7 +204,8 @@ static int add_listed(void *context, struct buf *out, const struct value *listed
     return 0;
 }
 
-// Notes every setting whose file is out of date, including settings that the server no longer lists.
+// Marks each setting whose file is out of date for fetching, including settings that the server no longer
+// lists.
 static enum exits note_all(struct setting_files *settings) {
     struct mirror_state *state = settings->state;
     const struct pages pages = {.api = settings->api,
@@ -272,7 +273,7 @@ int watch_open(struct setting_files *settings, struct err *err) {
     settings->inside = -1;
     settings->watch = inotify_init1(IN_NONBLOCK | IN_CLOEXEC);
     if (settings->watch < 0) return refuse(settings, err);
-    (void)signal(SIGIO, SIG_IGN); // sent when another process breaks a lease (mirror_edits.c)
+    (void)signal(SIGIO, SIG_IGN); // sent when another process opens a file leased in mirror_edits.c
     int status = inotify_add_watch(settings->watch, settings->directory, ABOVE) < 0
                      ? refuse(settings, err)
                      : watch_inside(settings, err);
@@ -339,7 +340,8 @@ void watch_hear(struct setting_files *settings) {
 
 // --- acting on local changes -----------------------------------------------------------------------------
 
-// If the directory was replaced or removed, restores all files, even with --both-ways.
+// If the settings directory was replaced or removed, rewrites all files from the server, even with
+// --both-ways.
 static void find_again(struct setting_files *settings) {
     struct err err = {0};
     bool gone = !settings_are_there(settings);
@@ -350,7 +352,8 @@ static void find_again(struct setting_files *settings) {
     if (watch_inside(settings, &err) != 0) say("%s", err.text);
 }
 
-// Notes all existing and all previously known files for checking.
+// Marks every file in the settings directory, and every file that was there before, to be checked for local
+// changes.
 static void note_files(struct setting_files *settings) {
     char path[PLACE_MAX], key[SETTING_NAME_SIZE];
     struct mirror_state *state = settings->state;

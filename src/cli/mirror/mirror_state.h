@@ -27,17 +27,17 @@ enum mirror_edit {
 
 struct mirror_setting {
     char *key;
-    uint64_t version;          // 0 if no file was written for it
+    uint64_t version;          // the setting's version in its file; 0 if no file was written
     char sum[MIRROR_SUM_SIZE]; // digest of the server's value
-    bool due;                  // must be fetched
+    bool due;                  // the setting must be fetched from the server
     bool sent;                 // an upload got no response
     enum mirror_edit edit;
 };
 
 struct mirror_state {
-    struct stamp clock; // 0.0 if the files may be incomplete
+    struct stamp clock; // database revision of the files; 0.0 if they may be incomplete
     char accounts[STAMP_OF_FILE_SIZE], table[STAMP_OF_FILE_SIZE];
-    bool known;  // the state belongs to one of the current servers
+    bool known;  // the state file names one of the current servers
     bool absent; // the state file does not exist
     bool untold;
     struct mirror_setting *settings; // sorted by key
@@ -52,10 +52,10 @@ int mirror_state_read(const char *directory, const char *const *urls, size_t cou
 int mirror_state_write(const char *directory, const char *const *urls, size_t count,
                        const struct mirror_state *state, struct err *err);
 
-// Finds the entry for `key`, creating it if `make` is set. The pointer is valid until an entry is created or
-// swept. Returns NULL if the entry is absent or memory runs out.
+// Finds the entry for the setting `key`, creating it if `make` is set. The pointer is valid until the next
+// entry is created or mirror_settings_sweep runs. Returns NULL if the entry is absent or memory runs out.
 struct mirror_setting *mirror_setting(struct mirror_state *state, struct str key, bool make);
-void mirror_settings_sweep(struct mirror_state *state); // drops deleted entries that are not due
+void mirror_settings_sweep(struct mirror_state *state); // drops the entries of deleted settings, once fetched
 void mirror_sum(struct str value, char sum[MIRROR_SUM_SIZE]);
 
 // Stores the file's size, modification time and inode in `stamp`, or "" if the file does not exist.

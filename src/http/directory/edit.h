@@ -10,7 +10,8 @@ bool edit_new(struct call *call, enum change_kind kind);
 // Stores a digest of the request, without its password, to detect an idempotency key that is reused for a
 // different request. `has` is a bit mask of the fields in the body.
 void edit_fingerprint(struct call *call, unsigned has);
-// Digests the password `secret` under a new random key, and marks the edit as needing an argon2id hash.
+// Stores a keyed digest of the password `secret`, using a new random key, and marks the pending write as
+// needing an argon2id hash.
 void edit_secret(struct edit *edit, struct str secret);
 // Validates the `password` field of a body and calls edit_secret. Returns false after it has sent an error
 // response.

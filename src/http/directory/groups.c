@@ -69,7 +69,8 @@ struct page {
     int rc;
 };
 
-// Parses `limit` and `after` and starts the page. Returns false after it has sent an error response.
+// Parses `limit` and `after` and starts one page of a paginated response. Returns false after it has sent an
+// error response.
 static bool begin_page(struct call *call, const char *name, struct page *page, unsigned *limit) {
     struct str after;
     bool resumes;

@@ -125,8 +125,8 @@ static void on_request(struct conn *conn) {
 }
 
 // Handles the first decrypted bytes of a connection. If they start with '{', the peer speaks the server
-// protocol: the TLS connection of a cluster node is handed to the stream together with its unsent output, and
-// any other peer is disconnected. Returns false for HTTP.
+// protocol: the TLS connection of a cluster node is handed to the messaging server (src/stream) together with
+// its unsent output, and any other peer is disconnected. Returns false for HTTP.
 static bool on_words(struct conn *conn, struct str plain) {
     struct tls_visitor visitor;
     if (plain.ptr[0] != '{') return false;

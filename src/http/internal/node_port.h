@@ -15,6 +15,6 @@
 
 #include "http/proto/conn.h"
 
-// Returns the connection callbacks for this port. They are a copy of `others`, the worker's normal callbacks,
-// with the request handling replaced.
+// Returns the connection callbacks for the port that cluster nodes use. They are a copy of `others`, the
+// worker's normal callbacks, with the request handling replaced.
 struct conn_ops node_port_ops(const struct conn_ops *others);

@@ -33,7 +33,7 @@ struct websocket {
     size_t whole;
     uint64_t count;         // number of lines accepted or rejected so far
     bool text;              // whether the current frame is a data frame, not a control frame
-    uint16_t code;          // The server is closing the connection with this code, or it is 0.
+    uint16_t code;          // the close code that the server is sending, or 0 while open
     const char *reason;     // This static string goes into the close frame.
     struct buf control;     // wslay writes its frames here during a flush.
     uint64_t ping_ms;       // The last ping was sent, or the last input arrived, at this time.
@@ -58,7 +58,7 @@ static int put_in_frame(struct buf *out, size_t at) {
     return 0;
 }
 
-// The subscriber_write callback: appends one stream event as a frame.
+// The subscriber_write callback: appends one message or notification as a WebSocket frame.
 static int write_frame(struct buf *out, const struct subscriber_thing *thing) {
     const struct conn *conn = thing->context; // set for SUBSCRIBER_PLACE events
     size_t at = out->len;
@@ -68,7 +68,7 @@ static int write_frame(struct buf *out, const struct subscriber_thing *thing) {
 
 // --- publishing -------------------------------------------------------------------------------------------
 
-// Stops reading. flush sends the close frame.
+// Stops reading from the WebSocket and records the close code. flush() later sends the close frame.
 static void end(struct websocket *socket, uint16_t code, const char *reason) {
     socket->code = code;
     socket->reason = reason;
@@ -107,7 +107,7 @@ static bool say_line(struct websocket *socket, struct str line) {
     struct conn *conn = socket->conn;
     struct http_worker *worker = conn->worker;
     const struct follow *follow = conn->follow;
-    struct speaker speaker = {.as_of = worker->told, // follow_told has applied revocations up to here.
+    struct speaker speaker = {.as_of = worker->told, // Credentials were valid at this revision.
                               .user = str_of(socket->user),
                               .paid_us = &conn->paid_us,
                               .listen = follow->listen};
@@ -115,8 +115,8 @@ static bool say_line(struct websocket *socket, struct str line) {
     struct err err;
     enum said said = SAID_BUSY;
     if (follow->asker == ASKER_ACCOUNT) speaker.uuid = follow->who;
-    // Wait if the client has seen messages elsewhere that have not arrived here, because this line may be a
-    // reply to them.
+    // Delay publishing if the client has received messages from another server that have not reached this
+    // server yet, because the client's message may be a reply to them.
     if (!subscriber_is_ahead(follow->listen))
         said = stream_say_line(worker->stream, worker->index, &speaker, line, &wait_ms, &err);
     switch (said) {
@@ -233,7 +233,8 @@ static void on_message(wslay_event_context_ptr frames, const struct wslay_event_
     socket->whole = said->len;
 }
 
-// wslay gives the close frames for its own protocol errors no reason, so the server writes all but the reply to a close.
+// wslay's own close frames for protocol errors contain no reason text. The server therefore writes every
+// close frame itself, except the reply to the client's close frame.
 static void send_close(struct websocket *socket) {
     unsigned char frame[2 + CONTROL_MAX] = {0x80 | WSLAY_CONNECTION_CLOSE};
     size_t len = strlen(socket->reason);
@@ -266,7 +267,7 @@ static void flush(struct websocket *socket) {
     if (closed || socket->code != 0) conn_finish(conn);
 }
 
-// Closes the connection at once, and drops the messages that are waiting.
+// Closes the connection at once, and drops the client's messages that are not yet published.
 static void close_now(struct websocket *socket, uint16_t code, const char *reason) {
     socket->conn->rests = false;
     end(socket, code, reason);
@@ -295,7 +296,8 @@ void websocket_retry(struct conn *conn) {
 bool websocket_tick(struct conn *conn) {
     struct websocket *socket = conn->follow->socket;
     uint64_t now = loop_now(conn->worker->loop), timeout_ms = conn->worker->settings.idle_timeout_ms;
-    // The server may not be reading the pong. The connection has its own deadline while its output is blocked.
+    // Do not time out a ping while reading is paused or output is blocked, because the pong may be waiting
+    // unread. Blocked output has its own timeout.
     if (conn->rests || conn->out.len > 0) socket->unanswered_ms = 0;
     if (socket->unanswered_ms != 0 && now - socket->unanswered_ms >= timeout_ms) {
         close_now(socket, WSLAY_CODE_GOING_AWAY,

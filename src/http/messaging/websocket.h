@@ -10,9 +10,9 @@ struct websocket;
 void websocket_talk(struct conn *conn, struct str *input);
 // Closes the connection because the server is stopping (conn_ops.part).
 void websocket_part(struct conn *conn);
-// Retries publishing the messages that had to wait (conn->rests).
+// Retries publishing the client's messages that were delayed (conn->rests).
 void websocket_retry(struct conn *conn);
-void websocket_heartbeat(struct conn *conn); // Sends a message that a page can see, unlike a ping.
+void websocket_heartbeat(struct conn *conn); // Sends a keepalive that scripts can see, unlike a ping.
 // Pings a silent peer, and closes the connection if the peer does not answer. Returns true if it sent something.
 bool websocket_tick(struct conn *conn);
 // Closes the connection of a client that has lost access. `reason` is a static string of at most 123 bytes.

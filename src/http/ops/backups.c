@@ -88,7 +88,7 @@ static void join(struct backup *backup) {
 }
 
 void backups_end(struct backup *backup) {
-    join(backup); // The thread is about to exit: reporting completion was its last action.
+    join(backup); // Does not block: the backup thread is about to exit.
     if (backup->file.fd >= 0) close(backup->file.fd);
     backup->file.fd = -1;
     atomic_store(&backup->taken, false);

@@ -1,5 +1,5 @@
-// The load history of the last hour, for the web UI. It is a ring buffer of samples (steps). Each value is
-// either a total for the interval or a gauge at its end.
+// The load history of the last hour, for the web UI. It is a ring buffer of samples, which the code calls
+// steps. Each value is either a total for the sample's interval or a gauge at the end of the interval.
 #include "http/ops/load_history.h"
 
 #include "auth/desk.h"
@@ -22,7 +22,8 @@
 #define STEP_MS 10000u
 #define STEPS   360u
 
-// Each entry has a name and whether it is a cumulative counter. For a counter, a sample stores the increase.
+// The metrics in each load sample. Each entry has a name and a flag for cumulative counters. For a counter, a
+// sample stores the increase.
 #define LOAD_NUMBERS(X)                                                                                      \
     X(activities, true)                                                                                      \
     X(sign_ins, true)                                                                                        \

@@ -1,4 +1,5 @@
-// GET /v1/servers: combines the stream's view of the federation tree with the cluster's list of nodes.
+// GET /v1/servers: lists the federated servers that the messaging layer knows, together with the cluster's
+// nodes.
 #include "cluster/member.h"
 #include "http/call_answer.h"
 #include "http/handlers.h"
@@ -39,7 +40,7 @@ static int put_server(struct buf *out, const struct stream_server *one, const ch
            put_text(out, "address", address) | put_text(out, "version", version) | buf_append_text(out, "}");
 }
 
-// Writes the servers that the stream knows, and marks in `seen` the cluster nodes among them.
+// Writes the federated servers as JSON, and marks in `seen` those that are also nodes of this cluster.
 static int put_known(struct http_worker *worker, const struct stream_servers *all,
                      const struct member_view *view, bool seen[ROSTER_MEMBERS]) {
     int rc = 0;

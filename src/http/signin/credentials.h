@@ -10,11 +10,11 @@ bool credentials_read(struct call *call);
 bool credentials_admin(struct call *call);
 // Returns false if the Bearer token is not in this node's database. Never sends a response.
 bool credentials_is_admin(struct call *call);
-// Checks that the credentials verified at revision call->as_of are still valid, and advances call->as_of to
-// the current revision.
+// Checks that the request's credentials, last verified at database revision call->as_of, have not been
+// revoked since. Advances call->as_of to the current revision.
 bool credentials_hold(struct call *call);
-// Computes the scope of the request's idempotency key: a digest of the claimed login, the token or, without
-// credentials, the client address.
+// Computes the namespace that keeps one client's idempotency keys apart from those of other clients. It is a
+// digest of the claimed login, the token or, without credentials, the client address.
 void credentials_scope(const struct call *call, struct secret_digest *scope);
 
 // --- authorization ----------------------------------------------------------------------------------------

@@ -104,7 +104,7 @@ bool guard_cookie(struct call *call) {
     else if (site.len > 0)
         ours = str_equal_text(site, "same-origin") || str_equal_text(site, "none");
     else
-        // A sign-in without Origin does not come from a browser.
+        // A sign-in request without an Origin header does not come from a browser, so it needs no CSRF check.
         ours = is_of_host(call, origin) || (signs_in && origin.len == 0);
     if (ours) return true;
     call_problem(
@@ -114,14 +114,15 @@ bool guard_cookie(struct call *call) {
     return false;
 }
 
-// Browsers attach the cookie to requests from other ports and subdomains, and a WebSocket cannot leave it out.
+// Browsers also attach the session cookie to requests from pages on other ports and subdomains, and a page
+// cannot open a WebSocket without it. The cookie is ignored in such requests.
 bool cookie_is_foreign(const struct call *call) {
     struct str site = header_of(call, "sec-fetch-site"), mode = header_of(call, "sec-fetch-mode");
     struct str origin = header_of(call, "origin");
-    if (call->route->method != METHOD_GET) return false; // guard_cookie refuses these.
+    if (call->route->method != METHOD_GET) return false; // guard_cookie checks other methods.
     if (str_equal_text(site, "same-origin") || str_equal_text(site, "none")) return false;
-    if (site.len == 0 && mode.len > 0) return false; // This is Node's fetch: browsers send both or neither.
-    if (origin.len == 0) // An image or a script is foreign, but a link that the user follows is not.
+    if (site.len == 0 && mode.len > 0) return false; // Node.js fetch; browsers send both headers or neither.
+    if (origin.len == 0) // Ignore the cookie for embedded images and scripts, but not for followed links.
         return str_equal_text(site, "same-site") && mode.len > 0 && !str_equal_text(mode, "navigate");
     if (str_equal_text(site, "cross-site")) // guard_cookie refuses origins that are not allowed.
         return cors_allows(call->worker->settings.allow_origin, origin);
@@ -180,7 +181,7 @@ static bool take_login(struct call *call, struct str login, struct str password)
     return true;
 }
 
-// Fills in the write that creates a browser session.
+// Prepares the database write that creates a browser session.
 static void enter(struct call *call) {
     struct edit *edit = call->edit;
     struct change *change = &edit->proposal.change;
@@ -210,7 +211,8 @@ void sessions_note_link(const struct call *call, struct change *change) {
         uuid_format(call->asker == ASKER_ADMIN ? &call->admin : &call->account.uuid, change->label);
 }
 
-// Prepares the write that sets a new password for the link's user. The user is signed in afterwards.
+// Prepares the database write that sets a new password for the user of a password reset link. The user is
+// signed in afterwards.
 static bool take_link(struct call *call, struct str link, struct str password) {
     struct change *change = &call->edit->proposal.change;
     if (!edit_password(call, password)) return false;
@@ -345,7 +347,7 @@ static bool is_own(const struct call *call, const struct uuid *id) {
 
 struct listed {
     struct call *call;
-    const struct uuid *wanted; // NULL matches any session except that of the request
+    const struct uuid *wanted; // the session to find; NULL for any except the request's own
     bool begun, found;
 };
 
@@ -370,7 +372,7 @@ void sessions_list(struct call *call) {
     struct buf *out = &call->worker->body;
     struct err err;
     call_fresh(call);
-    worker_let_go(call->worker); // Session changes do not advance the revision, so take a new snapshot.
+    worker_let_go(call->worker); // Reopen the snapshot: session writes do not refresh it.
     int rc = buf_append_text(out, "{\"sessions\":[");
     if (signed_in_each(call->worker->server->signed_in, worker_store(call->worker), &call->target,
                        clock_wall_ms(), write_session, &listed, &err) != 0) {
@@ -384,7 +386,7 @@ void sessions_list(struct call *call) {
 
 static bool look_for(const struct stored_session *session, void *context) {
     struct listed *listed = context;
-    // Ending all sessions also ends the password link, which would open a new one.
+    // Ending all sessions also revokes the user's password reset link, which could be used to sign in again.
     listed->found = listed->wanted != NULL
                         ? session->kind == SESSION_BROWSER && is_same(&session->id, listed->wanted)
                         : !is_own(listed->call, &session->id);
@@ -430,7 +432,7 @@ bool session_lasts(struct http_worker *worker, const struct secret_digest *secre
     struct stored_session session;
     struct account account;
     struct err err;
-    worker_let_go(worker); // Session changes do not advance the revision, so take a new snapshot.
+    worker_let_go(worker); // Reopen the snapshot: session writes do not refresh it.
     return signed_in_find(worker->server->signed_in, worker_store(worker), secret, clock_wall_ms(), &session,
                           &account, &err) != 0; // A database error does not end the session.
 }
@@ -466,7 +468,7 @@ bool sessions_changed(struct call *call, enum outcome outcome) {
     const struct change *change = &edit->proposal.change;
     if (change->kind == CHANGE_MODIFY && call->credentials.kind == CREDENTIALS_LINK &&
         outcome == OUTCOME_CREDENTIAL) {
-        sessions_refuse_link(call); // The link ended while the password was being hashed.
+        sessions_refuse_link(call); // The reset link became invalid during password hashing.
         return true;
     }
     if (change->kind == CHANGE_SESSION_ADD && change->session == SESSION_LINK) {

@@ -20,11 +20,11 @@ bool session_lasts(struct http_worker *worker, const struct secret_digest *secre
 // Returns whether the request signs in or out, which this server can handle locally while the database is not
 // writable.
 bool sessions_may_be_held(const struct call *call);
-// Sends the response to a session write. Returns false without responding if the write does not concern a
-// session or was rejected.
+// Sends the response after a database write that creates or ends a session. Returns false without responding
+// if the write does not concern a session or was rejected.
 bool sessions_changed(struct call *call, enum outcome outcome);
-// For a request that ends all sessions (edit->all): points the write at the next session. Returns false if no
-// session is left.
+// For a request that ends all of a user's sessions (edit->all): prepares the database write that ends the
+// next session. Returns false if no session is left.
 bool sessions_next(struct call *call);
-// After a reset link has set a password: turns the write into a sign-in of that user.
+// After a password reset link has set a password, prepares a second database write that signs the user in.
 void sessions_enter(struct call *call);
