@@ -34,8 +34,9 @@ class Heraldd:
         self.log = []
         self.changed = threading.Condition()
         self.ended = False
+        # The WebSocket clients of the benchmarks never answer pings, so the default idle timeout would close them.
         command = [*prefix, f"{BUILD}/heraldd", "--data", str(directory), "--listen", "127.0.0.1:0",
-                   *map(str, options)]
+                   "--http-idle-timeout", "1h", *map(str, options)]
         command += ["--secret-file", str(secret_file)] if secret_file else []
         command += ["--connect", parent.address] if parent else []
         self.command = shlex.join(command)
