@@ -97,7 +97,7 @@ paths:
         - name: login
           in: query
           schema: {type: string}
-          description: "Return only the user with this login, ignoring case."
+          description: "Return only the user with this login, ignoring case. Your own verified e-mail address also matches."
         - name: limit
           in: query
           schema: {type: integer, minimum: 1, maximum: 1000, default: 100}

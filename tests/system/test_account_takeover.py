@@ -141,6 +141,15 @@ def test_an_old_cookie_of_an_admin_has_no_indirect_way_to_an_admin_password(http
     make_link(http, pupil, headers=old)
 
 
+@pytest.mark.parametrize("method, where, status", [
+    ("POST", "/v1/cluster/tokens", 404),  # This server is not in a cluster.
+    ("GET", "/v1/backup", 200), ("GET", "/v1/identities?secrets=true", 200)])
+def test_an_old_cookie_of_an_admin_cannot_copy_the_account_database(http, shared, chief, method, where, status):
+    refused = http.request(method, where, None, browser(http, shared, chief, 11))
+    assert refused.status == 401 and "ten minutes" in refused.json["detail"]
+    assert http.request(method, where, None, browser(http, shared, chief, 8)).status == status
+
+
 def test_a_token_neither_lists_nor_ends_the_sessions_of_an_admin(http, shared, token, chief):
     identity, user = make_admin(http, shared)
     cookie, sessions = cookie_of(sign_in(http, user)), path(identity, "/sessions")

@@ -3,6 +3,7 @@
 import pytest
 
 from herald_harness import Http, admin, new_name
+from herald_harness.command import DONE, herald_run, url
 from test_http_sign_in import make, sign_in
 
 
@@ -76,3 +77,27 @@ def test_only_admins_find_accounts_by_a_part_of_the_address(http, token):
         assert http.get(f"/v1/identities?begins={part}", token=token).json["identities"] == [identity]
         assert http.get(f"/v1/identities?begins={part}", user=user).json["identities"] == []
         assert http.get(f"/v1/identities?begins={part}").json["identities"] == []
+
+
+@pytest.mark.parametrize("directory", ["public", "admin"])
+def test_users_look_up_only_their_own_account_by_its_verified_address(start, home, directory):
+    server = start("--directory", directory)
+    token, hidden = admin(server), 404 if directory == "public" else 403
+    with Http(server) as http:
+        def look_up(text, user):
+            response = http.get(f"/v1/identities?login={text}", user=user)
+            return response.json["uuid"] if response.status == 200 else response.status
+        unverified, stranger = make(http, email=new_address())
+        assert look_up(unverified["email"], stranger) == hidden
+        for address in ("longer.than.any.login." * 3 + new_address(), new_address()):
+            identity, (_, password) = make(http, token, email=address, email_verified=True)
+            assert look_up(address.upper(), (address, password)) == identity["uuid"]
+        assert look_up(address, stranger) == hidden
+        namesake, _ = make(http, login=new_address())
+        _, owner = make(http, token, email=namesake["login"], email_verified=True)
+        assert look_up(namesake["login"], owner) == (namesake["uuid"] if directory == "public" else 403)
+    file = home / "password"
+    file.touch(0o600)
+    file.write_text(password)
+    done = herald_run(home, "modify", address, "--name", "Ann", "--password-file", file, HERALD_SERVERS=url(server))
+    assert done.returncode == DONE, done.stderr

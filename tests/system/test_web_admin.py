@@ -1,7 +1,9 @@
 """The pages for who looks after the servers, in Chromium: import, servers, health."""
 
+import contextlib
 import os
 import pathlib
+import sqlite3
 
 import pytest
 from browser import Driver
@@ -175,7 +177,14 @@ def test_a_cluster_says_who_is_missing_and_gives_the_role_to_another(driver, sta
     told = "return document.querySelector('.admin:not([hidden]) [role=status]').checkVisibility()"
     assert not window.run(told), "nothing is said where all is well"
     window.wait(f"!({MARKED})")
+    # A join token needs a recent sign-in. The session's time is moved back in every node's database, so that they stay equal.
+    cluster.await_same()
+    for options in cluster.options:
+        with contextlib.closing(sqlite3.connect(options["data"] / "state.db", timeout=30)) as database, database:
+            database.execute("UPDATE sessions SET made_ms = made_ms - 11 * 60000")
     window.press("Add node…")
+    window.type("dialog [name=password]", ADMIN[1])
+    window.click("dialog .main")
     window.reads("heraldd --cluster ADDRESS --join-file cluster.token")
     window.press("Close")
     window.click(".tree a.follower")

@@ -253,6 +253,16 @@ static void take_existing(struct import *import, struct slot *slot) {
     }
 }
 
+// The lookup of an admin's own verified address returns that admin's account, which is not the account of this line.
+static bool has_other_login(struct import *import, const struct slot *slot) {
+    struct err err;
+    struct login found, wanted;
+    const struct value *identity = value_read(import->api.parser, buf_str(&slot->ask.answer), &err);
+    return login_parse(value_member_text(identity, "login"), &found, NULL) == 0 &&
+           login_parse(buf_str(&slot->record.login), &wanted, NULL) == 0 &&
+           strcmp(found.fold, wanted.fold) != 0;
+}
+
 static bool is_uuid_taken(struct import *import, const struct slot *slot) {
     struct err err;
     const struct value *problem = value_read(import->api.parser, buf_str(&slot->ask.answer), &err);
@@ -342,9 +352,9 @@ static void take_answer(struct import *import, struct slot *slot) {
         take_change(import, slot);
     } else if (slot->record.setting && slot->looks && (slot->ask.status == 200 || slot->ask.status == 404)) {
         take_setting(import, slot);
-    } else if (slot->looks && slot->ask.status == 200) {
+    } else if (slot->looks && slot->ask.status == 200 && !has_other_login(import, slot)) {
         take_existing(import, slot);
-    } else if (slot->looks && slot->ask.status == 404) {
+    } else if (slot->looks && (slot->ask.status == 200 || slot->ask.status == 404)) {
         take_absent(import, slot);
     } else if (slot->ask.status == 201 && slot->ask.replayed && slot->record.setting) {
         work_look(import, slot, 0);

@@ -100,12 +100,13 @@ static void give_login(struct call *call, struct str text) {
     struct login login;
     struct account account;
     struct err err;
-    if (login_parse(text, &login, &err) != 0) {
+    bool valid = login_parse(text, &login, &err) == 0; // An address can be longer than any login.
+    int found = valid ? store_find(worker_store(call->worker), login.fold, &account, NULL, &err) : 0;
+    if (found == 0) found = call_find_by_own_address(call, text, &account, &err);
+    if (found == 0 && !valid)
         call_problem(call, PROBLEM_PARAMETER, err.text, "login");
-        return;
-    }
-    int found = store_find(worker_store(call->worker), login.fold, &account, NULL, &err);
-    give_found(call, found, &account, &err);
+    else
+        give_found(call, found, &account, &err);
 }
 
 struct page {
@@ -168,6 +169,7 @@ void identities_list(struct call *call) {
     if (!take_more(call, "secrets", &page.secrets) || !take_more(call, "groups", &page.groups) ||
         !call_parameter(call, "login", &by_login, &login))
         return;
+    if (page.secrets && !permit_recent(call)) return;
     call->secret = page.secrets;
     if (by_login && page.secrets) {
         call_problem(call, PROBLEM_PARAMETER,

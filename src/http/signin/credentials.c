@@ -193,19 +193,33 @@ bool permit_address(const struct call *call, const struct account *account) {
     return call->worker->settings.addresses == ADDRESSES_PUBLIC || permit_private(call, &account->uuid);
 }
 
-// An account asks for itself, by its uuid or its login: whoever wants to change themselves looks that up
-// first.
+int call_find_by_own_address(const struct call *call, struct str text, struct account *account,
+                             struct err *err) {
+    struct email email;
+    if (call->asker != ASKER_ACCOUNT || email_parse_stored(text, &email, NULL) != 0) return 0;
+    int found = store_find_verified(worker_store(call->worker), email.fold, account, err);
+    return found == 1 ? is_account(call, &account->uuid) : found;
+}
+
+// Returns whether users look up their own account, by its UUID, login or verified address. Clients do that before a change.
 static bool asks_for_itself(const struct call *call) {
     struct str query = call->request->query, name, value;
     struct login asked, own;
+    struct account account;
     if (is_account(call, &call->target)) return true;
     if (call->asker != ASKER_ACCOUNT) return false;
     if (login_parse(str_of(call->account.login), &own, NULL) != 0) return false;
-    while (http_parameter(&query, &name, &value))
-        if (str_equal_text(name, "login"))
-            return http_decode(value, &call->worker->text, NULL) == 0 &&
-                   login_parse(buf_str(&call->worker->text), &asked, NULL) == 0 &&
-                   strcmp(asked.fold, own.fold) == 0;
+    while (http_parameter(&query, &name, &value)) {
+        if (!str_equal_text(name, "login")) continue;
+        if (http_decode(value, &call->worker->text, NULL) != 0) return false;
+        struct str text = buf_str(&call->worker->text);
+        if (login_parse(text, &asked, NULL) == 0) {
+            if (strcmp(asked.fold, own.fold) == 0) return true;
+            // The login of another account wins over the user's equal address.
+            if (store_find(worker_store(call->worker), asked.fold, &account, NULL, NULL) != 0) return false;
+        }
+        return call_find_by_own_address(call, text, &account, NULL) == 1;
+    }
     return false;
 }
 
@@ -278,16 +292,26 @@ static bool gives_control(struct call *call) {
     return sets_password && (is_account(call, &call->target) || targets_admin(call));
 }
 
-// An unattended browser must not be enough to take over its account. The status is 401, because signing in again helps.
-bool permit_cookie(struct call *call) {
-    if (call->credentials.kind != CREDENTIALS_COOKIE || call->edit == NULL ||
-        clock_wall_ms() - call->session.made_ms <= SIGNED_IN_RECENT_MS || !gives_control(call))
-        return true;
+static bool has_old_cookie(const struct call *call) {
+    return call->credentials.kind == CREDENTIALS_COOKIE &&
+           clock_wall_ms() - call->session.made_ms > SIGNED_IN_RECENT_MS;
+}
+
+// The status is 401, because signing in again helps.
+bool permit_recent(struct call *call) {
+    if (!has_old_cookie(call)) return true;
     call_problem(call, PROBLEM_CREDENTIALS_MISSING,
-                 "this change needs a sign-in within the last ten minutes; sign in again, or send your "
+                 "this request needs a sign-in within the last ten minutes; sign in again, or send your "
                  "current password (Basic)",
                  "Authorization");
     return false;
+}
+
+// An unattended browser must not be enough to take over its account, or to copy the account database.
+bool permit_cookie(struct call *call) {
+    if (!has_old_cookie(call)) return true;
+    bool copies = call->route->handle == cluster_token || call->route->handle == backup_get;
+    return !(copies || (call->edit != NULL && gives_control(call))) || permit_recent(call);
 }
 
 bool permit_call(struct call *call) {

@@ -30,3 +30,9 @@ bool permit_listeners(const struct http_settings *settings, enum asker asker);
 bool call_is_admins(const struct call *call);
 // Returns whether the client may see the private fields of `account`, which only that user and admins may.
 bool permit_private(const struct call *call, const struct uuid *account);
+// Refuses a cookie from a sign-in more than ten minutes ago. Returns false after it has sent an error response.
+bool permit_recent(struct call *call);
+// Returns 1 and fills `account` if `text` is the verified e-mail address of the authenticated user. Returns 0 if it is not,
+// or -1 with `err`.
+int call_find_by_own_address(const struct call *call, struct str text, struct account *account,
+                             struct err *err);
