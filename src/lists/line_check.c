@@ -69,6 +69,12 @@ int line_check_new(const struct list_record *record, enum importer importer, str
     return 0;
 }
 
+// Returns true if the server treats the account as moved from another server.
+static bool is_moved(const struct list_record *record) {
+    return find_field(record, ",\"uuid\":") || find_field(record, ",\"created_at\":") ||
+           find_field(record, ",\"modified_at\":") || find_field(record, ",\"created_from\":");
+}
+
 static int check_once(struct seen *unique, struct str value, uint64_t line, const char *what,
                       struct err *err) {
     bool same;
@@ -85,7 +91,8 @@ int line_check_unique(const struct list_record *record, uint64_t line, struct se
     struct uuid uuid;
     struct email email;
     struct login login;
-    if (login_parse(buf_str(&record->login), &login, NULL) == 0 && seen_has(unique, str_of(login.fold)))
+    if (!is_moved(record) && login_parse(buf_str(&record->login), &login, NULL) == 0 &&
+        seen_has(unique, str_of(login.fold)))
         return err_set(err, ERR_EXISTS, "the login is the verified e-mail address of an earlier line");
     if (quote && uuid_parse((struct str){text, (size_t)(quote - text)}, &uuid) &&
         check_once(unique, (struct str){(const char *)uuid.bytes, sizeof uuid.bytes}, line, "uuid", err) != 0)

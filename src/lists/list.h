@@ -97,11 +97,14 @@ struct list_record {
     bool named;                    // the record has a column or field for the name
     bool disabled, told;           // the user is disabled; the record states a status
     bool has_password;             // the record has a password or a hash
+    bool email_dropped;            // The exported address is invalid. The caller reports LIST_EMAIL_DROPPED.
     struct buf groups;             // group names, each NUL-terminated
     struct buf body;               // JSON; must be wiped
     size_t plain; // length of the prefix of `body` that older servers accept, without its '}'
 };
 void list_record_fini(struct list_record *record);
+#define LIST_EMAIL_DROPPED                                                                                   \
+    "the e-mail address is invalid and is left out; set a valid one with herald modify LOGIN --email"
 
 // Returns -1 and sets `err` on failure. The reader must be closed either way.
 int list_open(struct list *reader, const struct list_source *source, struct parser *parser, struct err *err);

@@ -14,6 +14,9 @@ int members_add(struct members *members, struct str name, const struct value *va
                 struct err *err) {
     if (members->count == MEMBERS_MOST)
         return err_set(err, ERR_LIMIT, "the object has more than %u fields", MEMBERS_MOST);
+    if (name.len > 0 && memchr(name.ptr, '\0', name.len)) // find_members separates the names with NUL.
+        return err_set(err, ERR_INVALID,
+                       "a field name contains a NUL character; rename or remove that field");
     members->names[members->count] = name;
     members->values[members->count] = value;
     members->texts[members->count] = text;

@@ -6,6 +6,7 @@
 #include "lists/account_status.h"
 #include "lists/cells.h"
 #include "lists/password_field.h"
+#include "wire/email.h"
 
 #include <ctype.h>
 #include <stdlib.h>
@@ -27,7 +28,7 @@ void record_clear(struct list_record *record) {
     buf_truncate(&record->groups, 0);
     buf_truncate(&record->body, 0);
     record->setting = record->of_group = record->named = record->disabled = record->told =
-        record->has_password = false;
+        record->has_password = record->email_dropped = false;
     record->plain = 0;
 }
 
@@ -365,6 +366,13 @@ static int settle(struct list *reader, struct texts *texts, enum account_status 
     return 0;
 }
 
+// Earlier releases stored addresses that are now invalid. Such an address must not keep an exported user from moving.
+static bool has_outdated_email(const struct texts *texts) {
+    struct email email;
+    return texts->of[COLUMN_UUID].len > 0 && email_parse_stored(texts->of[COLUMN_EMAIL], &email, NULL) == 0 &&
+           email_parse(texts->of[COLUMN_EMAIL], &email, NULL) != 0;
+}
+
 enum list_result record_take(struct list *reader, struct texts *texts, struct list_record *record,
                              struct err *err) {
     enum account_status standing;
@@ -378,6 +386,8 @@ enum list_result record_take(struct list *reader, struct texts *texts, struct li
                    (texts->of[COLUMN_STATUS].len > 0 && !reader->columns.loose);
     if (texts->login_is_email && !memchr(texts->of[COLUMN_LOGIN].ptr, '@', texts->of[COLUMN_LOGIN].len))
         texts->of[COLUMN_EMAIL] = STR("");
+    record->email_dropped = has_outdated_email(texts);
+    if (record->email_dropped) texts->of[COLUMN_EMAIL] = STR("");
     if (write_body(record, texts)) return record_no_memory(err);
     enum list_result result = check_once(reader, record, err);
     if (result == LIST_RECORD && record->disabled) record_note(&reader->disabled, reader->line);

@@ -71,9 +71,11 @@ static enum outcome email_meet(struct store *store, const struct change *change,
 }
 
 // A login wins over an equal address at sign-in, so a new login must not be another account's verified address.
+// A moved account is exempt, because its login may be older than the verification.
 static enum outcome login_meet(struct store *store, const struct change *change, uint64_t created,
                                struct err *err) {
-    return change->strict ? address_meet(store, change->login.fold, created, err) : OUTCOME_DONE;
+    return change->strict && !change->moved ? address_meet(store, change->login.fold, created, err)
+                                            : OUTCOME_DONE;
 }
 
 enum outcome apply_create(struct store *store, const struct change *change, struct answer *answer,

@@ -4,6 +4,7 @@ import csv
 import json
 import re
 import subprocess
+from uuid import uuid4
 
 import pytest
 from herald_harness import Http, Server, admin, control, eventually, new_name
@@ -225,7 +226,7 @@ def test_the_dry_run_and_the_preview_refuse_the_lines_that_the_import_refuses(si
            {"email": taken, "email_verified": True}, {"uuid": uuid, **past}, {"uuid": "no uuid", **past},
            {"uuid": fresh + "1", **past}, {"uuid": fresh + "2", **past, "admin": True},
            {"uuid": fresh + "3", **past, "email": twice, "email_verified": True},
-           {"login": taken}, {"uuid": fresh + "4", **past, "login": twice}]
+           {"login": taken}]
     lines = [{"login": new_name(), **fields} for fields in good + bad + [{}]]
     text, expected = "".join(json.dumps(line) + "\n" for line in lines), set(range(2, len(bad) + 2))
     for trial in (True, False):
@@ -336,3 +337,60 @@ def test_generated_passwords_have_no_letters_and_57_bits(site, generate, pairs):
     assert all(re.fullmatch(r"[2-9]{4}(-[2-9]{4}){4}", one) and not re.search(r"(.)\1", one) for one in passwords), passwords[:5]
     assert len(set(passwords)) == len(passwords) and all(len(set(one.split("-"))) > 2 for one in passwords)
     assert len({pair for one in passwords for pair in re.findall(r"(?=(\d\d))", one)}) >= pairs
+
+
+def created_and_reported(site, way, text, trial):
+    """Imports JSON lines, and returns the number of new accounts and the message for each reported line."""
+    if way == "command":
+        done = site.load(text, "--json", *(["--dry-run"] if trial else []), name="users.jsonl")
+        return json.loads(done.stdout)["created"], {int(n): why for n, why in re.findall(r"line (\d+): (.*)", done.stderr)}
+    created, reported, after = 0, {}, ""
+    while after is not None:
+        query = "&preview=true" if trial else after and f"&after={after}"
+        result = site.api("POST", f"/v1/import?file=users.jsonl{query}", text.encode())
+        created, after = created + result["made"], result["next"]
+        reported |= {line["line"]: line["why"] for line in result["lines"] + result["notes"]}
+    return created, reported
+
+
+def exported(**fields):
+    past = {"created_at": "2020-01-01T00:00:00.000Z", "modified_at": "2020-01-01T00:00:00.000Z", "created_from": ""}
+    return json.dumps({"login": new_name(), "uuid": str(uuid4()), **past, **fields}) + "\n"
+
+
+@pytest.mark.parametrize("way", ["command", "http"])
+def test_a_moved_account_keeps_a_login_that_is_a_verified_address(site, way):
+    stored, listed = f"{new_name()}@example.org", f"{new_name()}@example.org"
+    site.add(email=stored, email_verified=True)
+    first = exported(email=listed, email_verified=True)
+    text = first + exported(login=listed) + exported(login=stored)
+    created, reported = created_and_reported(site, way, first + json.dumps({"login": listed}), True)
+    assert (created, list(reported)) == (1, [2])  # An account without a UUID is new, so the rule applies.
+    for trial in (True, False):
+        assert created_and_reported(site, way, text, trial) == (3, {}), trial
+
+
+@pytest.mark.parametrize("way", ["command", "http"])
+def test_an_exported_user_with_an_invalid_address_is_imported_without_it(site, way):
+    login, address = new_name(), "old@my_host.example"
+    text = exported(login=login, email=address, email_verified=True) + json.dumps({"login": new_name(), "email": address})
+    for trial in (True, False):
+        created, reported = created_and_reported(site, way, text, trial)
+        assert created == 1 and "left out" in reported[1] and "left out" not in reported[2], trial
+    assert not site.user(login).get("email")
+
+
+def test_a_field_name_with_a_nul_character_is_refused(site):
+    text = json.dumps({"a": "1", "login": new_name()}) + "\n" + json.dumps({"a\0login": "v"}) + "\n"
+    created, reported = created_and_reported(site, "command", text, True)
+    assert created == 1 and "NUL" in reported[2]
+
+
+def test_an_update_does_not_take_the_importing_admins_address_for_a_login(site):
+    address = f"{new_name()}@example.org"
+    login = site.add_admin(name="Admin", email=address, email_verified=True)
+    file = site.home / "password"
+    file.touch(0o600)
+    file.write_text(OLD)
+    done = site.load(f"login,name\n{address},Other\n", "--update", "--user", login, "--password-file", file, HERALD_TOKEN="")
+    assert (refused_lines(done), site.user(login)["name"]) == ({2}, "Admin"), done.stderr

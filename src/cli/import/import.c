@@ -287,6 +287,7 @@ static void read_one(struct import *import) {
         work_refuse(import, slot, err.text);
         return;
     }
+    if (slot->record.email_dropped) work_say_lines(import, slot->line, slot->line, LIST_EMAIL_DROPPED);
     bool makes = import->api.args->passwords && !slot->record.has_password && !slot->record.setting &&
                  !slot->record.disabled;
     if ((makes && handout_make(&import->mark.seed, slot)) || update_note(import, &slot->record)) {

@@ -346,7 +346,7 @@ static int check_conflicts(struct call *call, const struct change *change, struc
                        account.login);
     if (change->verified && store_find_verified(store, change->email.fold, &account, NULL) == 1)
         return err_set(err, ERR_EXISTS, "the account %s has this verified e-mail address", account.login);
-    if (store_find_verified(store, change->login.fold, &account, NULL) == 1)
+    if (!change->moved && store_find_verified(store, change->login.fold, &account, NULL) == 1)
         return err_set(err, ERR_EXISTS, "the login is the verified e-mail address of the account %s",
                        account.login);
     return line_check_unique(&import->record, import->reader.line, &import->unique, err);
@@ -381,6 +381,7 @@ static bool take_person(struct call *call) {
         refuse(import, str_of(err.text));
         return false;
     }
+    if (import->record.email_dropped) note(import, LIST_EMAIL_DROPPED);
     const struct change *change = try(call, make_person);
     int found = change != NULL ? store_find(worker_store(call->worker), change->login.fold, &account, NULL,
                                             &import->trouble)
