@@ -66,7 +66,7 @@ export function signInAgain({ herald }) {
       done(true);
       dialog.close();
     }, closer("Not now"));
-    const dialog = box("Sign in again", make("p", {}, "You were signed out, ", name(login), ". Your unsent text is kept."), again);
+    const dialog = box("Sign in again", make("p", {}, "Enter your password to continue, ", name(login), ". Your unsent text is kept."), again);
     dialog.addEventListener("close", () => done(false));
   });
 }
