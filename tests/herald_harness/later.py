@@ -25,7 +25,7 @@ FORMATS = {
                            lambda old: old[1] + '{STORE_SCHEMA_VERSION, "CREATE TABLE later (id INTEGER) STRICT;"},};'),
 }
 COMPILED = ("cluster/order_batch", "cluster/member_thread", "cluster/propose", "cluster/order_replica",
-            "cluster/member_presence", "daemon/main", "daemon/membership", "http/metrics", "store/digest", "store/schema")
+            "cluster/member_presence", "daemon/main", "daemon/membership", "http/ops/metrics", "store/digest", "store/schema")
 
 
 def _change(folder, edits, compiled):

@@ -290,7 +290,7 @@ def test_what_is_restored_is_what_was_there_under_load(start, server, home, tmp_
     assert int(seen.split(".")[1]) > clock
     server.stop()
     done = herald_run(home, "restore", file, "--data", tmp_path / "restored")
-    assert done.returncode == 0 and f"{len(accounts)} identities" in done.stderr, done
+    assert done.returncode == 0 and f"{len(accounts)} accounts" in done.stderr, done
     again = start(data=tmp_path / "restored")
     with Http(again) as http:
         found = everything(http, "/v1/identities", "identities")
@@ -436,7 +436,7 @@ def test_a_terminal_and_what_is_no_file_are_refused(server, home, start):
     window.wait("status 2")
     assert window.seen("refusing to write a backup to a terminal")
     done = herald_run(home, "backup", "/dev/null", HERALD_TOKEN=server.token, HERALD_SERVERS=url(server))
-    assert done.returncode == 2 and "no file" in done.stderr
+    assert done.returncode == 2 and "not a regular file" in done.stderr
 
 
 def test_how_far_it_is_is_shown(backup, home, start, tmp_path):
@@ -475,7 +475,7 @@ def test_a_roll_that_was_copied_is_restored_with_its_log(start, home, tmp_path):
     for name in ("state.db", "state.db-wal"):
         shutil.copy(server.directory / name, lost)
     done = herald_run(home, "restore", lost / "state.db", "--data", tmp_path / "new")
-    assert done.returncode == DONE and "20 identities" in done.stderr, done
+    assert done.returncode == DONE and "20 accounts" in done.stderr, done
     with Http(start(data=tmp_path / "new")) as http:
         assert all(http.get(f"/v1/identities?login={login}").status == 200 for login in logins)
 

@@ -309,7 +309,7 @@ def test_json_is_read_or_refused_and_never_posted_as_text(run, shared):
     listener = shared.anonymous()
     done = run("post", "-", input=PRETTY)
     assert done.returncode == REFUSED
-    assert re.findall(r"(?m)^herald: lines? ([\d to]+) (?:is|are) not posted: ", done.stderr) == [
+    assert re.findall(r"(?m)^herald: lines? ([\d to]+) (?:was|were) not posted: ", done.stderr) == [
         "2", "10 to 11", "13", "15 to 19", "21 to 22"]
     one, three, five, text, eight = heard(listener, 5)
     assert [one["n"], three["n"], three["x"], five["n"], eight["n"]] == [1, 3, [1, {}], 5, 8]

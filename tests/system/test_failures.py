@@ -130,7 +130,7 @@ def test_a_server_told_to_connect_to_itself_refuses(start):
     port = reserve_port()
     server = start(listen=f"127.0.0.1:{port}", parent=f"127.0.0.1:{port}")
     client = server.anonymous()
-    server.wait_log("(?i)self")
+    server.wait_log("this server's own|connected to itself")
     before, began = server.cpu(), time.monotonic()
     for n in range(50):
         client.publish({"n": n})

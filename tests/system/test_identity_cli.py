@@ -370,7 +370,7 @@ def test_an_unknown_token_is_refused(run):
 WRONG = [
     (["create"], "LOGIN"), (["lookup"], "LOGIN"), (["lookup", "a", "b"], "unexpected argument"), (["reverse-lookup", "alice"], "UUID"),
     (["list", "everything"], "users, uuids or all"), (["modify", "alice", "-p", "x"], "--new-password"),
-    (["lookup", "alice", "--password", "x"], "--user"), (["lookup", "alice", "--server", "http://h/path"], "h/path"),
+    (["lookup", "alice", "--password", "x"], "--user"), (["lookup", "alice", "--server", "http://127.0.0.1/a?b"], "invalid path"),
     (["lookup", "alice", "--ca", "/no/such"], "/no/such"), (["lookup", "alice", "-n", "0"], "--numport"),
     (["delete", "alice"], "--password-file"), (["create", "alice", "-p"], "--password-file"),
     (["settings"], "herald settings"), (["settings", "got", "x"], "settings get KEY"), (["settings", "set", "k"], "--file"),
@@ -569,7 +569,7 @@ def test_a_redirect_to_another_key_than_the_known_one_is_refused(pair, home, kno
     known = know(before)
     done = herald_run(home, "post", "hello", "--tls", HERALD_SERVERS=first.address)
     assert done.returncode == UNREACHABLE, done.stderr
-    assert "its key has changed" in done.stderr and key_of(second) in done.stderr and str(known) in done.stderr
+    assert "server's key has changed" in done.stderr and key_of(second) in done.stderr and str(known) in done.stderr
     assert known.read_text() == before
 
 

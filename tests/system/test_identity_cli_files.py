@@ -347,7 +347,7 @@ def test_an_import_goes_on_after_its_server_was_killed(start, home, tmp_path):
     command, more = import_under_way(start, server, home, path, "--timeout", "2s")
     server.kill()
     assert command.wait_exit() in (UNREACHABLE, UNKNOWN), command.err
-    assert any("the same command goes on there" in line for line in command.err), command.err
+    assert any("run the same command to resume" in line for line in command.err), command.err
     server = start.restart(server, http=f"127.0.0.1:{port}")
     done = herald_run(home, "import", path, seconds=60, **more)
     assert done.returncode == DONE, done.stderr
@@ -369,7 +369,7 @@ def test_an_import_that_lost_its_server_over_a_record_does_not_know_the_outcome(
         assert connection.recv(65536).startswith(b"POST /v1/identities ")
     connection.close()
     command.expect_exit(UNKNOWN)
-    assert not any("the same command goes on there" in line for line in command.err), command.err  # it begins anew
+    assert not any("run the same command to resume" in line for line in command.err), command.err  # it begins anew
 
 
 def metric(server, name):
@@ -502,7 +502,7 @@ def test_an_import_ends_when_nothing_can_be_stored_for_as_long_as_it_waits(start
     refuse_to_store(server)
     command.expect_exit(REFUSED, seconds=30)
     assert any(line.startswith("herald: refused: Storage unavailable") for line in command.err), command.err
-    assert any("the same command goes on there" in line for line in command.err), command.err
+    assert any("run the same command to resume" in line for line in command.err), command.err
     assert 0 < refused(server) <= 6 * 256  # 256 at a time, after 0, 1, 2, 4 and 6 s
     refuse_to_store(server, False)
     done = herald_run(home, "import", path, "--json", seconds=60, **more)

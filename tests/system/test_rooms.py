@@ -54,6 +54,7 @@ def come(school, *logins):
 
 def test_members_hear_it_and_nobody_else_learns_anything(school):
     server = school.server
+    setup = server.log_text()  # The audit log names the groups that the admin has created.
     x, y, z = come(school, "x", "y", "z")
     plain, older, stranger = server.anonymous(), Pupil(server, school["x"], tabs=CURSORS), Pupil(server, ANONYMOUS)
     first = y.tells(0)
@@ -71,7 +72,7 @@ def test_members_hear_it_and_nobody_else_learns_anything(school):
     with Http(server) as http:
         metrics = http.get("/metrics", check=False).body.decode()
     assert "herald_stream_activities_total 2\n" in metrics
-    assert not any(secret in metrics + server.log_text() for secret in ("bell", *school.groups.values()))
+    assert not any(secret in metrics + server.log_text().removeprefix(setup) for secret in ("bell", *school.groups.values()))
 
 
 def test_the_to_of_an_activity_decides_nothing(school):

@@ -83,9 +83,9 @@ def test_nobody_hears_what_is_not_for_them_and_everybody_what_is(start, dial, tm
 
 
 @pytest.mark.parametrize("stem, old, new, found", [
-    ("stream/rooms_seats", r" \|\| logged->kind == CHANGE_MEMBER_REMOVE", "", "a leak"),  # who is put out hears on
+    ("stream/rooms/rooms_seats", r" \|\| logged->kind == CHANGE_MEMBER_REMOVE", "", "a leak"),  # who is put out hears on
     # Who has joined hears what was said before: for the second time, if they were in then and have been out since.
-    ("stream/rooms_listen", r"seat->since <= step->word.of", "step != NULL", "a leak|twice"),
+    ("stream/rooms/rooms_listen", r"seat->since <= step->word.of", "step != NULL", "a leak|twice"),
 ], ids=["put out", "joined later"])
 def test_a_server_that_leaks_is_found(start, tmp_path, monkeypatch, stem, old, new, found):
     monkeypatch.setenv("HERALDD", str(later(tmp_path / "leaks", {f"src/{stem}.c": (old, new)}, [stem, "daemon/main"])))

@@ -204,7 +204,7 @@ def test_what_waits_is_said_in_its_room_whatever_happens_meanwhile(school, visit
     shows(carol, "Good morning!")
     enter(carol, school, "7b", "10a")
     assert "for 7b" not in carol.text()
-    school.ask("DELETE", f"/v1/identities/{school.uuids['mara']}/sessions")
+    school.ask("DELETE", f"/v1/identities/{school.uuids['mara']}/sessions", user=("mara", SECRET))
     carol.reload()
     sign_in(carol, "carol")
     shows(carol, "for 7b")

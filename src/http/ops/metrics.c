@@ -295,8 +295,8 @@ int metrics_write(struct http_server *server, struct http_worker *worker, struct
 
 void metrics_get(struct call *call) {
     call_fresh(call);
-    if (buf_append_text(&call->worker->header, "Cache-Control: no-store\r\n") != 0 ||
-        metrics_write(call->worker->server, call->worker, &call->worker->body) != 0) {
+    call->secret = true; // This sends Cache-Control: no-store.
+    if (metrics_write(call->worker->server, call->worker, &call->worker->body) != 0) {
         call_problem(call, PROBLEM_BUSY, "the server is out of memory; try again later", NULL);
         return;
     }
