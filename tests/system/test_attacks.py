@@ -69,6 +69,7 @@ def pour(peer, lines, block=2000):
 # --- storms -----------------------------------------------------------------------------------------------------
 
 
+@pytest.mark.long
 def test_twenty_servers_and_five_hundred_clients(start, crowd):
     """Everyone comes to the first server at once: they even out over all, and one activity reaches everyone."""
     grove = Grove(start, [(at - 1) // 3 for at in range(1, 20)], STEADY)
@@ -106,6 +107,7 @@ def test_a_storm_of_connections(start, crowd):
     assert server.rss() - memory < 64 * MIB
 
 
+@pytest.mark.long
 def test_a_storm_of_logins(start, crowd):
     """40 with secrets at one of three servers whose queue for hashing has 4 places: who does not fit is told so and
     comes again; all get in, none with a wrong secret, and who was there goes on."""
@@ -279,6 +281,7 @@ def lock_request(name, secret):
     return b'{"command":"LOCK_REQUEST","username":"%s","secret":"%s"}\n' % (name, secret)
 
 
+@pytest.mark.long
 def test_a_flood_of_locks_leaves_room_for_others(start, dial, crowd):
     """locks.h: LOCKS_MAX_PER_LINK: a peer that asks for 70,000 names gets no more than half of the table: others
     can still register, and memory is bounded."""

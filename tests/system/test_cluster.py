@@ -55,6 +55,7 @@ def test_a_founder_names_the_token_and_no_other_secret(start, tmp_path):
     assert "cluster.token" in said and "server secret" not in said
 
 
+@pytest.mark.long
 def test_nothing_acknowledged_is_lost_or_done_twice_while_members_are_killed(cluster):
     rounds = int(os.environ.get("HERALD_ROUNDS", "20"))
     writers = [Writer(cluster, f"writer{number}-") for number in range(3)]
@@ -101,6 +102,7 @@ def test_a_single_server_becomes_the_first_member_with_all_that_it_has(start, tm
     assert rolls[0] == rolls[1]
 
 
+@pytest.mark.long
 def test_a_cold_start_in_any_order(cluster):
     create(cluster.members[1], "alice")
     for number in range(3):
@@ -113,6 +115,7 @@ def test_a_cold_start_in_any_order(cluster):
     create(cluster.members[2], "bob")
 
 
+@pytest.mark.long
 def test_the_founder_may_die_as_soon_as_three_decide(cluster):
     """The others have asked its etcd until now, and have to find their own."""
     cluster.kill(0)

@@ -74,6 +74,7 @@ def ear_clock(server):
     return ask(server, "GET", "/v1/cluster")[1]["members"][0]["clock"]
 
 
+@pytest.mark.long
 def test_a_machine_with_an_old_token_and_no_address_joins(start, tmp_path):
     with network(2) as machines:
         cluster = Spread(start, tmp_path, machines)
@@ -94,6 +95,7 @@ def test_a_machine_with_an_old_token_and_no_address_joins(start, tmp_path):
                    ["10.77.0.21:3782", f"{machines[1].address}:3782"], "it is a member, at its own address")
 
 
+@pytest.mark.long
 def test_members_that_have_lost_each_other_are_found_again(start, tmp_path):
     """All addresses are others, and no file tells them."""
     with network(3) as machines:
@@ -142,6 +144,7 @@ def test_a_client_finds_its_cluster_by_the_fingerprint_and_remembers_it(start, t
         assert ours_print in several.stderr and theirs_print in several.stderr
 
 
+@pytest.mark.long
 def test_a_client_tells_nothing_to_another_cluster_that_answers(start, tmp_path, home):
     """First beside the address of the one that is looked for, then behind it."""
     with network(2) as machines:

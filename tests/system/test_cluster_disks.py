@@ -48,6 +48,7 @@ def create(server, login):
     return time.monotonic() - began
 
 
+@pytest.mark.long
 def test_the_etcd_on_a_slow_disk_leads_no_longer(start, tmp_path):
     """That of the coordinator leads, so the slow disk is its."""
     cluster = OnDisks.of_three(start, tmp_path)
@@ -68,6 +69,7 @@ def test_the_etcd_on_a_slow_disk_leads_no_longer(start, tmp_path):
     eventually(stays_quick, "no write waits for that disk", 40)
 
 
+@pytest.mark.long
 def test_when_all_disks_are_slow_the_leadership_comes_to_rest(start, tmp_path):
     """Whose write takes long gives it away, and so does the next one."""
     cluster = OnDisks.of_three(start, tmp_path)
@@ -86,6 +88,7 @@ def test_when_all_disks_are_slow_the_leadership_comes_to_rest(start, tmp_path):
     eventually(rests, lambda: f"one etcd leads, after {cluster.leaders()}", 30)
 
 
+@pytest.mark.long
 def test_a_member_whose_etcd_has_lost_its_folder_begins_anew(start, tmp_path):
     cluster = Cluster.of_three(start, tmp_path)
     for number, harm in ((0, shutil.rmtree), (1, garble)):
@@ -120,6 +123,7 @@ def cut_log(cluster, number, login):
     os.truncate(log, log.read_bytes().rindex(login.encode()) + 2)
 
 
+@pytest.mark.long
 def test_a_member_whose_etcd_has_lost_the_end_of_its_log_takes_what_it_lacks(start, tmp_path):
     cluster = Cluster.of_three(start, tmp_path)
     for number in range(2):  # whose etcd leads, and another one
@@ -155,6 +159,7 @@ def change_bit(cluster, number):
                 file.write(b"7")
 
 
+@pytest.mark.long
 def test_whose_etcd_differs_by_a_bit_begins_anew_and_nobody_else(start, tmp_path):
     """Who begins to coordinate compares them soon: once its own differs, once that of one that is away at first."""
     cluster = Cluster.of_three(start, tmp_path)
@@ -190,6 +195,7 @@ def test_whose_etcd_differs_by_a_bit_begins_anew_and_nobody_else(start, tmp_path
     cluster.await_same()
 
 
+@pytest.mark.long
 def test_who_decided_alone_and_lost_the_end_of_its_log_is_recovered(start, tmp_path):
     cluster = Cluster(start, tmp_path)
     create(cluster.found(), "alice")
@@ -205,6 +211,7 @@ def test_who_decided_alone_and_lost_the_end_of_its_log_is_recovered(start, tmp_p
     assert [ask(server, "GET", f"/v1/identities?login={login}")[0] for login in ("alice", "bob")] == [200, 200]
 
 
+@pytest.mark.long
 def test_a_member_that_is_put_back_to_an_older_copy_takes_what_it_lacks(start, tmp_path):
     """All of its disk, as when a virtual machine is restored: it has forgotten what it proposed and promised itself."""
     cluster = Cluster.of_three(start, tmp_path)
@@ -244,6 +251,7 @@ class Restless(Cluster):
         return options | {"etcd": str(program)}
 
 
+@pytest.mark.long
 def test_a_database_of_etcd_that_was_full_is_not_so_for_ever(start, tmp_path):
     cluster = Restless(start, tmp_path)
     cluster.found()
@@ -258,6 +266,7 @@ def test_a_database_of_etcd_that_was_full_is_not_so_for_ever(start, tmp_path):
     eventually(lambda: ask(server, "POST", "/v1/identities", {"login": "carol"}, seconds=20)[0] == 201, server.log_text, 30)
 
 
+@pytest.mark.long
 def test_a_member_whose_etcd_ends_again_and_again_begins_anew(start, tmp_path):
     cluster = Restless.of_three(start, tmp_path)
     ends = tmp_path / "etcd1" / "ends"
@@ -275,6 +284,7 @@ def test_a_member_whose_etcd_ends_again_and_again_begins_anew(start, tmp_path):
                lambda: "its vote counts: " + "\n\n".join(one.log_text()[-6000:] for one in cluster.living()), 30)
 
 
+@pytest.mark.long
 def test_a_member_whose_etcd_never_starts_makes_way(start, tmp_path):
     cluster = Restless(start, tmp_path)
     cluster.found()
@@ -293,6 +303,7 @@ def test_a_member_whose_etcd_never_starts_makes_way(start, tmp_path):
     eventually(lambda: ask(cluster.members[1], "POST", "/v1/identities", {"login": "alice"})[0] in (201, 409), "they go on", 30)
 
 
+@pytest.mark.long
 def test_an_etcd_that_was_given_up_is_tried_again_when_it_is_needed(start, tmp_path):
     cluster = Restless.of_three(start, tmp_path)
     cluster.members[1].wait_log(msg="this node is now a voter")
@@ -320,6 +331,7 @@ def test_who_decided_alone_and_lost_its_etcd_is_recovered(start, tmp_path):
 
 
 @pytest.mark.parametrize("number", [0, 1], ids=["of the coordinator", "of another one"])
+@pytest.mark.long
 def test_a_full_disk_is_as_if_that_member_had_died(start, tmp_path, number):
     cluster, disk = Cluster(start, tmp_path), Tmpfs(tmp_path / "small", size="320m")
     small = {"data": disk.directory, "under": disk.under}
@@ -343,6 +355,7 @@ def test_a_full_disk_is_as_if_that_member_had_died(start, tmp_path, number):
     assert ask(full, "GET", "/v1/identities?login=user19")[0] == 200
 
 
+@pytest.mark.long
 def test_clocks_that_are_days_apart_change_nothing(start, tmp_path):
     cluster, clocks = Cluster(start, tmp_path), [WallClock(make(tmp_path / f"clock{number}")) for number in range(3)]
     for clock, days in zip(clocks, (-1, 0, 1), strict=True):
@@ -435,6 +448,7 @@ def test_a_roll_that_cannot_be_read_any_more_is_taken_from_the_others(start, tmp
     assert rolls[0] == rolls[1] == rolls[2]
 
 
+@pytest.mark.long
 def test_of_two_rolls_that_differ_nobody_takes_the_other(start, tmp_path):
     cluster = Cluster(start, tmp_path)
     cluster.found()

@@ -8,6 +8,7 @@ import signal
 import subprocess
 import threading
 
+import pytest
 from herald_harness import Http, admin, binary, eventually
 from herald_harness.cluster import Cluster, Writer, ask, needs_etcd
 from herald_harness.command import DONE, REFUSED, herald_run, url
@@ -45,6 +46,7 @@ def test_the_rule_is_changed_while_it_runs(cluster):
     assert "coordinator s2 (stable)" in shown.stdout
 
 
+@pytest.mark.long
 def test_the_role_is_given_by_a_command_and_the_rule_stays(cluster, home):
     server = cluster.members[0]
     token = admin(server)
@@ -72,6 +74,7 @@ def test_the_role_is_given_by_a_command_and_the_rule_stays(cluster, home):
     assert "s4 is not in the cluster" in transfer("s4").stderr
 
 
+@pytest.mark.long
 def test_a_chain_of_servers_fails_over_and_back_and_loses_nothing(cluster):
     number = cluster.number_of
     assert elect(cluster, "chain s1 s2 s3").status == 201
@@ -97,6 +100,7 @@ def test_a_chain_of_servers_fails_over_and_back_and_loses_nothing(cluster):
     assert {row[3] for row in rolls[0]["accounts"]} == set(made)
 
 
+@pytest.mark.long
 def test_a_split_heals_in_favour_of_what_was_acknowledged(start, tmp_path):
     with network(3) as machines:
         cluster = Spread.founded(start, tmp_path, machines)
@@ -130,6 +134,7 @@ def create_on(machine, server, login):
                           capture_output=True, text=True, check=False).stdout
 
 
+@pytest.mark.long
 def test_of_two_that_believe_to_coordinate_one_is_obeyed(cluster):
     assert elect(cluster, "rank").status == 201
     await_coordinator(cluster, "s1")

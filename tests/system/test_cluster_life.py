@@ -86,6 +86,7 @@ def name_of(cluster, number):
 
 
 @pytest.mark.parametrize("count", [1, 3])
+@pytest.mark.long
 def test_a_clone_of_a_member_is_told_that_it_runs_elsewhere(cluster, count):
     cluster.grow(count)
     cluster.await_voters(count)
@@ -102,6 +103,7 @@ def test_a_clone_of_a_member_is_told_that_it_runs_elsewhere(cluster, count):
     create(cluster.members[-1], "alice")
 
 
+@pytest.mark.long
 def test_of_a_member_and_its_clone_that_start_at_once_the_member_stays(cluster, start):
     cluster.grow(3)
     cluster.await_voters(3)
@@ -118,6 +120,7 @@ def test_of_a_member_and_its_clone_that_start_at_once_the_member_stays(cluster, 
     create(cluster.members[2], "alice")
 
 
+@pytest.mark.long
 def test_a_clone_takes_the_place_of_a_member_that_is_off_and_then_that_one_is_told(cluster):
     """What it has is older than what the member had promised to the others."""
     cluster.grow(3)
@@ -151,6 +154,7 @@ def processes_of(server):
     return [pid, *map(int, children)]
 
 
+@pytest.mark.long
 def test_a_member_stops_when_its_clone_came_while_it_stood_still(cluster):
     cluster.grow(3)
     cluster.await_voters(3)
@@ -173,6 +177,7 @@ def test_a_member_stops_when_its_clone_came_while_it_stood_still(cluster):
     create(cluster.members[2], "alice")
 
 
+@pytest.mark.long
 def test_a_machine_whose_address_was_changed_finds_the_new_one_by_itself(start, tmp_path):
     with network(3) as machines:
         spread = Spread.founded(start, tmp_path, machines)
@@ -202,6 +207,7 @@ class Named(Spread):
         return options | {"cluster": f"alpha{number}", "under": (*options["under"], *under)}
 
 
+@pytest.mark.long
 def test_members_with_names_need_nobody_when_all_addresses_change(start, tmp_path):
     with network(3) as machines:
         named = Named.founded(start, tmp_path, machines)
@@ -218,6 +224,7 @@ def test_members_with_names_need_nobody_when_all_addresses_change(start, tmp_pat
         assert set(addresses(named).values()) == {f"alpha{number}:3782" for number in range(3)}
 
 
+@pytest.mark.long
 def test_a_follower_is_told_where_the_one_that_decides_is(cluster):
     """Of two, the second asks the etcd of the first, and knows nobody else."""
     cluster.join()
@@ -230,6 +237,7 @@ def test_a_follower_is_told_where_the_one_that_decides_is(cluster):
     create(cluster.members[1], "alice")
 
 
+@pytest.mark.long
 def test_all_members_with_other_addresses_find_each_other_by_a_file(cluster):
     cluster.grow(3)
     cluster.await_voters(3)
@@ -278,6 +286,7 @@ def remove(cluster, name):
 
 
 @pytest.mark.parametrize("first", ["removed", "joined"])
+@pytest.mark.long
 def test_a_machine_with_a_new_disk_comes_back_at_its_old_address(cluster, first):
     """Whether the old member is removed before, as it should be, or somebody thinks of it afterwards."""
     cluster.grow(3)
@@ -313,6 +322,7 @@ def test_a_machine_that_dies_while_it_joins_repeats_its_command(cluster):
     assert len(addresses(cluster)) == 2  # and not once more
 
 
+@pytest.mark.long
 def test_when_three_become_two_either_may_not_stop_the_other(cluster):
     cluster.grow(3)
     cluster.await_voters(3)
@@ -325,6 +335,7 @@ def test_when_three_become_two_either_may_not_stop_the_other(cluster):
     create(cluster.living()[0], "alice")
 
 
+@pytest.mark.long
 def test_when_the_last_member_leaves_it_is_a_server_by_itself(cluster, start):
     cluster.join()
     cluster.await_ready()
@@ -380,6 +391,7 @@ def recover(cluster, number):
                lambda: at_home(cluster, number, "recover").stderr, 30)
 
 
+@pytest.mark.long
 def test_all_members_go_over_to_another_etcd_together(start, tmp_path):
     cluster = Relabelled.of_three(start, tmp_path)
     create(cluster.members[0], "alice")
@@ -402,6 +414,7 @@ def test_all_members_go_over_to_another_etcd_together(start, tmp_path):
     back.wait_log("this machine has etcd 3.5.16, but the cluster uses 3.6", msg="etcd was not started")
 
 
+@pytest.mark.long
 def test_a_standby_with_another_etcd_holds_up_nobody(start, tmp_path):
     cluster = Relabelled(start, tmp_path)
     cluster.found()

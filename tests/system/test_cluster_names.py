@@ -96,6 +96,7 @@ def test_members_in_one_tree_do_not_refuse_each_other_s_names(start, tmp_path, d
     first.client().login(name, secret)
 
 
+@pytest.mark.long
 def test_the_names_of_a_member_that_has_died_are_free_after_a_while(two, dial):
     cluster, first, second = two
     _, name, _ = registering(second, dial(second, announce=1000))
@@ -104,6 +105,7 @@ def test_the_names_of_a_member_that_has_died_are_free_after_a_while(two, dial):
     eventually(lambda: create(first, name) == (201, None), "its time is over", 60)
 
 
+@pytest.mark.long
 def test_who_registers_without_a_majority_is_told_the_truth(start, tmp_path):
     cluster = Cluster.of_three(start, tmp_path)
     cluster.kill(1)

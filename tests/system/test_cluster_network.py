@@ -14,6 +14,7 @@ pytestmark = pytest.mark.skipif(not (os.environ.get("HERALD_ETCD") or shutil.whi
                                 reason="there is no etcd: tests/house/etcd.py fetches one")
 
 
+@pytest.mark.long
 def test_what_was_acknowledged_holds_whatever_happens(start, tmp_path):
     seed = int(os.environ.get("HERALD_SEED") or random.SystemRandom().randrange(1 << 32))
     with network(3) as machines:

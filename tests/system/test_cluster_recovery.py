@@ -45,6 +45,7 @@ def goes_on(cluster, number):
     return server
 
 
+@pytest.mark.long
 def test_a_survivor_goes_on_and_the_others_come_back_to_it(cluster):
     create(cluster.members[1], "alice")
     cluster.await_same()
@@ -73,6 +74,7 @@ def names(cluster):
     return [there.get(options["cluster"]) for options in cluster.options]
 
 
+@pytest.mark.long
 def test_after_a_recovery_each_has_the_name_that_it_had(cluster):
     before = names(cluster)
     for number in range(3):
@@ -105,6 +107,7 @@ def founded_anew(cluster, start, then):
 
 
 @pytest.mark.parametrize("token", [False, True])
+@pytest.mark.long
 def test_who_was_in_the_cluster_before_does_not_go_on_beside_the_one_that_was_founded_anew(cluster, start, token):
     first, file = founded_anew(cluster, start, "stopped")
     for number in (1, 2):
@@ -121,6 +124,7 @@ def test_who_was_in_the_cluster_before_does_not_go_on_beside_the_one_that_was_fo
     assert not any(has(server, "mistake") for server in cluster.members)
 
 
+@pytest.mark.long
 def test_a_majority_that_goes_on_beside_a_cluster_that_was_founded_anew_says_so(cluster, start):
     founded_anew(cluster, start, "running")
     left = cluster.members[1]
@@ -136,6 +140,7 @@ def test_a_majority_that_goes_on_beside_a_cluster_that_was_founded_anew_says_so(
     cluster.members[1] = None
 
 
+@pytest.mark.long
 def test_members_that_come_back_together_do_not_go_on_by_themselves(cluster):
     """They are a majority of the generation before."""
     cluster.kill(1)
@@ -151,6 +156,7 @@ def test_members_that_come_back_together_do_not_go_on_by_themselves(cluster):
     cluster.await_ready()
 
 
+@pytest.mark.long
 def test_what_was_accepted_elsewhere_is_listed_and_kept(cluster):
     create(cluster.members[0], "alice")
     cluster.await_same()
@@ -171,6 +177,7 @@ def test_what_was_accepted_elsewhere_is_listed_and_kept(cluster):
     assert (cluster.options[1]["data"] / "cluster" / "abandoned-1" / "state.db").stat().st_mode & 0o777 == 0o600
 
 
+@pytest.mark.long
 def test_the_log_of_its_own_etcd_is_read_to_its_end(cluster):
     """Of two that are left, one stands still, and its etcd acknowledges to the other what it does not learn of."""
     cluster.kill(2)
@@ -184,6 +191,7 @@ def test_the_log_of_its_own_etcd_is_read_to_its_end(cluster):
     assert has(cluster.members[0], "alice")
 
 
+@pytest.mark.long
 def test_a_generation_that_cannot_be_noted_is_not_joined_yet(cluster):
     create(cluster.members[0], "alice")
     cluster.await_same()
@@ -203,6 +211,7 @@ def test_a_generation_that_cannot_be_noted_is_not_joined_yet(cluster):
     assert has(server, "bob")
 
 
+@pytest.mark.long
 def test_of_two_the_second_goes_on_when_the_first_is_lost(start, tmp_path):
     """The first one decided alone."""
     two = Cluster(start, tmp_path)
@@ -219,6 +228,7 @@ def test_of_two_the_second_goes_on_when_the_first_is_lost(start, tmp_path):
     assert has(goes_on(two, 0), "bob")
 
 
+@pytest.mark.long
 def test_of_two_clusters_side_by_side_one_gives_way_when_it_is_stopped(start, tmp_path):
     """Somebody has recovered a member that was only cut off from the others."""
     with network(3) as machines:
@@ -240,6 +250,7 @@ def test_of_two_clusters_side_by_side_one_gives_way_when_it_is_stopped(start, tm
         assert "alice" in at_home(cluster, 1, "conflicts").stdout
 
 
+@pytest.mark.long
 def test_a_majority_is_not_left_behind(cluster):
     cluster.kill(2)
     refused = at_home(cluster, 0, "recover", "--yes")
@@ -260,6 +271,7 @@ def test_the_member_with_the_most_changes_goes_on(cluster):
     eventually(lambda: has(cluster.members[0], "alice"), lambda: cluster.members[0].log_text(), 60)
 
 
+@pytest.mark.long
 def test_who_was_taken_out_while_away_learns_of_it(cluster):
     token = {"Authorization": "Bearer " + admin(cluster.members[0])}
     gone = cluster.number_of("s3")

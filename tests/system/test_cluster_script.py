@@ -36,6 +36,7 @@ def play(tmp_path):
     assert not (tmp_path / "cluster").exists()
 
 
+@pytest.mark.long
 def test_a_member_is_killed_and_the_others_go_on(play, tmp_path):
     assert "no cluster exists" in play("add", status=1)
     said = play("up", "3")
@@ -77,6 +78,7 @@ def test_its_numbers_are_the_names_of_the_cluster(play, tmp_path):
     assert "node 2 is ready at" in play("add")
 
 
+@pytest.mark.long
 def test_more_members_than_the_first_token_lets_in(play):
     assert "at least one node" in play("up", "0", status=1)
     assert "The 4-node cluster is ready" in play("up", "4")

@@ -39,6 +39,7 @@ def test_clients_of_all_members_hear_each_other_whoever_dies(three):
     hear_each_other(three.living())
 
 
+@pytest.mark.long
 def test_who_registers_at_one_member_is_in_at_another(three):
     name, secret = new_name(), new_secret()
     three.members[0].client().register(name, secret)

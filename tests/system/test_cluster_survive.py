@@ -3,6 +3,7 @@ own. Nobody's change is lost: what both sides can have is in the roll, the rest 
 
 import json
 
+import pytest
 from herald_harness import admin, eventually
 from herald_harness.cluster import Cluster, ask, needs_etcd
 from herald_harness.command import herald_run
@@ -35,6 +36,7 @@ def conflicts(cluster, number):
     return [json.loads(line) for line in done.stdout.splitlines()]
 
 
+@pytest.mark.long
 def test_the_last_one_goes_on_and_takes_back_the_others(start, tmp_path):
     with network(3) as machines:
         cluster = Surviving.founded(start, tmp_path, machines)
@@ -56,6 +58,7 @@ def test_the_last_one_goes_on_and_takes_back_the_others(start, tmp_path):
         assert rolls[0]["accounts"] == rolls[1]["accounts"] == rolls[2]["accounts"]
 
 
+@pytest.mark.long
 def test_who_is_slow_to_go_on_does_so_once(start, tmp_path):
     """The time that it takes is no more time without a majority."""
     cluster, disk = Cluster(start, tmp_path), SlowDisk(tmp_path / "disk")
@@ -109,6 +112,7 @@ def test_what_both_sides_of_a_cut_accepted_is_merged(start, tmp_path):
         cluster.await_voters(3)
 
 
+@pytest.mark.long
 def test_three_that_went_on_each_by_itself_become_one_cluster_again(start, tmp_path):
     with network(3) as machines:
         cluster = Surviving.founded(start, tmp_path, machines)

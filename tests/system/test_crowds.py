@@ -2,6 +2,7 @@
 
 import zlib
 
+import pytest
 from herald_harness import Swarm, SwarmClient, new_secret
 from herald_harness.clock import patience
 
@@ -51,6 +52,7 @@ class LoginStorm(Swarm):
         self.answered = 0
 
 
+@pytest.mark.long
 def test_activities_flow_while_two_hundred_logins_are_hashed(start):
     """No loop ever waits for a hash. All 200 are answered, and a sender goes on hearing
     itself meanwhile; counted, not timed."""
@@ -113,6 +115,7 @@ def activity(n, size):
     return b'{"n":%06d,"t":"%s"}' % (100_000 + n, b"x" * size)
 
 
+@pytest.mark.long
 def test_readers_that_do_not_read_harm_nobody(start):
     """A reader too slow for the ring is closed and counted, with the reason in the log, and
     memory per reader is a few words. 1,000 readers, 50 of which never read; a reel of 4 MiB; 6 MiB are said. The

@@ -94,6 +94,7 @@ def play(shell: Shell, place: Place, step: Step) -> None:
         assert shows(), story()
 
 
+@pytest.mark.long
 def test_the_demonstrations(shell: Shell, place: Place) -> None:
     for step in steps():
         play(shell, place, step)

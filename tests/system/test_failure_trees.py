@@ -19,6 +19,7 @@ PARENTS = [(at - 1) // 3 for at in range(1, 10)]  # a root, three below it, six 
 
 
 @pytest.mark.parametrize("place", ["leaf", "inner", "root"])
+@pytest.mark.long
 def test_a_tree_heals(start, place):
     """seed 004, Server failure model: servers may crash at any time, quit gracefully, and restart, at the same
     address or another. Whole again, registrations under way end, the dead are forgotten, nobody hears twice."""
@@ -36,6 +37,7 @@ def test_a_tree_heals(start, place):
     print(place, "not whole for, at most:", {event: f"{seconds:.3f} s" for event, seconds in story.worst.items()})
 
 
+@pytest.mark.long
 def test_half_of_a_tree_dies_at_once(start):
     """The root and all of one branch but its leaves: who is left finds together by fallbacks."""
     grove = Grove(start, PARENTS, register_timeout="3s")
@@ -61,6 +63,7 @@ def words_of(session):
     return heard
 
 
+@pytest.mark.long
 def test_clients_that_lost_their_server_are_logged_in_elsewhere(start):
     """libherald: whoever was at a server that dies, or is stopped, is at another one soon, hears what is said from then
     on, and nothing twice there."""

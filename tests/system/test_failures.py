@@ -168,6 +168,7 @@ def test_two_servers_that_connect_to_each_other_keep_one_link(start, late):
 
 
 @pytest.mark.parametrize("turn", range(4))
+@pytest.mark.long
 def test_what_was_registered_survives_kill_9(start, turn):
     """An acknowledged change is never lost. Killed in the midst of concurrent registrations;
     every account whose REGISTER_SUCCESS arrived logs in afterwards."""

@@ -52,6 +52,7 @@ def printed(command, who):
 # --- libherald --------------------------------------------------------------------------------------------------
 
 
+@pytest.mark.long
 def test_a_session_hears_everything_once_while_its_servers_are_killed(start, session):
     """In a tree of three, each server that it comes to is killed, and started again while it is elsewhere."""
     root = start(listen=f"127.0.0.1:{reserve_port()}")
@@ -80,6 +81,7 @@ def test_a_session_hears_everything_once_while_its_servers_are_killed(start, ses
     assert len(names) == len(activities) and all(event["at_ms"] and event["cursor"] for event in activities)
 
 
+@pytest.mark.long
 def test_a_session_hears_everything_once_over_connections_that_break(start, session):
     """At any byte, while two people speak at two servers. HERALD_SEED plays it again."""
     seed = int(os.environ.get("HERALD_SEED") or random.randrange(1 << 32))
@@ -253,6 +255,7 @@ def test_follow_begins_where_the_last_one_ended(start, begin, tmp_path):
     assert printed(third, "last") == [0]
 
 
+@pytest.mark.long
 def test_what_nobody_had_read_when_it_was_killed_is_printed_again(start, begin, tmp_path):
     """Its reader takes a part; the place that is kept is behind nothing else."""
     server, place = start(), tmp_path / "place"

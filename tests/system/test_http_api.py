@@ -893,6 +893,7 @@ def test_a_roll_that_has_no_room_in_memory_is_the_same(start, size):
 
 
 # --- health and metrics -----------------------------------------------------------------------------------------
+@pytest.mark.long
 def test_health_and_metrics(http, roll):
     assert http.get("/health/live").json == {"status": "live"}
     assert http.get("/health/ready").json == {"status": "ready"}

@@ -247,6 +247,7 @@ def test_a_browser_that_is_cut_off_before_the_first_event_misses_nothing(start):
         assert again.event()["data"]["login"] == user[0]
 
 
+@pytest.mark.long
 def test_who_follows_from_the_clock_of_a_list_misses_nothing(start):
     """Settings are made as fast as they can while somebody reads one, none, or all of them: what an answer does not have
     was changed after its clock, and what it has was not."""
@@ -414,6 +415,7 @@ def test_a_follower_hears_from_time_to_time_that_the_server_is_there(start):
         assert follower.event() == {"comment": "still here"}
 
 
+@pytest.mark.long
 def test_a_follower_that_does_not_read_costs_a_cursor(start):
     server = start()
     token = admin(server)

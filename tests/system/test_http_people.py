@@ -243,6 +243,7 @@ def events(http, until):
     return found
 
 
+@pytest.mark.long
 def test_the_change_log_tells_of_groups_and_rights_only_whom_they_concern(http, roll):
     pupil, login = make(http)
     stranger = make(http)[1]

@@ -395,6 +395,7 @@ def test_guessing_at_once_is_as_slow_as_one_by_one(start):
     assert metric(server, "logins_failed_total") == 3
 
 
+@pytest.mark.long
 def test_who_is_right_at_once_only_waits_in_line(start):
     """Of one account, and of more than may be under way for an address; also behind one that is wrong."""
     server = start(login_failures=2, login_delay="1m", login_delay_max="1m", registers_per_minute=0)

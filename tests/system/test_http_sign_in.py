@@ -358,6 +358,7 @@ def test_with_a_full_disk_people_sign_in_and_out_all_the_same(start):
 
 
 @needs_etcd
+@pytest.mark.long
 def test_a_session_holds_at_every_member_and_where_there_is_no_majority_one_is_made_all_the_same(start, tmp_path):
     cluster = Cluster.of_three(start, tmp_path)
     first, second, _ = cluster.members

@@ -573,6 +573,7 @@ def test_a_redirect_to_another_key_than_the_known_one_is_refused(pair, home, kno
     assert known.read_text() == before
 
 
+@pytest.mark.long
 def test_a_line_of_known_servers_that_cannot_be_used_is_named(veiled, home, know):
     know("herald.example:3780 SHA256:short\n")
     done = herald_run(home, "post", "hello", "--tls", HERALD_SERVERS=veiled.address)

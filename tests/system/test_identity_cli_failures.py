@@ -101,6 +101,7 @@ def test_a_server_that_hangs_is_left_for_the_next(at, start, home):
     stuck.signal(signal.SIGCONT)
 
 
+@pytest.mark.long
 def test_servers_are_asked_in_the_order_of_their_latency(at, start, home, tmp_path):
     """Two rolls in one list, so that it is seen who has answered; at the same clock, so that either may."""
     first, copy = empty(start, tmp_path)

@@ -419,6 +419,7 @@ def test_an_interrupted_import_sends_nothing_more_and_has_the_true_number(start,
     assert len(users(home, server)) == told + 1
 
 
+@pytest.mark.long
 def test_a_file_that_was_changed_is_imported_from_its_beginning(start, home, tmp_path):
     server = start()
     path = tmp_path / "people.jsonl"
@@ -432,6 +433,7 @@ def test_a_file_that_was_changed_is_imported_from_its_beginning(start, home, tmp
     assert len(users(home, server)) == 1001
 
 
+@pytest.mark.long
 def test_an_import_counts_what_the_same_command_then_goes_on_with(start, home, tmp_path):
     """One record is not done, and 255 behind it are: they are told, but the mark does not count them yet, for they are
     asked for again. Nor is there a mark while the first record of all is not done, whatever ends the command."""
@@ -463,6 +465,7 @@ def test_an_import_counts_what_the_same_command_then_goes_on_with(start, home, t
     assert done.returncode == DONE and not done.stderr
 
 
+@pytest.mark.long
 def test_an_import_into_data_that_were_replaced_begins_with_the_first_line(start, home, tmp_path):
     """With --forget, as everything else that was seen of these servers."""
     server = start()
@@ -492,6 +495,7 @@ def refused(server):
     return sum(int(float(value)) for value in re.findall(r'(?m)^herald_http_requests_total{[^}]*status="503"[^}]*} (\S+)$', text))
 
 
+@pytest.mark.long
 def test_an_import_ends_when_nothing_can_be_stored_for_as_long_as_it_waits(start, home, tmp_path):
     """It says why, has not stormed the server with its hundreds of records, and goes on when it is given again."""
     server = start()
@@ -510,6 +514,7 @@ def test_an_import_ends_when_nothing_can_be_stored_for_as_long_as_it_waits(start
     assert sorted(users(home, server)) == sorted(record["login"] for record in records)
 
 
+@pytest.mark.long
 def test_an_import_waits_for_a_server_that_cannot_store_for_a_while(start, home, tmp_path):
     server = start()
     path = tmp_path / "people.jsonl"
@@ -653,6 +658,7 @@ def test_an_export_keeps_whose_file_it_is_but_not_who_may_read_secrets(start, ho
         assert (there.st_uid, there.st_gid, there.st_mode & 0o777) == (12, 34, mode)
 
 
+@pytest.mark.long
 def test_an_export_that_fails_leaves_the_old_file(home, tmp_path):
     path = tmp_path / "out.csv"
     path.write_text("as it was")

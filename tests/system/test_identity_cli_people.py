@@ -198,6 +198,7 @@ def test_passwords_are_made_for_new_accounts_and_listed(run, tmp_path):
     assert logs_in(run, rows[0]["login"], rows[0]["password"])
 
 
+@pytest.mark.long
 def test_a_list_of_passwords_is_whole_after_its_import_was_killed(start, home, tmp_path):
     server, people, listed = start(), tmp_path / "people.csv", tmp_path / "list.csv"
     more = {"HERALD_SERVERS": url(server), "HERALD_TOKEN": admin(server)}

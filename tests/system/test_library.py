@@ -500,6 +500,7 @@ def test_a_program_that_takes_no_events_does_not_grow(fake, session):
         one.hears(n=n)
 
 
+@pytest.mark.long
 def test_both_may_send_at_once_without_end(fake, session):
     """Reading and writing interleave: 16 MiB each way through a server that does both."""
     server = fake()

@@ -38,6 +38,7 @@ def test_a_client_goes_on_when_the_one_member_it_was_told_of_is_dead(cluster, ho
     assert herald_run(stranger, "lookup", "alice", HERALD_SERVERS=told).returncode == UNREACHABLE
 
 
+@pytest.mark.long
 def test_a_member_has_to_have_the_key_of_the_one_that_told_of_it(cluster, start, home):
     """The client knows one by its key, and is told of the others. At the address of one there is somebody else then."""
     grow(cluster, tls="auto")
@@ -55,6 +56,7 @@ def test_a_member_has_to_have_the_key_of_the_one_that_told_of_it(cluster, start,
 
 
 @pytest.mark.parametrize("tls", [False, True])
+@pytest.mark.long
 def test_a_listener_hears_at_another_member_when_its_own_is_dead(cluster, start, home, tls):
     """It was told of one member, with TLS by its key."""
     grow(cluster, **({"tls": "auto"} if tls else {}))
@@ -68,6 +70,7 @@ def test_a_listener_hears_at_another_member_when_its_own_is_dead(cluster, start,
     listener.wait_out("still here")
 
 
+@pytest.mark.long
 def test_what_happens_in_the_cluster_is_told_also_when_the_member_that_told_it_dies(cluster, start, home):
     grow(cluster)
     told = url(cluster.members[0])
@@ -95,6 +98,7 @@ def test_what_happens_in_the_cluster_is_told_also_when_the_member_that_told_it_d
         command.expect_exit(DONE)
 
 
+@pytest.mark.long
 def test_a_mirror_that_was_told_of_one_member_goes_on_at_another(cluster, start, home, tmp_path):
     grow(cluster)
     told, accounts = url(cluster.members[0]), tmp_path / "mirror/accounts.csv"

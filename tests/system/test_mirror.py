@@ -168,6 +168,7 @@ def test_it_goes_on_when_its_server_is_back(roll, tmp_path):
     mirror.expect_exit(DONE)
 
 
+@pytest.mark.long
 def test_another_member_of_the_cluster_will_do(start, home, tmp_path):
     cluster, directory = Cluster(start, tmp_path), tmp_path / "mirror"
     cluster.found()
@@ -204,6 +205,7 @@ def test_what_has_not_changed_is_not_written(roll, tmp_path):
     assert [(directory / name).stat().st_mode & 0o777 for name in ACCOUNTS] == [0o600, 0o644]  # as they were
 
 
+@pytest.mark.long
 def test_more_changes_than_are_noted_one_by_one(roll, tmp_path):
     directory, people = tmp_path / "mirror", tmp_path / "people.csv"
     people.write_text("login\n" + "".join(f"user{n}\n" for n in range(1500)))
@@ -213,6 +215,7 @@ def test_more_changes_than_are_noted_one_by_one(roll, tmp_path):
     roll.wait_in(directory)
 
 
+@pytest.mark.long
 def test_what_is_damaged_or_deleted_is_mended(roll, tmp_path):
     """At once, and at the next start; files that are not the mirror's stay as they are."""
     directory = tmp_path / "mirror"
@@ -265,6 +268,7 @@ def test_of_another_history_it_begins_anew_when_it_is_told_to(roll, start, home,
     assert done.returncode == DONE and read(directory / "accounts.jsonl") == "", done
 
 
+@pytest.mark.long
 def test_a_list_that_is_somebody_else_s_is_read_once_until_it_changes(roll, start, home, tmp_path):
     directory, line = tmp_path / "mirror", SlowLine(roll.port, random.Random())
     servers = f"http://127.0.0.1:{line.server_address[1]}"
@@ -631,6 +635,7 @@ def test_what_was_edited_while_no_server_was_there_is_sent_later(roll, tmp_path)
     eventually(lambda: roll.do("settings", "get", "app") == "new", "it is set")
 
 
+@pytest.mark.long
 def test_what_no_member_can_change_now_is_set_later(start, home, tmp_path):
     """Of two members the first one is gone: nothing can be changed until it is back."""
     cluster, directory = Cluster(start, tmp_path), tmp_path / "mirror"

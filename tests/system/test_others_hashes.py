@@ -179,6 +179,7 @@ def test_a_new_password_takes_the_place_of_a_hash_and_ends_sessions(shared):
     assert let_in(shared, user) and not let_in(shared, (user[0], "Fir-1"))
 
 
+@pytest.mark.long
 def test_hashes_outlive_the_server(start):
     server = start(http="127.0.0.1:0")
     token = admin(server)
@@ -193,6 +194,7 @@ def test_hashes_outlive_the_server(start):
     assert all(let_in(server, user) for user in users)
 
 
+@pytest.mark.long
 def test_a_school_moves_house(start, home, tmp_path):
     """What one roll has is there on another: passwords, uuids, times, order."""
     old, new = start(http="127.0.0.1:0"), start(http="127.0.0.1:0")
@@ -245,6 +247,7 @@ def test_the_time_of_a_wrong_password_does_not_tell_whose_hash_came_from_elsewhe
 
 @pytest.mark.skipif(not (os.environ.get("HERALD_ETCD") or shutil.which("etcd")),
                     reason="there is no etcd: tests/house/etcd.py fetches one")
+@pytest.mark.long
 def test_every_member_of_a_cluster_lets_them_in_and_one_hash_replaces_theirs(start, tmp_path):
     cluster = Cluster(start, tmp_path)
     cluster.found()

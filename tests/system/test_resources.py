@@ -115,6 +115,7 @@ def test_a_full_disk(start, tmp_path):
     everyone_is_there(start(data=tmp_path / "copy"), kept)
 
 
+@pytest.mark.long
 def test_a_small_disk_holds_accounts_and_hardly_any_journal(start, tmp_path):
     """It would be full of that after 200 accounts; and a server that was killed leaves one."""
     disk = Volume(tmp_path / "disk", size="4m")
@@ -143,6 +144,7 @@ def told(http, accounts):
 
 
 @pytest.mark.parametrize("damage", ["cut short", "pages are gone"])
+@pytest.mark.long
 def test_a_database_that_is_damaged_while_it_runs(start, damage):
     """A question that meets the damage is answered 503, the others as ever; the log says what to do, which helps."""
     made = []

@@ -437,6 +437,7 @@ def test_rooms_over_a_websocket(school):
     nothing_came(y)
 
 
+@pytest.mark.long
 def test_words_for_who_does_not_read_over_http_do_not_pile_up(start):
     server = start(http_idle_timeout="1h")
     school = open_school(server)
@@ -449,6 +450,7 @@ def test_words_for_who_does_not_read_over_http_do_not_pile_up(start):
     reader.close()
 
 
+@pytest.mark.long
 def test_a_server_that_has_not_heard_of_the_latest_run_says_no_old_one_again(start, school):
     """A cursor names four earlier runs. The server as it was before the last of them has four, too: an older one."""
     server = school.server

@@ -78,6 +78,7 @@ def live(start, dial, tmp_path, faults):
 
 
 @needs_etcd
+@pytest.mark.long
 def test_nobody_hears_what_is_not_for_them_and_everybody_what_is(start, dial, tmp_path):
     live(start, dial, tmp_path, FAULTS)
 
@@ -125,6 +126,7 @@ def test_members_have_one_roll_and_take_back_each_other_s_words(cluster):
 
 
 @needs_etcd
+@pytest.mark.long
 def test_what_was_said_by_one_roll_is_not_heard_by_another(start, tmp_path):
     """One member goes on alone, x leaves there, and y says something. When it is back it has the others' roll, where x is in."""
     with network(3) as machines:

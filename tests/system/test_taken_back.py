@@ -245,6 +245,7 @@ def hears_what_is_left(server, since, left, taken):
     late.close()
 
 
+@pytest.mark.long
 def test_it_goes_wherever_the_word_went_over_links_that_break(start):
     dice = new_dice()
     servers, lines = [start(announce_interval="300ms")], []
@@ -290,6 +291,7 @@ def test_it_goes_wherever_the_word_went_over_links_that_break(start):
 
 
 @needs_etcd
+@pytest.mark.long
 def test_any_member_takes_back_what_was_said_at_another_that_is_away(cluster):
     """And that one spares it those who come later, when it is there again."""
     await_tree(cluster)

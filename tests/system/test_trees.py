@@ -42,6 +42,7 @@ def settle(servers):
 
 
 @pytest.mark.parametrize("shape", SHAPES.values(), ids=SHAPES)
+@pytest.mark.long
 def test_everyone_hears_everything_once_and_in_each_sender_s_order(start, shape):
     """client-protocol.md, Clients: every logged-in client on every server, once; in each sender's order."""
     servers = grow(start, shape, log_level="info")
@@ -62,6 +63,7 @@ def test_everyone_hears_everything_once_and_in_each_sender_s_order(start, shape)
 
 
 @pytest.mark.parametrize("shape", SHAPES.values(), ids=SHAPES)
+@pytest.mark.long
 def test_a_name_registered_anywhere_is_known_everywhere(start, shape):
     """seed 004, Successfully registering: all servers learn about it; the user can log in on any of them."""
     servers = grow(start, shape)
@@ -80,6 +82,7 @@ def test_a_name_registered_anywhere_is_known_everywhere(start, shape):
 
 @pytest.mark.parametrize("shape", [SHAPES["chain of 2"], SHAPES["star of 4"], SHAPES["chain of 4"]],
                          ids=["chain of 2", "star of 4", "chain of 4"])
+@pytest.mark.long
 def test_a_name_registered_on_two_servers_at_once_is_given_once_at_most(start, shape):
     """A login is unique, always. Whose attempt succeeds can log in everywhere, the other
     nowhere; when neither does, the name is free again."""
@@ -163,6 +166,7 @@ def test_who_has_an_account_from_http_stays(start):
     away.expect("REDIRECT", port=second.port)
 
 
+@pytest.mark.long
 def test_many_register_at_once_on_all_servers(start):
     """seed 004, REGISTER: locks of many names cross each other and all succeed."""
     servers = grow(start, SHAPES["star of 4"])

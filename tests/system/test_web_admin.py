@@ -168,6 +168,7 @@ def test_a_server_that_does_not_answer_is_told_until_it_is_back(driver, start):
 
 
 @needs_etcd
+@pytest.mark.long
 def test_a_cluster_says_who_is_missing_and_gives_the_role_to_another(driver, start, tmp_path):
     cluster = Cluster.of_three(start, tmp_path)
     first = cluster.members[0]

@@ -136,6 +136,7 @@ def test_a_link_lets_somebody_choose_a_password(window, roll):
     assert roll.lets_in("tom", "my own")
 
 
+@pytest.mark.long
 def test_who_is_not_found_is_made_in_the_group_that_was_chosen(window, roll):
     window.show(f"people?begins=carrol&group={roll.groups['10a']}")
     window.press("Create carrol")
@@ -147,6 +148,7 @@ def test_who_is_not_found_is_made_in_the_group_that_was_chosen(window, roll):
     assert roll.ask("GET", f"/v1/identities/{roll.uuid('carrol')}?groups=true")["groups"] == ["10a"]
 
 
+@pytest.mark.long
 def test_a_helper_is_let_in_as_an_admin_and_not_into_the_class_that_is_shown(window, roll):
     window.show(f"people?group={roll.groups['7b']}")
     window.press("Add user")
@@ -202,6 +204,7 @@ def test_ticks_say_what_is_saved_or_refused_and_ask_before_an_admin_is_made(wind
     assert not window.run(f"const a = arguments; return {tick}.checked", "Gone")
 
 
+@pytest.mark.long
 def test_who_was_changed_by_somebody_else_is_not_overwritten_unseen(window, roll):
     uuid = roll.uuid("carla.m")
     window.show(f"people?open={uuid}")
@@ -231,6 +234,7 @@ def test_who_is_deleted_is_named_first(window, roll):
         assert http.get(f"/v1/identities/{uuid}", token=roll.token).status == 404
 
 
+@pytest.mark.long
 def test_many_come_a_hundred_at_a_time(window, roll):
     group = roll.ask("POST", "/v1/groups", {"name": "Many"})["uuid"]
     for number in range(130):
@@ -249,6 +253,7 @@ def test_many_come_a_hundred_at_a_time(window, roll):
         f"zz{number}" for number in range(130)]
 
 
+@pytest.mark.long
 def test_one_of_100_000_is_found_by_a_few_letters(window, roll):
     named = {50_000: "Quentin Quay", 99_999: "Quirin Sandbank"}
     head = (f"POST /v1/identities HTTP/1.1\r\nHost: herald\r\nAuthorization: Bearer {roll.token}\r\n"
@@ -407,6 +412,7 @@ def test_only_admins_are_shown_these_pages(browser, roll):
 
 
 @pytest.mark.parametrize("width, dark", [(320, False), (390, True), (1440, False)])
+@pytest.mark.long
 def test_nothing_is_cut_off_or_pale_or_nameless(window, roll, width, dark):
     key = "long/" * 20 + "key"
     roll.ask("PUT", f"/v1/settings/{key}", b"x" * 300)

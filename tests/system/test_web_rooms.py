@@ -133,6 +133,7 @@ def lists(window, *rooms):
 # --- the page ---------------------------------------------------------------------------------------------------
 
 
+@pytest.mark.long
 def test_a_class_talks_by_itself_and_sees_what_is_new_elsewhere(school, visit):
     carol, mara = visit(school, "carol"), visit(school, "mara", "7b")
     lists(carol, "Everybody", "7b", "10a")
@@ -183,6 +184,7 @@ def test_rooms_come_and_go_and_each_keeps_what_was_typed_for_it(school, visit):
     assert school.of_carol() == [("7b", "for 7b")]
 
 
+@pytest.mark.long
 def test_what_waits_is_said_in_its_room_whatever_happens_meanwhile(school, visit):
     """The server is killed, the session ends, two groups change names with each other, the page is loaded anew."""
     carol = visit(school, "carol", "7b")

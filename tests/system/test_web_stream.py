@@ -134,6 +134,7 @@ class OneName(socketserver.ThreadingTCPServer):
 
 
 @needs_etcd
+@pytest.mark.long
 def test_two_go_on_when_the_member_that_they_talk_to_is_killed(driver, cluster, start):
     """Three members behind one name."""
     name = start.keep(OneName([server.http_port for server in cluster.members]))
@@ -154,6 +155,7 @@ def test_two_go_on_when_the_member_that_they_talk_to_is_killed(driver, cluster, 
         window.close()
 
 
+@pytest.mark.long
 def test_what_is_not_said_yet_survives_a_reload_and_can_be_taken_back(driver, start):
     options = {"listen": f"127.0.0.1:{reserve_port()}", "http": f"127.0.0.1:{reserve_port()}"}
     server = start(**options)
@@ -173,6 +175,7 @@ def test_what_is_not_said_yet_survives_a_reload_and_can_be_taken_back(driver, st
     window.close()
 
 
+@pytest.mark.long
 def test_names_and_texts_of_others_stay_text(browse, shared):
     name, secret = "<img/src=x/onerror=alert(1)>", "a secret"
     texts = ["</p><script>alert(1)</script>", "<b>bold</b> &amp; &lt;", "\u202ereversed", "two\u2028data: lines\u2028id: x",
@@ -193,6 +196,7 @@ def test_names_and_texts_of_others_stay_text(browse, shared):
     assert not [line for line in window.log() if "Content Security Policy" in line]
 
 
+@pytest.mark.long
 def test_a_session_that_ends_while_something_is_written_costs_nothing(browse, shared):
     window = browse()
     window.type(".write textarea", "I was not done.")
@@ -228,6 +232,7 @@ def test_a_refusal_that_comes_after_a_new_sign_in_asks_for_no_password(browse, s
     }).catch((why) => why.message).then((end) => window.end = end)) && window.end""", login, password) == 1
 
 
+@pytest.mark.long
 def test_who_has_no_account_reads_along_where_that_is_permitted(driver, start):
     server = start(registration="admin")
     window = driver.open(f"http://127.0.0.1:{server.http_port}/")
@@ -248,6 +253,7 @@ def test_who_has_no_account_reads_along_where_that_is_permitted(driver, start):
     window.close()
 
 
+@pytest.mark.long
 def test_what_is_refused_comes_back_to_who_typed_it(driver, start):
     window = driver.open(f"http://127.0.0.1:{start(max_message='1KiB').http_port}/")
     make_account(window)
@@ -317,6 +323,7 @@ def test_nothing_moves_under_who_reads_further_up(browse, shared):
     window.wait("document.querySelector('.log').scrollTop === 0")
 
 
+@pytest.mark.long
 def test_a_tab_that_nobody_looks_at_lets_go_and_goes_on_where_it_was(browse, shared):
     """A browser has six connections to a server, for all of its tabs."""
     look = """Object.defineProperty(document, 'hidden', { value: arguments[0], configurable: true });
@@ -336,6 +343,7 @@ def test_a_tab_that_nobody_looks_at_lets_go_and_goes_on_where_it_was(browse, sha
     assert said(window).count("before") == 1 and "Cut off" not in window.text()
 
 
+@pytest.mark.long
 def test_a_flood_leaves_the_page_usable(browse, shared):
     """4,000 activities, as fast as they go: after the first ones 40 a second are drawn, and the others counted."""
     window, talker = browse(), shared.anonymous()
@@ -418,6 +426,7 @@ def test_the_keyboard_is_enough(browse):
 
 
 @pytest.mark.parametrize("dark", [False, True], ids=["light", "dark"])
+@pytest.mark.long
 def test_it_fits_and_can_be_read_on_any_screen(browse, shared, dark):
     window, talker = browse(account=False, dark=dark, width=320, height=568), shared.anonymous()
 
