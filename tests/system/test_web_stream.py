@@ -175,7 +175,6 @@ def test_what_is_not_said_yet_survives_a_reload_and_can_be_taken_back(driver, st
     window.close()
 
 
-@pytest.mark.long
 def test_names_and_texts_of_others_stay_text(browse, shared):
     name, secret = "<img/src=x/onerror=alert(1)>", "a secret"
     texts = ["</p><script>alert(1)</script>", "<b>bold</b> &amp; &lt;", "\u202ereversed", "two\u2028data: lines\u2028id: x",
