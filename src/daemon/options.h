@@ -99,7 +99,7 @@
     X(replace_after, DURATION, cluster.replace_after_ms, "5m", "5s", "720h", "0", RESTART, CLUSTER,          \
       "replace a voter that is offline this long; 0: never")                                                 \
     X(survive, DURATION, cluster.survive_ms, "0", "5s", "720h", "0", RESTART, CLUSTER,                       \
-      "accept writes after this long without quorum, risking split brain; 0: never")                         \
+      "accept writes after this long without quorum; 0: never")                                              \
     X(announce_interval, DURATION, stream.tree.announce_interval_ms, "5s", "100ms", "1h", NULL, RELOAD,      \
       STREAM, "interval between announcements to other servers")                                             \
     X(register_timeout, DURATION, stream.tree.register_timeout_ms, "10s", "100ms", "10m", NULL, RELOAD,      \

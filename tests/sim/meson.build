@@ -1,12 +1,12 @@
 test('sim balance', executable('sim_balance', 'balance.c', dependencies: [tree]),
-  suite: 'sim', timeout: 300)
+  suite: 'long', timeout: 300)
 # Servers in virtual time, story by story.
 sims = {}
 world = static_library('sim_world', 'world.c', 'world_plant.c', 'world_server.c', 'world_story.c', 'cluster/story.c',
   dependencies: [stream])
 foreach name : ['tree', 'register', 'activity', 'announce', 'clients', 'hostile']
   sims += {name: executable('sim_' + name, name + '.c', link_whole: world, dependencies: [stream])}
-  test('sim ' + name, sims[name], suite: 'sim', timeout: 300)
+  test('sim ' + name, sims[name], suite: name == 'hostile' ? 'long' : 'sim', timeout: 300)
 endforeach
 
 # Who hears what is said in rooms.

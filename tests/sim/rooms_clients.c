@@ -268,11 +268,12 @@ void device_say(struct device *device, unsigned group) {
     struct err err;
     char line[200];
     if (!speaks(device, &speaker) || (group != EVERYBODY && !device->rooms)) return;
-    (void)snprintf(line, sizeof line,
-                   "{\"command\":\"%s_MESSAGE\",\"username\":\"u\",\"secret\":\"s\",\"to\":\"%s "
-                   "%u\",\"activity\":{\"n\":%u}}",
-                   group == EVERYBODY ? "ACTIVITY" : "ROOM", chance(80) ? "Room" : "ROOM", group,
-                   world.word_count + 1);
+    char to[40];
+    (void)snprintf(to, sizeof to, "\"to\":\"%s %u\",", chance(80) ? "Room" : "ROOM", group);
+    (void)snprintf(
+        line, sizeof line,
+        "{\"command\":\"%s_MESSAGE\",\"username\":\"u\",\"secret\":\"s\",%s\"activity\":{\"n\":%u}}",
+        group == EVERYBODY ? "ACTIVITY" : "ROOM", group == EVERYBODY ? "" : to, world.word_count + 1);
     must(message_parse(world.parser, str_of(line), &message, &err) == 0);
     check_said(device, group, 0, shard_publish(&device->worker->shard, &speaker, &message));
     parser_forget(world.parser);

@@ -4,4 +4,4 @@ endforeach
 test('store random', executable('store_random', 'random.c', 'model.c', dependencies: [store, cmocka]), suite: 'unit', timeout: 240)
 test('store faults',
   executable('store_faults', 'faults.c', fault_files, link_args: fault_link_args, dependencies: [store, cmocka]),
-  suite: 'unit', timeout: 600)
+  suite: 'long', timeout: 600)
