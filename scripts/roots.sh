@@ -26,7 +26,10 @@ install_packages() {
         fi
         export DEBIAN_FRONTEND=noninteractive
         apt-get -qq update >&2
-        apt-get -qq -o DPkg::Lock::Timeout=300 install -y --no-install-recommends "$@" >&2
+        set -- apt-get -qq -o DPkg::Lock::Timeout=300 install -y --no-install-recommends "$@"
+        # In a root, the machine's user lists are mounted over the root's own. Packages must add their users to the latter.
+        [ -z "${IN_HERALD_ROOT:-}" ] || set -- unshare --mount sh -c 'umount -q /etc/passwd /etc/group; exec "$@"' sh "$@"
+        "$@" >&2
     ) || die "apt-get could not install $*. Its error message is above."
 }
 
