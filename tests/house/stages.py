@@ -57,7 +57,7 @@ SANITIZERS = {
 SANITIZED = ["-Dtests=true", "-Db_lundef=false", "-Doptimization=1", "-Ddebug=false"]
 # folder: compiler, meson options. Warnings are errors in each.
 BUILDS = {
-    "build-gcc": ("gcc", ["-Ddebug=false"]),
+    "build-gcc": ("gcc", ["-Doptimization=1", "-Ddebug=false"]),
     "build-release": ("gcc", re.findall("^-.*", (ROOT / "scripts" / "release").read_text(), re.M)),
     "build-asan": ("clang", [*SANITIZED, "-Db_sanitize=address,undefined", "-Dc_args=-fno-sanitize-recover=all -g1"]),
     "build-tsan": ("clang", [*SANITIZED, "-Db_sanitize=thread", "-Dc_args=-g1"]),

@@ -48,7 +48,7 @@ test('sim generations', sim_generations, suite: 'sim', timeout: 900)
 
 # The same without a person: who is left goes on by itself.
 sim_survivors = executable('sim_survivors', generations, c_args: ['-DSURVIVES=1'], dependencies: [cluster])
-test('sim survivors', sim_survivors, suite: 'sim', timeout: 900)
+test('sim survivors', sim_survivors, suite: 'long', timeout: 900)
 
 # What they must find: faults put into src/, each a patch.
 faults = {

@@ -85,6 +85,7 @@ def test_twenty_servers_and_five_hundred_clients(start, crowd):
     goes_on(crowd, by)
 
 
+@pytest.mark.long
 def test_a_storm_of_connections(start, crowd):
     """900 at one of three servers at once: a third says nothing, a third nonsense, a third logs in. Who was there
     goes on; who says nothing is closed in time; at the end every descriptor is free again."""
@@ -337,6 +338,7 @@ def test_a_peer_that_asks_and_does_not_read_is_cut(start, dial, crowd):
     assert server.rss() - before < 64 * MIB
 
 
+@pytest.mark.long
 def test_a_peer_that_reads_no_activities_is_cut(start, dial, crowd):
     """reel: who falls behind the ring is cut, also a server; the others hear everything, and memory stays."""
     server = start(**QUIET, reel_segments=8, reel_segment_size="256KiB", max_message="64KiB")

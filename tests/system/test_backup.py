@@ -397,7 +397,8 @@ def test_a_server_that_is_lost_in_the_middle_leaves_the_old_file(backup, start, 
 def test_what_was_damaged_on_its_way_is_no_backup(backup, start, home, tmp_path):
     damaged = bytearray(backup)
     damaged[len(damaged) // 2] ^= 1
-    for body, words in ((bytes(damaged), "damaged"), (b"<html>" + b" " * 600, "damaged"), (backup[:-48], "check that this is a Herald server")):
+    for body, words in ((bytes(damaged), "damaged"), (b"<html>" + b" " * 600, "damaged"),
+                        (backup[:-48], "check that this is a Herald server")):
         giver = start.keep(Giver(body))
         done = herald_run(home, "backup", tmp_path / "roll", "--server", f"http://{giver.address}", HERALD_TOKEN="t")
         assert done.returncode == 1 and words in done.stderr, done

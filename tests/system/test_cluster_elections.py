@@ -151,6 +151,7 @@ def test_of_two_that_believe_to_coordinate_one_is_obeyed(cluster):
     assert [member["role"] for member in cluster.status()["members"]] == ["voter"] * 3
 
 
+@pytest.mark.long
 def test_a_standby_decides_for_a_member_that_stays_away(start, tmp_path):
     cluster = Cluster(start, tmp_path)
     founder = cluster.found(replace_after="5s")

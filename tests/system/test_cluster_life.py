@@ -56,6 +56,7 @@ def addresses(cluster, server=None):
     return {member["name"]: member["address"] for member in cluster.status(server)["members"]}
 
 
+@pytest.mark.long
 def test_a_member_with_another_address_is_the_same_member(cluster):
     cluster.grow(3)
     cluster.await_voters(3)
@@ -307,6 +308,7 @@ def test_a_machine_with_a_new_disk_comes_back_at_its_old_address(cluster, first)
     eventually(lambda: ask(new, "POST", "/v1/identities", {"login": "bob"})[0] in (201, 409), "they go on", 60)
 
 
+@pytest.mark.long
 def test_a_machine_that_dies_while_it_joins_repeats_its_command(cluster):
     """With a token for one machine, which it has used."""
     token, home = cluster.new_token(), cluster.folder / "member1"
@@ -430,6 +432,7 @@ def test_a_standby_with_another_etcd_holds_up_nobody(start, tmp_path):
     eventually(lambda: ask(cluster.members[1], "POST", "/v1/identities", {"login": "alice"})[0] in (201, 409), "they go on", 30)
 
 
+@pytest.mark.long
 def test_a_cluster_of_one_goes_over_to_another_etcd(start, tmp_path):
     cluster = Relabelled(start, tmp_path)
     cluster.found()
@@ -441,6 +444,7 @@ def test_a_cluster_of_one_goes_over_to_another_etcd(start, tmp_path):
     create(server, "bob")
 
 
+@pytest.mark.long
 def test_a_copy_that_goes_on_alone_locks_out_nobody(cluster, start):
     """Its clients have seen changes of the others, which it does not have."""
     cluster.join()

@@ -65,6 +65,7 @@ def test_a_name_that_all_have_allowed_is_an_account_of_all_members(two, dial):
     second.client().login(name, secret)
 
 
+@pytest.mark.long
 def test_a_name_that_another_server_asks_one_member_for_is_given_by_none(two, dial):
     _, first, second = two
     peer, name, secret = dial(first, announce=1000), new_name(), new_secret()
@@ -77,6 +78,7 @@ def test_a_name_that_another_server_asks_one_member_for_is_given_by_none(two, di
     peer.expect("LOCK_DENIED", username=name)
 
 
+@pytest.mark.long
 def test_members_in_one_tree_do_not_refuse_each_other_s_names(start, tmp_path, dial):
     """All hear of a lock by the tree; one of them has reserved the name."""
     cluster = Cluster(start, tmp_path)

@@ -257,6 +257,7 @@ def test_a_majority_is_not_left_behind(cluster):
     assert refused.returncode == 1 and "nothing to recover" in refused.stderr
 
 
+@pytest.mark.long
 def test_the_member_with_the_most_changes_goes_on(cluster):
     cluster.join(cluster.new_token())
     cluster.await_ready()

@@ -57,6 +57,7 @@ def test_a_member_is_killed_and_the_others_go_on(play, tmp_path):
     assert herald_run(tmp_path, "lookup", "bob", HERALD_SERVERS=said.split()[-1]).returncode == DONE
 
 
+@pytest.mark.long
 def test_its_numbers_are_the_names_of_the_cluster(play, tmp_path):
     servers = re.search(r"HERALD_SERVERS=(\S+)", play("up", "3"))[1].split(",")
 

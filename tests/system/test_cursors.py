@@ -114,6 +114,7 @@ def test_it_goes_on_after_its_server_was_killed(start):
     listener.hears(4)
 
 
+@pytest.mark.long
 def test_a_server_that_has_not_heard_of_the_latest_run_says_no_old_one_again(start):
     """A cursor names four earlier runs of south. North has four, too, of which the oldest is no longer among those."""
     north = start()
@@ -242,6 +243,7 @@ class Ear(SwarmClient):
         self.voice.cursor = message.get("cursor", self.voice.cursor)
 
 
+@pytest.mark.long
 def test_who_moves_in_a_tree_hears_each_activity_once_and_in_order(start):
     """Also while its links break with things on their way. Who moves and speaks at once is not heard before what it had heard."""
     dice = new_dice()

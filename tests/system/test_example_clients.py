@@ -157,7 +157,8 @@ def test_js_publishes_a_message_whose_id_was_used_before(school):
         for (const activity of [{ id: "lamp", t: "on" }, { id: "lamp", t: "off" }, dated]) await herald.publish(activity);
         subscribe(); // The history arrives while the following messages wait.
         await Promise.all([herald.publish(dated, "7b"), herald.publish(dated), herald.publish({ id: "lamp", t: "on" }),
-            herald.publish({ id: "lamp", t: "dim" }), herald.publish({ id: 0, t: "zero" }), herald.publish({ id: undefined, t: "none" })]);
+            herald.publish({ id: "lamp", t: "dim" }), herald.publish({ id: 0, t: "zero" }),
+            herald.publish({ id: undefined, t: "none" })]);
         const refused = herald.publish({ id: "lamp", t: "on" }, "Teachers").catch((why) => why.code);
         await until(() => received.includes("none") && received.some((text) => text.startsWith("7b")));
         return [received.filter((text) => !text.startsWith("7b")), await refused];

@@ -7,6 +7,7 @@ import random
 import socket
 import threading
 
+import pytest
 from herald_harness import Swarm, SwarmClient, new_id
 from herald_harness.peer import PATIENT
 from herald_harness.clock import patience
@@ -95,6 +96,7 @@ class Voice(SwarmClient):
         self.heard[who] = n
 
 
+@pytest.mark.long
 def test_nothing_is_lost_over_links_that_break_with_things_on_their_way(start):
     """server-protocol.md, Resuming a link."""
     dice = new_dice()

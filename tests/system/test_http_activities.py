@@ -321,6 +321,7 @@ class Page(Driver):
 
 
 @pytest.mark.parametrize("language", ["python", "js"])
+@pytest.mark.long
 def test_a_plain_reader_goes_on_after_kill_9_and_at_the_next_server(start, hear, language):
     """Its only server is killed and started again; then it is killed for good, and another one takes its address."""
     def hears(*numbers):

@@ -125,6 +125,7 @@ def test_no_old_secret_opens_a_session_after_the_change_was_answered(start):
             user = (user[0], fresh)
 
 
+@pytest.mark.long
 def test_nobody_is_heard_under_a_name_that_is_no_longer_theirs(start):
     """Sessions of the old owner shout without a pause while the name changes hands, again and again: once the new
     owner has it, nothing the old one says is heard under it."""
@@ -357,6 +358,7 @@ def test_who_may_follow_no_more_is_told_no_more(start, tmp_path):
         assert stays.event()["data"]["login"] == login
 
 
+@pytest.mark.long
 def test_a_revoked_token_changes_nothing_more(start):
     """Not even what it asked for before, and what waits for a password to be hashed."""
     server = start(hash_threads=1, shards=1)

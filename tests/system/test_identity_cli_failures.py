@@ -161,6 +161,7 @@ def test_many_at_a_time_do_not_spoil_the_memory(at, start, home):
 # --- reading what was written -----------------------------------------------------------------------------------
 
 
+@pytest.mark.long
 def test_a_server_that_lags_is_not_believed(at, start, home, tmp_path):
     """Here: its data was replaced by an older copy. The clock that was seen is asked for, and is not there."""
     server, copy = empty(start, tmp_path)
@@ -193,6 +194,7 @@ def test_what_was_written_at_one_server_is_asked_for_at_the_next(at, start, tmp_
     assert done.returncode == REFUSED and "has not reached" in done.stderr, done.stderr
 
 
+@pytest.mark.long
 def test_with_patience_too_it_is_told_of_a_clock_that_does_not_come(at, start, tmp_path):
     """And not that nobody has answered: what would be cut short by the end of the time is not asked."""
     server, copy = empty(start, tmp_path)

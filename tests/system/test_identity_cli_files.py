@@ -337,6 +337,7 @@ def interrupt_import(start, server, home, path):
     return more
 
 
+@pytest.mark.long
 def test_an_import_goes_on_after_its_server_was_killed(start, home, tmp_path):
     """Every record is there once, whatever was under way; done records are not asked for again."""
     server = start()

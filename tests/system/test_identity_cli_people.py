@@ -275,7 +275,8 @@ def test_next_year_people_leave_the_groups_that_the_list_has_for_others(run, bri
     assert members(run, seven) == {ann, bob, cid, teacher}
     path.write_text(people)
     done = run("import", path, "--update")
-    assert done.returncode == DONE and "memberships removed because the file lists the group without the user: 1\n" in done.stderr, done
+    assert done.returncode == DONE, done
+    assert "memberships removed because the file lists the group without the user: 1\n" in done.stderr, done
     assert [members(run, group) for group in (seven, eight, choir)] == [{bob, cid, teacher}, {ann}, {ann}]
 
 
@@ -314,11 +315,13 @@ def test_groups_of_ldif_are_read_from_a_file_and_told_of_in_a_pipe(run, bring):
 def test_a_dry_run_tells_of_a_wrong_address_and_of_what_may_be_a_hash(bring):
     digest = hashlib.sha1(b"Fir-1").hexdigest()
     counts, said = bring(f"login,email,password\n{new_name()},nobody,\n{new_name()},,{digest}\n", "--dry-run")
-    assert counts == (1, 0, 1) and "line 2: an e-mail address must look like" in said and "line 3: the password looks like a hash" in said
+    assert counts == (1, 0, 1) and "line 2: an e-mail address must look like" in said
+    assert "line 3: the password looks like a hash" in said
 
 
 def test_without_an_admin_token_groups_are_told_of_and_left(run, tmp_path):
     path = tmp_path / "people.csv"
     path.write_text(f"login,groups\n{new_name()},choir\n")
     done = run("import", path, HERALD_TOKEN=None)
-    assert done.returncode == DONE and "line 2: the user's groups are ignored, because only an admin can import groups" in done.stderr
+    assert done.returncode == DONE
+    assert "line 2: the user's groups are ignored, because only an admin can import groups" in done.stderr

@@ -58,6 +58,7 @@ def let_in(server, user):
         return http.post("/v1/activities", {"type": "Note"}, user=user).status == 202
 
 
+@pytest.mark.long
 def test_people_are_imported_with_their_hashes_and_log_in_with_their_passwords(run, shared, tmp_path):
     logins = {kind: new_name() for kind in HASHES}
     path = tmp_path / "people.csv"

@@ -260,6 +260,7 @@ def test_among_many_publications_each_is_heard_or_named_as_refused(school):
     assert [heard(tina, name) for name in numbers] == [numbers[""], numbers["7b"], []]
 
 
+@pytest.mark.long
 def test_a_word_waits_for_its_own_school(start, home, school):
     """The other one has the same names, with the same secrets."""
     other = School(start, home)
@@ -272,7 +273,8 @@ def test_a_word_waits_for_its_own_school(start, home, school):
     tina.expect("LOST", skip=True)
     tina.tell('to 7b publish {"n":1}')
     other.server = start.restart(other.server, listen=f"127.0.0.1:{port}")
-    eventually(lambda: any("different account database" in event["text"] for event in tina.events), "the other school is left", 60)
+    eventually(lambda: any("different account database" in event["text"] for event in tina.events),
+               "the other school is left", 60)
     school.server = start.restart(school.server, listen=school.server.address)
     assert tina.expect("ACTIVITY", 60, skip=True)["room"] == "7b"
     other.post("tina", "--to", "7b", "the first")

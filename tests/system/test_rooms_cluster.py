@@ -88,6 +88,7 @@ def test_nobody_hears_what_is_not_for_them_and_everybody_what_is(start, dial, tm
     # Who has joined hears what was said before: for the second time, if they were in then and have been out since.
     ("stream/rooms/rooms_listen", r"seat->since <= step->word.of", "step != NULL", "a leak|twice"),
 ], ids=["put out", "joined later"])
+@pytest.mark.long
 def test_a_server_that_leaks_is_found(start, tmp_path, monkeypatch, stem, old, new, found):
     monkeypatch.setenv("HERALDD", str(later(tmp_path / "leaks", {f"src/{stem}.c": (old, new)}, [stem, "daemon/main"])))
     lesson = start.keep(Lesson(new_dice(), [start()]))

@@ -39,6 +39,7 @@ def in_memory(server, text):
 
 
 @pytest.mark.parametrize("tls", [False, True])
+@pytest.mark.long
 def test_no_secret_stays_in_memory(start, tls):
     """Once others have been served, over whose words it was read, nothing of it is left."""
     server = start(shards=1, tls="auto")

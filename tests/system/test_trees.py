@@ -225,6 +225,7 @@ class Crowd(Swarm):
         return all(member.logged_in and not member.next for member in self.members.values())
 
 
+@pytest.mark.long
 def test_a_storm_of_clients_is_spread_evenly(start):
     """seed 004, Architecture: load balance client requests over the servers. 300 clients arrive at one of five
     servers at once; nobody is bounced more than twice, and the loads end up close together."""

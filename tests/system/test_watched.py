@@ -180,6 +180,7 @@ def prometheus(request, start, tmp_path):
     return watching
 
 
+@pytest.mark.long
 def test_prometheus_scrapes_a_server_and_no_panel_is_empty(prometheus):
     assert prometheus.finds("up")[0]["value"][1] == "1", prometheus.ask("targets")
     for where, expression in expressions().items():

@@ -152,6 +152,7 @@ def test_one_server_says_what_that_means(window):
     window.reads("independent, with its own accounts")
 
 
+@pytest.mark.long
 def test_a_server_that_does_not_answer_is_told_until_it_is_back(driver, start):
     server = start(listen=f"127.0.0.1:{reserve_port()}")
     window = signed_in(driver, with_admin(server))

@@ -115,6 +115,7 @@ def test_people_are_found_by_their_first_letters_and_by_their_group(window):
     assert window.run("return document.activeElement.value") == "cart"
 
 
+@pytest.mark.long
 def test_a_new_password_is_shown_once_and_lets_in(window, roll):
     window.show(f"people?open={roll.uuid('carol')}")
     window.click("aside .main + button")
@@ -161,6 +162,7 @@ def test_a_helper_is_let_in_as_an_admin_and_not_into_the_class_that_is_shown(win
     assert helper["admin"] and not helper.get("groups")
 
 
+@pytest.mark.long
 def test_a_person_is_changed_by_the_keyboard_alone(window, roll):
     window.show("people")
     window.keys("bea")
@@ -180,6 +182,7 @@ def test_a_person_is_changed_by_the_keyboard_alone(window, roll):
     lists(window, "tom")
 
 
+@pytest.mark.long
 def test_ticks_say_what_is_saved_or_refused_and_ask_before_an_admin_is_made(window, roll):
     uuid, gone = roll.uuid("tom"), roll.ask("POST", "/v1/groups", {"name": "Gone"})["uuid"]
     window.show(f"people?open={uuid}")
@@ -341,6 +344,7 @@ def test_a_whole_class_gets_new_passwords(window, roll):
 # --- shared texts -----------------------------------------------------------------------------------------------
 
 
+@pytest.mark.long
 def test_a_text_that_somebody_else_has_saved_is_shown_beside_one_s_own(window, roll):
     path = "/v1/settings/timetable/monday"
     roll.ask("PUT", path, b"Tides\r\nBoats\r\n")
@@ -375,6 +379,7 @@ def test_a_text_is_made_deleted_and_brought_back(window, roll):
     assert roll.ask("GET", "/v1/settings/welcome") == b"Aboard!"
 
 
+@pytest.mark.long
 def test_what_was_typed_is_there_when_one_comes_back(window, roll):
     roll.ask("PUT", "/v1/settings/draft", b"one")
     window.show("texts?open=draft")

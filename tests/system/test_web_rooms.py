@@ -266,6 +266,7 @@ def test_that_words_may_be_missing_is_told_in_rooms_alone(start, visit):
     assert "missing" not in carol.text()
 
 
+@pytest.mark.long
 def test_rooms_are_reached_by_the_keyboard_and_on_a_phone(school, visit):
     long = "<img/src=x>" + "W" * 50
     mara = visit(school, "mara")
@@ -328,6 +329,7 @@ def test_the_client_examples_publish_and_subscribe_in_a_room_across_a_kill(schoo
     assert school.of_carol() == [(None, "The north gate opens at six."), ("7b", "Page 12, please.")]
 
 
+@pytest.mark.long
 def test_what_is_slow_to_arrive_is_not_said_again_by_who_is_connected_again(school):
     """Its request is held up for longer than herald.js waits for what it has posted before a cut."""
     script = f"""import {{ Herald }} from "{ROOT / "examples" / "herald.js"}";

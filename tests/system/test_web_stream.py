@@ -215,6 +215,7 @@ def test_a_session_that_ends_while_something_is_written_costs_nothing(browse, sh
     hears(window, "I was not done.")
 
 
+@pytest.mark.long
 def test_a_refusal_that_comes_after_a_new_sign_in_asks_for_no_password(browse, shared):
     window, (login, password) = browse(account=False), shared.register()
     assert window.wait("""(window.found ??= import("/web/herald.js").then(async ({ Herald }) => {
@@ -304,6 +305,7 @@ def test_people_look_after_their_own_account(browse, shared):
 # --- reading ----------------------------------------------------------------------------------------------------
 
 
+@pytest.mark.long
 def test_nothing_moves_under_who_reads_further_up(browse, shared):
     window, talker = browse(height=500), shared.anonymous()
     for number in range(30):

@@ -50,7 +50,7 @@ int main(int argc, char **argv) {
         puts(error);
         return 2;
     }
-    struct herald_event event = {0};
+    struct herald_event event = {.kind = HERALD_CONNECTED};
     while (event.kind != HERALD_ENDED) {
         if (herald_next(session, &event) == 1)
             react(session, &event, argv[4]);

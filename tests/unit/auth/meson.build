@@ -3,6 +3,6 @@ foreach name : ['throttle', 'verified']
   test('auth ' + name,
     executable('auth_' + name, name + '.c', '../../../src/auth' / name + '.c', fault_files,
       link_args: fault_link_args, include_directories: '..', dependencies: [base, cmocka]),
-    suite: 'unit', timeout: 120)
+    suite: name == 'throttle' ? 'long' : 'unit', timeout: 120)
 endforeach
 test('auth signed_in', executable('auth_signed_in', 'signed_in.c', dependencies: [auth, cmocka]), suite: 'unit', timeout: 120)

@@ -166,9 +166,9 @@ static void a_refused_value_in_a_file_is_told_with_file_and_line(void **state) {
 // All that is a path: a folder called $HOME would be another roll, without a word.
 static void a_path_is_not_taken_for_what_a_shell_makes_of_it(void **state) {
     static const char *const wrong[][2] = {
-        {"$HOME", "$ variables are not expanded"},         {"/srv/${NAME}/x", "$ variables are not expanded"},
-        {"~herald", "~ is not expanded"},        {"~/roll", "~ is not expanded"},
-        {"\u00a0/srv/x", "begins or ends with"}, {"/srv/x\u200b", "begins or ends with"}};
+        {"$HOME", "$ variables are not expanded"}, {"/srv/${NAME}/x", "$ variables are not expanded"},
+        {"~herald", "~ is not expanded"},          {"~/roll", "~ is not expanded"},
+        {"\u00a0/srv/x", "begins or ends with"},   {"/srv/x\u200b", "begins or ends with"}};
     static const char *const right[] = {"/srv/a$", "/srv/a~", "/srv/$1", "/srv/a\u00a0b", "is~there"};
     char text[512];
     (void)state;

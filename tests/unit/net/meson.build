@@ -8,7 +8,7 @@ endforeach
 # Two sides in memory, certificates made by the tests: they use OpenSSL, too.
 foreach name : ['tls', 'tls_authority', 'tls_mutual', 'tls_trust']
   test('net ' + name, executable('net_' + name, name + '.c', dependencies: [net_tls, cmocka, threads]),
-    suite: 'unit', timeout: 120)
+    suite: name == 'tls' ? 'long' : 'unit', timeout: 120)
 endforeach
 # It stands in for a function of OpenSSL, to see what libcurl asks of it.
 test('net http_client', executable('net_http_client', 'http_client.c', dependencies: [net_http, cmocka]), suite: 'unit', timeout: 120)

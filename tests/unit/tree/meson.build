@@ -5,5 +5,5 @@ foreach name, more : {'acquaint': [], 'balance': [], 'locks': ['locks_desk.c'], 
   test('tree ' + name,
     executable('tree_' + name, name + '.c', more, fault_files, link_args: fault_link_args,
       include_directories: '..', dependencies: [tree, cmocka]),
-    suite: name == 'locks_limits' ? 'long' : 'unit', timeout: 120)
+    suite: name in ['balance', 'locks_limits'] ? 'long' : 'unit', timeout: 120)
 endforeach
