@@ -144,10 +144,12 @@ def test_the_control_socket_and_password_links_are_logged_as_actors(start):
 def test_adding_and_removing_nodes_is_logged(start, tmp_path):
     cluster = Cluster(start, tmp_path)
     server = cluster.found()
+    cluster.await_ready()
+    with Http(server) as http:
+        _, headers = sign_in_as_admin(server, http)
     cluster.grow(2)
     cluster.kill(1)
     with Http(server) as http:
-        _, headers = sign_in_as_admin(server, http)
         assert http.request("POST", "/v1/cluster/tokens", headers=headers).status == 201
         assert http.request("DELETE", "/v1/cluster/members/s2", headers=headers).status == 202
     told(server, "join_token_made", by="rhea")
