@@ -1934,6 +1934,11 @@ paths:
         Removes a node from the cluster. The name `self` means the node that receives the request. The removed node keeps its copy of the database.
       security: [{account: []}, {session: []}, {admin: []}]
       parameters:
+        - name: name
+          in: path
+          required: true
+          schema: {type: string}
+          description: "The name of the node."
         - name: Herald-Clock
           in: header
           schema: {type: string}

@@ -1,6 +1,6 @@
 // docs/openapi.yaml out of the table of routes. tests/system/test_http_api.py holds the two together, and
 // every answer of a server under test against the schemas.
-#include "http/openapi_examples.h"
+#include "http/api_section.h"
 #include "http/proto/problem.h"
 #include "http/routes.h"
 #include "http/server.h"
@@ -24,92 +24,28 @@ static const char *const preamble = "openapi: 3.1.0\n"
 
 // --- parameters -----------------------------------------------------------------------------------------
 
-static const struct {
-    const char *name, *where, *schema, *about;
-} parameters[] = {
-    {"uuid", "path", "{$ref: '#/components/schemas/Uuid'}", "The UUID of the user or group."},
-    {"member", "path", "{$ref: '#/components/schemas/Uuid'}", "The UUID of the user."},
-    {"session", "path", "{$ref: '#/components/schemas/Uuid'}", "The `id` of the session."},
-    {"origin", "path", "{type: string}",
-     "The first part of the message ID (`name`), which identifies the server."},
-    {"number", "path", "{type: integer, minimum: 1}",
-     "The second part of the message ID (`name`), a sequence number."},
-    {"begins", "query", "{type: string}",
-     "Search by prefix of the login or of words in the full name, ignoring case and accents. For admins, "
-     "three or more characters also match any part of an e-mail address."},
-    {"email", "query", "{type: string}",
-     "Return the users with this e-mail address, verified or not. Admins only."},
-    {"groups", "query", "{type: boolean, default: false}", "Include the groups of each user. Admins only."},
-    {"name", "query", "{type: string}", "Return only the group with this name, ignoring case."},
-    {"key", "path", "{type: string, maxLength: 255}",
-     "The key of the setting: 1 to 255 printable ASCII characters without spaces. Slashes need no escaping."},
-    {"login", "query", "{type: string}",
-     "Return only the user with this login, ignoring case. Your own verified e-mail address also matches."},
-    {"limit", "query", "{type: integer, minimum: 1, maximum: 1000, default: 100}",
-     "The maximum number of items in a page."},
-    {"after", "query", "{type: string}", "The `next` value of the previous response."},
-    {"file", "query", "{type: string}",
-     "The file name. Its extension selects the format; the default is CSV."},
-    {"columns", "query", "{type: string}", "Maps fields to columns, such as `login=Email,name=Full name`."},
-    {"encoding", "query", "{type: string}",
-     "The encoding of the file if it is neither UTF-8 nor UTF-16, such as `windows-1252`."},
-    {"preview", "query", "{type: boolean, default: false}",
-     "Report what the import would do, without changing anything."},
-    {"secrets", "query", "{type: boolean, default: false}",
-     "Include password hashes, for migration to another server. Requires an admin token."},
-    {"prefix", "query", "{type: string}", "Return only keys that start with this prefix."},
-    {"since", "query", "{type: string}",
-     "Return only data after this position: the `id` of the last event received or, for the load history, "
-     "the time of the last step."},
-    {"last", "query", "{type: integer, minimum: 0, default: 0}",
-     "Start with this many of the most recent messages. Applies only without `since`."},
-    {"to", "query", "{type: string}", "The name or UUID of a group. Only its members receive the message."},
-    {"rooms", "query", "{type: boolean, default: false}",
-     "Also receive the messages of all rooms that the authenticated user belongs to."},
-    {"heartbeat", "query", "{type: integer, minimum: 1, maximum: 60}",
-     "The server sends a heartbeat that scripts can see after this many seconds of silence."},
-    {"lastEventId", "query", "{type: string}",
-     "The same as the `Last-Event-ID` header, for scripts that cannot set headers."},
-    {"with", "query", "{enum: [key]}",
-     "`key` includes the TLS key and certificate that the server generated."},
-    {"If-Match", "header", "{type: string}",
-     "One or more ETags. The request fails with 412 unless the current version matches."},
-    {"If-None-Match", "header", "{type: string}",
-     "On GET, an ETag: the response is 304 if it still matches. On PUT, `*`: the write succeeds only if the "
-     "setting does not exist."},
-    {"Idempotency-Key", "header", "{type: string, minLength: 1, maxLength: 255}",
-     "Makes retries safe. For one day, repeating the request with the same key returns the original response "
-     "and does not apply the change again."},
-    {"Last-Event-ID", "header", "{type: string}",
-     "The same as `since`, and takes precedence over it. Browsers send it when they reconnect."},
-    {"Herald-Clock", "header", "{type: string}",
-     "A database revision (EPOCH.CLOCK) from an earlier response. The server waits until it has reached this "
-     "revision."},
-    {"Herald-Consistency", "header", "{enum: [local, causal, linearizable]}",
-     "The consistency level for reads."},
-    {"Herald-Write-Concern", "header", "{type: string, default: majority}",
-     "How many nodes must have the write on disk before the response: `majority`, `all` (every online node) "
-     "or a number."},
-};
-
-static int put_parameter(struct buf *out, const char *name, size_t len) {
-    for (size_t i = 0; i < sizeof parameters / sizeof *parameters; i++) {
-        if (strlen(parameters[i].name) != len || strncmp(parameters[i].name, name, len) != 0) continue;
-        return buf_printf(
-            out,
-            "        - name: %s\n          in: %s\n%s          schema: %s\n          description: \"%s\"\n",
-            parameters[i].name, parameters[i].where,
-            strcmp(parameters[i].where, "path") == 0 ? "          required: true\n" : "",
-            parameters[i].schema, parameters[i].about);
-    }
-    return -1;
+static const struct openapi_parameter *parameter_in(const struct api_section *section, struct str name,
+                                                    bool in_path) {
+    for (const struct openapi_parameter *one = section->parameters; one != NULL && one->name != NULL; one++)
+        if (str_equal_text(name, one->name) && in_path == (strcmp(one->where, "path") == 0)) return one;
+    return NULL;
 }
 
-static int put_parameters(struct buf *out, const char *names) {
+static int put_parameter(struct buf *out, const struct route *route, struct str name, bool in_path) {
+    const struct openapi_parameter *found = parameter_in(api_section_of(route), name, in_path);
+    for (unsigned i = 0; found == NULL && api_section_at(i) != NULL; i++)
+        found = parameter_in(api_section_at(i), name, in_path);
+    if (found == NULL) return -1;
+    return buf_printf(
+        out, "        - name: %s\n          in: %s\n%s          schema: %s\n          description: \"%s\"\n",
+        found->name, found->where, in_path ? "          required: true\n" : "", found->schema, found->about);
+}
+
+static int put_parameters(struct buf *out, const struct route *route, const char *names) {
     int rc = 0;
     while (names != NULL && *names != '\0') {
         size_t len = strcspn(names, " ");
-        rc |= put_parameter(out, names, len);
+        rc |= put_parameter(out, route, (struct str){names, len}, false);
         names += len + strspn(names + len, " ");
     }
     return rc;
@@ -118,14 +54,12 @@ static int put_parameters(struct buf *out, const char *names) {
 static int put_all_parameters(struct buf *out, const struct route *route) {
     if (route->who == WHO_ANYONE) return 0;
     int rc = buf_append_text(out, "      parameters:\n");
-    if (strstr(route->path, "{uuid}") != NULL) rc |= put_parameters(out, "uuid");
-    if (strstr(route->path, "{member}") != NULL) rc |= put_parameters(out, "member");
-    if (strstr(route->path, "{session}") != NULL) rc |= put_parameters(out, "session");
-    if (strstr(route->path, "{key}") != NULL) rc |= put_parameters(out, "key");
-    if (strstr(route->path, "{origin}") != NULL) rc |= put_parameters(out, "origin number");
-    rc |= put_parameters(out, route->query) | put_parameters(out, route->headers);
-    rc |= put_parameters(out, "Herald-Clock Herald-Consistency");
-    return rc | put_parameters(out, route->prepare != NULL ? "Herald-Write-Concern" : "");
+    for (const char *open = strchr(route->path, '{'); open != NULL; open = strchr(open + 1, '{'))
+        rc |= put_parameter(out, route, (struct str){open + 1, strcspn(open + 1, "}")}, true);
+    rc |= put_parameters(out, route, route->query);
+    rc |= put_parameters(out, route, route->headers);
+    rc |= put_parameters(out, route, "Herald-Clock Herald-Consistency");
+    return rc | put_parameters(out, route, route->prepare != NULL ? "Herald-Write-Concern" : "");
 }
 
 // --- bodies and answers ---------------------------------------------------------------------------------
@@ -141,15 +75,23 @@ static const char *media_of(struct str schema) {
     return "application/json";
 }
 
-// Appends the example for `schema` to a media type object. An example for this operation takes precedence
-// over the general example of the schema.
-static int put_example(struct buf *out, const char *indent, const struct route *route, struct str schema) {
+// An example for this operation takes precedence over the general example of the schema.
+static const char *example_in(const struct api_section *section, const struct route *route,
+                              struct str schema) {
     const char *value = NULL;
-    for (const struct openapi_example *one = openapi_examples; one->schema != NULL; one++) {
+    for (const struct openapi_example *one = section->examples; one != NULL && one->schema != NULL; one++) {
         if (!str_equal_text(schema, one->schema)) continue;
         if (one->operation == NULL ? value == NULL : strcmp(one->operation, route->operation) == 0)
             value = one->value;
     }
+    return value;
+}
+
+// Appends the example for `schema` to a media type object.
+static int put_example(struct buf *out, const char *indent, const struct route *route, struct str schema) {
+    const char *value = example_in(api_section_of(route), route, schema);
+    for (unsigned i = 0; value == NULL && api_section_at(i) != NULL; i++)
+        value = example_in(api_section_at(i), route, schema);
     return value != NULL ? buf_printf(out, "%s    example: %s\n", indent, value) : 0;
 }
 
@@ -244,6 +186,42 @@ static int put_route(struct buf *out, const struct route *route) {
     return rc | put_answers(out, route);
 }
 
+static const char *const security_schemes[] = {
+    "  securitySchemes:",
+    "    account: {type: http, scheme: basic, description: \"A user's login and password.\"}",
+    ("    admin: {type: http, scheme: bearer, description: \"An admin token. An admin's login and password "
+     "are also accepted.\"}"),
+    ("    session: {type: apiKey, in: cookie, name: herald_3781, description: \"The cookie that `signIn` "
+     "sets. Its name ends with the port of the request.\"}"),
+    "  schemas:",
+    NULL,
+};
+
+// The error codes follow the last line.
+static const char *const problem_schema[] = {
+    "    Problem:",
+    "      description: \"An error with its cause and remedy (RFC 9457).\"",
+    "      type: object",
+    "      additionalProperties: false",
+    "      required: [type, title, status, code]",
+    "      properties:",
+    "        type: {type: string, pattern: '^urn:herald:problem:'}",
+    "        title: {type: string}",
+    "        status: {type: integer}",
+    "        detail: {type: string}",
+    ("        field: {type: string, description: \"The body field, parameter or header that caused the "
+     "error.\"}"),
+    "        code:",
+    "          enum:",
+    NULL,
+};
+
+static int put_lines(struct buf *out, const char *const *lines) {
+    int rc = 0;
+    for (; lines != NULL && *lines != NULL; lines++) rc |= buf_printf(out, "%s\n", *lines);
+    return rc;
+}
+
 int http_server_openapi(struct buf *out) {
     static const char *const codes[] = {
 #define OPENAPI_CODE(name, code, status, title) code,
@@ -285,7 +263,9 @@ int http_server_openapi(struct buf *out) {
                                "          example: {type: 'urn:herald:problem:login_taken', status: 409,\n"
                                "            title: Login already taken, code: login_taken, field: login,\n"
                                "            detail: another account has this login; choose another login}\n");
-    for (size_t i = 0; openapi_schemas[i] != NULL; i++) rc |= buf_printf(out, "%s\n", openapi_schemas[i]);
+    rc |= put_lines(out, security_schemes);
+    for (unsigned i = 0; api_section_at(i) != NULL; i++) rc |= put_lines(out, api_section_at(i)->schemas);
+    rc |= put_lines(out, problem_schema);
     for (size_t i = 0; i < sizeof codes / sizeof *codes; i++)
         rc |= buf_printf(out, "            - %s\n", codes[i]);
     return rc;

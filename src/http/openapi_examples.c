@@ -1,5 +1,5 @@
 // The example bodies in docs/openapi.yaml. tests/system/test_openapi.py validates them against their schemas.
-#include "http/openapi_examples.h"
+#include "http/api_section.h"
 
 #include <stddef.h>
 
@@ -11,7 +11,7 @@
 #define GROUP   "{uuid: 9d41e6a0-52c3-4b7f-8e15-6a0f3c9b72d8, name: support, members: 1, " TIMES "}"
 #define SETTING "{key: app/theme, version: 1, size: 4, modified_at: " TIME "}"
 
-const struct openapi_example openapi_examples[] = {
+const struct openapi_example core_examples[] = {
     {"NewIdentity", NULL, "{login: alice, name: Alice Smith, password: correct horse battery}"},
     {"Identity", NULL, USER},
     {"IdentityOrPage", NULL, "{identities: [" USER "], next: null}"},

@@ -1,15 +1,15 @@
 // The table of routes, and finding one.
 #include "http/routes.h"
 
+#include "http/api_section.h"
 #include "http/handlers.h"
-#include "http/ops/metrics.h"
 
 #include <assert.h>
 #include <limits.h>
+#include <stdint.h>
 #include <string.h>
 #include <strings.h>
 
-#define JSON_MAX  (16u * 1024)
 #define LIST_MOST (1024u * 1024) // of people: some 15,000
 
 #define IDENTITIES "/v1/identities"
@@ -239,15 +239,44 @@ static const struct route routes[] = {
      .about = "Returns metrics in the Prometheus text format. The option `metrics` controls access to them.",
      .gives = "200 Metrics"},
 };
-#define ROUTES (sizeof routes / sizeof *routes)
-static_assert(ROUTES <= METRICS_ROUTES, "every route is counted");
+static const struct api_section core_api = {routes, sizeof routes / sizeof *routes, core_parameters,
+                                            core_schemas, core_examples};
+
+static const struct api_section *const sections[] = {
+    &core_api,
+};
+#define SECTIONS (sizeof sections / sizeof sections[0])
+
+const struct api_section *api_section_at(unsigned index) {
+    return index < SECTIONS ? sections[index] : NULL;
+}
+
+// Returns the section of a route, and the index of that section's first route in *first.
+static const struct api_section *locate(const struct route *route, size_t *first) {
+    *first = 0;
+    for (size_t i = 0;; *first += sections[i++]->count) {
+        assert(i < SECTIONS);
+        if ((uintptr_t)route - (uintptr_t)sections[i]->routes < sections[i]->count * sizeof *route)
+            return sections[i];
+    }
+}
+
+const struct api_section *api_section_of(const struct route *route) {
+    size_t first;
+    return locate(route, &first);
+}
 
 const struct route *route_at(unsigned index) {
-    return index < ROUTES ? &routes[index] : NULL;
+    size_t rest = index;
+    for (size_t i = 0; i < SECTIONS; rest -= sections[i++]->count)
+        if (rest < sections[i]->count) return &sections[i]->routes[rest];
+    return NULL;
 }
 
 unsigned route_index(const struct route *route) {
-    return (unsigned)(route - routes);
+    size_t first;
+    const struct api_section *section = locate(route, &first);
+    return (unsigned)(first + (size_t)(route - section->routes));
 }
 
 // --- finding --------------------------------------------------------------------------------------------
@@ -286,15 +315,16 @@ const struct route *route_find(enum http_method method, struct str path, struct 
     struct str found[ROUTE_PARAMS];
     *allowed = 0;
     memset(params, 0, sizeof found);
-    for (unsigned i = 0; i < ROUTES; i++) {
-        if (routes[i].method != asked || (path.len > 1 && routes[i].path[1] != path.ptr[1])) continue;
+    const struct route *route;
+    for (unsigned i = 0; (route = route_at(i)) != NULL; i++) {
+        if (route->method != asked || (path.len > 1 && route->path[1] != path.ptr[1])) continue;
         memset(found, 0, sizeof found);
-        if (!matches(routes[i].path, path, found)) continue;
+        if (!matches(route->path, path, found)) continue;
         memcpy(params, found, sizeof found);
-        return &routes[i];
+        return route;
     }
-    for (unsigned i = 0; i < ROUTES; i++)
-        if (matches(routes[i].path, path, found)) *allowed |= 1u << routes[i].method;
+    for (unsigned i = 0; (route = route_at(i)) != NULL; i++)
+        if (matches(route->path, path, found)) *allowed |= 1u << route->method;
     return NULL;
 }
 

@@ -16,8 +16,6 @@ const char *route_media(enum takes takes, unsigned index);
 // "Allow: GET, HEAD\r\n"
 int route_allow(unsigned allowed, struct buf *out);
 
-extern const char *const openapi_schemas[]; // lines of docs/openapi.yaml (schemas.c); NULL: there are no more
-
 // --- what can be said of a request by its head, before its body comes. On its worker's thread --------------
 
 // Finds conn->route. True: a body of at most *body_max bytes is taken; false: has answered.

@@ -1,15 +1,7 @@
-// The security schemes and body schemas of docs/openapi.yaml, one line of YAML per string. openapi.c writes the
-// rest of the document and appends the error codes to the final `enum`.
-#include "http/routes.h"
+// The body schemas of the core routes in docs/openapi.yaml, one line of YAML per string.
+#include "http/api_section.h"
 
-const char *const openapi_schemas[] = {
-    "  securitySchemes:",
-    "    account: {type: http, scheme: basic, description: \"A user's login and password.\"}",
-    ("    admin: {type: http, scheme: bearer, description: \"An admin token. An admin's login and password "
-     "are also accepted.\"}"),
-    ("    session: {type: apiKey, in: cookie, name: herald_3781, description: \"The cookie that `signIn` "
-     "sets. Its name ends with the port of the request.\"}"),
-    "  schemas:",
+const char *const core_schemas[] = {
     "    Uuid: {type: string, pattern: '^[0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12}$'}",
     "    Time: {type: string, pattern: '^\\d{4}-\\d\\d-\\d\\dT\\d\\d:\\d\\d:\\d\\d\\.\\d{3}Z$'}",
     "    Login:",
@@ -414,19 +406,5 @@ const char *const openapi_schemas[] = {
     "        group: {$ref: '#/components/schemas/Uuid'}",
     "        member: {$ref: '#/components/schemas/Uuid'}",
     "        sets: {type: array, items: {enum: [login, name, password, email, disabled, admin]}}",
-    "    Problem:",
-    "      description: \"An error with its cause and remedy (RFC 9457).\"",
-    "      type: object",
-    "      additionalProperties: false",
-    "      required: [type, title, status, code]",
-    "      properties:",
-    "        type: {type: string, pattern: '^urn:herald:problem:'}",
-    "        title: {type: string}",
-    "        status: {type: integer}",
-    "        detail: {type: string}",
-    ("        field: {type: string, description: \"The body field, parameter or header that caused the "
-     "error.\"}"),
-    "        code:",
-    "          enum:",
     NULL,
 };

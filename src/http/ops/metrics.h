@@ -21,7 +21,7 @@ enum metrics_histogram {
         METRICS_HISTOGRAM_COUNT
 };
 
-#define METRICS_ROUTES   64
+#define METRICS_ROUTES   128
 #define METRICS_STATUSES 32
 
 struct metrics {

@@ -1,0 +1,41 @@
+// A section of the HTTP API: the routes of one feature, with everything that the OpenAPI document says about
+// them. routes.c lists the sections.
+#pragma once
+
+#include "http/route.h"
+
+#include <stddef.h>
+
+#define JSON_MAX (16u * 1024) // the usual limit for a request body, in bytes
+
+struct openapi_parameter {
+    const char *name;
+    const char *where;  // "path", "query" or "header"
+    const char *schema; // one line of YAML
+    const char *about;
+};
+
+struct openapi_example {
+    const char *schema;    // schema name, as in `body` and `gives` of struct route
+    const char *operation; // the only operation that uses the example, or NULL for all operations
+    const char *value;     // one line of YAML
+};
+
+// Each array other than `routes` may be NULL, and otherwise ends with an entry that starts with NULL. A route can
+// use the parameters and examples of any section, but those of its own section take precedence.
+struct api_section {
+    const struct route *routes; // All routes with the same path belong to one section and are adjacent.
+    size_t count;
+    const struct openapi_parameter *parameters;
+    const char *const *schemas; // lines of YAML below `components.schemas`
+    const struct openapi_example *examples;
+};
+
+// Returns a section, or NULL if `index` is beyond the last one.
+const struct api_section *api_section_at(unsigned index);
+const struct api_section *api_section_of(const struct route *route);
+
+// The section for accounts, groups, settings, the public stream and operations is spread over several files.
+extern const struct openapi_parameter core_parameters[];
+extern const char *const core_schemas[];
+extern const struct openapi_example core_examples[];
