@@ -66,7 +66,7 @@ function stay(about) {
     };
     let left = false;
     const guard = async () => {
-      for (; !left && herald.me?.admin; await pause(3000)) if (!document.hidden && !later) await (await import("./servers.js")).glance();
+      for (; !left && herald.me?.admin; await pause(3000)) if (!document.hidden && !later) await (await import("./server_status.js")).glance();
     };
     const leave = async () => {
       left = true;

@@ -1,7 +1,7 @@
 // The Groups admin page: manages groups, their members, and who can post in their rooms.
 import { box, button, closer, form, inRow, make, name, toast, when } from "./dom.js";
-import { address, byLogin, columns, list, people, search } from "./list.js";
-import { Entry, panel } from "./panel.js";
+import { address, byLogin, list, people, search } from "./list.js";
+import { columns, Entry, panel } from "./panel.js";
 import { allGroups, marks } from "./users.js";
 import { newPassword } from "./user.js";
 import { called, shield } from "./avatar.js";

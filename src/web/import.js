@@ -1,5 +1,6 @@
 // The Import admin page: previews a file of users, then imports it. The import continues while another tab of
 // the UI is open.
+import "./admin_styles.js";
 import { button, fill, inRow, make, name, pause } from "./dom.js";
 import { Refused } from "./herald.js";
 import { people, sheet } from "./list.js";

@@ -1,6 +1,5 @@
 // Paginated lists with search as you type. They load 100 rows at a time.
-import { button, fill, icon, inRow, make } from "./dom.js";
-import { panel } from "./panel.js";
+import { button, fill, icon, make } from "./dom.js";
 
 // Maximum number of rows shown. Beyond that, the user must refine the search.
 const MOST = 1000;
@@ -86,34 +85,6 @@ export function list(body, ask, show, end) {
     return (busy ??= all(after));
   };
   return { foot, load: () => run() };
-}
-
-/**
- * Lays out a list and a detail panel side by side, or one at a time on a phone. Returns a function that shows a
- * panel or, given null, closes it and returns the focus to the list.
- * @param {HTMLElement} root @param {string} title @param {string} about @param {Node[]} tools Shown beside the title.
- * @param {Node[]} above Shown above the list. @param {Node[]} content The list. @param {() => void} close Closes the panel.
- */
-export function columns(root, title, about, tools, above, content, close) {
-  const side = make("div", { className: "side", onkeydown: (/** @type {KeyboardEvent} */ { key }) => {
-    if (key === "Escape") close();
-  } });
-  root.className = "admin";
-  root.append(make("main", {}, make("div", "head", make("div", "grow", make("h1", {}, title),
-    make("p", "soft", about)), ...tools), make("div", "two",
-    make("div", "left", inRow(...above), make("div", "sheet rows", ...content)), side)));
-  /** @type {unknown} */
-  let last;
-  return async (/** @type {Promise<HTMLElement> | null} */ made, /** @type {HTMLElement} */ back) => {
-    last = made;
-    const content = await made?.catch((why) => panel(close, make("span", "wrong", why.message)));
-    // Another panel was requested while this one was loading.
-    if (last !== made) return;
-    fill(side, content);
-    const heading = /** @type {HTMLElement | null} */ (side.querySelector("h2[tabindex]"));
-    // On a phone, do not focus the search field, which would open the keyboard.
-    if (heading || !matchMedia("(max-width: 48rem)").matches) (heading || back).focus();
-  };
 }
 
 /**

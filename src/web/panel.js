@@ -1,10 +1,39 @@
 // The detail panel beside a list, and the editing of a record that other admins may change concurrently.
-import { box, closer, form, make, when } from "./dom.js";
+import "./admin_styles.js";
+import { box, closer, fill, form, inRow, make, when } from "./dom.js";
 import { Refused } from "./herald.js";
 
 /** @param {() => void} close @param {Content} title */
 export const panel = (close, ...title) => make("aside", "sheet form", make("div", "row",
   make("h2", { className: "grow row", tabIndex: -1 }, ...title), make("button", { className: "bare", "aria-label": "Close", onclick: close }, "✕")));
+
+/**
+ * Lays out a list and a detail panel side by side, or one at a time on a phone. Returns a function that shows a
+ * panel or, given null, closes it and returns the focus to the list.
+ * @param {HTMLElement} root @param {string} title @param {string} about @param {Node[]} tools Shown beside the title.
+ * @param {Node[]} above Shown above the list. @param {Node[]} content The list. @param {() => void} close Closes the panel.
+ */
+export function columns(root, title, about, tools, above, content, close) {
+  const side = make("div", { className: "side", onkeydown: (/** @type {KeyboardEvent} */ { key }) => {
+    if (key === "Escape") close();
+  } });
+  root.className = "admin";
+  root.append(make("main", {}, make("div", "head", make("div", "grow", make("h1", {}, title),
+    make("p", "soft", about)), ...tools), make("div", "two",
+    make("div", "left", inRow(...above), make("div", "sheet rows", ...content)), side)));
+  /** @type {unknown} */
+  let last;
+  return async (/** @type {Promise<HTMLElement> | null} */ made, /** @type {HTMLElement} */ back) => {
+    last = made;
+    const content = await made?.catch((why) => panel(close, make("span", "wrong", why.message)));
+    // Another panel was requested while this one was loading.
+    if (last !== made) return;
+    fill(side, content);
+    const heading = /** @type {HTMLElement | null} */ (side.querySelector("h2[tabindex]"));
+    // On a phone, do not focus the search field, which would open the keyboard.
+    if (heading || !matchMedia("(max-width: 48rem)").matches) (heading || back).focus();
+  };
+}
 
 /** A user or group as last read from the server. save() uses its ETag to detect concurrent edits. */
 export class Entry {

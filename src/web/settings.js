@@ -2,8 +2,8 @@
 // lost.
 import { box, button, closer, fill, form, inRow, make, toast } from "./dom.js";
 import { Refused } from "./herald.js";
-import { address, columns, date, list, search } from "./list.js";
-import { panel } from "./panel.js";
+import { address, date, list, search } from "./list.js";
+import { columns, panel } from "./panel.js";
 
 /** @type {Stored} */
 const NOTHING = { bytes: null, text: "", tag: "" };

@@ -1,6 +1,7 @@
 // The Users admin page: finds users by a prefix of their username or full name, or by group.
 import { button, form, box, closer, make, name, toast } from "./dom.js";
-import { address, byLogin, byName, columns, list, search, sheet } from "./list.js";
+import { address, byLogin, byName, list, search, sheet } from "./list.js";
+import { columns } from "./panel.js";
 import { newPassword, once, person } from "./user.js";
 import { called, shield } from "./avatar.js";
 

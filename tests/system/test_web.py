@@ -5,11 +5,12 @@ import subprocess
 from types import SimpleNamespace
 
 import pytest
-from herald_harness import reserve_port
+from browser import Driver
+from herald_harness import control, reserve_port
 from herald_harness.http import Http
 from herald_harness.server import ROOT
 
-MOST = 150_000  # bytes, all together, as they are sent
+FIRST_LOAD_MOST = 250_000  # bytes of the page and its files, as they are sent
 
 
 @pytest.fixture
@@ -29,16 +30,37 @@ def files(http):
         assert found[path].status == 200, path
         text = found[path].body.decode()
         waiting += ["/" + name for name in re.findall(r'(?:src|href)="(web/[^"]*)"', text)]
-        waiting += ["/web/" + name for name in re.findall(r'(?:from |import\()"\./([^"]+)"', text)]
+        waiting += ["/web/" + name for name in re.findall(r'"\./([^"]+\.(?:js|css))"', text)]
     return found
 
 
-def test_the_page_is_whole_and_small(http):
+def test_the_page_is_whole(http):
     found = files(http)
     assert found["/web/herald.js"].body == (ROOT / "examples" / "herald.js").read_bytes()
-    assert sum(len(answer.body) for answer in found.values()) < MOST
     served = {name for name in (path.name for path in (ROOT / "src" / "web").iterdir()) if re.search(r"\.(js|css|svg)$", name)}
     assert served <= {path.removeprefix("/web/") for path in found}, "files that nothing asks for"
+
+
+def test_the_first_load_is_small_and_leaves_out_the_admin_pages(start):
+    server = start()
+    with Http(server) as http:
+        assert http.request("POST", "/v1/identities", {"login": "mara", "password": "harbour"}).status == 201
+    assert control(server, command="admin_add", login="mara")["ok"]
+    with Driver() as driver:
+        window = driver.open(f"http://127.0.0.1:{server.http_port}/")
+        window.type("[name=login]", "mara")
+        window.type("[name=password]", "harbour")
+        window.press("Sign in")
+        window.find("textarea")
+        window.wait("performance.getEntriesByType('resource').some(({ name }) => name.endsWith('/v1/servers'))")
+        loaded = dict(window.run("""return performance.getEntries().filter((one) => one.encodedBodySize)
+            .map((one) => [new URL(one.name).pathname, one.encodedBodySize])"""))
+        assert {"/", "/web/app.js", "/web/herald.css"} <= loaded.keys()
+        assert sum(loaded.values()) < FIRST_LOAD_MOST, loaded
+        assert not [path for path in loaded if re.search(r"/web/(users?|groups|settings|servers|health|import|panel)\.", path)]
+        window.press("Users")
+        window.find(".admin .head")
+        assert window.run("return getComputedStyle(document.querySelector('.admin .head')).display") == "flex"
 
 
 def test_a_browser_is_told_to_run_nothing_but_the_page_s_own_scripts(http):

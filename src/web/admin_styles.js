@@ -1,0 +1,7 @@
+// Loads the style sheets of the admin pages, which the first load leaves out. A module that imports this file
+// runs only after they have loaded, so a page never appears unstyled.
+import { make } from "./dom.js";
+
+await Promise.all(["./users.css", "./servers.css"].map((file) => new Promise((loaded) => {
+  document.head.append(make("link", { rel: "stylesheet", href: new URL(file, import.meta.url).href, onload: loaded, onerror: loaded }));
+})));
