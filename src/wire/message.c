@@ -195,6 +195,12 @@ static enum err_code take_flag(const struct taking *taking) {
     return ERR_NONE;
 }
 
+// The field `stored` is a message ID, or false for a message that was only delivered live.
+static enum err_code take_stored(const struct taking *taking) {
+    taking->message->not_stored = yyjson_is_false(taking->value);
+    return take_sequence(taking);
+}
+
 static enum err_code take_hints(const struct taking *taking) {
     struct message *message = taking->message;
     size_t index, count;
@@ -226,7 +232,8 @@ enum kind {
     RUNS,
     FLAG,
     NAME,
-    MISSED
+    MISSED,
+    STORED
 };
 
 static const struct {
@@ -247,13 +254,14 @@ static const struct {
     [FLAG] = {take_flag, "true or false"},
     [NAME] = {take_name, ""},
     [MISSED] = {take_missed, "an array"},
+    [STORED] = {take_stored, ""},
 };
 
 // --- fields per command ---------------------------------------------------------------------------------
 
 enum need { OPTIONAL, REQUIRED, NULLABLE }; // NULLABLE: it must be there, but may be null
 
-#define MOST_FIELDS 22
+#define MOST_FIELDS 32
 
 #define AT(member) offsetof(struct message, member)
 
@@ -269,7 +277,10 @@ static const struct field {
     [COMMAND_AUTHENTICATION_FAIL] = {{"info", AT(info), TEXT, OPTIONAL}},
     [COMMAND_LOGIN] = {{"username", AT(username), TEXT, REQUIRED},
                        {"secret", AT(secret), TEXT, OPTIONAL},
-                       {"since", AT(since), ORIGIN, OPTIONAL}},
+                       {"since", AT(since), ORIGIN, OPTIONAL},
+                       {"rooms", AT(subscription), ORIGIN, OPTIONAL},
+                       {"to", AT(to), ORIGIN, OPTIONAL},
+                       {"with", AT(with), ORIGIN, OPTIONAL}},
     [COMMAND_LOGIN_SUCCESS] = {{"info", AT(info), TEXT, OPTIONAL}},
     [COMMAND_LOGIN_FAILED] = {{"info", AT(info), TEXT, OPTIONAL}},
     [COMMAND_REDIRECT] = {{"hostname", AT(hostname), TEXT, REQUIRED}, {"port", AT(port), PORT, REQUIRED}},
@@ -289,7 +300,12 @@ static const struct field {
                               {"secret", AT(secret), TEXT, OPTIONAL},
                               {"to", AT(to), TEXT, REQUIRED},
                               {"activity", AT(activity), OBJECT, REQUIRED}},
-    [COMMAND_ROOM_BROADCAST] = {{"to", AT(to), TEXT, REQUIRED},
+    [COMMAND_ROOM_BROADCAST] = {{"to", AT(to), TEXT, OPTIONAL},
+                                {"with", AT(with), TEXT, OPTIONAL},
+                                {"id", AT(message_id), SEQUENCE, OPTIONAL},
+                                {"author", AT(author), ORIGIN, OPTIONAL},
+                                {"stored", AT(stored), STORED, OPTIONAL},
+                                {"generation", AT(generation), SEQUENCE, OPTIONAL},
                                 {"activity", AT(activity), OBJECT, REQUIRED},
                                 {"clock", AT(clock), SEQUENCE, OPTIONAL},
                                 {"of", AT(of), SEQUENCE, OPTIONAL},
@@ -336,7 +352,16 @@ static const struct field {
                         {"roll", AT(roll), TEXT, OPTIONAL},
                         {"refused", AT(refused), TEXT, OPTIONAL},
                         {"code", AT(code), TEXT, OPTIONAL},
-                        {"number", AT(number), SEQUENCE, OPTIONAL}},
+                        {"number", AT(number), SEQUENCE, OPTIONAL},
+                        {"stored", AT(stored), STORED, OPTIONAL},
+                        {"key", AT(key), ORIGIN, OPTIONAL},
+                        {"edited", AT(edited), NAME, OPTIONAL},
+                        {"message", AT(message_id), SEQUENCE, OPTIONAL},
+                        {"to", AT(to), ORIGIN, OPTIONAL},
+                        {"with", AT(with), ORIGIN, OPTIONAL},
+                        {"author", AT(author), ORIGIN, OPTIONAL},
+                        {"at", AT(at_ms), SEQUENCE, OPTIONAL},
+                        {"activity", AT(activity), OBJECT, OPTIONAL}},
 };
 
 static int take_fields(struct parser *parser, yyjson_val *root, struct message *message, struct err *err) {
@@ -375,6 +400,9 @@ static int settle(struct message *message, struct err *err) {
             message->sequence = 0;
         }
         return 0;
+    case COMMAND_ROOM_BROADCAST:
+        return message->to.ptr || message->with.ptr ? 0
+                                                    : err_set(err, ERR_INVALID, "the field to is missing");
     case COMMAND_ACTIVITY_DELETE:
         if (message->name.id.len > 0 && message->name.last > 0) return 0;
         return err_set(err, ERR_INVALID, "the field \"name\" must be a message ID: [SERVER_ID, NUMBER]");

@@ -124,6 +124,15 @@ struct message {
     struct str roll;            // which one the server has
     struct str refused, code;   // why: for a person, for a program
     uint64_t number;            // of what is refused, among all that the connection has said
+    struct str with;            // the other user of a direct message, in place of `to`
+    struct str subscription;    // the field `rooms` of a LOGIN
+    struct str key;             // the idempotency key of a room message
+    struct str author;          // the UUID of a room message's author
+    uint64_t message_id;        // the ID of a stored room message, or 0
+    uint64_t stored;            // the ID that acknowledges the message with `key`, or 0
+    bool not_stored;            // The message was only delivered live.
+    struct message_run edited;  // the name of the message whose new content is `activity`
+    uint64_t generation;        // between nodes: the database generation of a live-only message
     struct message_hint hints[MESSAGE_MAX_HINTS];
     size_t hint_count;
 };
