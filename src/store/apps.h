@@ -1,0 +1,67 @@
+// Queries for applications, for what they may do, and for admin tokens that may act for users.
+// wire/signin_change.h describes the changes. Lookups return 1 if found, 0 if not, and -1 on error, and lists
+// work as in store.h.
+#pragma once
+
+#include "store/store.h"
+#include "wire/app.h"
+
+#define APPS_MOST 1000 // most applications in one database
+
+struct app {
+    struct uuid uuid;
+    char name[APP_NAME_MAX + 1]; // the client ID
+    struct secret_digest secret; // token_digest() of the client secret; meaningless with APP_PUBLIC
+    uint64_t secret_version;     // database revision at which the secret was set
+    uint64_t created, version;   // database revisions of its creation and of its last change
+    int64_t created_ms, modified_ms;
+    struct app_settings settings;
+};
+
+int store_app(struct store *store, const struct uuid *uuid, struct app *app, struct err *err);
+int store_app_named(struct store *store, struct str name, struct app *app, struct err *err);
+// Lists applications in order of creation. The cursor is `created`.
+int store_apps(struct store *store, uint64_t after, unsigned limit,
+               bool (*each)(const struct app *app, void *context), void *context, struct err *err);
+// Returns 1 if any application exists, 0 if none does, and -1 on error.
+int store_has_apps(struct store *store, struct err *err);
+
+// Returns 1 if the application admits the account, 0 if not, and -1 on error. A disabled account is never
+// admitted. Other accounts are admitted by APP_EVERYONE, by a group, or as the application's own account.
+int store_app_admits(struct store *store, const struct app *app, const struct account *account,
+                     struct err *err);
+// Like store_app_admits, for any application with APP_DIRECTORY.
+int store_directory_admits(struct store *store, const struct account *account, struct err *err);
+// Counts the admitted accounts that have no verified e-mail address, up to `most`. Returns -1 on error.
+int store_app_unverified(struct store *store, const struct app_settings *settings, unsigned most,
+                         struct err *err);
+
+// --- admin tokens that act for users -----------------------------------------------------------------------
+
+struct token_scope {
+    bool everyone;
+    struct uuid group; // If it is nil and `everyone` is false, the token acts for nobody.
+};
+
+int store_token_scope(struct store *store, const struct uuid *token, struct token_scope *scope,
+                      struct err *err);
+// Returns 1 if the admin token with this ID exists and may act for the account, 0 if not, and -1 on error.
+// The account must be enabled, no admin, and in the token's scope.
+int store_token_acts_for(struct store *store, const struct uuid *token, const struct account *account,
+                         struct err *err);
+
+// --- former logins -----------------------------------------------------------------------------------------
+// Applications often identify users by login. While any application exists, a login that is freed by a rename
+// or a deletion therefore stays reserved for the UUID that had it, until an admin releases it.
+
+struct former_login {
+    char login[LOGIN_MAX_BYTES + 1];
+    struct uuid account;
+    int64_t freed_ms;
+    uint64_t freed; // database revision, which is the cursor of the list
+};
+
+int store_former_login(struct store *store, const char *fold, struct former_login *former, struct err *err);
+int store_former_logins(struct store *store, uint64_t after, unsigned limit,
+                        bool (*each)(const struct former_login *former, void *context), void *context,
+                        struct err *err);

@@ -1,0 +1,134 @@
+// The replicated changes behind single sign-on: applications, keys, credentials and grants. change.h includes
+// this file. All of these changes need batch level 6.
+//
+// Each kind lists the fields of struct change that it reads, and its outcomes other than DONE. Fields that
+// start with a dot are in `change.signin`. ABSENT always means that the named object does not exist.
+//
+// Applications (store/apps.h). All are FORBIDDEN unless `person` or `machine` is set.
+//   APP_ADD     uuid, label (the name), token (digest of the secret), value (app_settings_encode).
+//               TAKEN: the name is in use. FULL. FORBIDDEN: the application's account is an admin.
+//   APP_MODIFY  uuid, value (replaces all settings), optionally `expects`. VERSION.
+//   APP_SECRET  uuid, token, optionally `expects`. VERSION.
+//   APP_DELETE  uuid, optionally `expects`. Also ends the application's grants.
+//
+// Keys (store/keys.h).
+//   KEYS_ADD    uuid (the key ID of both keys), value (the private signing key; empty for none), secret_key
+//               (the encryption key, if .encryption is set), .signs_from_ms.
+//               With .unless_present, it adds only the kinds that have no usable key, needs no permission, and
+//               is TAKEN if it added nothing. Otherwise it needs `person` or `machine`, and withdraws the older
+//               keys of the added kinds at .withdraw_ms. FULL: too many rotations are in progress.
+//   KEYS_WITHDRAW  .revision, .withdraw_ms, .encryption. Withdraws the signing keys (and encryption keys) that
+//               were created up to that revision. Only a merge proposes it.
+//
+// Credentials (store/user_credentials.h). `member` is always the account.
+//   CREDENTIAL_ADD  uuid, credential, .credential_kind, label, token (the lookup digest), value (the data).
+//               FORBIDDEN unless the account itself or `machine` asks. TAKEN: the lookup digest or .once was
+//               used before, or the account already has TOTP. FULL.
+//               For TOTP and recovery codes, `token` is unused, and `value` ends with the digests of
+//               .recovery_codes codes, which replace the account's earlier codes. Recovery codes need TOTP.
+//               TOTP raises the credential version, and ends all connections, links, grants and sessions of
+//               the account except .session.
+//   CREDENTIAL_REMOVE  value (one or more credential IDs of 16 bytes each). Removing TOTP also removes the
+//               recovery codes. Using a recovery code is this change with `credential` set: the second use is
+//               ABSENT. FORBIDDEN: an admin token may not remove an admin's credentials.
+//   CREDENTIAL_RESET   Removes TOTP, recovery codes and passkeys. Permissions are as for CREDENTIAL_REMOVE.
+//
+// Grants (store/grants.h). SESSION_END ends a grant.
+//   GRANT_ADD   uuid (derived from the code), member, credential, lasts_ms, created_from, .app, .session (the
+//               browser session), .scopes. TAKEN: this ID was used in the last ten minutes; the caller then
+//               proposes SESSION_END for it. CREDENTIAL: the session has ended, the password has changed, or
+//               the application does not admit the account.
+//   GRANT_REFRESH  uuid, .generation (the expected one), .rotates. Restarts the grant's lifetime, and with
+//               .rotates advances its generation. VERSION: the generation differs.
+//
+//   LOGIN_RELEASE  login. Frees a login that is reserved for its former owner. Needs an admin.
+//
+// Earlier kinds read these fields too. They keep their earlier encoding while all of the fields are zero.
+//   SESSION_ADD (browser)  .factors; .once; .session, a session that the new one replaces and whose grants it
+//               inherits. TAKEN: .once was used. CREDENTIAL: the account has TOTP and .factors is 0.
+//   SESSION_ADD (SESSION_LINK, SESSION_VERIFY)  .mailed with `email`, which must be the account's address.
+//               A mailed SESSION_LINK without `credential` or an admin is a "forgot password" link: FORBIDDEN
+//               unless the address is verified and the account is no admin, TAKEN within five minutes of the
+//               previous one.
+//   SESSION_END Ending a browser session also ends its grants that lack SCOPE_OFFLINE.
+//   MODIFY      With `link`, a new password needs .factors if the account has TOTP (otherwise CREDENTIAL), and
+//               takes .once. A link from the control socket removes TOTP instead. A mailed link verifies the
+//               address. With a SESSION_VERIFY `link`, the account may set its own address as verified.
+//               .spares: `value` lists the IDs of credentials that survive the new password (for a merge).
+//   TOKEN_ADD   .act_for, .act_for_everyone.
+#pragma once
+
+#include "base/uuid.h"
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#define SIGNIN_CHANGE_KINDS(X)                                                                               \
+    X(APP_ADD, 30, "app_add")                                                                                \
+    X(APP_MODIFY, 31, "app_modify")                                                                          \
+    X(APP_SECRET, 32, "app_secret")                                                                          \
+    X(APP_DELETE, 33, "app_delete")                                                                          \
+    X(KEYS_ADD, 34, "keys_add")                                                                              \
+    X(KEYS_WITHDRAW, 35, "keys_withdraw")                                                                    \
+    X(CREDENTIAL_ADD, 36, "credential_add")                                                                  \
+    X(CREDENTIAL_REMOVE, 37, "credential_remove")                                                            \
+    X(CREDENTIAL_RESET, 38, "credential_reset")                                                              \
+    X(GRANT_ADD, 39, "grant_add")                                                                            \
+    X(GRANT_REFRESH, 40, "grant_refresh")                                                                    \
+    X(LOGIN_RELEASE, 41, "login_release")
+
+// OAuth scopes, as stored in a grant.
+enum {
+    SCOPE_OPENID = 1,
+    SCOPE_PROFILE = 2,
+    SCOPE_EMAIL = 4,
+    SCOPE_GROUPS = 8,
+    SCOPE_OFFLINE = 16,
+    SCOPE_STREAM = 32,
+    SCOPES_ALL = 63,
+};
+
+// What a user presented at sign-in, from which the `amr` claim is derived. 0 means only a password or a link.
+enum { FACTOR_TOTP = 1, FACTOR_RECOVERY_CODE = 2, FACTOR_PASSKEY = 4, FACTORS_ALL = 7 };
+
+enum credential_kind {
+    CREDENTIAL_TOTP = 1,
+    CREDENTIAL_PASSKEY = 2,
+    CREDENTIAL_RECOVERY_CODE = 3,
+    CREDENTIAL_APP_PASSWORD = 4,
+};
+
+#define CREDENTIAL_DATA_MAX 2304 // bytes: a TOTP seed, or a passkey's ID and public key
+#define RECOVERY_CODES      10
+#define KEY_BYTES_MAX       2048 // bytes of a private signing key in DER
+
+struct signin_fields {
+    struct uuid app, session;
+    // Identifies a value that works only once, such as a TOTP step or a passkey challenge. The database
+    // remembers it for ten minutes, whatever happens to the session. Nil means none.
+    struct uuid once;
+    struct uuid act_for;                // the group for whose members an admin token may act
+    int64_t signs_from_ms, withdraw_ms; // Unix time
+    uint64_t revision;
+    uint32_t generation;
+    uint8_t scopes, factors; // SCOPE_..., FACTOR_...
+    uint8_t credential_kind; // enum credential_kind
+    uint8_t recovery_codes;  // at most RECOVERY_CODES
+    bool act_for_everyone, unless_present, encryption, rotates, mailed, spares;
+};
+
+struct change;
+struct coder;
+
+// These predicates take an enum change_kind.
+bool change_is_of_app(int kind);
+bool change_is_of_keys(int kind);
+bool change_is_of_credential(int kind);
+bool change_is_of_grant(int kind);
+
+// Returns whether a change of an earlier kind sets one of the fields above, and so needs batch level 6.
+bool change_has_signin_fields(const struct change *change);
+
+// For change.c: these encode or decode the fields of a sign-in kind, and those that an earlier kind gains.
+void signin_code_kind(struct coder *coder, struct change *change);
+void signin_code_fields(struct coder *coder, struct change *change);
