@@ -9,7 +9,6 @@
 #include "http/proto/conn.h"
 #include "http/routes.h"
 #include "http/server_private.h"
-#include "serve/conn_limits.h"
 #include "serve/workers.h"
 
 #include <stdio.h>
@@ -41,21 +40,20 @@ static void turn_away(struct http_server *server, int fd, const struct address *
 }
 
 static struct conn *admit(struct http_server *server, int fd, const struct address *from) {
-    const char *why = conn_limits_enter(server->on.visitors, from);
-    if (why != NULL) {
+    struct http_worker *worker = &server->workers[server->next_gate++ % server->worker_count];
+    const char *why;
+    struct conn *conn = (struct conn *)connection_admit(server->on.visitors, &worker->connections,
+                                                        sizeof *conn, fd, from, &why);
+    if (conn != NULL)
+        conn_init(conn, worker);
+    else
         turn_away(server, fd, from, why);
-        return NULL;
-    }
-    struct conn *conn = conn_new(fd, from, &server->workers[server->next_gate++ % server->worker_count]);
-    if (conn != NULL) return conn;
-    conn_limits_leave(server->on.visitors, from);
-    turn_away(server, fd, from, "the server is out of memory");
-    return NULL;
+    return conn;
 }
 
 static void on_accepted(void *context, int fd, const struct address *from) {
     struct conn *conn = admit(context, fd, from);
-    if (conn != NULL) mailbox_post(conn->worker->mailbox, &conn->mail);
+    if (conn != NULL) mailbox_post(conn->worker->mailbox, &conn->transport.mail);
 }
 
 static void on_member(void *context, int fd, const struct address *from) {
@@ -64,7 +62,7 @@ static void on_member(void *context, int fd, const struct address *from) {
     if (conn == NULL) return;
     conn->ops = &server->node_port_ops;
     conn->mutual = server->mutual;
-    mailbox_post(conn->worker->mailbox, &conn->mail);
+    mailbox_post(conn->worker->mailbox, &conn->transport.mail);
 }
 
 // --- startup ----------------------------------------------------------------------------------------------

@@ -8,7 +8,6 @@
 #include "http/routes.h"
 #include "http/server_private.h"
 #include "http/steps.h"
-#include "serve/conn_limits.h"
 #include "serve/workers.h"
 
 #include <stdlib.h>
@@ -18,9 +17,9 @@
 
 int worker_init(struct http_worker *worker, const char *directory, struct err *err) {
     worker->date_s = -1;
-    worker->input = malloc(WORKER_INPUT);
     worker->parser = parser_open(WORKER_INPUT, WORKER_DEPTH);
-    if (worker->input == NULL || worker->parser == NULL) return err_set(err, ERR_MEMORY, "out of memory");
+    if (connection_set_init(&worker->connections, worker->loop) != 0 || worker->parser == NULL)
+        return err_set(err, ERR_MEMORY, "out of memory");
     worker->store = store_open_reader(directory, err);
     if (worker->store == NULL) return -1;
     store_use(worker->store, proposer_cache(worker->proposer));
@@ -31,16 +30,12 @@ void worker_fini(struct http_worker *worker) {
     if (worker->store != NULL) worker_let_go(worker);
     store_close(worker->store);
     if (worker->parser != NULL) parser_close(worker->parser);
-    if (worker->input != NULL) secret_wipe(worker->input, WORKER_INPUT);
-    free(worker->input);
-    buf_wipe(&worker->plain);
-    buf_free(&worker->scratch);
+    connection_set_fini(&worker->connections);
     buf_free(&worker->body);
     buf_free(&worker->header);
     buf_free(&worker->text);
     worker->store = NULL;
     worker->parser = NULL;
-    worker->input = NULL;
 }
 
 void worker_tick_soon(struct http_worker *worker) {
@@ -82,15 +77,17 @@ struct store *worker_store(struct http_worker *worker) {
 static void on_tick(void *context) {
     struct http_worker *worker = context;
     uint64_t now = loop_now(worker->loop);
-    for (int i = 0; i < CONN_WAITS; i++)
-        while (worker->waits[i] != NULL && worker->waits[i]->due_ms <= now) conn_late(worker->waits[i]);
+    struct connection *late;
+    enum connection_wait wait;
+    while ((late = connection_set_expired(&worker->connections, &wait)) != NULL)
+        conn_late((struct conn *)late, wait);
     steps_clock(worker);
     follow_tick(worker);
     if (worker->draining && now >= worker->drain_until_ms) {
-        struct conn *conn, *next;
-        DL_FOREACH_SAFE2(worker->all, conn, next, all_next) conn_close(conn);
+        struct connection *each, *next;
+        DL_FOREACH_SAFE2(worker->connections.all, each, next, all_next) conn_close((struct conn *)each);
     }
-    if (worker->all != NULL) return;
+    if (worker->connections.all != NULL) return;
     timer_stop(worker->timer);
     worker->ticking = false;
 }
@@ -111,22 +108,20 @@ static void on_told(uint64_t clock, const struct ended *ended, void *context) {
 // Frees a closed connection. Runs on the main thread.
 static void on_gone(struct mail *mail, void *context) {
     struct http_server *server = context;
-    struct conn *conn = (struct conn *)mail;
-    conn_limits_leave(server->on.visitors, &conn->peer);
+    connection_release(server->on.visitors, (struct connection *)mail);
     if (server->listener != NULL) listener_retry(server->listener); // A file descriptor is available again.
-    conn_free(conn);
 }
 
 static void say_drained(struct http_worker *worker) {
-    if (worker->all != NULL || worker->drained == NULL) return;
+    if (worker->connections.all != NULL || worker->drained == NULL) return;
     mailbox_post(worker->server->mailbox, worker->drained);
     worker->drained = NULL;
 }
 
 static void conn_gone(struct conn *conn) {
     struct http_worker *worker = conn->worker;
-    conn->mail.deliver = on_gone;
-    mailbox_post(worker->server->mailbox, &conn->mail);
+    conn->transport.mail.deliver = on_gone;
+    mailbox_post(worker->server->mailbox, &conn->transport.mail);
     say_drained(worker);
 }
 
@@ -174,9 +169,10 @@ void worker_stop(struct http_worker *worker) {
 }
 
 void worker_close(struct http_worker *worker) {
-    struct conn *conn, *next;
+    struct connection *each, *next;
     if (worker->mailbox != NULL) mailbox_drain(worker->mailbox); // Deliver pending connections and results.
-    DL_FOREACH_SAFE2(worker->all, conn, next, all_next) {
+    DL_FOREACH_SAFE2(worker->connections.all, each, next, all_next) {
+        struct conn *conn = (struct conn *)each;
         if (conn->call != NULL) steps_answered(conn, 503);
         conn_close(conn);
     }
@@ -227,8 +223,8 @@ static void on_drain(struct mail *mail, void *context) {
     worker->drained = order->drained;
     free(order);
     steps_clock(worker);
-    struct conn *conn, *next;
-    DL_FOREACH_SAFE2(worker->all, conn, next, all_next) conn_drain(conn);
+    struct connection *each, *next;
+    DL_FOREACH_SAFE2(worker->connections.all, each, next, all_next) conn_drain((struct conn *)each);
     say_drained(worker);
 }
 

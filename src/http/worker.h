@@ -10,23 +10,13 @@
 #include "http/http_settings.h"
 #include "http/ops/metrics.h"
 #include "http/proto/http.h"
+#include "serve/connection.h"
 #include "store/store.h"
 #include "stream/say.h"
 #include "wire/message.h"
 
-#define WORKER_INPUT   (64u * 1024) // bytes read from one connection at a time
-#define WORKER_TICK_MS 250u         // interval between deadline checks
-
-// The kinds of connection timeout: idle, receiving a request, blocked on sending, and lingering before close.
-// Each kind has its own list and a fixed duration.
-enum conn_wait {
-    CONN_IDLES,
-    CONN_ARRIVES,
-    CONN_BLOCKED,
-    CONN_LINGERS,
-    CONN_WAITS,
-    CONN_NOTHING = CONN_WAITS
-};
+#define WORKER_INPUT   CONNECTION_INPUT // most bytes that the JSON parser takes at a time
+#define WORKER_TICK_MS 250u             // interval between deadline checks
 
 struct http_server;
 struct call;
@@ -53,16 +43,12 @@ struct http_worker {
     // Subscribers have been notified of all database changes up to this revision, and subscribers who lost
     // access have been disconnected.
     uint64_t told;
-    char *input;             // WORKER_INPUT bytes
-    struct buf plain;        // decrypted TLS input
-    struct buf scratch;      // output for the connection that is currently being served
+    struct connection_set connections;
     struct buf body, header; // the response that is being built
     struct buf text;         // decoded parameters; later, the headers common to all responses
     char date[HTTP_DATE_SIZE];
-    int64_t date_s; // the Unix time that `date` represents
-    struct conn *all;
-    struct conn *waits[CONN_WAITS]; // one list per kind of timeout, earliest deadline first
-    struct call *parked;            // requests that wait for a database revision
+    int64_t date_s;      // the Unix time that `date` represents
+    struct call *parked; // requests that wait for a database revision
     struct follow *followers;
     bool draining;
     uint64_t drain_until_ms;

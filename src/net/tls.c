@@ -92,6 +92,10 @@ struct tls *tls_accept(struct tls_context *context, const char *protocol, struct
     return tls;
 }
 
+void tls_allow_1_2(struct tls *tls) {
+    (void)SSL_set_min_proto_version(tls->ssl, TLS1_2_VERSION);
+}
+
 void tls_close(struct tls *tls) {
     if (tls == NULL) return;
     SSL_free(tls->ssl); // and the BIO

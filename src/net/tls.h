@@ -60,6 +60,9 @@ bool tls_is_hello(const void *bytes, size_t len);
 // none is welcome. NULL: any. The text must outlive the connection.
 struct tls *tls_accept(struct tls_context *context, const char *protocol, struct err *err);
 
+// Also accepts TLS 1.2, with ECDHE and an AEAD cipher. Call it after tls_accept and before tls_receive.
+void tls_allow_1_2(struct tls *tls);
+
 // What a client has found about a server, before it has said anything to it.
 struct tls_peer {
     const char *host;        // as it was asked for

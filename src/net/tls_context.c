@@ -8,6 +8,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#define TLS_1_2_CIPHERS "ECDHE+AESGCM:ECDHE+CHACHA20" // used only after tls_allow_1_2
+
 int tls_error(struct err *err, const char *what) {
     unsigned long code = ERR_peek_last_error();
     const char *why = code != 0 ? ERR_reason_error_string(code) : NULL;
@@ -38,6 +40,7 @@ static SSL_CTX *server_with(const struct tls_certificate *certificate, const str
                             struct err *err) {
     SSL_CTX *made = common(TLS_server_method());
     if (made != NULL && SSL_CTX_set_num_tickets(made, 0) == 1 &&
+        SSL_CTX_set_cipher_list(made, TLS_1_2_CIPHERS) == 1 &&
         (mutual == NULL || tls_mutual_demand(mutual, made) == 0) &&
         SSL_CTX_use_cert_and_key(made, certificate->own, certificate->key, certificate->chain, 1) == 1) {
         SSL_CTX_set_alpn_select_cb(made, tls_select_protocol, NULL);

@@ -1,6 +1,7 @@
 serve_lib = static_library('herald-serve',
   files(
     'conn_limits.c',
+    'connection.c',
     'workers.c',
   ),
   include_directories: src,

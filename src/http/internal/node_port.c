@@ -112,7 +112,7 @@ static void standing(struct conn *conn, const struct tls_visitor *visitor) {
 
 static void on_request(struct conn *conn) {
     struct tls_visitor visitor;
-    if (tls_visitor(conn->tls, &visitor) != 0)
+    if (tls_visitor(conn->transport.tls, &visitor) != 0)
         refuse(conn, PROBLEM_BUSY, "the server is out of memory; try again later");
     else if (str_equal_text(conn->http.request.path, JOIN))
         join(conn, &visitor);
@@ -131,11 +131,12 @@ static bool on_words(struct conn *conn, struct str plain) {
     struct tls_visitor visitor;
     if (plain.ptr[0] != '{') return false;
     conn->doomed = true;
-    if (tls_visitor(conn->tls, &visitor) != 0 || visitor.member[0] == '\0') return true;
-    struct tls_tunnel_end far = {.fd = sock_detach(conn->sock), .tls = conn->tls, .out = conn->out};
-    conn->sock = NULL;
-    conn->tls = NULL;
-    conn->out = (struct buf){0};
+    if (tls_visitor(conn->transport.tls, &visitor) != 0 || visitor.member[0] == '\0') return true;
+    struct tls_tunnel_end far = {
+        .fd = sock_detach(conn->transport.sock), .tls = conn->transport.tls, .out = conn->transport.out};
+    conn->transport.sock = NULL;
+    conn->transport.tls = NULL;
+    conn->transport.out = (struct buf){0};
     if (stream_take_member(conn->worker->stream, conn->worker->index, &far, &conn->from, plain)) return true;
     tls_close(far.tls);
     buf_wipe(&far.out);

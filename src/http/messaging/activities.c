@@ -207,7 +207,7 @@ static void on_more(void *context) {
     struct buf *body = &conn->worker->body;
     buf_truncate(body, 0);
     if (conn->rests) websocket_retry(conn);
-    if (conn->out.len > 0 && conn->follow != NULL) hear_more(conn, 0);
+    if (conn->transport.out.len > 0 && conn->follow != NULL) hear_more(conn, 0);
     if (body->len > 0) (void)conn_stream(conn, buf_str(body)); // where it begins
     conn_settle(conn);
 }

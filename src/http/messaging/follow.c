@@ -111,7 +111,7 @@ static bool send_heartbeat(struct follow *follow, uint64_t now) {
     bool visible = follow->heartbeat_ms != 0;
     if (now - follow->spoke_ms < (visible ? follow->heartbeat_ms : FOLLOW_HEARTBEAT_MS)) return false;
     follow->spoke_ms = now;
-    if (conn->out.len > 0) return false; // it does not even take what it is sent
+    if (conn->transport.out.len > 0) return false; // it does not even take what it is sent
     if (!conn->talks)
         (void)conn_stream(conn, visible ? STR("event: heartbeat\ndata: true\n\n") : STR(": still here\n\n"));
     else if (visible)

@@ -298,14 +298,14 @@ bool websocket_tick(struct conn *conn) {
     uint64_t now = loop_now(conn->worker->loop), timeout_ms = conn->worker->settings.idle_timeout_ms;
     // Do not time out a ping while reading is paused or output is blocked, because the pong may be waiting
     // unread. Blocked output has its own timeout.
-    if (conn->rests || conn->out.len > 0) socket->unanswered_ms = 0;
+    if (conn->rests || conn->transport.out.len > 0) socket->unanswered_ms = 0;
     if (socket->unanswered_ms != 0 && now - socket->unanswered_ms >= timeout_ms) {
         close_now(socket, WSLAY_CODE_GOING_AWAY,
                   "a ping was not answered within http_idle_timeout; reconnect");
         return true;
     }
     uint64_t interval_ms = timeout_ms < FOLLOW_HEARTBEAT_MS ? timeout_ms : FOLLOW_HEARTBEAT_MS;
-    if (now - socket->ping_ms < interval_ms || conn->out.len > 0) return false;
+    if (now - socket->ping_ms < interval_ms || conn->transport.out.len > 0) return false;
     socket->ping_ms = now;
     if (socket->unanswered_ms == 0) socket->unanswered_ms = now;
     (void)wslay_event_queue_msg(socket->frames, &(struct wslay_event_msg){.opcode = WSLAY_PING});

@@ -1,67 +1,34 @@
-// A connection. See conn.h for the path of the bytes.
-//
-// What is answered is written to the worker's scratch and sent from there; only what the socket does not take
-// at once is copied into the connection's own `out`. conn_settle ends every callback and leaves the scratch
-// empty.
+// An HTTP connection. See conn.h. Every callback ends with conn_settle, which empties the shared output buffer.
 #include "http/proto/conn.h"
 
 #include "http/ops/backups.h"
 #include "http/proto/reverse_proxy.h"
-#include "net/send.h"
-#include "net/sock.h"
-#include "net/tls.h"
 
-#include <assert.h>
-#include <errno.h>
 #include <stdatomic.h>
-#include <stdlib.h>
 #include <string.h>
-#include <sys/socket.h>
-#include <unistd.h>
-#include <utlist.h>
 
 static void conn_ready(void *context, unsigned events);
 
 // --- life -----------------------------------------------------------------------------------------------
 
-struct conn *conn_new(int fd, const struct address *from, struct http_worker *worker) {
-    struct conn *conn = calloc(1, sizeof *conn);
-    if (conn == NULL) return NULL;
-    conn->fd = fd;
-    conn->peer = *from;
-    conn->from = *from;
+void conn_init(struct conn *conn, struct http_worker *worker) {
+    conn->from = conn->transport.peer;
     conn->worker = worker;
     conn->ops = worker->ops;
-    conn->wait = CONN_NOTHING;
-    conn->mail.deliver = conn_arrived;
-    return conn;
+    conn->transport.mail.deliver = conn_arrived;
 }
 
-void conn_free(struct conn *conn) {
-    if (conn->fd >= 0) close(conn->fd);
-    free(conn);
-}
-
-static void conn_wait(struct conn *conn, enum conn_wait wait, uint64_t after_ms) {
-    struct http_worker *worker = conn->worker;
-    if (conn->wait != CONN_NOTHING) DL_DELETE(worker->waits[conn->wait], conn);
-    conn->wait = wait;
-    if (wait == CONN_NOTHING) return;
-    conn->due_ms = loop_now(worker->loop) + after_ms;
-    DL_APPEND(worker->waits[wait], conn);
+static bool conn_is_open(const struct conn *conn) {
+    return conn->transport.phase == CONNECTION_OPEN;
 }
 
 void conn_arrived(struct mail *mail, void *context) {
     (void)context;
     struct conn *conn = (struct conn *)mail;
     struct http_worker *worker = conn->worker;
-    struct err err;
     http_init(&conn->http);
-    DL_APPEND2(worker->all, conn, all_prev, all_next);
     if (worker->timer != NULL) worker_tick_soon(worker);
-    conn->sock = sock_open(worker->loop, conn->fd, 0, conn_ready, conn, &err);
-    if (conn->sock != NULL) conn->fd = -1;
-    if (conn->sock == NULL || worker->timer == NULL || worker->draining) {
+    if (connection_attach(&conn->transport, conn_ready) != 0 || worker->timer == NULL || worker->draining) {
         conn_close(conn);
         return;
     }
@@ -75,37 +42,28 @@ static void conn_put_down(struct conn *conn) {
 }
 
 void conn_close(struct conn *conn) {
-    struct http_worker *worker = conn->worker;
     if (conn->call != NULL) { // somebody is still at work for it: its answer ends it
         conn->doomed = true;
         return;
     }
     conn->ops->unfollow(conn);
     conn_put_down(conn);
-    conn_wait(conn, CONN_NOTHING, 0);
-    DL_DELETE2(worker->all, conn, all_prev, all_next);
     http_fini(&conn->http);
-    buf_wipe(&conn->held);
-    buf_wipe(&conn->out);
-    tls_close(conn->tls);
-    conn->tls = NULL;
-    if (conn->sock != NULL) sock_close(conn->sock);
-    conn->sock = NULL;
+    connection_detach(&conn->transport);
     conn->ops->gone(conn);
 }
 
 void conn_finish(struct conn *conn) {
-    if (conn->phase != CONN_OPEN) return;
-    conn->phase = CONN_LEAVING;
+    if (!conn_is_open(conn)) return;
+    connection_finish(&conn->transport);
     conn->ops->unfollow(conn);
     http_fini(&conn->http);
-    buf_wipe(&conn->held);
 }
 
 // --- answering ------------------------------------------------------------------------------------------
 
 static struct buf *conn_out(struct conn *conn) {
-    return conn->out.len > 0 && conn->tls == NULL ? &conn->out : &conn->worker->scratch;
+    return connection_output(&conn->transport);
 }
 
 void conn_reply(struct conn *conn, const struct http_reply *reply) {
@@ -119,7 +77,7 @@ void conn_reply(struct conn *conn, const struct http_reply *reply) {
         last.common = buf_str(&worker->text);
     }
     if (http_write(conn_out(conn), request, &last, worker_date(worker)) != 0) conn->doomed = true;
-    conn->fresh = true;
+    conn->transport.progressed = true;
     conn->ops->answered(conn, reply->status);
     if (conn->follow != NULL || conn->file != NULL) return;
     if (last.close || !request->keep_alive)
@@ -193,17 +151,17 @@ static void conn_fault(struct conn *conn) {
 // Not now: a request is being answered, or answers are not being read.
 static bool conn_must_wait(struct conn *conn) {
     return (conn->http.phase == HTTP_ANSWERING && !conn->talks) || conn->rests ||
-           conn->out.len + conn->worker->scratch.len > CONN_OUT_MAX;
+           connection_is_backlogged(&conn->transport);
 }
 
 // It only hears, and nobody listens to it.
 static bool conn_is_deaf(const struct conn *conn) {
-    return conn->phase != CONN_OPEN || (conn->follow != NULL && !conn->talks);
+    return !conn_is_open(conn) || (conn->follow != NULL && !conn->talks);
 }
 
 // What was read before comes before what could be read now.
 static bool conn_may_read(struct conn *conn) {
-    return conn_is_deaf(conn) || (conn->held.len == 0 && !conn_must_wait(conn));
+    return conn_is_deaf(conn) || (conn->transport.held.len == 0 && !conn_must_wait(conn));
 }
 
 // Any client can send the header, so the warning is logged only once in the life of the process.
@@ -213,7 +171,7 @@ static void warn_of_untrusted_proxy(const struct conn *conn) {
     struct str value;
     if (http_header(&conn->http.request, "x-forwarded-for", &value) == 0 || atomic_exchange(&warned, true))
         return;
-    address_format_host(&conn->peer, peer);
+    address_format_host(&conn->transport.peer, peer);
     log_warn(L_MSG("X-Forwarded-For is ignored because the peer is not in forwarded_from"),
              L_STR("peer", peer),
              L_STR("hint", "if this peer is your reverse proxy, add it to forwarded_from; "
@@ -224,8 +182,8 @@ static void warn_of_untrusted_proxy(const struct conn *conn) {
 static void identify_client(struct conn *conn) {
     const struct networks *trusted = &conn->worker->settings.forwarded_from;
     if (conn->mutual != NULL) return; // Cluster nodes connect to each other directly.
-    if (!networks_hold(trusted, &conn->peer)) warn_of_untrusted_proxy(conn);
-    struct address client = reverse_proxy_client(&conn->http.request, &conn->peer, trusted);
+    if (!networks_hold(trusted, &conn->transport.peer)) warn_of_untrusted_proxy(conn);
+    struct address client = reverse_proxy_client(&conn->http.request, &conn->transport.peer, trusted);
     // The audit log records a token once per connection. Another client that uses the token must be recorded too.
     if (client.len != conn->from.len || memcmp(&client.storage.any, &conn->from.storage.any, client.len) != 0)
         conn->token = (struct uuid){0};
@@ -235,9 +193,9 @@ static void identify_client(struct conn *conn) {
 static void conn_take(struct conn *conn, struct str input) {
     const struct conn_ops *ops = conn->ops;
     size_t body_max;
-    while (conn->phase == CONN_OPEN && !conn->doomed) {
+    while (conn_is_open(conn) && !conn->doomed) {
         if (conn_must_wait(conn)) {
-            if (buf_append_str(&conn->held, input) != 0) conn->doomed = true;
+            if (buf_append_str(&conn->transport.held, input) != 0) conn->doomed = true;
             return;
         }
         if (conn->talks) {
@@ -260,84 +218,50 @@ static void conn_take(struct conn *conn, struct str input) {
 }
 
 static void conn_take_held(struct conn *conn) {
-    struct buf held = conn->held;
-    conn->held = (struct buf){0};
+    struct buf held = conn->transport.held;
+    conn->transport.held = (struct buf){0};
     conn_take(conn, buf_str(&held));
     buf_wipe(&held);
 }
 
 // The other side sends no more, but may read on: what it asked is still answered.
 static void conn_ended(struct conn *conn) {
-    conn->eof = true;
     if (conn->follow != NULL) conn->doomed = true;
     if (conn->http.phase == HTTP_ARRIVING) conn->doomed = true; // the rest will never come
 }
 
-// The first bytes of a connection tell whether it speaks TLS. False: in the clear, which is not for it.
-static bool conn_unveil(struct conn *conn, struct str input) {
+static enum connection_event conn_receive(struct conn *conn) {
     const struct http_settings *settings = &conn->worker->settings;
-    struct tls_context *context = conn->mutual != NULL ? conn->mutual : settings->tls;
-    conn->unveiled = true;
-    if (context != NULL && tls_is_hello(input.ptr, input.len)) {
-        conn->tls = tls_accept(context, "http/1.1", NULL);
-        conn->doomed = conn->tls == NULL;
-        return true;
-    }
-    if (conn->mutual != NULL) conn->doomed = true;
-    bool near =
-        settings->proxy_from.count > 0 ? sock_is_near(sock_fd(conn->sock)) : address_is_loopback(&conn->peer);
-    return conn->mutual != NULL || settings->plaintext || near;
-}
-
-// What came in under TLS.
-static void conn_take_sealed(struct conn *conn, struct str cipher) {
-    struct buf *plain = &conn->worker->plain;
-    struct err err;
-    buf_truncate(plain, 0);
-    int rc = tls_receive(conn->tls, cipher, plain, &conn->out, &err);
-    bool first = !conn->spoken && plain->len > 0;
+    const struct connection_security security = {.tls = conn->mutual != NULL ? conn->mutual : settings->tls,
+                                                 .alpn = "http/1.1",
+                                                 .tls_only = conn->mutual != NULL,
+                                                 .plaintext = settings->plaintext,
+                                                 .proxied = settings->proxy_from.count > 0};
+    struct str input;
+    enum connection_event event = connection_receive(&conn->transport, &security, &input);
+    if (input.len == 0 || event == CONNECTION_LOST) return event;
+    bool first = conn->transport.tls != NULL && !conn->spoken;
     conn->spoken |= first;
-    if (first && conn->ops->words != NULL && conn->ops->words(conn, buf_str(plain))) return;
-    conn_take(conn, buf_str(plain));
-    if (rc != 0) {
-        conn->farewell = true; // the alert is
-        conn_finish(conn);
-    } else if (conn->out.len > CONN_OUT_MAX + LINGER_BYTES) {
-        conn->doomed = true; // it asks for more than it reads
-    } else if (tls_ended(conn->tls)) {
-        conn_ended(conn);
-    }
-}
-
-static void conn_take_input(struct conn *conn, struct str input) {
-    if (!conn->unveiled && !conn_unveil(conn, input))
-        conn_write_problem(conn, true, PROBLEM_BAD_REQUEST,
-                           "this server requires TLS for remote clients; use https://", NULL,
-                           (struct str){0});
-    else if (conn->tls != NULL)
-        conn_take_sealed(conn, input);
-    else if (!conn->doomed)
-        conn_take(conn, input);
+    if (first && conn->ops->words != NULL && conn->ops->words(conn, input)) return CONNECTION_MORE;
+    conn_take(conn, input);
+    return event;
 }
 
 static void conn_read(struct conn *conn) {
-    struct http_worker *worker = conn->worker;
-    int fd = sock_fd(conn->sock);
-    if (conn_is_deaf(conn)) {
-        enum lingering linger = linger_read(fd, worker->input, WORKER_INPUT, &conn->thrown);
-        if (linger == LINGER_ENDED) conn_ended(conn);
-        if (linger == LINGER_OVER || (linger == LINGER_ENDED && conn->phase == CONN_LINGERING))
+    switch (conn_is_deaf(conn) ? connection_discard(&conn->transport) : conn_receive(conn)) {
+    case CONNECTION_MORE: break;
+    case CONNECTION_ENDED: conn_ended(conn); break;
+    case CONNECTION_TLS_ERROR: conn_finish(conn); break;
+    case CONNECTION_LOST: conn->doomed = true; break;
+    case CONNECTION_NEEDS_TLS:
+        if (conn->mutual != NULL)
             conn->doomed = true;
-        return;
+        else
+            conn_write_problem(conn, true, PROBLEM_BAD_REQUEST,
+                               "this server requires TLS for remote clients; use https://", NULL,
+                               (struct str){0});
+        break;
     }
-    ssize_t got = recv(fd, worker->input, WORKER_INPUT, MSG_DONTWAIT);
-    if (got < 0 && (errno == EAGAIN || errno == EINTR)) return;
-    if (got < 0)
-        conn->doomed = true;
-    else if (got == 0)
-        conn_ended(conn);
-    else
-        conn_take_input(conn, (struct str){.ptr = worker->input, .len = (size_t)got});
 }
 
 static void conn_ready(void *context, unsigned events) {
@@ -347,41 +271,21 @@ static void conn_ready(void *context, unsigned events) {
         if (conn_may_read(conn))
             conn_read(conn);
         else
-            sock_want(conn->sock, sock_wanted(conn->sock) & ~SOCK_WANT_READ);
+            connection_pause(&conn->transport);
     }
     conn_settle(conn);
 }
 
 // --- sending --------------------------------------------------------------------------------------------
 
-// Answers become records, behind what is not sent yet.
-static void conn_seal(struct conn *conn) {
-    struct http_worker *worker = conn->worker;
-    struct err err;
-    if (worker->scratch.len > 0 && !conn->farewell &&
-        (!tls_ready(conn->tls) || tls_send(conn->tls, buf_str(&worker->scratch), &conn->out, &err) != 0))
-        conn->doomed = true;
-    buf_truncate(&worker->scratch, 0);
-    if (conn->phase != CONN_LEAVING || conn->farewell || conn->doomed) return;
-    conn->farewell = true;
-    if (!tls_ready(conn->tls) || tls_finish(conn->tls, &conn->out, &err) != 0) conn->doomed = true;
-}
-
 static void conn_flush(struct conn *conn) {
-    struct http_worker *worker = conn->worker;
-    if (conn->tls != NULL) conn_seal(conn);
-    size_t unsent = conn->out.len + worker->scratch.len;
-    if (unsent == 0) return;
-    if (send_held(sock_fd(conn->sock), &conn->out, buf_str(&worker->scratch)) == SENT_LOST)
-        conn->doomed = true;
-    conn->fresh |= conn->wait == CONN_BLOCKED && conn->out.len < unsent; // it reads on
-    buf_truncate(&worker->scratch, 0);
+    if (connection_flush(&conn->transport) != 0) conn->doomed = true;
 }
 
 // The next piece of a file, when the last one is taken.
 static void conn_carry(struct conn *conn) {
     struct body_file *file = conn->file;
-    if (file == NULL || conn->out.len > 0 || conn->doomed) return;
+    if (file == NULL || conn->transport.out.len > 0 || conn->doomed) return;
     if (body_file_next(file, conn_out(conn)) != 0) conn->doomed = true;
     if (file->at == file->size) {
         conn_put_down(conn);
@@ -390,78 +294,49 @@ static void conn_carry(struct conn *conn) {
     conn_flush(conn);
 }
 
-// All is sent.
-static void conn_leave(struct conn *conn) {
-    if (conn->phase != CONN_LEAVING || conn->out.len > 0) return;
-    if (conn->eof) {
-        conn->doomed = true;
-        return;
-    }
-    conn->phase = CONN_LINGERING;
-    linger_begin(sock_fd(conn->sock));
-}
-
-static void conn_arm(struct conn *conn) {
+static int conn_arm(struct conn *conn) {
     const struct http_settings *settings = &conn->worker->settings;
-    enum conn_wait wait = CONN_NOTHING;
-    uint64_t after_ms = settings->idle_timeout_ms;
-    if (conn->phase == CONN_LINGERING) {
-        wait = CONN_LINGERS;
-        after_ms = LINGER_MS;
-    } else if (conn->out.len > 0) {
-        wait = CONN_BLOCKED;
-    } else if (conn->http.phase == HTTP_ARRIVING || (conn->tls != NULL && !tls_ready(conn->tls))) {
-        wait = CONN_ARRIVES;
-        after_ms = settings->request_timeout_ms;
-    } else if (conn->http.phase == HTTP_IDLE) {
-        wait = CONN_IDLES;
-    }
-    if (wait != conn->wait || conn->fresh) conn_wait(conn, wait, after_ms);
-    conn->fresh = false;
-
-    bool reads = !conn->eof && conn_may_read(conn);
-    unsigned wanted = sock_wanted(conn->sock) & (conn->eof ? 0 : SOCK_WANT_READ);
-    if (reads) wanted |= SOCK_WANT_READ;
-    if (conn->out.len > 0 || conn->file != NULL) wanted |= SOCK_WANT_WRITE;
-    sock_want(conn->sock, wanted);
+    struct connection_interest interest = {.wait = CONNECTION_WAIT_NONE,
+                                           .request_timeout_ms = settings->request_timeout_ms,
+                                           .idle_timeout_ms = settings->idle_timeout_ms,
+                                           .read = conn_may_read(conn),
+                                           .write = conn->file != NULL};
+    if (conn->http.phase == HTTP_ARRIVING) interest.wait = CONNECTION_WAIT_REQUEST;
+    if (conn->http.phase == HTTP_IDLE) interest.wait = CONNECTION_WAIT_IDLE;
+    return connection_arm(&conn->transport, &interest);
 }
 
 void conn_settle(struct conn *conn) {
     conn_flush(conn);
     conn_carry(conn);
-    while (conn->held.len > 0 && conn->phase == CONN_OPEN && !conn->doomed && conn->out.len == 0 &&
-           !conn_must_wait(conn)) {
+    while (conn->transport.held.len > 0 && conn_is_open(conn) && !conn->doomed &&
+           conn->transport.out.len == 0 && !conn_must_wait(conn)) {
         conn_take_held(conn);
         conn_flush(conn);
     }
-    while (conn->follow != NULL && conn->out.len == 0 && !conn->doomed && conn->ops->pump(conn))
+    while (conn->follow != NULL && conn->transport.out.len == 0 && !conn->doomed && conn->ops->pump(conn))
         conn_flush(conn);
-    if (conn->eof && conn->phase == CONN_OPEN && conn->http.phase == HTTP_IDLE) conn_finish(conn);
-    conn_leave(conn);
-    if (conn->doomed)
-        conn_close(conn);
-    else
-        conn_arm(conn);
+    if (conn->transport.eof && conn_is_open(conn) && conn->http.phase == HTTP_IDLE) conn_finish(conn);
+    if (conn->doomed || conn_arm(conn) != 0) conn_close(conn);
 }
 
 // --- from the worker --------------------------------------------------------------------------------------
 
-void conn_late(struct conn *conn) {
-    switch (conn->wait) {
-    case CONN_ARRIVES:
+void conn_late(struct conn *conn, enum connection_wait wait) {
+    switch (wait) {
+    case CONNECTION_WAIT_REQUEST:
         http_late(&conn->http);
         conn_fault(conn);
         break;
-    case CONN_IDLES: conn_finish(conn); break;
+    case CONNECTION_WAIT_IDLE: conn_finish(conn); break;
     default: conn->doomed = true; break;
     }
     conn_settle(conn);
 }
 
 void conn_drain(struct conn *conn) {
-    if (conn->phase == CONN_OPEN && conn->follow != NULL) conn_stream_last(conn);
-    if (conn->phase == CONN_OPEN && conn_may_read(conn)) conn_read(conn); // what was asked is answered
-    if (conn->phase == CONN_OPEN && (conn->http.phase != HTTP_ANSWERING || conn->follow != NULL))
-        conn_finish(conn);
+    if (conn_is_open(conn) && conn->follow != NULL) conn_stream_last(conn);
+    if (conn_is_open(conn) && conn_may_read(conn)) conn_read(conn); // what was asked is answered
+    if (conn_is_open(conn) && (conn->http.phase != HTTP_ANSWERING || conn->follow != NULL)) conn_finish(conn);
     conn_settle(conn);
 }

@@ -1,61 +1,38 @@
-// A connection: bytes in, requests to whom it serves (conn_ops), answers out. On its worker's thread.
+// An HTTP connection, on its worker's thread. serve/connection.h provides TLS, buffers and deadlines.
 //
-//   socket ──recv──► (tls_receive ──►) http_next ──► ops->request ──► ... ──► conn_reply ──► scratch
-//      ▲                                                                                   │
-//      └───────────────── send ◄─── out, what the socket did not take ◄─── (tls_send ◄───) ┘
+//   connection_receive ──► http_next ──► ops->request ──► ... ──► conn_reply ──► connection_flush
 //
-//   phase:  OPEN ──conn_finish──► LEAVING ──all sent──► LINGERING ──the other side closed, or too long──► gone
-//
-// One request at a time is served; while it is being answered the socket is not read, and what was read
-// behind it waits in `held`. A client that does not read its answers is not read either.
+// One request is served at a time. Until it is answered the socket is not read, and input that followed it waits
+// in `transport.held`. A client that does not read its responses is not read either.
 #pragma once
 
 #include "http/proto/problem.h"
 #include "http/route.h"
 #include "http/worker.h"
-#include "net/sock.h"
+#include "serve/connection.h"
 
-#define CONN_OUT_MAX (64u * 1024) // answers not sent yet: over it no request is taken
-
-struct tls;
 struct body_file;
 
-enum conn_phase { CONN_OPEN, CONN_LEAVING, CONN_LINGERING };
-
 struct conn {
-    struct mail mail;           // core thread to worker at the start, back at the end
+    struct connection transport;
     const struct conn_ops *ops; // whom it serves
     struct tls_context
         *mutual; // of the members' port: who has nothing to show is not even told why. NULL: any other
-    struct address peer; // the other end of the connection
-    struct address from; // the client of the current request: `peer`, unless that is a trusted reverse proxy
-    int fd;              // until the worker has it in `sock`
+    struct address
+        from; // the client of the current request: the peer, unless that is a trusted reverse proxy
     struct http_worker *worker;
-    struct sock *sock;
     struct http http;
-    struct buf held; // read, not yet looked at
-    struct buf out;  // not yet sent; with TLS, records
-    struct tls *tls; // NULL: in the clear
     struct call *call;
     const struct route *route;       // of the request that is arriving
     struct str params[ROUTE_PARAMS]; // of its path, still encoded; in the request's memory
     struct follow *follow;           // it is being sent what happens
     struct body_file *file;          // it is being sent a file
     struct uuid token;               // the admin token that was used on it last
-    enum conn_phase phase;
-    enum conn_wait wait;
-    bool eof, doomed;
-    bool talks;               // it speaks another protocol than HTTP since its last answer (conn_ops.talk)
-    bool rests;               // and is not heard just now: what it said last has to wait
-    bool spoken;              // something has come under TLS
-    bool unveiled;            // its first bytes have told whether it speaks TLS
-    bool farewell;            // its last record is written
-    bool fresh;               // something was answered or sent: its wait begins anew
-    uint64_t due_ms;          // of `wait`
-    uint64_t paid_us;         // what it has said is paid by then
-    size_t thrown;            // bytes that nobody listened to (net/sock.h)
-    struct conn *prev, *next; // wait
-    struct conn *all_prev, *all_next; // every connection of the worker
+    bool doomed;                     // conn_settle closes the connection without sending more
+    bool talks;       // it speaks another protocol than HTTP since its last answer (conn_ops.talk)
+    bool rests;       // and is not heard just now: what it said last has to wait
+    bool spoken;      // something has come under TLS
+    uint64_t paid_us; // what it has said is paid by then
 };
 
 // Whom the connections of a worker serve.
@@ -75,8 +52,8 @@ struct conn_ops {
     void (*gone)(struct conn *conn); // it is closed, and in no list any more: frees it
 };
 
-struct conn *conn_new(int fd, const struct address *from, struct http_worker *worker); // core thread
-void conn_free(struct conn *conn); // core thread, when its worker is done with it
+// Prepares a connection from connection_admit for its worker. Call it on the main thread.
+void conn_init(struct conn *conn, struct http_worker *worker);
 
 void conn_arrived(struct mail *mail, void *context); // mail.deliver
 
@@ -99,5 +76,5 @@ void conn_stream_last(struct conn *conn); // that was all
 void conn_settle(struct conn *conn);
 void conn_finish(struct conn *conn); // close once everything is sent
 void conn_close(struct conn *conn);
-void conn_late(struct conn *conn);  // its deadline is over
-void conn_drain(struct conn *conn); // the server is stopping
+void conn_late(struct conn *conn, enum connection_wait wait); // its deadline is over
+void conn_drain(struct conn *conn);                           // the server is stopping

@@ -67,7 +67,7 @@ bool call_cookie(struct call *call, struct str *value) {
 // Returns whether the client uses HTTPS. Behind a TLS proxy, this is inferred from the Origin header.
 static bool is_under_tls(const struct call *call) {
     struct str origin = header_of(call, "origin");
-    return call->conn->tls != NULL || (origin.len > 8 && memcmp(origin.ptr, "https://", 8) == 0);
+    return call->conn->transport.tls != NULL || (origin.len > 8 && memcmp(origin.ptr, "https://", 8) == 0);
 }
 
 // Appends Set-Cookie. A NULL `secret` deletes the cookie.
