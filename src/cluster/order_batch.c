@@ -7,8 +7,9 @@
 #define BATCH_FORMAT 1
 // Maximum encoded size of a change, not counting a setting's value: in the format that predates groups, and
 // in the later format.
-#define FIXED 2048
-#define LATER 3072
+#define FIXED   2048
+#define LATER   3072
+#define MESSAGE 1024 // the same for a room message, not counting its body
 
 // Flags in a batch's header. An older release treats any flag as ASKS (a request to sync the disk and confirm
 // it), which is harmless.
@@ -18,18 +19,25 @@ bool proposal_is_mark(const struct proposal *proposal) {
     return proposal->change.kind == 0;
 }
 
+bool batch_is_message(enum change_kind kind) {
+    return kind > CHANGE_SESSION_END && kind < 30;
+}
+
 size_t batch_room(const struct proposal *proposal) {
     if (proposal_is_mark(proposal)) return 0;
+    if (batch_is_message(proposal->change.kind)) return MESSAGE + proposal->change.value.len;
     return (change_is_later(&proposal->change) ? LATER : FIXED) + proposal->change.value.len;
 }
 
 uint8_t batch_level_of(enum change_kind kind) {
+    if (kind > CHANGE_SESSION_END) return BATCH_MESSAGES;
     if (kind > CHANGE_EPOCH) return 4;
     if (kind == CHANGE_EPOCH) return 3;
     return kind == CHANGE_RENEW || kind == CHANGE_RESERVE || kind == CHANGE_RELEASE ? 2 : 1;
 }
 
 uint8_t batch_level_for(const struct change *change) {
+    if (change->kind > CHANGE_SESSION_END) return batch_level_of(change->kind);
     if (change->strict) return BATCH_STRICT;
     if (change_is_later(change)) return 4;
     return change->moved ? 2 : batch_level_of(change->kind);

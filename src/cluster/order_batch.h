@@ -14,9 +14,9 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#define BATCH_CHANGES 512            // maximum changes in a batch
-#define BATCH_BYTES   (1024u * 1024) // maximum size; etcd accepts 1.5 times as much
-#define BATCH_LEVEL   5              // highest feature level that this node can apply
+#define BATCH_CHANGES 512            // maximum account changes in a batch
+#define BATCH_BYTES   (1280u * 1024) // maximum size; etcd accepts 1.5 MiB
+#define BATCH_LEVEL   6              // highest feature level that this node can apply
 #define BATCH_PROCESS 16             // bytes of the process ID, which is random for each start
 
 struct batch {
@@ -37,6 +37,8 @@ struct batch {
 // Returns true if the proposal (write request) carries no change. Such a proposal is a barrier ("mark"),
 // which completes once everything submitted before it has been applied.
 bool proposal_is_mark(const struct proposal *proposal);
+// Returns true for the kinds of changes that concern room messages, including read markers.
+bool batch_is_message(enum change_kind kind);
 // Returns an upper bound on the proposal's encoded size.
 size_t batch_room(const struct proposal *proposal);
 // Returns true if the list has a barrier (a proposal without a change) that waits for other nodes to sync.
@@ -48,7 +50,9 @@ bool batch_asks(const struct proposal *first);
 //   3  epochs that start inside the log
 //   4  groups, sessions and everything else for which change_is_later is true
 //   5  changes with the `strict` flag
-#define BATCH_STRICT 5
+//   6  stored room messages, and all other kinds of changes that were added after sessions
+#define BATCH_STRICT   5
+#define BATCH_MESSAGES 6
 uint8_t batch_level_of(enum change_kind kind); // the lowest feature level that can apply this kind
 uint8_t batch_level_for(const struct change *change);
 uint8_t batch_level(const struct proposal *first); // the feature level that the whole list needs

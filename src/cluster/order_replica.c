@@ -16,74 +16,6 @@
 
 #define UNKNOWN_FORM "this Herald cannot read an entry of the replicated log: run one version on all nodes"
 
-// --- counting the nodes that have a change on disk --------------------------------------------------------
-
-// Picks an entry for a new node in the table of synced revisions. If the table is full, it includes nodes
-// that have left the cluster, so the entry that is furthest behind is reused.
-static size_t place_for(const struct copies *copies) {
-    size_t last = 0;
-    if (copies->count < COPIES_MEMBERS) return copies->count;
-    for (size_t i = 1; i < COPIES_MEMBERS; i++)
-        if (copies->heard[i].revision < copies->heard[last].revision) last = i;
-    return last;
-}
-
-// Records the log revision up to which another node reports that it has synced its disk.
-static void copies_hear(struct copies *copies, const char *member, uint64_t revision) {
-    size_t i = 0;
-    while (i < copies->count && strcmp(copies->heard[i].member, member) != 0) i++;
-    if (i == copies->count) {
-        i = place_for(copies);
-        if (i == copies->count) copies->count++;
-        (void)snprintf(copies->heard[i].member, sizeof copies->heard[i].member, "%s", member);
-        copies->heard[i].revision = 0;
-    }
-    if (revision > copies->heard[i].revision) copies->heard[i].revision = revision;
-}
-
-static unsigned count_of(const struct copies *copies, uint64_t revision) {
-    unsigned count = copies->own >= revision;
-    for (size_t i = 0; i < copies->count; i++) count += copies->heard[i].revision >= revision;
-    return count;
-}
-
-// Delays the answer to the request `mark` until enough nodes have synced `revision` to disk, or `due_ms`.
-static void copies_await(struct copies *copies, struct proposal *mark, uint64_t revision, uint64_t due_ms) {
-    mark->place = revision;
-    mark->due_ms = due_ms;
-    LL_APPEND(copies->waiting, mark);
-}
-
-// Returns true if a request is waiting for the local disk to be synced.
-static bool copies_wanted(const struct copies *copies) {
-    const struct proposal *mark;
-    LL_FOREACH(copies->waiting, mark) {
-        if (mark->place > copies->own) return true;
-    }
-    return copies->asked > copies->own;
-}
-
-// Returns the requests that have finished waiting for other nodes to sync, with `copies` set to the number of
-// nodes that have synced, including this one. May lower *again_ms.
-static struct proposal *copies_step(struct copies *copies, uint64_t now_ms, uint64_t *again_ms) {
-    struct proposal **at = &copies->waiting, *answered = NULL, **end = &answered;
-    while (*at) {
-        struct proposal *mark = *at;
-        unsigned count = count_of(copies, mark->place);
-        if (count < mark->copies && now_ms < mark->due_ms) {
-            if (mark->due_ms < *again_ms) *again_ms = mark->due_ms;
-            at = &mark->next;
-            continue;
-        }
-        mark->copies = count;
-        *at = mark->next;
-        mark->next = NULL;
-        *end = mark;
-        end = &mark->next;
-    }
-    return answered;
-}
-
 // --- opening and closing -----------------------------------------------------------------------------------
 
 // Returns how often elapsed time must be written to the log, so that keys, sessions and names expire.
@@ -188,6 +120,7 @@ struct step {
     uint64_t last, ended; // database revisions after the step
     uint64_t revision, bytes, now_ms;
     unsigned taken; // number of batches
+    bool messages;  // room messages may have changed
     bool compares;  // the nodes compare their databases as of the last batch
 };
 
@@ -203,7 +136,10 @@ static int apply_change(struct replica *replica, const struct change *change, st
                         struct step *step, struct err *err) {
     enum outcome outcome = store_apply(replica->store, change, answer, err);
     if (outcome == OUTCOME_FAILED) return -1;
-    if (outcome == OUTCOME_DONE) step->last = answer->clock;
+    if (outcome == OUTCOME_DONE && batch_is_message(change->kind))
+        step->messages = true;
+    else if (outcome == OUTCOME_DONE)
+        step->last = answer->clock;
     if (!answer->ended) return 0;
     step->ended = answer->clock;
     return watches_end(replica->watches, answer) == 0 ? 0 : err_set(err, ERR_MEMORY, "out of memory");
@@ -382,7 +318,8 @@ static void publish(struct replica *replica, const struct step *step, struct pro
     atomic_store(&replica->revision, step->revision);
     atomic_fetch_add_explicit(&replica->batches, 1, memory_order_relaxed);
     atomic_fetch_add_explicit(&replica->bytes, step->bytes, memory_order_relaxed);
-    if (step->last != before) watches_tell(replica->watches, step->last);
+    atomic_fetch_add(&replica->commits, 1);
+    if (step->last != before || step->messages) watches_tell(replica->watches, step->last);
     if (step->compares) keep_moment(replica);
     LL_FOREACH_SAFE2(batch, batch, after, link) {
         if (!batch->told) await_copies(replica, batch, step->now_ms);
@@ -539,6 +476,7 @@ static void stand_at(struct replica *replica, const struct store_meta *meta, uin
     atomic_store(&replica->epoch, meta->epoch);
     atomic_store(&replica->clock, meta->clock);
     atomic_store(&replica->revision, revision);
+    atomic_fetch_add(&replica->commits, 1);
     watches_tell(replica->watches, meta->clock);
 }
 

@@ -19,6 +19,7 @@
 #pragma once
 
 #include "cluster/order.h"
+#include "cluster/order_copies.h"
 #include "cluster/propose.h"
 #include "store/journal.h"
 
@@ -36,23 +37,6 @@
 #define REPLICA_SYNC_MS  1000u // in a cluster, the maximum delay between a change and its fsync
 #define REPLICA_TOCK_MS  1000u
 #define REPLICA_TOGETHER 64 // maximum batches in one commit
-#define COPIES_MEMBERS   32 // maximum number of other nodes whose disk position is tracked
-
-// Counts the nodes that have a change on disk. Each node reports its synced revision in every batch, and at
-// once on request:
-//
-//   a barrier wants copies ──► batch with `asks` ──► other nodes sync and send an empty batch ──► counted
-struct copies {
-    struct {
-        char member[STORE_MEMBER_SIZE];
-        uint64_t revision; // log revision that the node has synced to disk
-    } heard[COPIES_MEMBERS];
-    size_t count;
-    uint64_t own;             // revision synced on this node
-    uint64_t asked;           // another node wants to know when this revision is synced
-    uint64_t said;            // synced revision that this node last reported
-    struct proposal *waiting; // requests that wait for other nodes to sync, oldest first
-};
 
 struct watches;
 
@@ -64,6 +48,7 @@ struct replica {
     _Atomic uint64_t revision;            // applied log revision; 0 on a single server
     _Atomic uint64_t synced;              // log revision synced to the local disk
     _Atomic uint64_t batches, bytes;      // totals applied since the replica was opened
+    _Atomic uint64_t commits;             // see proposer_commits
     // A read snapshot of the database, for the comparison of the nodes' databases (recover_compare.h).
     // Another thread takes it by exchanging it for NULL.
     _Atomic(struct store *) moment;

@@ -13,6 +13,7 @@
 #include "base/log.h"
 #include "cluster/order_replica.h"
 #include "cluster/order_watch.h"
+#include "cluster/propose_queue.h"
 #include "store/cache.h"
 #include "store/directory.h"
 
@@ -44,10 +45,10 @@ struct proposer {
     pthread_t thread;
     pthread_mutex_t mutex;
     pthread_cond_t filled; // the queue is no longer empty, there is news, or it closes
-    struct proposal *first, *last;
+    struct propose_queue queue;
+    atomic_bool congested; // a copy of queue_is_congested that can be read without the mutex
     bool closing, news;
-    uint64_t waiting; // in the queue
-    uint64_t wanted;  // of them, before the storage thread is woken; 0: it does not wait
+    uint64_t wanted; // proposals in the queue before the storage thread is woken; 0: it does not wait
     uint64_t together, pause_us, gather_us; // the storage thread's: see gather
     bool failing, refusing; // the storage thread's: something is wrong; it is the disk, and that is logged
     struct task *task;      // for the storage thread; NULL: none
@@ -62,6 +63,10 @@ static uint64_t now_us(void) {
     struct timespec now;
     (void)clock_gettime(CLOCK_MONOTONIC, &now);
     return (uint64_t)now.tv_sec * 1000000 + (uint64_t)now.tv_nsec / 1000;
+}
+
+static uint64_t earlier(uint64_t one, uint64_t other) {
+    return one < other ? one : other;
 }
 
 static struct timespec at_us(uint64_t us) {
@@ -107,19 +112,23 @@ static void fail(struct proposer *proposer, struct proposal *list, enum err_code
 
 // --- the queue --------------------------------------------------------------------------------------------
 
+static uint64_t available(const struct proposer *proposer) {
+    return queue_available(&proposer->queue, now_us());
+}
+
 // Waits until so many are in the queue, until there is news, or until then.
 static void wait_for(struct proposer *proposer, uint64_t wanted, uint64_t until_us) {
     int rc = 0;
     struct timespec until = at_us(until_us);
     proposer->wanted = wanted;
-    while (proposer->waiting < wanted && !proposer->closing && !proposer->news && rc == 0)
+    while (available(proposer) < wanted && !proposer->closing && !proposer->news && rc == 0)
         rc = until_us < UINT64_MAX ? pthread_cond_timedwait(&proposer->filled, &proposer->mutex, &until)
                                    : pthread_cond_wait(&proposer->filled, &proposer->mutex);
     proposer->wanted = 0;
 }
 
 static bool is_idle(const struct proposer *proposer) {
-    return proposer->waiting == 0 && !proposer->closing && !proposer->news;
+    return available(proposer) == 0 && !proposer->closing && !proposer->news;
 }
 
 // Waits for a proposal. When none comes for a moment it reads accounts into memory, until one does or all are
@@ -145,49 +154,25 @@ static void wait_warming(struct proposer *proposer, uint64_t until_us) {
 static bool gather(struct proposer *proposer) {
     uint64_t now = now_us(), until = proposer->gather_us > 0 ? proposer->gather_us : now + proposer->pause_us;
     proposer->gather_us = 0;
-    if (proposer->waiting == 0 || proposer->waiting >= proposer->together || proposer->closing) return true;
+    uint64_t waiting = available(proposer);
+    if (waiting == 0 || waiting >= proposer->together || proposer->closing) return true;
     if (now >= until) return true;
     wait_for(proposer, proposer->together, until);
-    if (!proposer->news || proposer->waiting >= proposer->together || proposer->closing) return true;
+    if (!proposer->news || available(proposer) >= proposer->together || proposer->closing) return true;
     proposer->gather_us = until;
     return false;
 }
 
-// The oldest ones, as many as a batch holds.
 static struct proposal *take_batch(struct proposer *proposer) {
-    struct proposal *batch = proposer->first, *end = batch;
-    uint64_t taken = batch ? 1 : 0;
-    size_t room = batch ? batch_room(batch) : 0;
-    for (; end && end->next && taken < BATCH_CHANGES; taken++) {
-        room += batch_room(end->next);
-        if (room > BATCH_BYTES) break;
-        end = end->next;
-    }
-    proposer->waiting -= taken;
-    proposer->together = taken;
-    if (end) {
-        proposer->first = end->next;
-        end->next = NULL;
-    }
-    return batch;
-}
-
-// Those who have waited longer than anybody should, while nothing can be taken: nobody has put them in any order.
-static struct proposal *take_stale(struct proposer *proposer, uint64_t before_us) {
-    struct proposal *stale = proposer->first, *end = NULL;
-    while (proposer->first && proposer->first->proposed_us < before_us) {
-        end = proposer->first;
-        proposer->first = end->next;
-        proposer->waiting--;
-    }
-    if (end) end->next = NULL;
-    return end ? stale : NULL;
+    struct proposal_list batch = queue_take_batch(&proposer->queue, now_us());
+    proposer->together = batch.count;
+    return batch.first;
 }
 
 // Who has come meanwhile is of the same company.
 static void note_pace(struct proposer *proposer, uint64_t took_us) {
     pthread_mutex_lock(&proposer->mutex);
-    proposer->together += proposer->waiting;
+    proposer->together += available(proposer);
     if (proposer->together > BATCH_CHANGES) proposer->together = BATCH_CHANGES;
     pthread_mutex_unlock(&proposer->mutex);
     proposer->pause_us = took_us / 2 < PAUSE_MAX_US ? took_us / 2 : PAUSE_MAX_US;
@@ -198,22 +183,29 @@ static void note_pace(struct proposer *proposer, uint64_t took_us) {
 // What there is to do: a batch to take, none, or an end.
 struct turn {
     struct proposal *batch, *stale;
-    bool closing;
+    bool closing, drained; // drained: the queue is empty
 };
 
 static struct turn await_turn(struct proposer *proposer, uint64_t again_us) {
     bool ready = replica_ready(&proposer->replica);
     pthread_mutex_lock(&proposer->mutex);
-    uint64_t due_us = proposer->first ? proposer->first->proposed_us + REPLICA_FATE_MS * 1000 : UINT64_MAX;
+    struct propose_queue *queue = &proposer->queue;
+    again_us = earlier(again_us, queue_throttled_until(queue, now_us()));
     if (ready)
         wait_warming(proposer, again_us);
     else
-        wait_for(proposer, proposer->first ? UINT64_MAX : 1, due_us < again_us ? due_us : again_us);
+        wait_for(proposer, queue_length(queue) > 0 ? UINT64_MAX : 1,
+                 earlier(again_us, queue_next_expiry(queue, REPLICA_FATE_MS * 1000)));
     struct turn turn = {.closing = proposer->closing};
-    if (ready)
+    if (turn.closing) queue->rate = 0;
+    if (ready) {
         turn.batch = gather(proposer) ? take_batch(proposer) : NULL;
-    else
-        turn.stale = take_stale(proposer, now_us() - REPLICA_FATE_MS * 1000);
+        queue->ready_us = now_us();
+    } else {
+        turn.stale = queue_take_expired(queue, REPLICA_FATE_MS * 1000, now_us());
+    }
+    turn.drained = queue_length(queue) == 0;
+    atomic_store(&proposer->congested, queue_is_congested(queue, now_us()));
     proposer->news = false;
     pthread_mutex_unlock(&proposer->mutex);
     return turn;
@@ -314,11 +306,11 @@ static void *storage_thread(void *context) {
         struct turn turn = await_turn(proposer, again_us < end_us ? again_us : end_us);
         if (turn.closing && end_us == UINT64_MAX) end_us = now_us() + CLOSE_MS * 1000;
         again_us = take_turn(proposer, &turn);
-        if (turn.closing && !turn.batch && !proposer->replica.waiting && !proposer->first) break;
+        if (turn.closing && !turn.batch && !proposer->replica.waiting && turn.drained) break;
         if (now_us() >= end_us) break;
     }
     answer(proposer, replica_give_up(&proposer->replica));
-    fail(proposer, proposer->first, ERR_BUSY, "this server is stopping");
+    fail(proposer, queue_take_all(&proposer->queue), ERR_BUSY, "this server is stopping");
     return NULL;
 }
 
@@ -509,15 +501,16 @@ void propose(struct proposer *proposer, struct proposal *proposal) {
     if (refuse_later(proposer, proposal)) return;
     pthread_mutex_lock(&proposer->mutex);
     assert(!proposer->closing);
-    if (proposer->first)
-        proposer->last->next = proposal;
-    else
-        proposer->first = proposal;
-    proposer->last = proposal;
-    proposer->waiting++;
-    bool enough = proposer->waiting == proposer->wanted;
+    uint64_t now = now_us(), before = queue_available(&proposer->queue, now);
+    queue_add(&proposer->queue, proposal);
+    atomic_store(&proposer->congested, queue_is_congested(&proposer->queue, now));
+    bool enough = before < proposer->wanted && queue_available(&proposer->queue, now) >= proposer->wanted;
     pthread_mutex_unlock(&proposer->mutex);
     if (enough) wake(proposer);
+}
+
+bool proposer_is_congested(struct proposer *proposer) {
+    return atomic_load(&proposer->congested);
 }
 
 void proposer_close(struct proposer *proposer) {
@@ -537,6 +530,10 @@ struct cache *proposer_cache(const struct proposer *proposer) {
 
 uint64_t proposer_clock(struct proposer *proposer) {
     return atomic_load(&proposer->replica.clock);
+}
+
+uint64_t proposer_commits(struct proposer *proposer) {
+    return atomic_load(&proposer->replica.commits);
 }
 
 uint64_t proposer_ended(struct proposer *proposer) {
@@ -564,7 +561,7 @@ void proposer_trouble(struct proposer *proposer, char *text, size_t capacity) {
 
 void proposer_counts(struct proposer *proposer, struct proposer_counts *counts) {
     pthread_mutex_lock(&proposer->mutex);
-    counts->waiting = proposer->waiting;
+    counts->waiting = queue_length(&proposer->queue);
     pthread_mutex_unlock(&proposer->mutex);
     counts->batches = atomic_load_explicit(&proposer->replica.batches, memory_order_relaxed);
     for (int i = 0; i <= OUTCOME_UNKNOWN; i++)

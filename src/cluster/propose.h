@@ -75,6 +75,27 @@ void propose(struct proposer *proposer, struct proposal *proposal); // any threa
 // The answers lie in their homes afterwards: drain them. All watches must have been closed.
 void proposer_close(struct proposer *proposer);
 
+// --- room messages ----------------------------------------------------------------------------------------
+// Room messages, edits, deletions and read markers are proposed like any change. They wait in their own queue
+// (propose_queue.h) and are applied in the order in which they were proposed. A refused message has
+// OUTCOME_FAILED with one of these error codes, and its answer may overtake those of earlier messages:
+//   ERR_VERSION  a node of the cluster runs a release that does not store messages
+//   ERR_STORAGE  the disk or the replicated log is short of space
+//   ERR_BUSY     the cluster has no quorum
+//
+// The publishers bound the queue. A connection that has no message outstanding may always propose one. It may
+// propose more, up to PROPOSER_MESSAGES_PER_CONNECTION, only while the proposer is not congested. Otherwise it
+// stops reading and checks again at its next answer, so that the connections take turns under load.
+#define PROPOSER_MESSAGES_PER_CONNECTION 64u
+#define PROPOSER_MESSAGE_MEMORY          (4u << 20) // bytes of queued messages at which congestion begins
+// Returns true if the queue of messages is full, or if they arrive faster than herald.history.rate allows. Any
+// thread may call this.
+bool proposer_is_congested(struct proposer *proposer);
+// Returns a number that grows with every commit and installed snapshot, before watchers and proposals learn of
+// it. Messages do not advance the clock, so readers renew their snapshots by this number. Any thread may call
+// this.
+uint64_t proposer_commits(struct proposer *proposer);
+
 // The event clock of what is durable, and its epoch; any thread.
 uint64_t proposer_clock(struct proposer *proposer);
 uint64_t proposer_epoch(struct proposer *proposer);
@@ -95,8 +116,9 @@ static inline bool ended_is(const struct uuid *ended, const struct uuid *who) {
     return uuid_is_nil(ended) || memcmp(ended, who, sizeof *who) == 0;
 }
 
-// Tells that everything up to `clock` is durable: in order, each clock at most once, several batches in one
-// call when the mailbox is busy. `ended` lists (oldest first, borrowed) who must go since the last call. A
+// Tells that everything up to `clock` is durable: in order, several batches in one call when the mailbox is
+// busy. A commit that changed only room messages repeats the clock.
+// `ended` lists (oldest first, borrowed) who must go since the last call. A
 // batch's watchers are told before its proposals are answered; two mails to one mailbox keep that order.
 typedef void watch_callback(uint64_t clock, const struct ended *ended, void *context);
 

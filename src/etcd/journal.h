@@ -19,8 +19,8 @@
 #include <stdint.h>
 
 #define JOURNAL_SLOTS       2
-#define JOURNAL_BATCH_MAX   (1u << 20) // largest batch of database changes, in bytes
-#define JOURNAL_MEMBER_SIZE 17         // size of a node ID: 16 hex digits and the NUL
+#define JOURNAL_BATCH_MAX   (1280u * 1024) // largest batch of database changes, in bytes
+#define JOURNAL_MEMBER_SIZE 17             // size of a node ID: 16 hex digits and the NUL
 
 enum journal_event_kind {
     JOURNAL_BATCH, // the next batch of database changes in the replicated log
