@@ -2,9 +2,11 @@
 // here is what the steps and the handlers of routes use.
 #pragma once
 
+#include "auth/principal.h"
 #include "http/proto/conn.h"
 #include "http/route.h"
 #include "http/signin/token.h"
+#include "http/steps.h"
 #include "store/directory.h"
 
 #define CALL_PAGE_DEFAULT 100u
@@ -39,31 +41,22 @@ struct edit {
     bool all;                     // sessions of the account end, one after the other, but the one that asks
 };
 
-// A step of a request (steps.c).
-enum went {
-    STEP_DONE,
-    STEP_WAITING, // and is taken again
-    STEP_OVER,    // it has refused, or answered otherwise: the call is gone
-};
-typedef enum went step(struct call *call);
-
 struct call {
     struct mail mail; // to its own thread, to go on
     struct conn *conn;
     struct http_worker *worker;
     const struct route *route;
     const struct http_request *request;
-    step *const *step; // in a list of them
+    const struct step *step; // the current row of the route's list
     uint64_t begun_us, asked_us;
     struct credentials credentials;
-    struct request *told; // what the desk has answered; NULL: nothing yet
+    struct request *told;       // what the desk has answered; NULL: nothing yet
+    struct principal principal; // the result of authentication
     enum asker asker;
     struct account account;           // ASKER_ACCOUNT
     struct stored_session session;    // by which they are signed in, with CREDENTIALS_COOKIE
     bool lapsed;                      // they were, and are no more
-    struct uuid admin;                // ASKER_ADMIN: id of the token
-    char label[CHANGE_LABEL_MAX + 1]; // and what it is for
-    uint64_t as_of;                   // they were let in at that clock
+    char label[CHANGE_LABEL_MAX + 1]; // ASKER_ADMIN: the label of the token
     bool saw;                         // something of the roll,
     uint64_t seen;                    // as it was at that clock
     struct uuid target, member; // of the path, when it has one, and a second one, of a member or a session
@@ -77,6 +70,7 @@ struct call {
     bool linearizable;     // what it sees is no older than the moment it came
     bool secret;           // its answer holds secrets: nobody is to keep it
     bool certain;          // it has been behind everything that was ordered before it
+    bool waited;           // steps_catch_up has suspended it once
     bool looks;            // its key is looked for once more
     bool parked;           // in worker->parked: it waits
     unsigned copies;       // so many members shall have its change, and then: have; 0: nobody asked

@@ -11,6 +11,7 @@ bool identities_delete(struct call *call);
 
 bool import_next(struct call *call);
 
+extern const struct step sign_in_steps[], end_sessions_steps[];
 bool sessions_create(struct call *call);
 void sessions_self(struct call *call);
 bool sessions_leave(struct call *call);

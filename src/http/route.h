@@ -9,6 +9,7 @@
 #define ROUTE_PARAMS 2u // maximum number of parameters in a path
 
 struct call;
+struct step;
 
 enum who {
     WHO_ANYONE,   // public; credentials are ignored
@@ -41,9 +42,10 @@ struct route {
     void (*handle)(struct call *call); // For routes that do not write to the database: sends the response.
     // For database writes: fills call->edit. Returns false if it has sent a response instead.
     bool (*prepare)(struct call *call);
-    bool many;           // `prepare` runs again after each database write, until it responds.
-    const char *query;   // accepted query parameters, separated by spaces
-    const char *headers; // route-specific request headers, separated by spaces
+    const struct step *steps; // The route's own list of steps (steps.h), or NULL for a standard list.
+    bool limited;             // Access tokens and other limited credentials may use the route.
+    const char *query;        // accepted query parameters, separated by spaces
+    const char *headers;      // route-specific request headers, separated by spaces
     // The OpenAPI operation ID, tag and description. A route without a tag is left out of the document.
     const char *operation, *tag, *about;
     const char *summary; // title of the operation in the OpenAPI document

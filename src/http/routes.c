@@ -32,23 +32,23 @@ static const struct route routes[] = {
      .summary = "Create a user",
      .about = "Creates a user account. If the account has no password, only an admin can change it later.",
      .body = "NewIdentity", .gives = "201 Identity,409,422"},
-    {METHOD_GET, IDENTITIES, WHO_READER, TAKES_NOTHING, JSON_MAX, .handle = identities_list,
+    {METHOD_GET, IDENTITIES, WHO_READER, TAKES_NOTHING, JSON_MAX, .handle = identities_list, .limited = true,
      .query = "begins email groups login limit after secrets", .headers = "If-None-Match",
      .operation = "listIdentities", .tag = "identities", .summary = "List or search users",
      .about = "Returns a page of users in order of creation, optionally filtered by `begins` or `email`. "
               "With `login`, returns that one user instead of a page.",
      .gives = "200 IdentityOrPage,304,404"},
-    {METHOD_POST, "/v1/import", WHO_ADMIN, TAKES_BYTES, LIST_MOST, .prepare = import_next, .many = true,
-     .query = "file columns encoding preview after", .operation = "importPeople", .tag = "identities",
-     .summary = "Import users from a file",
+    {METHOD_POST, "/v1/import", WHO_ADMIN, TAKES_BYTES, LIST_MOST, .prepare = import_next,
+     .steps = import_steps, .query = "file columns encoding preview after", .operation = "importPeople",
+     .tag = "identities", .summary = "Import users from a file",
      .about = "Creates users and their groups from a file in any format that `herald import` reads. Existing "
               "users keep their password and status, but are added to the groups that the file lists. Each "
               "request works for about a second. Send the same file again with `after` until `next` is null.",
      .body = "Value", .gives = "200 Import"},
 
-    {METHOD_GET, IDENTITY, WHO_READER, TAKES_NOTHING, JSON_MAX, .handle = identities_get, .query = "groups",
-     .headers = "If-None-Match", .operation = "getIdentity", .tag = "identities", .summary = "Get a user",
-     .about = "Returns one user account.", .gives = "200 Identity,304,404"},
+    {METHOD_GET, IDENTITY, WHO_READER, TAKES_NOTHING, JSON_MAX, .handle = identities_get, .limited = true,
+     .query = "groups", .headers = "If-None-Match", .operation = "getIdentity", .tag = "identities",
+     .summary = "Get a user", .about = "Returns one user account.", .gives = "200 Identity,304,404"},
     {METHOD_PATCH, IDENTITY, WHO_OWNER, TAKES_PATCH, JSON_MAX, .prepare = identities_modify,
      .headers = "If-Match Idempotency-Key", .operation = "modifyIdentity", .tag = "identities",
      .summary = "Update a user",
@@ -61,13 +61,13 @@ static const struct route routes[] = {
      .about = "Deletes the account and ends its open sessions. The login becomes available again.",
      .gives = "204,404,412"},
 
-    {METHOD_GET, IDENTITY "/groups", WHO_OWNER, TAKES_NOTHING, JSON_MAX, .handle = groups_of,
+    {METHOD_GET, IDENTITY "/groups", WHO_OWNER, TAKES_NOTHING, JSON_MAX, .handle = groups_of, .limited = true,
      .query = "limit after", .operation = "listGroupsOf", .tag = "groups", .summary = "List a user's groups",
      .about = "Returns a page of the groups that the user belongs to, in order of group creation.",
      .gives = "200 GroupPage,404"},
 
     {METHOD_POST, SESSIONS, WHO_SIGNS_IN, TAKES_JSON, JSON_MAX, .prepare = sessions_create,
-     .operation = "signIn", .tag = "sessions", .summary = "Sign in",
+     .steps = sign_in_steps, .operation = "signIn", .tag = "sessions", .summary = "Sign in",
      .about = "Signs in from a browser and sets the session cookie that authenticates later requests.",
      .body = "SignIn", .gives = "201 Session"},
     {METHOD_GET, SESSIONS "/self", WHO_SESSION, TAKES_NOTHING, JSON_MAX, .handle = sessions_self,
@@ -87,7 +87,8 @@ static const struct route routes[] = {
      .about = "Returns the user's browser sessions. A user has at most 20 sessions.",
      .gives = "200 Sessions"},
     {METHOD_DELETE, IDENTITY "/sessions", WHO_OWNER, TAKES_NOTHING, JSON_MAX, .prepare = sessions_end_others,
-     .operation = "endSessions", .tag = "sessions", .summary = "End a user's other sessions",
+     .steps = end_sessions_steps, .operation = "endSessions", .tag = "sessions",
+     .summary = "End a user's other sessions",
      .about = "Ends all sessions of the user, except the session that sends this request.", .gives = "204"},
     {METHOD_DELETE, IDENTITY "/sessions/{session}", WHO_OWNER, TAKES_NOTHING, JSON_MAX,
      .prepare = sessions_end_one, .operation = "endSession", .tag = "sessions", .summary = "End a session",
@@ -97,13 +98,13 @@ static const struct route routes[] = {
      .headers = "Idempotency-Key", .operation = "createGroup", .tag = "groups", .summary = "Create a group",
      .about = "Creates a group, which is also a room for messages.", .body = "NewGroup",
      .gives = "201 Group,409,422"},
-    {METHOD_GET, GROUPS, WHO_KNOWN, TAKES_NOTHING, JSON_MAX, .handle = groups_list,
+    {METHOD_GET, GROUPS, WHO_KNOWN, TAKES_NOTHING, JSON_MAX, .handle = groups_list, .limited = true,
      .query = "name limit after", .operation = "listGroups", .tag = "groups", .summary = "List groups",
      .about = "Returns a page of groups. Admins see all groups, and other users see the groups that they "
               "belong to. With `name`, returns that one group instead of a page.",
      .gives = "200 GroupOrPage,404"},
-    {METHOD_GET, GROUP, WHO_KNOWN, TAKES_NOTHING, JSON_MAX, .handle = groups_get, .operation = "getGroup",
-     .tag = "groups", .summary = "Get a group",
+    {METHOD_GET, GROUP, WHO_KNOWN, TAKES_NOTHING, JSON_MAX, .handle = groups_get, .limited = true,
+     .operation = "getGroup", .tag = "groups", .summary = "Get a group",
      .about = "Returns one group. Only its members and admins can read it.", .gives = "200 Group,404"},
     {METHOD_PATCH, GROUP, WHO_ADMIN, TAKES_PATCH, JSON_MAX, .prepare = groups_modify,
      .headers = "If-Match Idempotency-Key", .operation = "modifyGroup", .tag = "groups",
@@ -114,7 +115,8 @@ static const struct route routes[] = {
      .summary = "Delete a group", .about = "Deletes the group. The accounts of its members are not deleted.",
      .gives = "204,404,412"},
     {METHOD_GET, GROUP "/members", WHO_KNOWN, TAKES_NOTHING, JSON_MAX, .handle = groups_members,
-     .query = "limit after", .operation = "listMembers", .tag = "groups", .summary = "List group members",
+     .limited = true, .query = "limit after", .operation = "listMembers", .tag = "groups",
+     .summary = "List group members",
      .about = "Returns a page of members in the order in which they joined. Only members and admins can read "
               "the list.",
      .gives = "200 MemberPage,404"},
@@ -127,14 +129,15 @@ static const struct route routes[] = {
      .headers = "Idempotency-Key", .operation = "deleteMember", .tag = "groups",
      .summary = "Remove a group member", .about = "Removes a user from the group.", .gives = "204,404"},
 
-    {METHOD_POST, "/v1/activities", WHO_ACCOUNT, TAKES_ACTIVITY, 0, .handle = activities_post, .query = "to",
-     .operation = "postActivity", .tag = "activities", .summary = "Publish a message",
+    {METHOD_POST, "/v1/activities", WHO_ACCOUNT, TAKES_ACTIVITY, 0, .handle = activities_post,
+     .limited = true, .query = "to", .operation = "postActivity", .tag = "activities",
+     .summary = "Publish a message",
      .about = "Publishes a message (an activity) to the public stream or, with `to`, to the room of a group "
               "that the user belongs to. The server sets `authenticated_user` to the sender's login.",
      .body = "Activity", .gives = "202 Accepted,403,404"},
 
     {METHOD_GET, "/v1/activities", WHO_LISTENER, TAKES_NOTHING, JSON_MAX, .handle = activities_hear,
-     .query = "since last rooms heartbeat lastEventId", .headers = "Last-Event-ID",
+     .limited = true, .query = "since last rooms heartbeat lastEventId", .headers = "Last-Event-ID",
      .operation = "hearActivities", .tag = "activities", .summary = "Subscribe to messages (SSE)",
      .about = "Streams messages as Server-Sent Events. To resume, reconnect to any server of the federation "
               "tree with the `id` of the last event. The server then sends the missed messages and reports "
@@ -143,7 +146,7 @@ static const struct route routes[] = {
      .gives = "200 Events"},
 
     {METHOD_DELETE, "/v1/activities/{origin}/{number}", WHO_KNOWN, TAKES_NOTHING, JSON_MAX,
-     .handle = activities_delete, .operation = "deleteActivity", .tag = "activities",
+     .handle = activities_delete, .limited = true, .operation = "deleteActivity", .tag = "activities",
      .summary = "Delete a message",
      .about = "Deletes a message by its ID, which subscribers receive as `name`. The sender or an admin can "
               "delete it, on the server where it was published or on any node of that server's cluster. "
@@ -151,8 +154,8 @@ static const struct route routes[] = {
      .gives = "204,404"},
 
     {METHOD_GET, "/v1/stream", WHO_LISTENER, TAKES_NOTHING, JSON_MAX, .handle = websocket_open,
-     .query = "since last rooms heartbeat lastEventId", .headers = "Last-Event-ID", .operation = "openStream",
-     .tag = "activities", .summary = "Open a WebSocket",
+     .limited = true, .query = "since last rooms heartbeat lastEventId", .headers = "Last-Event-ID",
+     .operation = "openStream", .tag = "activities", .summary = "Open a WebSocket",
      .about = "Opens a WebSocket on which each text message is one line of the client protocol. The client "
               "receives messages with cursors for resuming, and can publish with `ACTIVITY_MESSAGE` without "
               "a `secret` field.",

@@ -19,44 +19,65 @@
 #include "http/signin/credentials.h"
 #include "http/signin/sessions.h"
 
+#include <assert.h>
 #include <stddef.h>
 #include <stdlib.h>
 #include <utlist.h>
 
 #define CLOCK_WAIT_MS 5000u // maximum wait for the database to reach a client's revision
 
-static step step_request, step_started, step_clock, step_session, step_change, step_repeat, step_who,
-    step_may, step_allowance, step_hash, step_propose, step_copies, step_tell, step_look;
+static step_function step_repeat, step_who_or_retry, step_copies, step_tell, step_import_result;
 
-static step *const changes[] = {
-    step_request,   // Validate the parameters and headers.
-    step_started,   // Wait until a starting node can check credentials.
-    step_clock,     // Wait for the database revision in Herald-Clock.
-    step_session,   // Look up the session cookie.
-    step_change,    // Build the database write from the request.
-    step_repeat,    // Look for an earlier result under the same Idempotency-Key.
-    step_who,       // Authenticate the client.
-    step_may,       // Check permissions.
-    step_allowance, // Apply the per-address rate limit for new accounts.
-    step_hash,      // Hash a new password with argon2id.
-    step_propose,   // Submit the write and wait until it is durable.
-    step_copies,    // Wait until enough nodes have the write (Herald-Write-Concern).
-    step_tell,      // Send the result.
+// --- the standard lists of steps. steps.h describes the shared steps ---------------------------------------
+
+static const struct step public_steps[] = {STEP(step_look)};
+
+static const struct step read_steps[] = {
+    STEP(step_request), STEP(step_started), STEP(step_clock), STEP(step_session),
+    STEP(step_who),     STEP(step_may),     STEP(step_look),
 };
-static step *const imports[] = {step_request, step_started, step_clock, step_session, step_who, step_may,
-                                step_change, // The steps from here on repeat for each database write.
-                                step_hash,    step_propose, step_tell};
-static step *const reads[] = {step_request, step_started, step_clock, step_session,
-                              step_who,     step_may,     step_look};
-static step *const anyones[] = {step_look}; // Public routes skip authentication and Herald-Clock.
 
-// Runs the request's processing steps until one of them waits or responds. The last step never returns
-// STEP_DONE.
+const struct step write_result_steps[] = {STEP(step_copies), STEP(step_tell)};
+
+static const struct step prepared_write_steps[] = {
+    STEP_OR(step_repeat, write_result_steps),         // Jumps if the Idempotency-Key has an earlier result.
+    STEP_OR(step_who_or_retry, prepared_write_steps), // Jumps if another node may have such a result.
+    STEP(step_may),
+    STEP(step_allowance),
+    STEP(step_hash),
+    STEP(step_propose),
+    STEP_GOTO(write_result_steps),
+};
+
+static const struct step write_steps[] = {
+    STEP(step_request), STEP(step_started), STEP(step_clock),
+    STEP(step_session), STEP(step_change),  STEP_GOTO(prepared_write_steps),
+};
+
+static const struct step import_row_steps[] = {
+    STEP(step_change),           STEP(step_hash), STEP(step_propose), STEP(step_import_result),
+    STEP_GOTO(import_row_steps),
+};
+
+const struct step import_steps[] = {
+    STEP(step_request), STEP(step_started),          STEP(step_clock), STEP(step_session), STEP(step_who),
+    STEP(step_may),     STEP_GOTO(import_row_steps),
+};
+
+// --- running the steps ------------------------------------------------------------------------------------
+
+// Runs the request's steps until one of them waits or responds.
 static void take_steps(struct call *call) {
-    while ((*call->step)(call) == STEP_DONE) call->step++;
+    for (;;) {
+        const struct step *step = call->step;
+        enum step_result result = step->run != NULL ? step->run(call) : STEP_JUMP;
+        if (result == STEP_WAITING || result == STEP_OVER) return;
+        assert(result == STEP_DONE || step->jump != NULL);
+        call->step = result == STEP_JUMP ? step->jump : step + 1;
+    }
 }
 
-static void go_on(struct call *call) {
+void steps_resume(struct call *call) {
     struct conn *conn = call->conn;
     take_steps(call);
     conn_settle(conn);
@@ -64,7 +85,7 @@ static void go_on(struct call *call) {
 
 static void on_again(struct mail *mail, void *context) {
     (void)context;
-    go_on((struct call *)mail);
+    steps_resume((struct call *)mail);
 }
 
 static bool is_public(const struct call *call) {
@@ -84,10 +105,10 @@ void steps_request(struct conn *conn) {
     call->route = conn->route;
     call->request = &conn->http.request;
     call->begun_us = timing_now_us();
-    call->step = is_public(call)                ? anyones
-                 : call->route->many            ? imports
-                 : call->route->prepare != NULL ? changes
-                                                : reads;
+    call->step = call->route->steps != NULL     ? call->route->steps
+                 : is_public(call)              ? public_steps
+                 : call->route->prepare != NULL ? write_steps
+                                                : read_steps;
     conn->call = call;
     take_steps(call);
 }
@@ -108,15 +129,11 @@ void steps_answered(struct conn *conn, unsigned status) {
     free(call);
 }
 
-static enum went done_if(bool well) {
-    return well ? STEP_DONE : STEP_OVER;
-}
-
 // --- validation, consistency and sessions -----------------------------------------------------------------
 
-static enum went step_request(struct call *call) {
-    return done_if(call_check(call) && call_read_concern(call) && credentials_read(call) &&
-                   call_read_clock(call));
+enum step_result step_request(struct call *call) {
+    return step_done_if(call_check(call) && call_read_concern(call) && credentials_read(call) &&
+                        call_read_clock(call));
 }
 
 static bool is_stopping(struct call *call) {
@@ -135,7 +152,7 @@ struct mark {
 
 static void on_marked(struct proposal *proposal, void *context) {
     (void)context;
-    go_on(((struct mark *)proposal)->call);
+    steps_resume(((struct mark *)proposal)->call);
 }
 
 static bool end_mark(struct call *call) {
@@ -146,7 +163,7 @@ static bool end_mark(struct call *call) {
     return call->certain;
 }
 
-static enum went take_mark(struct call *call) {
+static enum step_result take_mark(struct call *call) {
     if (end_mark(call)) return STEP_DONE;
     char lost[ROSTER_TROUBLE] = "";
     struct member *member = call->worker->server->member;
@@ -158,10 +175,10 @@ static enum went take_mark(struct call *call) {
 
 // Submits a barrier: an empty entry in the replicated log. When the barrier completes, this node has applied
 // all earlier writes. Returns false when out of memory.
-static bool take_place(struct call *call, unsigned copies) {
+static bool submit_barrier(struct call *call, unsigned copies, void (*done)(struct proposal *, void *)) {
     struct mark *mark = calloc(1, sizeof *mark);
     if (mark == NULL) return false;
-    *mark = (struct mark){.proposal = {.home = call->worker->mailbox, .done = on_marked, .copies = copies},
+    *mark = (struct mark){.proposal = {.home = call->worker->mailbox, .done = done, .copies = copies},
                           .call = call};
     call->mark = &mark->proposal;
     propose(call->worker->proposer, call->mark);
@@ -169,10 +186,10 @@ static bool take_place(struct call *call, unsigned copies) {
 }
 
 // Waits until this node has applied everything that is already in the replicated log.
-static enum went be_certain(struct call *call) {
+static enum step_result be_certain(struct call *call) {
     if (call->mark != NULL) return take_mark(call);
     if (is_stopping(call)) return STEP_OVER;
-    if (take_place(call, 0)) return STEP_WAITING;
+    if (submit_barrier(call, 0, on_marked)) return STEP_WAITING;
     call_problem(call, PROBLEM_BUSY, "the server is out of memory; try again later", NULL);
     return STEP_OVER;
 }
@@ -180,13 +197,13 @@ static enum went be_certain(struct call *call) {
 // A node that is starting does not know which credentials were revoked while it was down. A request with
 // credentials therefore waits until the node has caught up with the replicated log, for at most
 // REPLICA_FATE_MS.
-static enum went step_started(struct call *call) {
+enum step_result step_started(struct call *call) {
     bool authenticates = call->credentials.kind != CREDENTIALS_NONE || call->route->who == WHO_SIGNS_IN;
     bool waited = call->mark != NULL;
     if (waited && end_mark(call)) return STEP_DONE;
     if (!authenticates || !member_is_starting(call->worker->server->member)) return STEP_DONE;
     if (is_stopping(call)) return STEP_OVER;
-    if (!waited && take_place(call, 0)) return STEP_WAITING;
+    if (!waited && submit_barrier(call, 0, on_marked)) return STEP_WAITING;
     call_problem(
         call, PROBLEM_BUSY,
         "this node is starting and has not caught up with the cluster; try again, or use another node", NULL);
@@ -203,10 +220,10 @@ bool call_reaches(struct call *call, uint64_t clock) {
     return false;
 }
 
-static enum went step_clock(struct call *call) {
+enum step_result step_clock(struct call *call) {
     if (call->linearizable && !call->certain) {
-        enum went went = be_certain(call);
-        if (went != STEP_DONE) return went;
+        enum step_result result = be_certain(call);
+        if (result != STEP_DONE) return result;
     }
     if (!call_reaches(call, call->clock)) return STEP_WAITING;
     if (proposer_clock(call->worker->proposer) >= call->clock) return STEP_DONE;
@@ -222,13 +239,11 @@ void steps_clock(struct http_worker *worker) {
         if (clock < call->clock && call->due_ms > now && !worker->draining) continue;
         DL_DELETE(worker->parked, call);
         call->parked = false;
-        go_on(call);
+        steps_resume(call);
     }
 }
 
-// Returns whether this node is known to be unable to write to the cluster. Signing in then does not wait for
-// the other nodes.
-static bool is_cut_off(struct call *call) {
+bool steps_lack_quorum(const struct call *call) {
     struct member *member = call->worker->server->member;
     char lost[ROSTER_TROUBLE];
     if (member == NULL || member_say_trouble(member, lost)) return member != NULL;
@@ -236,38 +251,32 @@ static bool is_cut_off(struct call *call) {
     return lost[0] != '\0';
 }
 
-// Looks up a session or reset link by its token. Another node may have just created it, so an unknown token
-// is looked up again after this node has caught up with the replicated log. Sets *is if a session of the
-// given kind was found.
-static enum went find_session(struct call *call, enum session_kind kind, bool *is) {
-    struct http_worker *worker = call->worker;
-    bool looked = call->mark != NULL;
-    struct err err;
-    if (looked) (void)end_mark(call);
-    worker_let_go(worker); // Reopen the snapshot: session writes do not refresh it.
-    int found = signed_in_find(worker->server->signed_in, worker_store(worker), &call->credentials.token,
-                               clock_wall_ms(), &call->session, &call->account, &err);
-    if (found < 0) {
-        call_broken(call, &err);
-        return STEP_OVER;
-    }
-    if (found == 0 && !looked && !call->certain && worker->server->member != NULL && !worker->draining &&
-        !is_cut_off(call) && take_place(call, 0))
-        return STEP_WAITING;
-    *is = found == 1 && call->session.kind == kind;
-    if (*is) call->asker = ASKER_ACCOUNT;
-    call->as_of = worker->held_clock;
-    return STEP_DONE;
+static void on_caught_up(struct proposal *proposal, void *context) {
+    (void)context;
+    struct call *call = ((struct mark *)proposal)->call;
+    (void)end_mark(call);
+    steps_resume(call);
+}
+
+bool steps_may_be_stale(const struct call *call) {
+    return call->worker->server->member != NULL && !call->certain;
+}
+
+bool steps_catch_up(struct call *call) {
+    if (call->waited || !steps_may_be_stale(call) || call->worker->draining || steps_lack_quorum(call))
+        return false;
+    call->waited = true;
+    return submit_barrier(call, 0, on_caught_up);
 }
 
 // Authenticates by session cookie. If the other nodes are unreachable, a user whose session has not been
 // replicated to this node must sign in again here.
-static enum went step_session(struct call *call) {
+enum step_result step_session(struct call *call) {
     struct credentials *credentials = &call->credentials;
     bool is;
     if (credentials->kind != CREDENTIALS_COOKIE) return STEP_DONE;
-    enum went went = find_session(call, SESSION_BROWSER, &is);
-    if (went != STEP_DONE) return went;
+    enum step_result result = sessions_find(call, SESSION_BROWSER, &is);
+    if (result != STEP_DONE) return result;
     call->lapsed = !is;
     if (!is) credentials->kind = CREDENTIALS_NONE;
     return STEP_DONE;
@@ -275,11 +284,11 @@ static enum went step_session(struct call *call) {
 
 // --- preparing a write ------------------------------------------------------------------------------------
 
-static enum went step_change(struct call *call) {
-    return done_if(call->route->prepare(call));
+enum step_result step_change(struct call *call) {
+    return step_done_if(call->route->prepare(call));
 }
 
-static enum went step_repeat(struct call *call) {
+static enum step_result step_repeat(struct call *call) {
     struct answer answer;
     struct err err;
     struct change_request *request = &call->edit->proposal.change.request;
@@ -292,8 +301,7 @@ static enum went step_repeat(struct call *call) {
         return STEP_OVER;
     }
     call->edit->proposal.answer = answer;
-    while (call->step[1] != step_copies) call->step++; // Skip ahead to step_copies.
-    return STEP_DONE;
+    return STEP_JUMP;
 }
 
 // --- authentication and permissions -----------------------------------------------------------------------
@@ -301,10 +309,10 @@ static enum went step_repeat(struct call *call) {
 static void on_told(struct request *request) {
     struct call *call = request->asker;
     call->told = request;
-    go_on(call);
+    steps_resume(call);
 }
 
-static enum went ask(struct call *call, enum request_kind kind, struct str login, struct str secret) {
+static enum step_result ask(struct call *call, enum request_kind kind, struct str login, struct str secret) {
     struct http_worker *worker = call->worker;
     if (is_stopping(call)) return STEP_OVER;
     struct request *request = request_new(kind, &call->conn->from, login, secret);
@@ -318,7 +326,7 @@ static enum went ask(struct call *call, enum request_kind kind, struct str login
 }
 
 // Handles the result of a password check. `wait` is the error detail for a rate-limited client.
-static enum went take_verdict(struct call *call, const char *wait) {
+static enum step_result take_verdict(struct call *call, const char *wait) {
     struct request *told = call->told;
     call->told = NULL;
     switch (told->verdict) {
@@ -330,9 +338,9 @@ static enum went take_verdict(struct call *call, const char *wait) {
         break;
     default: call_problem(call, PROBLEM_BUSY, told->info, NULL); break;
     }
-    enum went went = told->verdict == VERDICT_OK ? STEP_DONE : STEP_OVER;
+    enum step_result result = told->verdict == VERDICT_OK ? STEP_DONE : STEP_OVER;
     request_free(told);
-    return went;
+    return result;
 }
 
 // Returns whether a request with wrong credentials could be a retry of a write that already succeeded, such
@@ -343,56 +351,47 @@ static bool may_be_done(const struct call *call) {
                               call->certain);
 }
 
-static enum went look_again(struct call *call) {
-    enum went went = be_certain(call);
-    if (went != STEP_DONE) return went;
-    call->looks = false;
-    call->step = changes;
-    while (call->step[1] != step_repeat) call->step++; // Go back to step_repeat.
-    return STEP_DONE;
-}
-
 // Verifies an admin token. Another node may have just created the token, so an unknown token is checked again
 // after this node has caught up with the replicated log.
-static enum went step_admin(struct call *call) {
+static enum step_result step_admin(struct call *call) {
     if (call->mark != NULL ||
         (call->worker->server->member != NULL && !call->certain && !credentials_is_admin(call))) {
-        enum went went = be_certain(call);
-        if (went != STEP_DONE) return went;
+        enum step_result result = be_certain(call);
+        if (result != STEP_DONE) return result;
     }
-    return done_if(credentials_admin(call));
+    return step_done_if(credentials_admin(call));
 }
 
-static enum went step_link(struct call *call) {
-    bool is;
-    enum went went = find_session(call, SESSION_LINK, &is);
-    if (went != STEP_DONE) return went;
-    call->edit->proposal.change.uuid = call->account.uuid;
-    if (is) return STEP_DONE;
-    sessions_refuse_link(call);
-    return STEP_OVER;
-}
-
-static enum went step_who(struct call *call) {
+static enum step_result step_password(struct call *call) {
     const struct credentials *credentials = &call->credentials;
-    if (call->looks) return look_again(call);
-    if (credentials->kind == CREDENTIALS_NONE || credentials->kind == CREDENTIALS_COOKIE) return STEP_DONE;
-    if (credentials->kind == CREDENTIALS_BEARER) return step_admin(call);
-    if (credentials->kind == CREDENTIALS_LINK) return step_link(call);
     if (call->told == NULL) return ask(call, REQUEST_VERIFY, credentials->login, credentials->secret);
     metrics_time(&call->worker->metrics, METRICS_HASH, timing_now_us() - call->asked_us);
-    if (may_be_done(call)) {
-        request_free(call->told);
-        call->told = NULL;
-        call->looks = true;
-        return look_again(call);
-    }
     if (call->told->verdict == VERDICT_OK) {
         call->asker = ASKER_ACCOUNT;
         call->account = call->told->account;
-        call->as_of = call->told->as_of;
+        call->principal = principal_of_account(PRINCIPAL_PASSWORD, &call->account, call->told->as_of);
     }
     return take_verdict(call, "too many failed logins from your address; wait for the time in Retry-After");
+}
+
+enum step_result step_who(struct call *call) {
+    if (call->credentials.kind == CREDENTIALS_BASIC) return step_password(call);
+    if (call->credentials.kind == CREDENTIALS_BEARER) return step_admin(call);
+    return STEP_DONE;
+}
+
+// Like step_who, but jumps back to look up the idempotency key again before it rejects a wrong password.
+static enum step_result step_who_or_retry(struct call *call) {
+    if (call->told != NULL && may_be_done(call)) {
+        request_free(call->told);
+        call->told = NULL;
+        call->looks = true;
+    }
+    if (!call->looks) return step_who(call);
+    enum step_result result = be_certain(call);
+    if (result != STEP_DONE) return result;
+    call->looks = false;
+    return STEP_JUMP;
 }
 
 // Checks that the option self_service lets users make this change to their own account. Returns false after
@@ -410,11 +409,11 @@ static bool permit_self_service(struct call *call) {
     return false;
 }
 
-static enum went step_may(struct call *call) {
-    return done_if(permit_call(call) && permit_self_service(call));
+enum step_result step_may(struct call *call) {
+    return step_done_if(permit_call(call) && permit_self_service(call));
 }
 
-static enum went step_allowance(struct call *call) {
+enum step_result step_allowance(struct call *call) {
     if (call->told != NULL)
         return take_verdict(call, "too many new accounts from your address (registers_per_minute); wait for "
                                   "the time in Retry-After");
@@ -437,10 +436,10 @@ static void hash_work(struct job *job) {
 
 static void on_hashed(struct mail *mail, void *context) {
     (void)context;
-    go_on(edit_of((struct job *)mail)->call);
+    steps_resume(edit_of((struct job *)mail)->call);
 }
 
-static enum went step_hash(struct call *call) {
+enum step_result step_hash(struct call *call) {
     struct edit *edit = call->edit;
     if (!edit->hashes) return STEP_DONE;
     if (edit->job.work == NULL) {
@@ -461,7 +460,7 @@ static enum went step_hash(struct call *call) {
 
 static void on_proposed(struct proposal *proposal, void *context) {
     (void)context;
-    go_on(((struct edit *)((char *)proposal - offsetof(struct edit, proposal)))->call);
+    steps_resume(((struct edit *)((char *)proposal - offsetof(struct edit, proposal)))->call);
 }
 
 // Marks an account with new credentials as local to this server. Other federated servers do not learn these
@@ -476,19 +475,10 @@ static void keep_here(const struct call *call) {
         desk_alone(call->worker->server->on.desk, answer->account.created);
 }
 
-// Returns true if the request needs another write, and prepares that write. Ending all sessions and using a
-// reset link take several writes. `If-Match: *` is retried with the version that the rejected attempt
-// reported.
-static bool goes_on(struct edit *edit) {
+// Returns true if the write must be submitted again. `If-Match: *` is retried with the version that the
+// rejected attempt reported.
+static bool retries_version(struct edit *edit) {
     const struct answer *answer = &edit->proposal.answer;
-    bool done = answer->outcome == OUTCOME_DONE;
-    if (edit->all && (done || answer->outcome == OUTCOME_ABSENT)) return sessions_next(edit->call);
-    if (done && edit->call->credentials.kind == CREDENTIALS_LINK && answer->kind == CHANGE_MODIFY) {
-        call_audit_change(edit->call);
-        keep_here(edit->call);
-        sessions_enter(edit->call);
-        return true;
-    }
     if (!edit->replaces || answer->outcome != OUTCOME_VERSION || answer->version == 0) return false;
     edit->proposal.change.expected = answer->version;
     return true;
@@ -497,7 +487,7 @@ static bool goes_on(struct edit *edit) {
 // Records in the write which credentials authorized it, so that they are checked again when it is applied.
 static void allow(const struct call *call, struct change *change) {
     const struct account *account = &call->account;
-    if (call->asker == ASKER_ADMIN) change->admin = call->admin;
+    if (call->asker == ASKER_ADMIN) change->admin = call->principal.id;
     if (call->asker != ASKER_ACCOUNT) return;
     if (call->route->who == WHO_SIGNS_IN) {
         change->member = account->uuid;
@@ -511,10 +501,11 @@ static void allow(const struct call *call, struct change *change) {
     }
 }
 
-static enum went step_propose(struct call *call) {
+enum step_result step_propose(struct call *call) {
     struct proposal *proposal = &call->edit->proposal;
     struct metrics *metrics = &call->worker->metrics;
-    if (proposal->done != NULL && !goes_on(call->edit)) {
+    if (proposal->done != NULL && !retries_version(call->edit)) {
+        proposal->done = NULL;
         metrics_time(metrics, METRICS_QUEUE, proposal->waited_us);
         metrics_time(metrics, METRICS_APPLY, proposal->committed_us);
         keep_here(call);
@@ -525,42 +516,46 @@ static enum went step_propose(struct call *call) {
     sessions_note_link(call, &proposal->change);
     proposal->change.at_ms = clock_wall_ms();
     proposal->home = call->worker->mailbox;
-    proposal->done = on_proposed;
-    if (sessions_may_be_held(call) && is_cut_off(call)) {
+    if (sessions_may_be_held(call) && steps_lack_quorum(call)) {
         proposal->answer.outcome = OUTCOME_FAILED;
         return STEP_DONE;
     }
+    proposal->done = on_proposed;
     propose(call->worker->proposer, proposal);
     return STEP_WAITING;
 }
 
 // Waits until as many nodes have the write as Herald-Write-Concern requests. The write has already succeeded,
 // so the response only reports how many nodes have it.
-static enum went step_copies(struct call *call) {
+static enum step_result step_copies(struct call *call) {
     enum outcome outcome = call->edit->proposal.answer.outcome;
     bool done = outcome == OUTCOME_DONE || outcome == OUTCOME_REPEATED;
     if (call->copies < 2 || !done) return STEP_DONE;
-    if (call->mark == NULL && !call->worker->draining && take_place(call, call->copies)) return STEP_WAITING;
+    if (call->mark == NULL && !call->worker->draining && submit_barrier(call, call->copies, on_marked))
+        return STEP_WAITING;
     call->copies = call->mark != NULL && call->mark->answer.outcome == OUTCOME_DONE ? call->mark->copies : 1;
     free(call->mark);
     call->mark = NULL;
     return STEP_DONE;
 }
 
-static enum went step_tell(struct call *call) {
+static enum step_result step_tell(struct call *call) {
     call_audit_change(call);
-    if (call->route->many && import_took(call)) {
-        do call->step--;
-        while (call->step[1] != step_change); // Go back to step_change.
-        return STEP_DONE;
-    }
+    call_changed(call, &call->edit->proposal.answer);
+    return STEP_OVER;
+}
+
+// Counts the result of one write of an import, and responds only if the import cannot continue.
+static enum step_result step_import_result(struct call *call) {
+    call_audit_change(call);
+    if (import_took(call)) return STEP_DONE;
     call_changed(call, &call->edit->proposal.answer);
     return STEP_OVER;
 }
 
 // --- reads ------------------------------------------------------------------------------------------------
 
-static enum went step_look(struct call *call) {
+enum step_result step_look(struct call *call) {
     call->route->handle(call);
     return STEP_OVER; // A handler that has not responded runs again through call_again.
 }

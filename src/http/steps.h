@@ -1,9 +1,71 @@
-// Processes an HTTP request as a sequence of steps, which are listed at the top of steps.c. Runs on the
-// connection's worker thread.
+// Processes an HTTP request as a sequence of steps, on the connection's worker thread.
+//
+// Each route has a list of steps. Most routes use one of the standard lists at the top of steps.c. A route
+// with its own flow names its own list (route.steps), which can mix its own steps with those declared here:
+//
+//   const struct step example_steps[] = {
+//       STEP(step_request),                // Continues with the next row.
+//       STEP_OR(step_choose, other_steps), // Continues with other_steps if step_choose returns STEP_JUMP.
+//       STEP_GOTO(write_result_steps),     // Always continues there.
+//   };
 #pragma once
 
 #include "http/proto/conn.h"
 
+struct call;
+
+enum step_result {
+    STEP_DONE,    // Continue with the next row.
+    STEP_JUMP,    // Continue with the row's `jump`.
+    STEP_WAITING, // The same step runs again when another thread has delivered a result.
+    STEP_OVER,    // The step has responded, and the call is gone.
+};
+
+typedef enum step_result step_function(struct call *call);
+
+struct step {
+    step_function *run; // NULL for an unconditional jump
+    const struct step *jump;
+};
+
+#define STEP(function)            {.run = (function)}
+#define STEP_OR(function, target) {.run = (function), .jump = (target)}
+#define STEP_GOTO(target)         {.jump = (target)}
+
+// Converts the result of a function that returns false after it has sent an error response.
+static inline enum step_result step_done_if(bool passed) {
+    return passed ? STEP_DONE : STEP_OVER;
+}
+
+// --- shared steps -----------------------------------------------------------------------------------------
+step_function step_request;   // Validates the parameters and headers, and reads the credentials.
+step_function step_started;   // Waits until a starting node can check credentials.
+step_function step_clock;     // Waits for the database revision in Herald-Clock.
+step_function step_session;   // Looks up the session cookie.
+step_function step_change;    // Builds the database write (call->edit) with route->prepare.
+step_function step_who;       // Verifies the other kinds of credentials, and fills call->principal.
+step_function step_may;       // Checks permissions.
+step_function step_allowance; // Applies the per-address rate limit for new accounts.
+step_function step_hash;      // Hashes a new password with argon2id.
+step_function step_propose;   // Submits call->edit and waits for its outcome. It may run more than once.
+step_function step_look;      // Responds through route->handle.
+
+extern const struct step import_steps[];       // Performs one write after another until `prepare` responds.
+extern const struct step write_result_steps[]; // Applies Herald-Write-Concern, audits the write and responds.
+
+// --- for use inside steps and route handlers --------------------------------------------------------------
+// Call this when something was not found that another node may have just created. If it returns true, the
+// request is suspended until this node has applied the replicated log, and the step then runs again. It
+// returns false on a single server, without quorum, and if the request has waited before.
+bool steps_catch_up(struct call *call);
+// After steps_catch_up has returned false: returns true if this node may still lack acknowledged writes.
+bool steps_may_be_stale(const struct call *call);
+// Returns whether this node is known to be unable to write to the cluster.
+bool steps_lack_quorum(const struct call *call);
+// Continues a request whose step returned STEP_WAITING, by running that step again.
+void steps_resume(struct call *call);
+
+// --- for the worker ---------------------------------------------------------------------------------------
 // Connection callbacks (struct conn_ops). steps_request starts processing a complete request.
 void steps_request(struct conn *conn);
 // Records metrics for the response, and frees the call if there is one.

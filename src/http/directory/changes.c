@@ -89,7 +89,7 @@ int change_write(struct buf *out, uint64_t epoch, const struct logged *logged, b
 }
 
 static bool is_of(const struct follow *follow, const struct uuid *account) {
-    return follow->asker == ASKER_ACCOUNT && memcmp(&follow->who, account, sizeof *account) == 0;
+    return follow->asker == ASKER_ACCOUNT && memcmp(&follow->principal.id, account, sizeof *account) == 0;
 }
 
 // Of a group its members and admins are told; who was taken out of it hears that, and no more.
@@ -100,7 +100,7 @@ static bool is_told(const struct events *events, const struct logged *logged) {
     if (!change_is_of_group(logged->kind) || follow->admin) return true;
     if (follow->asker != ASKER_ACCOUNT) return false;
     return is_of(follow, &logged->member) ||
-           store_membership(events->store, &logged->group, &follow->who, &membership, NULL) == 1;
+           store_membership(events->store, &logged->group, &follow->principal.id, &membership, NULL) == 1;
 }
 
 static bool add_event(const struct logged *logged, void *context) {

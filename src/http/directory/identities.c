@@ -411,7 +411,7 @@ bool identities_create(struct call *call) {
     if (!edit_new(call, CHANGE_CREATE) || !take_fields(call, fields, FIELDS, &sets)) return false;
     struct change *change = &call->edit->proposal.change;
     // An import passes step_may once, before its lines are read.
-    if (call->route->many && !permit_cookie(call)) return false;
+    if (call->route->steps == import_steps && !permit_cookie(call)) return false;
     if (fields[FIELD_FROM].value == NULL) {
         char from[ADDRESS_TEXT_SIZE];
         address_format_host(&call->conn->from, from);

@@ -75,7 +75,7 @@ static void answer_said(struct call *call, enum said said, uint64_t wait_ms) {
 void activities_post(struct call *call) {
     struct http_worker *worker = call->worker;
     const struct speaker speaker = {.uuid = call->account.uuid,
-                                    .as_of = call->as_of,
+                                    .as_of = call->principal.as_of,
                                     .user = str_of(call->account.login),
                                     .paid_us = &call->conn->paid_us};
     uint64_t wait_ms = 0;
@@ -106,7 +106,7 @@ void activities_delete(struct call *call) {
     const struct http_worker *worker = call->worker;
     bool person = call->asker == ASKER_ACCOUNT;
     const struct speaker speaker = {.uuid = person ? call->account.uuid : (struct uuid){0},
-                                    .as_of = call->as_of,
+                                    .as_of = call->principal.as_of,
                                     .user = person ? str_of(call->account.login) : STR(LOGIN_ANONYMOUS),
                                     .paid_us = &call->conn->paid_us};
     struct buf *origin = &call->worker->text;
@@ -253,8 +253,8 @@ struct follow *activities_follow(struct call *call, subscriber_write *write) {
     }
     struct follow *follow = follow_begin(call);
     if (follow == NULL) return NULL;
-    struct speaker who = {.as_of = follow->as_of};
-    if (follow->asker == ASKER_ACCOUNT) who.uuid = follow->who;
+    struct speaker who = {.as_of = follow->principal.as_of};
+    if (follow->asker == ASKER_ACCOUNT) who.uuid = follow->principal.id;
     follow->rooms = rooms;
     follow->heartbeat_ms = heartbeat_s * 1000;
     follow->listen = stream_listen(worker->stream, worker->index, &ask, rooms ? &who : NULL);

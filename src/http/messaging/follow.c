@@ -6,7 +6,6 @@
 #include "http/handlers.h"
 #include "http/messaging/websocket.h"
 #include "http/signin/credentials.h"
-#include "http/signin/sessions.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -42,10 +41,7 @@ struct follow *follow_begin(struct call *call) {
                               .spoke_ms = loop_now(call->worker->loop),
                               .asker = call->asker,
                               .admin = call_is_admins(call),
-                              .who = call->asker == ASKER_ADMIN ? call->admin : call->account.uuid,
-                              .as_of = call->as_of,
-                              .signed_in = call->credentials.kind == CREDENTIALS_COOKIE,
-                              .session = call->credentials.token,
+                              .principal = call->principal,
                               .looked_ms = loop_now(call->worker->loop)};
     DL_APPEND(call->worker->followers, follow);
     call->conn->follow = follow;
@@ -119,17 +115,23 @@ static bool send_heartbeat(struct follow *follow, uint64_t now) {
     return true;
 }
 
+// Polls the database for credentials that end without a notification. A database error does not end them.
+static bool is_revoked(struct follow *follow, uint64_t now) {
+    struct account account;
+    if (!principal_needs_polling(&follow->principal) || now - follow->looked_ms < PRINCIPAL_POLL_MS)
+        return false;
+    follow->looked_ms = now;
+    return credentials_check(follow->conn->worker, &follow->principal, &account, NULL) == 0;
+}
+
 void follow_tick(struct http_worker *worker) {
     uint64_t now = loop_now(worker->loop);
     struct follow *follow, *next;
     DL_FOREACH_SAFE(worker->followers, follow, next) {
         struct conn *conn = follow->conn;
-        if (follow->signed_in && now - follow->looked_ms >= SESSION_LOOK_MS) {
-            follow->looked_ms = now;
-            if (!session_lasts(worker, &follow->session)) {
-                dismiss(conn, "your session has ended; sign in again");
-                continue;
-            }
+        if (is_revoked(follow, now)) {
+            dismiss(conn, "your session has ended; sign in again");
+            continue;
         }
         bool changed = send_heartbeat(follow, now) || conn->rests;
         if (conn->talks && websocket_tick(conn)) changed = true;
@@ -138,19 +140,13 @@ void follow_tick(struct http_worker *worker) {
     }
 }
 
-static bool has_ended(const struct follow *follow, const struct ended *ended) {
-    for (; ended != NULL; ended = ended->next)
-        if (follow->as_of < ended->clock && ended_is(&ended->uuid, &follow->who)) return true;
-    return false;
-}
-
 void follow_told(struct http_worker *worker, const struct ended *ended) {
     uint64_t epoch = proposer_epoch(worker->proposer);
     struct follow *follow, *next;
     DL_FOREACH_SAFE(worker->followers, follow, next) {
         struct conn *conn = follow->conn;
         // Of another history it is told when it comes again.
-        if (has_ended(follow, ended) || (is_log(follow) && follow->epoch != epoch))
+        if (principal_is_ended(&follow->principal, ended) || (is_log(follow) && follow->epoch != epoch))
             dismiss(conn, FOLLOW_ACCOUNT_CHANGED);
         else if (is_log(follow))
             conn_settle(conn);

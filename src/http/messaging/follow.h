@@ -23,12 +23,9 @@ struct follow {
     uint64_t spoke_ms;         // when something was sent last
     uint64_t heartbeat_ms;     // The client asked for visible heartbeats at this interval, or it is 0.
     enum asker asker;
-    bool admin;      // a person who is one, or a token
-    struct uuid who; // the account, or the admin token; nil: nobody in particular
-    uint64_t as_of;  // they were let in at that clock
-    bool signed_in;  // by the session of that secret, which lasted when it was looked at
-    struct secret_digest session;
-    uint64_t looked_ms;
+    bool admin; // a person who is one, or a token
+    struct principal principal;
+    uint64_t looked_ms; // The principal was last checked at this time.
     struct follow *prev, *next;
 };
 

@@ -114,7 +114,7 @@ static bool say_line(struct websocket *socket, struct str line) {
     uint64_t wait_ms = WORKER_TICK_MS;
     struct err err;
     enum said said = SAID_BUSY;
-    if (follow->asker == ASKER_ACCOUNT) speaker.uuid = follow->who;
+    if (follow->asker == ASKER_ACCOUNT) speaker.uuid = follow->principal.id;
     // Delay publishing if the client has received messages from another server that have not reached this
     // server yet, because the client's message may be a reply to them.
     if (!subscriber_is_ahead(follow->listen))

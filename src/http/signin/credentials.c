@@ -8,6 +8,7 @@
 #include "http/call_answer.h"
 #include "http/call_read.h"
 #include "http/handlers.h"
+#include "http/server_private.h"
 #include "http/signin/sessions.h"
 #include "http/signin/token.h"
 
@@ -134,35 +135,38 @@ bool credentials_admin(struct call *call) {
         return false;
     }
     call->asker = ASKER_ADMIN;
-    call->admin = token.id;
+    call->principal = (struct principal){
+        .method = PRINCIPAL_ADMIN_TOKEN, .id = token.id, .as_of = call->worker->held_clock};
     str_copy(str_of(token.label), call->label, sizeof call->label);
-    call->as_of = call->worker->held_clock;
     audit_use(call, &token);
     return true;
+}
+
+int credentials_check(struct http_worker *worker, const struct principal *principal, struct account *account,
+                      struct err *err) {
+    if (principal_needs_polling(principal))
+        worker_let_go(worker); // Session writes do not refresh the snapshot.
+    return principal_check(principal, worker_store(worker), worker->server->signed_in, clock_wall_ms(),
+                           account, err);
 }
 
 bool credentials_hold(struct call *call) {
     struct account now;
     struct err err;
-    int found = 1;
-    if (call->asker == ASKER_ADMIN)
-        found = store_knows_token(worker_store(call->worker), &call->admin, &err);
-    else if (call->asker == ASKER_ACCOUNT)
-        found = store_find_uuid(worker_store(call->worker), &call->account.uuid, &now, NULL, &err);
+    int found = credentials_check(call->worker, &call->principal, &now, &err);
     if (found < 0) {
         call_broken(call, &err);
         return false;
     }
     if (found == 1 && call->asker == ASKER_ACCOUNT)
-        found = now.credential_version == call->account.credential_version &&
-                strcmp(now.login, call->account.login) == 0;
+        found = now.admin == call->account.admin && strcmp(now.login, call->account.login) == 0;
     if (found == 0) {
         call_problem(call, PROBLEM_CREDENTIALS_WRONG,
                      "the credentials were changed or revoked during the request; send the new credentials",
                      "Authorization");
         return false;
     }
-    call->as_of = call->worker->held_clock;
+    call->principal.as_of = call->worker->held_clock;
     return true;
 }
 
@@ -318,6 +322,13 @@ bool permit_call(struct call *call) {
     bool nobody = call->asker == ASKER_NOBODY || call->route->who == WHO_SESSION;
     enum problem problem = nobody ? PROBLEM_CREDENTIALS_MISSING : PROBLEM_FORBIDDEN;
     const char *member = call->edit != NULL ? call->edit->of_admins : NULL;
+    if ((call->principal.limits & PRINCIPAL_MESSAGING_ONLY) != 0 && !call->route->limited) {
+        call_problem(
+            call, PROBLEM_FORBIDDEN,
+            "these credentials are limited to messaging and lookups; sign in with the account's password",
+            "Authorization");
+        return false;
+    }
     if (!may(call)) {
         call_problem(call, problem, cure(call), "Authorization");
         return false;

@@ -10,8 +10,11 @@ bool credentials_read(struct call *call);
 bool credentials_admin(struct call *call);
 // Returns false if the Bearer token is not in this node's database. Never sends a response.
 bool credentials_is_admin(struct call *call);
-// Checks that the request's credentials, last verified at database revision call->as_of, have not been
-// revoked since. Advances call->as_of to the current revision.
+// Calls principal_check with a current snapshot of the worker's database. Never sends a response.
+int credentials_check(struct http_worker *worker, const struct principal *principal, struct account *account,
+                      struct err *err);
+// Checks that the request's credentials have not been revoked since they were verified. Advances
+// call->principal.as_of to the current revision.
 bool credentials_hold(struct call *call);
 // Computes the namespace that keeps one client's idempotency keys apart from those of other clients. It is a
 // digest of the claimed login, the token or, without credentials, the client address.

@@ -10,6 +10,7 @@
 #include "auth/signed_in.h"
 #include "base/clock.h"
 #include "http/call_answer.h"
+#include "http/call_audit.h"
 #include "http/call_read.h"
 #include "http/directory/edit.h"
 #include "http/fields.h"
@@ -144,6 +145,27 @@ bool guard_page(struct call *call) {
     return false;
 }
 
+// --- looking up a session ---------------------------------------------------------------------------------
+
+enum step_result sessions_find(struct call *call, enum session_kind kind, bool *found) {
+    struct http_worker *worker = call->worker;
+    struct err err;
+    worker_let_go(worker); // Reopen the snapshot: session writes do not refresh it.
+    int rc = signed_in_find(worker->server->signed_in, worker_store(worker), &call->credentials.token,
+                            clock_wall_ms(), &call->session, &call->account, &err);
+    if (rc < 0) {
+        call_broken(call, &err);
+        return STEP_OVER;
+    }
+    if (rc == 0 && steps_catch_up(call)) return STEP_WAITING;
+    *found = rc == 1 && call->session.kind == kind;
+    if (!*found) return STEP_DONE;
+    call->asker = ASKER_ACCOUNT;
+    call->principal = principal_of_account(PRINCIPAL_SESSION, &call->account, worker->held_clock);
+    call->principal.session = call->credentials.token;
+    return STEP_DONE;
+}
+
 // --- signing in -----------------------------------------------------------------------------------------
 
 // Derives a label such as "Firefox, Windows" from User-Agent, so that users can recognize their sessions.
@@ -181,8 +203,8 @@ static bool take_login(struct call *call, struct str login, struct str password)
     return true;
 }
 
-// Prepares the database write that creates a browser session.
-static void enter(struct call *call) {
+// Prepares the database write that creates a browser session for the authenticated user.
+static enum step_result step_new_session(struct call *call) {
     struct edit *edit = call->edit;
     struct change *change = &edit->proposal.change;
     char from[ADDRESS_TEXT_SIZE];
@@ -195,20 +217,14 @@ static void enter(struct call *call) {
     name_client(header_of(call, "user-agent"), change->label);
     address_format_host(&call->conn->from, from);
     str_copy(str_of(from), change->created_from, sizeof change->created_from);
-}
-
-void sessions_enter(struct call *call) {
-    struct proposal *proposal = &call->edit->proposal;
-    call->account = proposal->answer.account;
-    secret_wipe(&proposal->change, sizeof proposal->change);
-    enter(call);
+    return STEP_DONE;
 }
 
 void sessions_note_link(const struct call *call, struct change *change) {
     if (change->kind == CHANGE_MODIFY && call->credentials.kind == CREDENTIALS_LINK)
         change->link = call->session.id;
     if (change->kind == CHANGE_SESSION_ADD && change->session == SESSION_LINK)
-        uuid_format(call->asker == ASKER_ADMIN ? &call->admin : &call->account.uuid, change->label);
+        uuid_format(&call->principal.id, change->label);
 }
 
 // Prepares the database write that sets a new password for the user of a password reset link. The user is
@@ -243,9 +259,55 @@ bool sessions_create(struct call *call) {
         return false;
     }
     if (link != NULL) return take_link(call, value_text(link), password);
-    enter(call);
     return take_login(call, value_text(login), password);
 }
+
+static enum step_result step_has_link(struct call *call) {
+    return call->credentials.kind == CREDENTIALS_LINK ? STEP_JUMP : STEP_DONE;
+}
+
+static enum step_result step_find_link(struct call *call) {
+    bool found;
+    enum step_result result = sessions_find(call, SESSION_LINK, &found);
+    if (result != STEP_DONE) return result;
+    call->edit->proposal.change.uuid = call->account.uuid;
+    if (!found) sessions_refuse_link(call);
+    return step_done_if(found);
+}
+
+// Jumps if the new password could not be set. Otherwise it clears the write for the new session.
+static enum step_result step_password_set(struct call *call) {
+    struct proposal *proposal = &call->edit->proposal;
+    if (proposal->answer.outcome != OUTCOME_DONE) return STEP_JUMP;
+    call_audit_change(call);
+    call->account = proposal->answer.account;
+    secret_wipe(&proposal->change, sizeof proposal->change);
+    return STEP_DONE;
+}
+
+static const struct step new_session_steps[] = {
+    STEP(step_new_session),
+    STEP(step_propose),
+    STEP_GOTO(write_result_steps),
+};
+
+static const struct step reset_link_steps[] = {
+    STEP(step_find_link),
+    STEP(step_hash),
+    STEP(step_propose), // Sets the new password.
+    STEP_OR(step_password_set, write_result_steps),
+    STEP_GOTO(new_session_steps),
+};
+
+const struct step sign_in_steps[] = {
+    STEP(step_request),
+    STEP(step_started),
+    STEP(step_clock),
+    STEP(step_change), // Reads the body, with sessions_create.
+    STEP_OR(step_has_link, reset_link_steps),
+    STEP(step_who), // Verifies the password.
+    STEP_GOTO(new_session_steps),
+};
 
 static void give(struct call *call, unsigned status, int64_t until_ms) {
     struct buf *out = &call->worker->body;
@@ -403,9 +465,23 @@ static bool choose(struct call *call, const struct uuid *wanted) {
     return listed.found;
 }
 
-bool sessions_next(struct call *call) {
-    return choose(call, NULL);
+// Jumps after it has prepared the write that ends the user's next session.
+static enum step_result step_next_session(struct call *call) {
+    enum outcome outcome = call->edit->proposal.answer.outcome;
+    return (outcome == OUTCOME_DONE || outcome == OUTCOME_ABSENT) && choose(call, NULL) ? STEP_JUMP
+                                                                                        : STEP_DONE;
 }
+
+static const struct step end_each_session_steps[] = {
+    STEP(step_propose),
+    STEP_OR(step_next_session, end_each_session_steps),
+    STEP_GOTO(write_result_steps),
+};
+
+const struct step end_sessions_steps[] = {
+    STEP(step_request), STEP(step_started), STEP(step_clock), STEP(step_session),
+    STEP(step_change),  STEP(step_who),     STEP(step_may),   STEP_GOTO(end_each_session_steps),
+};
 
 bool sessions_end_others(struct call *call) {
     if (!ends(call, &(struct uuid){0})) return false;
@@ -426,15 +502,6 @@ bool sessions_end_one(struct call *call) {
 
 static bool is_unwritten(enum outcome outcome) {
     return outcome == OUTCOME_FAILED || outcome == OUTCOME_UNKNOWN;
-}
-
-bool session_lasts(struct http_worker *worker, const struct secret_digest *secret) {
-    struct stored_session session;
-    struct account account;
-    struct err err;
-    worker_let_go(worker); // Reopen the snapshot: session writes do not refresh it.
-    return signed_in_find(worker->server->signed_in, worker_store(worker), secret, clock_wall_ms(), &session,
-                          &account, &err) != 0; // A database error does not end the session.
 }
 
 bool sessions_may_be_held(const struct call *call) {

@@ -13,18 +13,13 @@ bool guard_cookie(struct call *call);
 bool cookie_is_foreign(const struct call *call);
 // Checks the Origin of a WebSocket handshake, whatever its credentials. Returns false after it has sent 403.
 bool guard_page(struct call *call);
-// session_lasts returns whether a session is still valid. There is no notification when a session ends, so a
-// stream that was opened with a session cookie checks every SESSION_LOOK_MS.
-#define SESSION_LOOK_MS 5000u
-bool session_lasts(struct http_worker *worker, const struct secret_digest *secret);
+// Looks up the session or reset link in call->credentials.token. If it exists and has the given kind, this
+// sets *found and authenticates the request as its user. The caller is a step, and passes on any result other
+// than STEP_DONE.
+enum step_result sessions_find(struct call *call, enum session_kind kind, bool *found);
 // Returns whether the request signs in or out, which this server can handle locally while the database is not
 // writable.
 bool sessions_may_be_held(const struct call *call);
 // Sends the response after a database write that creates or ends a session. Returns false without responding
 // if the write does not concern a session or was rejected.
 bool sessions_changed(struct call *call, enum outcome outcome);
-// For a request that ends all of a user's sessions (edit->all): prepares the database write that ends the
-// next session. Returns false if no session is left.
-bool sessions_next(struct call *call);
-// After a password reset link has set a password, prepares a second database write that signs the user in.
-void sessions_enter(struct call *call);

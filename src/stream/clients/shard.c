@@ -1,6 +1,7 @@
 // The clients of one worker. See shard.h.
 #include "stream/clients/shard.h"
 
+#include "auth/principal.h"
 #include "base/clock.h"
 #include "base/liveness.h"
 #include "base/log.h"
@@ -280,9 +281,8 @@ static void shard_nothing(void *context) {
 // --- accounts that have changed ----------------------------------------------------------------------------
 
 static bool ended_holds(const struct ended *ended, const struct client *client) {
-    for (; ended != NULL; ended = ended->next)
-        if (client->as_of < ended->clock && ended_is(&ended->uuid, &client->account)) return true;
-    return false;
+    // An idle connection stores only these two fields of its principal, to save memory.
+    return principal_is_ended(&(struct principal){.id = client->account, .as_of = client->as_of}, ended);
 }
 
 static void on_told(uint64_t clock, const struct ended *ended, void *context) {

@@ -1,0 +1,58 @@
+// A principal is the result of authentication in any protocol: who the client is, how it proved that, and
+// what limits apply. This module also decides whether that proof has been revoked since.
+//
+// Code that keeps a principal, such as an open connection, has two duties:
+//
+//   1. When its thread is notified of database changes (proposer_watch), it calls principal_is_ended. That
+//      covers changes to the account and revoked admin tokens, at once and without reading the database.
+//   2. If principal_needs_polling, it calls principal_check every PRINCIPAL_POLL_MS, because no notification
+//      is sent when a session or grant ends or a token expires.
+//
+// A protocol that is idle between requests may instead call principal_check before each request.
+#pragma once
+
+#include "store/store.h"
+
+#define PRINCIPAL_POLL_MS 5000u
+
+struct ended;
+struct signed_in;
+
+enum principal_method {
+    PRINCIPAL_ANONYMOUS,
+    PRINCIPAL_PASSWORD,
+    PRINCIPAL_SESSION, // a session cookie, or a password reset link
+    PRINCIPAL_ADMIN_TOKEN,
+};
+
+enum principal_limit {
+    // The principal may use only messaging and lookups (route.limited), and never has an admin's rights.
+    PRINCIPAL_MESSAGING_ONLY = 1,
+    PRINCIPAL_NO_DIRECT = 2, // The principal can neither send nor read direct messages.
+};
+
+// All zero is the anonymous principal, which is never revoked.
+struct principal {
+    enum principal_method method;
+    unsigned limits;              // a set of enum principal_limit
+    struct uuid id;               // the account, or the admin token
+    uint64_t credential_version;  // the account's credential version at authentication
+    uint64_t as_of;               // the database revision at which the principal was last known to be valid
+    int64_t expires_ms;           // wall clock time, or 0 if the principal does not expire
+    struct secret_digest session; // PRINCIPAL_SESSION: the digest of the session's token
+};
+
+// Returns the principal of a user who was authenticated at database revision `as_of`.
+struct principal principal_of_account(enum principal_method method, const struct account *account,
+                                      uint64_t as_of);
+
+// Checks the principal against the database. Returns 1 if it is valid, 0 if it was revoked or has expired, and
+// -1 with `err`. On 1, `account` has the current state of the user, if the principal is one, with `admin`
+// cleared for a limited principal. `sessions` is needed only for PRINCIPAL_SESSION. `store` must not hold an
+// older snapshot, because writes to sessions do not advance the database revision.
+int principal_check(const struct principal *principal, struct store *store, struct signed_in *sessions,
+                    int64_t now_ms, struct account *account, struct err *err);
+bool principal_needs_polling(const struct principal *principal);
+
+// Returns whether one of the changes in the list `ended` revokes the principal.
+bool principal_is_ended(const struct principal *principal, const struct ended *ended);
