@@ -128,6 +128,11 @@ static uint64_t next_local(struct reel *reel) {
 }
 
 enum reel_result reel_append(struct reel *reel, const struct reel_frame *frame) {
+    uint64_t sequence;
+    return reel_append_numbered(reel, frame, &sequence);
+}
+
+enum reel_result reel_append_numbered(struct reel *reel, const struct reel_frame *frame, uint64_t *sequence) {
     enum reel_result result = REEL_BUSY;
     struct str bytes = frame->bytes;
     assert(bytes.len >= REEL_MIN_FRAME && bytes.len <= reel->segment_size);
@@ -146,7 +151,7 @@ enum reel_result reel_append(struct reel *reel, const struct reel_frame *frame) 
     memcpy(bytes_at(reel, head), bytes.ptr, bytes.len);
     atomic_store_explicit(&entry->source, frame->source, memory_order_relaxed);
     entry->origin = frame->origin;
-    entry->sequence = frame->origin == REEL_LOCAL ? next_local(reel) : frame->sequence;
+    *sequence = entry->sequence = frame->origin == REEL_LOCAL ? next_local(reel) : frame->sequence;
     entry->at_ms = frame->at_ms;
     entry->author = frame->author;
     if (reel->keep != NULL) entry->sum = keep_sum(head, entry, hash);

@@ -87,6 +87,8 @@ struct reel_frame {
 // Appends what is above `next` (REEL_MIN_FRAME <= bytes.len <= segment_size). With origin REEL_LOCAL the sequence is given
 // here, without gaps. BUSY: nothing has changed.
 enum reel_result reel_append(struct reel *reel, const struct reel_frame *frame);
+// Like reel_append, and on success sets *sequence to the message's sequence number.
+enum reel_result reel_append_numbered(struct reel *reel, const struct reel_frame *frame, uint64_t *sequence);
 
 reel_pos reel_head(const struct reel *reel);  // where the next frame will begin
 uint64_t reel_count(const struct reel *reel); // frames appended since the start

@@ -23,10 +23,11 @@ foreach name : ['session', 'shut']
       link_args: fault_link_args, include_directories: '..', dependencies: [wire, cmocka]),
     suite: 'unit', timeout: 120)
 endforeach
-foreach name, source : {'former': 'stream/clients/former.c', 'ident': 'stream/links/server_id.c'}
+foreach name, source : {'former': 'stream/clients/former.c', 'ident': 'stream/links/server_id.c',
+    'recent_keys': 'stream/ring/recent_keys.c'}
   test('stream ' + name,
     executable('stream_' + name, name + '.c', '../../../src' / source, fault_files,
-      link_args: fault_link_args, include_directories: '..', dependencies: [base, cmocka]),
+      link_args: fault_link_args, include_directories: '..', dependencies: [base, threads, cmocka]),
     suite: 'unit', timeout: 120)
 endforeach
 test('stream veil',
