@@ -12,7 +12,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
     struct buf again = {0};
     if (change_decode(bytes, &change) == 0) {
         if (change_encode(&change, &again) != 0 || !str_equal(buf_str(&again), bytes)) abort();
-        if (change.value.len > CHANGE_VALUE_MAX) abort();
+        if (change.value.len > (change_is_of_messages(change.kind) ? STORED_MESSAGE_MAX : CHANGE_VALUE_MAX))
+            abort();
         // What applying relies on.
         bool setting = change.kind == CHANGE_SETTING_PUT || change.kind == CHANGE_SETTING_DELETE;
         if (setting != setting_key_valid(str_of(change.setting))) abort();

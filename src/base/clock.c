@@ -5,19 +5,23 @@
 #include <string.h>
 #include <time.h>
 
-static int64_t now_ms(clockid_t id) {
+static int64_t now_us(clockid_t id) {
     struct timespec now;
     int rc = clock_gettime(id, &now);
     assert(rc == 0); // only for a clock that does not exist
-    return (int64_t)now.tv_sec * 1000 + now.tv_nsec / 1000000;
+    return (int64_t)now.tv_sec * 1000000 + now.tv_nsec / 1000;
 }
 
 uint64_t clock_monotonic_ms(void) {
-    return (uint64_t)now_ms(CLOCK_MONOTONIC);
+    return (uint64_t)now_us(CLOCK_MONOTONIC) / 1000;
 }
 
 int64_t clock_wall_ms(void) {
-    return now_ms(CLOCK_REALTIME);
+    return clock_wall_us() / 1000;
+}
+
+int64_t clock_wall_us(void) {
+    return now_us(CLOCK_REALTIME);
 }
 
 unsigned clock_backoff(unsigned ms, unsigned first_ms, unsigned most_ms) {

@@ -9,6 +9,7 @@
 
 uint64_t clock_monotonic_ms(void); // since some start; never jumps
 int64_t clock_wall_ms(void);       // since 1970 UTC; may jump
+int64_t clock_wall_us(void);       // The same clock, in microseconds.
 
 // The pause before the next try, after one of `ms` (0: there was none): `first_ms`, then twice as long each time, `most_ms` at most.
 unsigned clock_backoff(unsigned ms, unsigned first_ms, unsigned most_ms);

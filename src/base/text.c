@@ -134,7 +134,8 @@ bool text_parse_size(struct str text, uint64_t *bytes) {
 }
 
 bool text_parse_duration(struct str text, uint64_t *milliseconds) {
-    static const struct unit units[] = {{"", 1}, {"ms", 1}, {"s", 1000}, {"m", 60000}, {"h", 3600000}};
+    static const struct unit units[] = {{"", 1},      {"ms", 1},      {"s", 1000},
+                                        {"m", 60000}, {"h", 3600000}, {"d", 86400000}};
     return parse_with_unit(text, units, sizeof units / sizeof *units, milliseconds);
 }
 

@@ -39,7 +39,7 @@ bool hex_read(struct str text, void *bytes, size_t len);
 bool text_parse_u64(struct str text, uint64_t *value);
 // "4096", "64KiB", "1MiB", "2GiB" (also "64k", "1m"): bytes.
 bool text_parse_size(struct str text, uint64_t *bytes);
-// "250ms", "5s", "2m", "1h"; a bare number is milliseconds, as in the course flag -a.
+// "250ms", "5s", "2m", "1h", "90d"; a bare number is milliseconds, as in the course flag -a.
 bool text_parse_duration(struct str text, uint64_t *milliseconds);
 
 // Logins (client-protocol.md, "Usernames and passwords"): 1-64 characters after NFC, UTF-8, without white space, control, format

@@ -318,6 +318,8 @@ void call_changed(struct call *call, const struct answer *answer) {
                          : "the password was changed during the request; send the new password",
                      "Authorization");
         break;
+    case OUTCOME_MUTED: // Only room messages have these two outcomes, and their routes answer them.
+    case OUTCOME_LIVE_ONLY:
     case OUTCOME_FORBIDDEN:
         call_problem(call, PROBLEM_FORBIDDEN,
                      "an admin token cannot create or change admin accounts; sign in as an admin", NULL);

@@ -54,6 +54,7 @@ struct group {
     uint64_t created; // database revision at creation, by which groups are listed
     uint64_t version; // database revision of the last change, except to membership
     uint64_t members; // number of members
+    struct room_options room;
 };
 
 struct membership {
@@ -61,6 +62,7 @@ struct membership {
     // as having joined when it was enabled again (account.enabled).
     uint64_t joined;
     bool muted;
+    bool moderator; // A moderator can delete messages and mute members, and can post in a read-only room.
 };
 
 // These lookups return 1 if found, 0 if not found, and -1 on error.

@@ -7,9 +7,6 @@
 #include "base/err.h"
 #include "wire/change.h"
 
-#include <stdbool.h>
-#include <stdint.h>
-
 struct store;
 struct cache; // cache.h
 
@@ -158,6 +155,7 @@ struct answer {
     uint64_t clock;   // DONE, REPEATED: the event clock after that change
     int64_t at_ms;    // DONE, REPEATED: when that change was made
     uint64_t version; // DONE, REPEATED: of the thing after it (0: deleted); VERSION: the current one, or 0
+    uint64_t message; // DONE, REPEATED: The ID of the room message (wire/message_change.h).
     // DONE, REPEATED: as it is after it, or last was. change_is_of_group: the group's uuid and name, the member's login
     struct account account;
     bool made;            // DONE, REPEATED of a SETTING_PUT: there was none before

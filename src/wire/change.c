@@ -8,13 +8,17 @@
 // replicas that hold the same changes hold the same bytes.
 #include "wire/change.h"
 
+#include "wire/coder.h"
+
 #include <assert.h>
 #include <string.h>
 
 #define CHANGE_VERSION 2 // 1 had accounts only, and was never written to a log
 #define CHANGE_LATER   3
 
-enum { WHO_PERSON = 1, WHO_MACHINE = 2, WHO_STRICT = 4, WHO_LINK = 8, WHO_ALL = 15 };
+enum { WHO_PERSON = 1, WHO_MACHINE = 2, WHO_STRICT = 4, WHO_LINK = 8 };
+enum { WHO_ROOM = 64 }; // The fields of change.room follow those of the kind.
+enum { WHO_ALL = WHO_PERSON | WHO_MACHINE | WHO_STRICT | WHO_LINK | WHO_ROOM };
 enum { IS_VERIFIED = 1, IS_DISABLED = 2, IS_ADMIN = 4, IS_ALL = 7 };
 enum { FLAG_EXPECTS = 1, FLAG_REQUEST = 2, FLAG_SECRET = 4, FLAG_ADMIN = 8, FLAG_MOVED = 16, FLAGS_ALL = 31 };
 
@@ -38,7 +42,8 @@ static bool is_of_session(enum change_kind kind) {
 }
 
 bool change_is_silent(enum change_kind kind) {
-    return kind == CHANGE_RESERVE || kind == CHANGE_RELEASE || is_of_session(kind);
+    return kind == CHANGE_RESERVE || kind == CHANGE_RELEASE || is_of_session(kind) ||
+           change_is_of_messages(kind);
 }
 
 bool change_is_of_group(enum change_kind kind) {
@@ -103,79 +108,7 @@ int group_name_parse(struct str raw, struct login *name, struct err *err) {
     return 0;
 }
 
-// --- bytes, in either direction; a fault sticks, and empties what is left to read -------------------------
-
-struct coder {
-    struct buf *out; // NULL: reads
-    struct str left;
-    int status;
-};
-
-static void coder_fail(struct coder *coder) {
-    coder->status = -1;
-    coder->left.len = 0;
-}
-
-// What is there has to be so: when writing it is our own doing, when reading it is input.
-static void require(struct coder *coder, bool holds) {
-    assert(!coder->out || holds);
-    if (!holds) coder_fail(coder);
-}
-
-// The next `len` bytes to read, or NULL.
-static const char *take(struct coder *coder, size_t len) {
-    const char *bytes = coder->left.ptr;
-    if (coder->status == 0 && len > coder->left.len) coder_fail(coder);
-    if (coder->status != 0) return NULL;
-    coder->left = (struct str){bytes + len, coder->left.len - len};
-    return bytes;
-}
-
-static void code_bytes(struct coder *coder, void *bytes, size_t len) {
-    if (coder->out) {
-        if (coder->status == 0) coder->status = buf_append(coder->out, bytes, len);
-    } else {
-        const char *from = take(coder, len);
-        if (from) memcpy(bytes, from, len);
-    }
-}
-
-static uint64_t code_natural(struct coder *coder, uint64_t value, unsigned width) {
-    uint8_t bytes[8] = {0};
-    for (unsigned i = 0; i < width; i++) bytes[i] = (uint8_t)(value >> (8 * i));
-    code_bytes(coder, bytes, width);
-    value = 0;
-    for (unsigned i = 0; i < width; i++) value |= (uint64_t)bytes[i] << (8 * i);
-    return value;
-}
-
-static void code_text(struct coder *coder, char *text, size_t capacity, size_t least) {
-    size_t len = (size_t)code_natural(coder, coder->out ? strnlen(text, capacity) : 0, 2);
-    require(coder, len < capacity && len >= least);
-    if (coder->out) {
-        code_bytes(coder, text, len);
-        return;
-    }
-    const char *bytes = take(coder, len);
-    if (!bytes) return;
-    require(coder, !memchr(bytes, '\0', len) && text_is_utf8((struct str){bytes, len}));
-    if (coder->status != 0) return;
-    memcpy(text, bytes, len);
-    text[len] = '\0';
-}
-
-static void code_value(struct coder *coder, struct str *value) {
-    size_t len = (size_t)code_natural(coder, value->len, 4);
-    require(coder, len <= CHANGE_VALUE_MAX);
-    if (coder->out)
-        code_bytes(coder, (void *)value->ptr, len);
-    else
-        *value = (struct str){take(coder, len), len};
-}
-
 // --- what a change has ------------------------------------------------------------------------------------
-
-#define CODE_TEXT(coder, field, least) code_text(coder, field, sizeof(field), least)
 
 static void code_login(struct coder *coder, struct login *login) {
     CODE_TEXT(coder, login->name, 1);
@@ -188,14 +121,10 @@ static void code_secret(struct coder *coder, struct change *change, bool has) {
     CODE_TEXT(coder, change->secret_hash, 1);
 }
 
-static void code_uuid(struct coder *coder, struct change *change) {
-    code_bytes(coder, change->uuid.bytes, sizeof change->uuid.bytes);
-}
-
 static void code_email(struct coder *coder, struct email *email) {
     CODE_TEXT(coder, email->text, 0);
     CODE_TEXT(coder, email->fold, email->text[0] ? 1 : 0);
-    require(coder, email->text[0] || !email->fold[0]);
+    coder_require(coder, email->text[0] || !email->fold[0]);
 }
 
 // Those of `may` alone.
@@ -203,14 +132,14 @@ static void code_rights(struct coder *coder, struct change *change, unsigned may
     unsigned is = (change->verified ? IS_VERIFIED : 0u) | (change->disabled ? IS_DISABLED : 0u) |
                   (change->is_admin ? IS_ADMIN : 0u);
     is = (unsigned)code_natural(coder, is & may, 1);
-    require(coder, (is & ~may) == 0 && (change->email.text[0] || !(is & IS_VERIFIED)));
+    coder_require(coder, (is & ~may) == 0 && (change->email.text[0] || !(is & IS_VERIFIED)));
     change->verified = is & IS_VERIFIED;
     change->disabled = is & IS_DISABLED;
     change->is_admin = is & IS_ADMIN;
 }
 
 static void code_create(struct coder *coder, struct change *change, bool secret, bool later) {
-    code_uuid(coder, change);
+    code_uuid(coder, &change->uuid);
     code_login(coder, &change->login);
     CODE_TEXT(coder, change->name, 0);
     CODE_TEXT(coder, change->created_from, 0);
@@ -229,11 +158,11 @@ static unsigned rights_of(unsigned sets) {
 }
 
 static void code_modify(struct coder *coder, struct change *change, bool secret, bool later) {
-    code_uuid(coder, change);
+    code_uuid(coder, &change->uuid);
     change->credential = code_natural(coder, change->credential, 8);
     change->sets = (unsigned)code_natural(coder, change->sets, 1);
-    require(coder, change->sets >= 1 && change->sets <= (later ? CHANGE_SETS_ACCOUNT : 7));
-    require(coder, !secret || change->sets & CHANGE_SETS_SECRET);
+    coder_require(coder, change->sets >= 1 && change->sets <= (later ? CHANGE_SETS_ACCOUNT : 7));
+    coder_require(coder, !secret || change->sets & CHANGE_SETS_SECRET);
     if (change->sets & CHANGE_SETS_LOGIN) code_login(coder, &change->login);
     if (change->sets & CHANGE_SETS_NAME) CODE_TEXT(coder, change->name, 0);
     if (change->sets & CHANGE_SETS_EMAIL) code_email(coder, &change->email);
@@ -242,27 +171,27 @@ static void code_modify(struct coder *coder, struct change *change, bool secret,
 }
 
 static void code_renew(struct coder *coder, struct change *change, bool secret) {
-    require(coder, secret);
-    code_uuid(coder, change);
+    coder_require(coder, secret);
+    code_uuid(coder, &change->uuid);
     change->credential = code_natural(coder, change->credential, 8);
     code_secret(coder, change, secret);
 }
 
 static void code_setting(struct coder *coder, struct change *change) {
     CODE_TEXT(coder, change->setting, 1);
-    require(coder, coder->status != 0 || setting_key_valid(str_of(change->setting)));
-    if (change->kind == CHANGE_SETTING_PUT) code_value(coder, &change->value);
+    coder_require(coder, coder->status != 0 || setting_key_valid(str_of(change->setting)));
+    if (change->kind == CHANGE_SETTING_PUT) code_value(coder, &change->value, CHANGE_VALUE_MAX);
 }
 
 static void code_token(struct coder *coder, struct change *change) {
-    code_uuid(coder, change);
+    code_uuid(coder, &change->uuid);
     if (change->kind != CHANGE_TOKEN_ADD) return;
     CODE_TEXT(coder, change->label, 0);
     code_bytes(coder, change->token.bytes, sizeof change->token.bytes);
 }
 
 static void code_reservation(struct coder *coder, struct change *change) {
-    code_uuid(coder, change);
+    code_uuid(coder, &change->uuid);
     CODE_TEXT(coder, change->login.fold, 1);
     if (change->kind != CHANGE_RESERVE) return;
     change->lasts_ms = (uint32_t)code_natural(coder, change->lasts_ms, 4);
@@ -270,11 +199,11 @@ static void code_reservation(struct coder *coder, struct change *change) {
 }
 
 static void code_group(struct coder *coder, struct change *change) {
-    code_uuid(coder, change);
+    code_uuid(coder, &change->uuid);
     if (change->kind == CHANGE_GROUP_DELETE) return;
     if (change->kind == CHANGE_GROUP_MODIFY) {
         change->sets = (unsigned)code_natural(coder, change->sets, 1);
-        require(coder, change->sets && (change->sets & ~(unsigned)CHANGE_SETS_GROUP) == 0);
+        coder_require(coder, (change->sets & ~(unsigned)CHANGE_SETS_GROUP) == 0);
     }
     bool adds = change->kind == CHANGE_GROUP_ADD;
     if (adds || change->sets & CHANGE_SETS_NAME) code_login(coder, &change->login);
@@ -283,22 +212,22 @@ static void code_group(struct coder *coder, struct change *change) {
 }
 
 static void code_member(struct coder *coder, struct change *change) {
-    code_uuid(coder, change);
+    code_uuid(coder, &change->uuid);
     code_bytes(coder, change->member.bytes, sizeof change->member.bytes);
     if (change->kind != CHANGE_MEMBER_ADD) return;
     uint64_t muted = code_natural(coder, change->keeps_muted ? 2 : change->muted, 1);
-    require(coder, muted <= 2);
+    coder_require(coder, muted <= 2);
     change->muted = muted == 1;
     change->keeps_muted = muted == 2;
 }
 
 static void code_session(struct coder *coder, struct change *change) {
-    code_uuid(coder, change);
+    code_uuid(coder, &change->uuid);
     if (change->kind == CHANGE_SESSION_END) return;
     code_bytes(coder, change->member.bytes, sizeof change->member.bytes);
     change->credential = code_natural(coder, change->credential, 8);
     change->session = (enum session_kind)code_natural(coder, (uint64_t)change->session, 1);
-    require(coder, change->session == SESSION_BROWSER || change->session == SESSION_LINK);
+    coder_require(coder, change->session == SESSION_BROWSER || change->session == SESSION_LINK);
     change->lasts_ms = (uint32_t)code_natural(coder, change->lasts_ms, 4);
     CODE_TEXT(coder, change->label, 0);
     CODE_TEXT(coder, change->created_from, 0);
@@ -346,21 +275,24 @@ bool change_has_strict_rules(const struct change *change) {
 
 static void code_person(struct coder *coder, struct change *change) {
     code_bytes(coder, change->person.bytes, sizeof change->person.bytes);
-    require(coder, coder->status != 0 || !uuid_is_nil(&change->person));
+    coder_require(coder, coder->status != 0 || !uuid_is_nil(&change->person));
     change->person_credential = code_natural(coder, change->person_credential, 8);
 }
 
-static void code_who(struct coder *coder, struct change *change) {
+// Returns the WHO_... flags.
+static unsigned code_who(struct coder *coder, struct change *change) {
     unsigned who = (uuid_is_nil(&change->person) ? 0u : WHO_PERSON) | (change->machine ? WHO_MACHINE : 0u);
     if (change->strict) who |= WHO_STRICT | (uuid_is_nil(&change->link) ? 0u : WHO_LINK);
+    if (change_has_room_fields(change)) who |= WHO_ROOM;
     who = (unsigned)code_natural(coder, who, 1);
-    require(coder, who <= WHO_ALL);
+    coder_require(coder, (who & ~(unsigned)WHO_ALL) == 0);
     change->machine = who & WHO_MACHINE;
     change->strict = who & WHO_STRICT;
     if (who & WHO_PERSON) code_person(coder, change);
-    if ((who & WHO_LINK) == 0) return;
+    if ((who & WHO_LINK) == 0) return who;
     code_bytes(coder, change->link.bytes, sizeof change->link.bytes);
-    require(coder, coder->status != 0 || (change->strict && !uuid_is_nil(&change->link)));
+    coder_require(coder, coder->status != 0 || (change->strict && !uuid_is_nil(&change->link)));
+    return who;
 }
 
 static unsigned flags_of(const struct change *change) {
@@ -378,7 +310,7 @@ static void code_kind(struct coder *coder, struct change *change, bool secret, b
     case CHANGE_CREATE: code_create(coder, change, secret, later); break;
     case CHANGE_MODIFY: code_modify(coder, change, secret, later); break;
     case CHANGE_DELETE:
-        code_uuid(coder, change);
+        code_uuid(coder, &change->uuid);
         change->credential = code_natural(coder, change->credential, 8);
         break;
     case CHANGE_RENEW: code_renew(coder, change, secret); break;
@@ -399,6 +331,11 @@ static void code_kind(struct coder *coder, struct change *change, bool secret, b
     case CHANGE_MEMBER_REMOVE: code_member(coder, change); break;
     case CHANGE_SESSION_ADD:
     case CHANGE_SESSION_END: code_session(coder, change); break;
+    case CHANGE_MESSAGE:
+    case CHANGE_EDIT:
+    case CHANGE_ERASE:
+    case CHANGE_READ:
+    case CHANGE_IMPORT: message_change_code(coder, change); break;
     }
 }
 
@@ -406,34 +343,36 @@ static void fields(struct coder *coder, struct change *change) {
     uint64_t version =
         code_natural(coder, coder->out && change_is_later(change) ? CHANGE_LATER : CHANGE_VERSION, 1);
     bool later = version == CHANGE_LATER;
-    require(coder, later || version == CHANGE_VERSION);
+    coder_require(coder, later || version == CHANGE_VERSION);
     change->kind = (enum change_kind)code_natural(coder, (uint64_t)change->kind, 1);
-    require(coder, change_kind_name(change->kind) != NULL);
+    coder_require(coder, change_kind_name(change->kind) != NULL);
     unsigned flags = (unsigned)code_natural(coder, coder->out ? flags_of(change) : 0, 1);
     bool secret = flags & FLAG_SECRET;
-    require(coder, flags <= FLAGS_ALL);
-    require(coder, !secret || change->kind == CHANGE_CREATE || change->kind == CHANGE_MODIFY ||
-                       change->kind == CHANGE_RENEW);
-    require(coder, flags == 0 || !is_own(change));
-    require(coder, !is_of_session(change->kind) || (flags & FLAG_REQUEST) == 0);
+    coder_require(coder, flags <= FLAGS_ALL);
+    coder_require(coder, !secret || change->kind == CHANGE_CREATE || change->kind == CHANGE_MODIFY ||
+                             change->kind == CHANGE_RENEW);
+    coder_require(coder, flags == 0 || !is_own(change));
+    coder_require(coder, !change_is_silent(change->kind) || (flags & FLAG_REQUEST) == 0);
     change->moved = flags & FLAG_MOVED;
-    require(coder, !change->moved || change->kind == CHANGE_CREATE);
+    coder_require(coder, !change->moved || change->kind == CHANGE_CREATE);
     change->at_ms = (int64_t)code_natural(coder, (uint64_t)change->at_ms, 8);
     change->expects = flags & FLAG_EXPECTS;
-    require(coder, !change->expects || has_version(change->kind));
+    coder_require(coder, !change->expects || has_version(change->kind));
     if (change->expects) change->expected = code_natural(coder, change->expected, 8);
     if (flags & FLAG_ADMIN) {
         code_bytes(coder, change->admin.bytes, sizeof change->admin.bytes);
-        require(coder, coder->status != 0 || (!is_of_token(change) && !uuid_is_nil(&change->admin)));
+        coder_require(coder, coder->status != 0 || (!is_of_token(change) && !uuid_is_nil(&change->admin)));
     }
     if (flags & FLAG_REQUEST) {
         code_bytes(coder, change->request.scope.bytes, sizeof change->request.scope.bytes);
         CODE_TEXT(coder, change->request.key, 1);
         code_bytes(coder, change->request.fingerprint.bytes, sizeof change->request.fingerprint.bytes);
     }
-    if (later) code_who(coder, change);
+    unsigned who = later ? code_who(coder, change) : 0;
     code_kind(coder, change, secret, later);
-    require(coder, coder->status != 0 || later == change_is_later(change));
+    if (who & WHO_ROOM) room_change_code(coder, change);
+    coder_require(coder, change->kind != CHANGE_GROUP_MODIFY || change->sets || change->room.sets);
+    coder_require(coder, coder->status != 0 || later == change_is_later(change));
 }
 
 int change_encode(const struct change *change, struct buf *out) {

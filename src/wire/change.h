@@ -7,6 +7,7 @@
 #include "base/text.h"
 #include "base/uuid.h"
 #include "wire/email.h"
+#include "wire/message_change.h"
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -30,7 +31,8 @@
     X(MEMBER_ADD, 15, "member_add") /* or mutes who is in, or no longer */                                   \
     X(MEMBER_REMOVE, 16, "member_remove")                                                                    \
     X(SESSION_ADD, 17, "session_add") /* of a browser; or a link by which somebody sets a password */        \
-    X(SESSION_END, 18, "session_end")
+    X(SESSION_END, 18, "session_end")                                                                        \
+    MESSAGE_CHANGE_KINDS(X)
 
 enum change_kind {
 #define CHANGE_ENUM(name, number, text) CHANGE_##name = number,
@@ -54,8 +56,10 @@ bool change_is_of_group(
     X(CREDENTIAL, "credential") /* the secret, admin or admin token that allowed it is no longer valid */    \
     X(FORBIDDEN, "forbidden") /* it takes an admin, or, where an admin is concerned, one who is a person */  \
     X(LAST_ADMIN, "last_admin") /* nobody would be left who is an admin, enabled, and has a password */      \
-    X(FULL, "full")         /* there are as many as there may be: GROUPS_MOST and the like (directory.h) */  \
-    X(REPEATED, "repeated") /* this very request was done before; the answer is that one's */                \
+    X(FULL, "full")   /* there are as many as there may be: GROUPS_MOST and the like (directory.h) */        \
+    X(MUTED, "muted") /* The author is muted, or is not one of the room's speakers. */                       \
+    X(LIVE_ONLY, "live_only")   /* The author may post, but the room keeps no history. */                    \
+    X(REPEATED, "repeated")     /* this very request was done before; the answer is that one's */            \
     X(KEY_REUSED, "key_reused") /* the idempotency key belongs to another request */                         \
     X(FAILED, "failed")         /* nothing was changed (err says why): the same may be tried again */        \
     X(UNKNOWN, "unknown")       /* it may be done, or may yet be: a repeat under the same key tells */
@@ -169,6 +173,9 @@ struct change {
 
     // SESSION_ADD; also `credential` (0: not asked), `created_from`, `label`, `token`, `lasts_ms`
     enum session_kind session;
+
+    struct message_change message; // MESSAGE, EDIT, ERASE, IMPORT
+    struct room_change room;       // GROUP_ADD, GROUP_MODIFY, MEMBER_ADD
 };
 
 // Does it have what a Herald before groups could not read? Those are written in another form, all others as ever.

@@ -71,19 +71,12 @@ int change_write(struct buf *out, uint64_t epoch, const struct logged *logged, b
     case CHANGE_SETTING_DELETE:
         rc |= buf_append_text(out, ",\"key\":") | value_write_text(out, logged->name);
         break;
-    case CHANGE_TOKEN_ADD: // whose they are is the admins' business
-    case CHANGE_TOKEN_REVOKE:
-    case CHANGE_RENEW:
-    case CHANGE_EPOCH:
-    case CHANGE_RESERVE: // no events
-    case CHANGE_RELEASE:
-    case CHANGE_SESSION_ADD:
-    case CHANGE_SESSION_END: break;
     case CHANGE_GROUP_ADD:
     case CHANGE_GROUP_MODIFY:
     case CHANGE_GROUP_DELETE:
     case CHANGE_MEMBER_ADD:
     case CHANGE_MEMBER_REMOVE: rc |= write_group(out, logged); break;
+    default: break; // The other kinds have no public details, or are never logged.
     }
     return rc | buf_append_text(out, "}");
 }
@@ -96,7 +89,7 @@ static bool is_of(const struct follow *follow, const struct uuid *account) {
 static bool is_told(const struct events *events, const struct logged *logged) {
     const struct follow *follow = events->follow;
     struct membership membership;
-    if (change_is_quiet(logged->kind)) return false;
+    if (change_is_quiet(logged->kind) || room_is_general(&logged->group)) return false;
     if (!change_is_of_group(logged->kind) || follow->admin) return true;
     if (follow->asker != ASKER_ACCOUNT) return false;
     return is_of(follow, &logged->member) ||

@@ -201,7 +201,7 @@ static void durations_become_milliseconds(void **state) {
         {"18446744073709551615h", false, 0},
         {"", false, 0},
         {"s", false, 0},
-        {"1d", false, 0},
+        {"90d", true, UINT64_C(7776000000)},
         {"1 s", false, 0},
         {"1m30s", false, 0},
         {"0.5s", false, 0},

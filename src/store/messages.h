@@ -1,0 +1,123 @@
+// Reading stored room messages. wire/message_change.h describes the changes that write them, and rooms.h who
+// may read them.
+//
+// All rooms share one table and one increasing sequence of IDs. An edit or a deletion overwrites the message's
+// row and appends a notice, so a reader that follows the IDs learns of every change:
+//
+//   ID   100       101          102        103           104
+//        message   (deleted)    message    edit of 100   deletion of 101
+//
+// Lookups return 1 if found, 0 if not, and -1 on error. Lists work as in store.h. To get consistent results
+// from several calls, make them between store_hold and store_release.
+#pragma once
+
+#include "store/rooms.h"
+
+#define MESSAGE_OVERHEAD 150 // Each row counts as this many bytes more than its content.
+
+// --- the whole history -----------------------------------------------------------------------------------------
+
+struct history_state {
+    uint64_t last_id; // The highest ID given out so far. It need not belong to a row.
+    // The value of `last_id` when the current epoch or replicated log began. Databases that share an earlier
+    // history can differ above it.
+    uint64_t generation_began;
+    uint64_t rows, bytes; // The table's size, as herald.history.size counts it.
+    uint64_t stored;      // The number of messages ever stored.
+    uint64_t evicted;     // The number of rows ever removed to stay within herald.history.size.
+    uint64_t markers;     // The number of times that a read marker has advanced.
+    bool upgraded;        // The database was created by a release without General and direct messages.
+};
+// Reads a single row. Returns 0 or -1.
+int store_history_state(struct store *store, struct history_state *state, struct err *err);
+
+// Sets *ms to the elapsed time after which store_tick will have rows to remove: 0 if work remains now, and
+// UINT64_MAX if no row is due. Time must also advance now and then while history_state.rows is not 0, because
+// an age limit can be set later. Returns 0 or -1.
+int store_history_due(struct store *store, uint64_t *ms, struct err *err);
+
+// --- rows --------------------------------------------------------------------------------------------------------
+
+// The values are stored in the database. They are also bits that select rows in a query.
+enum message_kind {
+    MESSAGE_POSTED = 1,
+    MESSAGE_TOMBSTONE = 2,   // What remains of a deleted message. It keeps the name and the key in use.
+    MESSAGE_EDIT_NOTICE = 4, // Queries skip it once its message is deleted.
+    MESSAGE_DELETE_NOTICE = 8,
+    MESSAGE_IMPORTED = 16, // This bit is not a kind. Without it, a query skips imported rows.
+};
+#define MESSAGES_LIVE    (MESSAGE_POSTED | MESSAGE_EDIT_NOTICE | MESSAGE_DELETE_NOTICE)
+#define MESSAGES_HISTORY (MESSAGE_POSTED | MESSAGE_IMPORTED)
+
+// A notice has its own `id` and `at_ms`. Its room, author, clock and name are those of the affected message.
+struct stored_message {
+    uint64_t id;
+    enum message_kind kind;
+    bool imported;
+    uint64_t message;  // The ID of the message: `id` itself, or the target of a notice.
+    struct str origin; // The message's name is [origin, number].
+    uint64_t number;
+    int64_t room;        // See room_view.number.
+    struct uuid group;   // The group or room_general. It is nil for a direct room.
+    struct uuid pair[2]; // The accounts of a direct room.
+    struct uuid author;  // It is nil for an imported message whose author is unknown.
+    // Members who joined, or were enabled again, after this database revision cannot read the row, unless
+    // the room has `past_all`.
+    uint64_t clock;
+    bool past_all;
+    int64_t at_ms, edited_ms; // `edited_ms` is 0 unless the row is a message that was edited.
+    struct message_key key;
+    // The current activity of a message or an edit notice, or the deleter's login for a deletion notice.
+    struct str body;
+};
+
+// The row and its strings are valid only during the call, which must not read other messages. Returning
+// false ends the list after this row.
+typedef bool message_callback(const struct stored_message *message, void *context);
+
+// Returns the room of a row as one of its readers sees it.
+struct room_ref stored_message_room(const struct stored_message *message, const struct uuid *reader);
+
+// Finds a message or a tombstone by its name, and passes it to `each`. Checks no permission.
+int store_message(struct store *store, struct str origin, uint64_t number, message_callback *each,
+                  void *context, struct err *err);
+
+struct message_query {
+    // The query starts next to this ID, which it excludes, and moves the position over every row that it
+    // examines. After the last row, a forward query moves it to history_state.last_id. Start a backward query
+    // at MESSAGE_ID_MAX for the newest rows.
+    uint64_t position;
+    bool backward;
+    unsigned kinds;    // The MESSAGE_... bits of the rows to return.
+    unsigned scan_max; // The most rows to examine, including those that are skipped.
+    bool finished;     // Set by the query: no rows remain in its direction.
+};
+
+// Lists the rows of all rooms, forwards, without checking permissions. Live delivery and merging use this.
+int store_messages_all(struct store *store, struct message_query *query, message_callback *each,
+                       void *context, struct err *err);
+// Lists the rows of one room that the view allows.
+int store_messages_in(struct store *store, const struct room_view *view, struct message_query *query,
+                      message_callback *each, void *context, struct err *err);
+// Lists the rows that `account` can read in any of its rooms, in the order of their IDs. The time depends on
+// the number of those rooms and rows, and not on the traffic of other rooms.
+int store_messages_of(struct store *store, const struct uuid *account, enum room_scope scope,
+                      struct message_query *query, message_callback *each, void *context, struct err *err);
+
+// --- removed rows ------------------------------------------------------------------------------------------------
+
+// Eviction and expiry raise a room's `lost` to the removed ID. Imports and bulk deletions raise it to a new ID.
+struct room_loss {
+    int64_t room;
+    struct uuid group, pair[2]; // As in struct stored_message.
+    uint64_t lost;
+};
+// Lists the rooms whose `lost` is above `after`.
+int store_rooms_lost(struct store *store, uint64_t after,
+                     bool (*each)(const struct room_loss *loss, void *context), void *context,
+                     struct err *err);
+
+// Lists the bulk deletions that were applied after ID `after`, as the fields of ERASE changes that repeat them.
+int store_bulk_deletions(struct store *store, uint64_t after,
+                         bool (*each)(const struct message_change *erase, void *context), void *context,
+                         struct err *err);

@@ -1,0 +1,92 @@
+// Rooms, and who may read and write in them. A room belongs to a group, to a pair of accounts (a direct
+// room), or to all enabled accounts (General). messages.h reads the messages themselves.
+//
+// Lookups return 1 if found, 0 if not, and -1 on error. Lists work as in store.h. To get consistent results
+// from several calls, make them between store_hold and store_release.
+#pragma once
+
+#include "store/store.h"
+
+#define DIRECT_ROOMS_MAX 10000 // direct conversations that one account can start
+
+// --- settings ------------------------------------------------------------------------------------------------
+
+enum direct_policy { DIRECT_OFF, DIRECT_SHARED, DIRECT_ANYONE };
+
+// The replicated `herald.*` settings. A missing or invalid value means the default. In a database that was
+// upgraded from a release without them, General and direct messages are off by default.
+struct room_settings {
+    uint64_t size;             // herald.history.size, in bytes
+    uint64_t age_ms;           // herald.history.age; 0 means no limit
+    uint64_t rate;             // herald.history.rate, in bytes per second
+    bool general;              // herald.general
+    enum direct_policy direct; // herald.direct
+};
+int store_room_settings(struct store *store, struct room_settings *settings, struct err *err);
+const char *direct_policy_name(enum direct_policy policy);
+
+// --- one account's view of a room ------------------------------------------------------------------------------
+
+struct room_view {
+    struct room_ref ref;
+    // The group's name, GENERAL_ALIAS, or the other account's login. It is empty if that account is deleted.
+    char name[LOGIN_MAX_BYTES + 1];
+    // The room's number in this database, as in stored_message.room. It is ROOM_UNUSED for a direct room that
+    // has never had a message.
+    int64_t number;
+    struct room_options options; // General and direct rooms always have `past_all`.
+    struct uuid speakers;        // See struct group.
+    uint64_t members;
+    bool muted, moderator;
+    // The account can read the messages with an ID above `floor` and a database revision of at least `since`.
+    uint64_t floor, since;
+    uint64_t lost; // A subscriber whose position is below this ID may have missed a message or a deletion.
+};
+#define ROOM_GENERAL 0
+#define ROOM_UNUSED  INT64_MIN
+
+// Resolves the value of `to`: a group's UUID or name, or General's UUID or alias. A group that got the alias
+// as its name in an earlier release keeps it. This checks no permission, and finds General even if it is off.
+int store_room_named(struct store *store, struct str to, struct room_ref *room, struct err *err);
+// Resolves the value of `with`: an account's login, or any UUID, because a conversation outlives an account.
+int store_peer_named(struct store *store, struct str with, struct room_ref *room, struct err *err);
+
+// Finds a room that `account` can read. That requires an enabled account, and membership of the group, or
+// General being on, or a direct room that has been used or to which the account may write.
+int store_room_view(struct store *store, const struct uuid *account, const struct room_ref *room,
+                    struct room_view *view, struct err *err);
+
+enum room_scope {
+    ROOMS_GROUPS, // the account's groups
+    ROOMS_ALL,    // General if it is on, then the groups, then the direct rooms that have been used
+};
+// Lists the rooms that `account` can read. The callback may use the other functions of this file, and those
+// of messages.h that take a struct room_view.
+int store_room_views(struct store *store, const struct uuid *account, enum room_scope scope,
+                     bool (*each)(const struct room_view *view, void *context), void *context,
+                     struct err *err);
+
+// Makes the permission checks of a MESSAGE change without storing anything, for live-only and oversized
+// messages. Returns DONE, LIVE_ONLY, CREDENTIAL, FORBIDDEN, ABSENT, MUTED or FAILED, as described in
+// wire/message_change.h. After DONE, LIVE_ONLY and MUTED, `view` describes the room.
+enum outcome store_may_post(struct store *store, const struct change *change, struct room_view *view,
+                            struct err *err);
+
+// --- read markers ----------------------------------------------------------------------------------------------
+
+#define UNREAD_MAX  100  // Unread counts stop here.
+#define UNREAD_SCAN 2000 // They consider only this many of a room's newest rows.
+
+struct room_unread {
+    uint64_t read;   // The account's read marker, or 0.
+    uint64_t last;   // The newest message that the account can read, or 0.
+    unsigned unread; // The number of other users' messages after the marker.
+};
+// Returns 0 or -1. The time does not depend on the size of the history.
+int store_unread(struct store *store, const struct uuid *account, const struct room_view *view,
+                 struct room_unread *unread, struct err *err);
+
+// Lists the markers that have advanced since history_state.markers was `after`, each with its new serial number.
+int store_markers_after(struct store *store, uint64_t after, unsigned limit,
+                        bool (*each)(const struct read_marker *marker, uint64_t serial, void *context),
+                        void *context, struct err *err);

@@ -1,0 +1,159 @@
+// Builds, encodes and decodes the changes of stored room messages. See message_change.h.
+#include "wire/change.h"
+
+#include "wire/coder.h"
+
+#include <string.h>
+
+#define MARKER_SIZE ((size_t)(16 + 16 + 1 + 8))
+
+const struct uuid room_general = {
+    {0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff}};
+
+bool room_is_general(const struct uuid *uuid) {
+    return memcmp(uuid, &room_general, sizeof *uuid) == 0;
+}
+
+bool change_is_of_messages(int kind) {
+    return kind >= CHANGE_MESSAGE && kind <= CHANGE_IMPORT;
+}
+
+// An older node would refuse a membership change in General, because it knows no such group.
+bool change_has_room_fields(const struct change *change) {
+    if (change->kind == CHANGE_MEMBER_ADD || change->kind == CHANGE_MEMBER_REMOVE)
+        return change->room.sets != 0 || room_is_general(&change->uuid);
+    return (change->kind == CHANGE_GROUP_ADD || change->kind == CHANGE_GROUP_MODIFY) &&
+           change->room.sets != 0;
+}
+
+// --- building a change ---------------------------------------------------------------------------------------
+
+void message_change_init(struct change *change, int kind, int64_t now_us) {
+    memset(change, 0, sizeof *change);
+    change->kind = (enum change_kind)kind;
+    change->message.now_us = now_us > 0 ? (uint64_t)now_us : 0;
+    change->at_ms = now_us / 1000;
+}
+
+bool message_key_is_set(const struct message_key *key) {
+    static const uint8_t none[sizeof key->digest];
+    return memcmp(key->digest, none, sizeof none) != 0;
+}
+
+// The fingerprint can be short and its hash key public, because it is compared only between two messages of
+// the same author.
+void message_change_set_key(struct change *change, struct str key) {
+    struct message_change *message = &change->message;
+    struct secret_key author = {0};
+    struct secret_table_key room;
+    struct secret_digest digest;
+    if (key.len == 0) return;
+    memcpy(author.bytes, message->author.bytes, sizeof message->author.bytes);
+    secret_digest(&author, key, &digest);
+    memcpy(message->key.digest, digest.bytes, sizeof message->key.digest);
+    memcpy(room.bytes, message->room.uuid.bytes, sizeof room.bytes);
+    message->key.fingerprint = secret_table_hash(&room, change->value);
+}
+
+bool message_change_set_name(struct change *change, struct str origin, uint64_t number) {
+    struct message_change *message = &change->message;
+    if (origin.len == 0 || memchr(origin.ptr, '\0', origin.len) || !text_is_utf8(origin)) return false;
+    message->id = number;
+    return str_copy(str_equal_text(origin, MESSAGE_ORIGIN) ? STR("") : origin, message->origin,
+                    sizeof message->origin);
+}
+
+// --- encoding ------------------------------------------------------------------------------------------------
+
+static bool code_flag(struct coder *coder, bool flag) {
+    uint64_t byte = code_natural(coder, flag, 1);
+    coder_require(coder, byte <= 1);
+    return byte == 1;
+}
+
+static void code_room(struct coder *coder, struct room_ref *room) {
+    code_uuid(coder, &room->uuid);
+    room->direct = code_flag(coder, room->direct);
+}
+
+static void code_key(struct coder *coder, struct message_key *key) {
+    if (!code_flag(coder, message_key_is_set(key))) return;
+    code_bytes(coder, key->digest, sizeof key->digest);
+    key->fingerprint = code_natural(coder, key->fingerprint, 8);
+    coder_require(coder, message_key_is_set(key));
+}
+
+static void code_name(struct coder *coder, struct message_change *message) {
+    CODE_TEXT(coder, message->origin, 0);
+    message->id = code_natural(coder, message->id, 8);
+}
+
+static void code_marker(struct coder *coder, struct read_marker *marker) {
+    code_uuid(coder, &marker->account);
+    code_room(coder, &marker->room);
+    marker->id = code_natural(coder, marker->id, 8);
+}
+
+int read_marker_append(struct buf *value, const struct read_marker *marker) {
+    struct coder coder = {.out = value};
+    struct read_marker copy = *marker;
+    if (buf_reserve(value, MARKER_SIZE) != 0) return -1;
+    code_marker(&coder, &copy);
+    return coder.status;
+}
+
+bool read_marker_next(struct str *value, struct read_marker *marker) {
+    struct coder coder = {.left = *value};
+    *marker = (struct read_marker){0};
+    code_marker(&coder, marker);
+    *value = coder.left;
+    return coder.status == 0;
+}
+
+void message_change_code(struct coder *coder, struct change *change) {
+    struct message_change *message = &change->message;
+    message->now_us = code_natural(coder, message->now_us, 8);
+    if (change->kind == CHANGE_READ) {
+        code_value(coder, &change->value, READ_MARKERS_MAX * MARKER_SIZE);
+        return;
+    }
+    code_uuid(coder, &message->author);
+    if (change->kind != CHANGE_IMPORT) change->credential = code_natural(coder, change->credential, 8);
+    if (change->kind != CHANGE_EDIT) code_room(coder, &message->room);
+    if (change->kind != CHANGE_MESSAGE) code_name(coder, message);
+    if (change->kind == CHANGE_MESSAGE || change->kind == CHANGE_IMPORT) code_key(coder, &message->key);
+    if (change->kind == CHANGE_ERASE) {
+        message->scope = (enum erase_scope)code_natural(coder, (uint64_t)message->scope, 1);
+        coder_require(coder, message->scope <= ERASE_AUTHOR_IN_ROOM);
+    }
+    if (change->kind == CHANGE_IMPORT) {
+        message->sent_us = code_natural(coder, message->sent_us, 8);
+        message->clock = code_natural(coder, message->clock, 8);
+        message->edited_ms = (int64_t)code_natural(coder, (uint64_t)message->edited_ms, 8);
+    }
+    code_value(coder, &change->value, change->kind == CHANGE_ERASE ? LOGIN_MAX_BYTES : STORED_MESSAGE_MAX);
+    coder_require(coder,
+                  change->value.len > 0 || change->kind == CHANGE_ERASE || change->kind == CHANGE_IMPORT);
+}
+
+void room_change_code(struct coder *coder, struct change *change) {
+    struct room_change *room = &change->room;
+    room->sets = (unsigned)code_natural(coder, room->sets, 1);
+    if (change->kind == CHANGE_MEMBER_ADD)
+        coder_require(coder, room->sets == 0 || room->sets == ROOM_SETS_MODERATOR ||
+                                 room->sets == ROOM_BY_MODERATOR);
+    else
+        coder_require(coder, room->sets <= (change->kind == CHANGE_MEMBER_REMOVE ? 0u : ROOM_SETS_OPTIONS));
+    coder_require(coder, change_has_room_fields(change));
+    if (room->sets & ROOM_SETS_HISTORY) room->options.live_only = code_flag(coder, room->options.live_only);
+    if (room->sets & ROOM_SETS_PAST) room->options.past_all = code_flag(coder, room->options.past_all);
+    if (room->sets & ROOM_SETS_MAX_AGE) {
+        room->options.max_age_ms = code_natural(coder, room->options.max_age_ms, 8);
+        coder_require(coder, room->options.max_age_ms <= ROOM_AGE_MAX_MS);
+    }
+    if (room->sets & ROOM_SETS_MODERATOR) room->moderator = code_flag(coder, room->moderator);
+    if (room->sets & ROOM_BY_MODERATOR) {
+        code_uuid(coder, &room->actor);
+        change->credential = code_natural(coder, change->credential, 8);
+    }
+}

@@ -1,0 +1,158 @@
+// The replicated changes behind stored room messages. change.h includes this file. All of these changes need
+// batch level 6. The five kinds are silent: they do not advance the database revision, appear in the change
+// feed or use change.request.
+//
+// Each kind lists the fields of struct change that it reads, and its outcomes other than DONE. Fields that
+// start with a dot are in `change.message`. `credential` is the credential version that authenticated .author,
+// or 0 to skip that check. CREDENTIAL means that this version is outdated, that the account is disabled or
+// deleted, or that the admin or token is no longer valid.
+//
+//   MESSAGE  .room, .author, credential, value (the activity as JSON, with `authenticated_user`), optionally
+//            .key. answer.message is the new ID. The checks run in this order:
+//              REPEATED    The author used the key for this content before. answer.message is the first ID.
+//              KEY_REUSED  The author used the key for other content or another room.
+//              CREDENTIAL
+//              ABSENT      The room does not exist, the author is not a member, General is off, or the author
+//                          may not write to the other account.
+//              MUTED, LIVE_ONLY
+//              FULL        The author has started DIRECT_ROOMS_MAX conversations.
+//            With `admin`, that token publishes on behalf of .author, who need not be a member. FORBIDDEN: the
+//            token may not act for the author, or the room is direct.
+//   EDIT     .id or .origin, .author, credential, value (the new activity). ABSENT: the message does not
+//            exist, is deleted or has another author, or the author has left the room. MUTED.
+//   ERASE    With .scope ERASE_ONE: .id or .origin, value (the login to show as the deleter), and either an
+//            admin (`admin`, `person` or `machine`) or .author with credential. That account must be the
+//            message's author or a moderator of its room. Otherwise the outcome is ABSENT, as for a message
+//            that does not exist or is already deleted. answer.whose is the message's author.
+//            The other scopes delete all messages of .room, of .author, or of .author in .room, up to .id (0
+//            means all). FORBIDDEN without an admin. ABSENT: there is no such room. Direct rooms cannot be named.
+//            After EDIT and ERASE_ONE, answer.message is the ID of the affected message.
+//   READ     value (markers from read_marker_append). It is always DONE, and skips markers for rooms that the
+//            account cannot read.
+//   IMPORT   .room, .author (nil if unknown), .origin and .id (the original name), .sent_us, .clock, .edited_ms,
+//            optionally .key, and value. An empty value imports the deletion of that name, and the other fields
+//            may then be zero. The author's account need not exist. answer.message is the row's ID. REPEATED:
+//            the message is known or was deleted. ABSENT: the group does not exist.
+#pragma once
+
+#include "base/buf.h"
+#include "base/uuid.h"
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#define MESSAGE_CHANGE_KINDS(X)                                                                              \
+    X(MESSAGE, 19, "message")                                                                                \
+    X(EDIT, 20, "edit")                                                                                      \
+    X(ERASE, 21, "erase")                                                                                    \
+    X(READ, 22, "read")                                                                                      \
+    X(IMPORT, 23, "import")
+
+#define STORED_MESSAGE_MAX ((size_t)1024 * 1024) // bytes of a stored activity
+#define MESSAGE_KEY_MAX    255                   // bytes of an idempotency key
+#define MESSAGE_ORIGIN_MAX 70                    // bytes of a server ID followed by ".rooms"
+#define MESSAGE_ID_MAX     (UINT64_C(1) << 53) // IDs stay below this, so JavaScript represents them exactly.
+#define READ_MARKERS_MAX   1024                // markers in one READ change
+
+// A stored message has the name [MESSAGE_ORIGIN, ID], unless it was imported under an older name.
+#define MESSAGE_ORIGIN "log.rooms"
+
+// --- rooms ---------------------------------------------------------------------------------------------------
+
+// General is the room of all enabled accounts. Clients address it by its UUID or its alias. The API refuses
+// the alias as the name of a group.
+#define GENERAL_ALIAS "@general"
+#define GENERAL_NAME  "General"
+extern const struct uuid room_general; // ffffffff-ffff-ffff-ffff-ffffffffffff
+bool room_is_general(const struct uuid *uuid);
+
+// Names a room from the point of view of one account.
+struct room_ref {
+    struct uuid uuid; // A group, room_general, or the other account of a direct room.
+    bool direct;
+};
+
+// The options of a group's room. Zero is the default for each.
+struct room_options {
+    bool live_only;      // Messages are delivered but not stored. The API shows `history: false`.
+    bool past_all;       // Members can also read the messages from before they joined.
+    uint64_t max_age_ms; // Older messages are deleted. 0 means the setting herald.history.age.
+};
+#define ROOM_AGE_MAX_MS (UINT64_C(36500) * 86400000)
+
+enum {
+    ROOM_SETS_HISTORY = 1, // GROUP_ADD and GROUP_MODIFY can set these three options.
+    ROOM_SETS_PAST = 2,
+    ROOM_SETS_MAX_AGE = 4,
+    ROOM_SETS_OPTIONS = 7,
+    ROOM_SETS_MODERATOR = 8, // MEMBER_ADD sets `moderator`. Otherwise a member keeps the flag.
+    // A moderator, and not an admin, asks for this MEMBER_ADD, which can only mute or unmute. FORBIDDEN:
+    // `actor` is not a moderator, or the member is one. ABSENT: the account is not a member.
+    ROOM_BY_MODERATOR = 16,
+};
+
+// The fields that group and membership changes gain at batch level 6. A change without `sets` keeps its
+// earlier encoding. A GROUP_MODIFY may leave change.sets empty if it sets one of these.
+//
+// MEMBER_ADD and MEMBER_REMOVE also accept room_general as the group. They then set and clear the account's
+// flags there.
+struct room_change {
+    unsigned sets;
+    struct room_options options;
+    bool moderator;
+    struct uuid actor; // For ROOM_BY_MODERATOR, with change.credential.
+};
+
+// --- messages ------------------------------------------------------------------------------------------------
+
+// The stored form of an idempotency key. All zero means that the message has no key.
+struct message_key {
+    uint8_t digest[16];   // It covers the author and the client's key.
+    uint64_t fingerprint; // It covers the room and the content.
+};
+
+enum erase_scope { ERASE_ONE, ERASE_ROOM, ERASE_AUTHOR, ERASE_AUTHOR_IN_ROOM };
+
+struct message_change {
+    uint64_t now_us; // The proposer's wall clock, from which new IDs are derived.
+    struct room_ref room;
+    struct uuid author;
+    struct message_key key;
+    // The name of an existing message. An empty origin stands for MESSAGE_ORIGIN, and `id` is then the ID.
+    char origin[MESSAGE_ORIGIN_MAX + 1];
+    uint64_t id;
+    enum erase_scope scope;
+    uint64_t sent_us;  // IMPORT: The time at which the message was first accepted.
+    uint64_t clock;    // IMPORT: The database revision that decides which members can read the message.
+    int64_t edited_ms; // IMPORT: The time of the last edit, or 0.
+};
+
+struct read_marker {
+    struct uuid account;
+    struct room_ref room;
+    uint64_t id; // The account has read the room up to this message.
+};
+
+struct change;
+struct coder;
+
+// Zeroes the change, and sets its kind (an enum change_kind) and its time. Pass clock_wall_us().
+void message_change_init(struct change *change, int kind, int64_t now_us);
+// Sets the idempotency key of a MESSAGE whose room, author and value are already set. An empty key means none.
+void message_change_set_key(struct change *change, struct str key);
+// Sets the name of the message to edit, erase or import. Returns false if no stored message can have it.
+bool message_change_set_name(struct change *change, struct str origin, uint64_t number);
+bool message_key_is_set(const struct message_key *key);
+
+// Appends a marker to the value of a READ change. Returns -1 if out of memory.
+int read_marker_append(struct buf *value, const struct read_marker *marker);
+// Takes the next marker off the value of a READ change. Returns false at its end.
+bool read_marker_next(struct str *value, struct read_marker *marker);
+
+bool change_is_of_messages(int kind); // Takes an enum change_kind.
+// Returns whether a group or membership change needs batch level 6.
+bool change_has_room_fields(const struct change *change);
+
+// For change.c: these encode or decode the fields of the five kinds, and those of change.room.
+void message_change_code(struct coder *coder, struct change *change);
+void room_change_code(struct coder *coder, struct change *change);
