@@ -73,6 +73,7 @@ struct member_view {
     uint64_t lag_ms[ROSTER_MEMBERS];
     char self[STORE_MEMBER_SIZE];
     bool reached; // etcd responds, so there is quorum
+    bool moves;   // the database still follows the log of another generation
     // Without quorum: the nodes that still answer on their cluster port, including this one.
     bool answers[ROSTER_MEMBERS];
     // A problem of the whole cluster, or empty. The problems of single nodes are in `roster`.
@@ -117,13 +118,19 @@ struct member_comer {
 };
 int member_host_join(struct member *member, const struct member_comer *comer, struct buf *out,
                      struct err *err);
-// Serves part of a database snapshot ("image"), starting at byte `from`. A new download gets a snapshot of at
-// least revision `clock`. On entry *of is the ID of the snapshot that the earlier parts came from, or 0 if
-// unknown. Returns 1 with the part in `out`, the total size in *size and the snapshot ID in *of. Returns 0 if
-// the snapshot is being created or has been replaced; the client must then restart at byte 0. Returns -1 and
-// sets `err` on failure.
-int member_host_image(struct member *member, uint64_t from, uint64_t clock, uint64_t *of, struct buf *out,
-                      uint64_t *size, struct err *err);
+// How recent a database snapshot must be. Room messages advance only the log revision, and older releases ask
+// only for the database revision.
+struct image_minimum {
+    uint64_t clock;    // database revision
+    uint64_t revision; // log revision
+};
+// Serves part of a database snapshot ("image"), starting at byte `from`. A new download gets a snapshot that
+// is at least as recent as `minimum`. On entry *of is the ID of the snapshot that the earlier parts came from,
+// or 0 if unknown. Returns 1 with the part in `out`, the total size in *size and the snapshot ID in *of.
+// Returns 0 if the snapshot is being created or has been replaced; the client must then restart at byte 0.
+// Returns -1 and sets `err` on failure.
+int member_host_image(struct member *member, uint64_t from, struct image_minimum minimum, uint64_t *of,
+                      struct buf *out, uint64_t *size, struct err *err);
 bool member_token_is_open(void *member, const char *print); // callback for struct tls_tokens
 // Returns true if a node may join without a token, because it comes from an earlier or a parallel generation
 // of this cluster. A generation is the cluster as it exists between two recoveries.

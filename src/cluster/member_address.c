@@ -47,6 +47,7 @@ static bool read_standing(struct member *member, const char *address, struct str
     standing->survives = str_equal_text(value_member_text(object, "survives"), "1");
     standing->there = str_equal_text(value_member_text(object, "there"), "1");
     standing->twin = str_equal_text(value_member_text(object, "twin"), "1");
+    (void)text_parse_u64(value_member_text(object, "revision"), &standing->revision);
     (void)text_parse_u64(value_member_text(object, "synced"), &standing->synced);
     (void)str_copy(value_member_text(object, "name"), standing->name, sizeof standing->name);
     (void)str_copy(value_member_text(object, "place"), standing->place, sizeof standing->place);
@@ -131,6 +132,7 @@ int member_host_standing(struct member *member, const char *who, uint64_t run, s
     pthread_mutex_lock(&member->mutex);
     uint64_t clock = member->proposer ? proposer_clock(member->proposer) : 0;
     const struct member_view *view = &member->view;
+    uint64_t revision = member->proposer && !view->moves ? proposer_revision(member->proposer, NULL) : 0;
     if (is_twin(member, who, run)) {
         const char *end = at.len > 0 ? memchr(at.ptr, ',', at.len) : NULL;
         if (end) at.len = (size_t)(end - at.ptr);
@@ -141,8 +143,8 @@ int member_host_standing(struct member *member, const char *who, uint64_t run, s
     }
     int rc = buf_printf(out,
                         "{\"journal\":\"%s\",\"generation\":%" PRIu64 ",\"root\":%" PRIu64
-                        ",\"clock\":%" PRIu64 ",\"reached\":%d,\"survives\":%d",
-                        view->journal, view->generation, view->root, clock, view->reached,
+                        ",\"clock\":%" PRIu64 ",\"revision\":%" PRIu64 ",\"reached\":%d,\"survives\":%d",
+                        view->journal, view->generation, view->root, clock, revision, view->reached,
                         member->settings.survive_ms > 0) |
              write_known(member, who, run, out) | buf_append_text(out, "}");
     pthread_mutex_unlock(&member->mutex);

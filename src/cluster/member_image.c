@@ -18,7 +18,7 @@
 #include <unistd.h>
 
 #define PIECE_MOST (2u << 20)
-#define MAKING_MS  120000u // time allowed for the other node to create the snapshot
+#define MAKING_MS  600000u // time allowed for the other node to create the snapshot
 
 static void file_of(const struct member *member, char path[4200]) {
     (void)snprintf(path, 4200, "%s/image.taken", member->home);
@@ -40,15 +40,16 @@ static int begin_anew(int fd, struct err *err) {
     return err_system(err, errno, "cannot write the database snapshot");
 }
 
-static int take_pieces(struct member_client *ask, uint64_t clock, int fd, struct err *err) {
+static int take_pieces(struct member_client *ask, struct image_minimum minimum, int fd, struct err *err) {
     uint64_t from = 0, end_ms = clock_monotonic_ms() + MAKING_MS;
     struct member_whole whole = {.size = 1};
     while (from < whole.size) {
         struct buf piece = {0};
-        char path[100];
+        char path[160];
         unsigned status;
-        (void)snprintf(path, sizeof path, "/cluster/1/image?from=%" PRIu64 "&of=%" PRIu64 "&clock=%" PRIu64,
-                       from, whole.image, clock);
+        (void)snprintf(path, sizeof path,
+                       "/cluster/1/image?from=%" PRIu64 "&of=%" PRIu64 "&clock=%" PRIu64 "&revision=%" PRIu64,
+                       from, whole.image, minimum.clock, minimum.revision);
         int rc =
             member_client_ask(ask, "GET", path, (struct str){0}, PIECE_MOST, &piece, &status, &whole, err);
         if (rc == 0 && status != 200 && status != 206 && status != 202)
@@ -72,14 +73,15 @@ static int take_pieces(struct member_client *ask, uint64_t clock, int fd, struct
     return fsync(fd) == 0 ? 0 : err_system(err, errno, "cannot write the database snapshot");
 }
 
-static int take_from(struct member *member, const char *address, uint64_t clock, struct err *err) {
+static int take_from(struct member *member, const char *address, struct image_minimum minimum,
+                     struct err *err) {
     char path[4200];
     struct member_papers papers = member_papers(member);
     file_of(member, path);
     int fd = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOFOLLOW, 0600);
     if (fd < 0) return err_system(err, errno, "cannot write %s", path);
     struct member_client *ask = member_client_open(address, &papers, err);
-    int rc = ask ? take_pieces(ask, clock, fd, err) : -1;
+    int rc = ask ? take_pieces(ask, minimum, fd, err) : -1;
     member_client_close(ask);
     close(fd);
     return rc;
@@ -87,12 +89,14 @@ static int take_from(struct member *member, const char *address, uint64_t clock,
 
 // Validates a downloaded database snapshot. A newer release may send one that this version cannot read. A
 // node that lags, or that now follows another replicated log, may send one that is of no use here.
-static int check_image(const struct member *member, uint64_t clock, struct err *err) {
+static int check_image(const struct member *member, struct image_minimum minimum, struct err *err) {
     struct store_image image;
     char path[4200];
     file_of(member, path);
     if (store_image_check(path, &image, err) != 0) return -1;
-    if (strcmp(image.journal.identity, member->state.journal) == 0 && image.clock >= clock) return 0;
+    if (strcmp(image.journal.identity, member->state.journal) == 0 && image.clock >= minimum.clock &&
+        image.journal.revision >= minimum.revision)
+        return 0;
     return err_set(err, ERR_BUSY,
                    "the other node's snapshot is older than this database, or from another generation");
 }
@@ -108,11 +112,11 @@ static int take_any(struct member *member, struct proposer *proposer, struct err
         // Keep the first error, because the nodes that are tried later may belong to the cluster from before
         // or after a recovery.
         struct err *why = asked ? &more : err;
-        uint64_t clock;
-        if (!member_may_take_from(member, proposer, address, &clock)) continue;
+        struct image_minimum minimum;
+        if (!member_may_take_from(member, proposer, address, &minimum)) continue;
         if (!asked) log_info(L_MSG("downloading a database snapshot from another node"));
         asked = true;
-        if (take_from(member, address, clock, why) == 0 && check_image(member, clock, why) == 0) return 0;
+        if (take_from(member, address, minimum, why) == 0 && check_image(member, minimum, why) == 0) return 0;
     }
     return -1;
 }
@@ -142,14 +146,46 @@ static bool tell_conflicts(const struct member *member) {
     return rc == 0 && path[0];
 }
 
+struct fetch {
+    struct member *member;
+    struct proposer *proposer;
+    atomic_bool done;
+    int rc;
+    struct err err;
+};
+
+static void *download_and_install(void *context) {
+    struct fetch *fetch = context;
+    char path[4200];
+    file_of(fetch->member, path);
+    fetch->rc = take_any(fetch->member, fetch->proposer, &fetch->err);
+    if (fetch->rc == 0) fetch->rc = proposer_take_image(fetch->proposer, path, &fetch->err);
+    atomic_store(&fetch->done, true);
+    return NULL;
+}
+
+// A large snapshot takes minutes, and a node that stops reporting for that long loses its vote. Another thread
+// therefore does the work while the cluster thread reports. Reporting changes nothing that the work reads.
+static int fetch_while_reporting(struct member *member, struct proposer *proposer, struct err *err) {
+    const struct timespec pause = {.tv_nsec = 10 * 1000000};
+    struct fetch fetch = {.member = member, .proposer = proposer};
+    pthread_t thread;
+    int errnum = pthread_create(&thread, NULL, download_and_install, &fetch);
+    if (errnum != 0) return err_system(err, errnum, "cannot start a thread");
+    while (!atomic_load(&fetch.done)) {
+        (void)clock_nanosleep(CLOCK_MONOTONIC, 0, &pause, NULL);
+        if (member->etcd) member_report(member, proposer, clock_monotonic_ms());
+    }
+    (void)pthread_join(thread, NULL);
+    *err = fetch.err;
+    return fetch.rc;
+}
+
 void member_fetch_image(struct member *member, struct proposer *proposer) {
     struct err err;
-    char path[4200];
-    file_of(member, path);
-    int rc = take_any(member, proposer, &err);
+    int rc = fetch_while_reporting(member, proposer, &err);
     // No other node has a snapshot as recent as this database yet.
     if (rc != 0 && err.code == ERR_ABSENT) return;
-    if (rc == 0) rc = proposer_take_image(proposer, path, &err);
     if (rc == 0)
         log_info(L_MSG("installed a database snapshot from another node"));
     else

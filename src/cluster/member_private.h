@@ -128,6 +128,10 @@ struct member {
         size_t learned;             // entries at the end of state.others learned without quorum
         char found[ROSTER_ADDRESS]; // last learned node address, until etcd records it too
     } reach;
+    struct {              // the last measurement of the replicated log's size
+        uint64_t used;    // bytes in etcd; 0 if unknown
+        uint64_t applied; // bytes of batches that this node had applied by then
+    } log_size;
     struct { // when each periodic action or log message last happened
         uint64_t reported_ms, told_ms, split_ms, roomed_ms, tried_ms;
     } last;
@@ -169,6 +173,10 @@ struct member_papers member_papers(const struct member *member); // this node's 
 #define WRITES_MAX 32u
 // Queues the write `made` for the cluster thread to send to etcd. Frees it on failure.
 int member_note(struct member *member, struct member_write *made, struct err *err);
+
+// member_thread.c
+// Writes this node's status report to etcd, if one is due.
+void member_report(struct member *member, struct proposer *proposer, uint64_t now_ms);
 
 // member_address.c
 struct standing;

@@ -368,15 +368,20 @@ static void *make_image(void *context) {
     return NULL;
 }
 
+static bool is_recent_enough(const struct member *member, struct image_minimum minimum) {
+    return member->image.clock >= minimum.clock && member->image.holds >= minimum.revision;
+}
+
 // Starts creating a database snapshot for another node. Log entries after the snapshot must not be compacted
 // from now on, which this node announces in its next status report. The caller holds the mutex.
-static int begin_image(struct member *member, uint64_t clock, uint64_t now_ms, struct err *err) {
+static int begin_image(struct member *member, struct image_minimum minimum, uint64_t now_ms,
+                       struct err *err) {
     pthread_t thread;
     if (member->image.state == IMAGE_MAKING) return 0;
     member->image.holds = member->proposer ? proposer_revision(member->proposer, NULL) : 0;
     if (member->image.holds == 0) return err_set(err, ERR_BUSY, "this node has no database to send yet");
     member->image.clock = proposer_clock(member->proposer);
-    if (member->image.clock < clock)
+    if (!is_recent_enough(member, minimum))
         return err_set(err, ERR_BUSY, "this node is behind the node that requested the snapshot");
     member->image.state = IMAGE_MAKING;
     member->image.id = secret_random_u64() | 1;
@@ -407,12 +412,12 @@ static int read_piece(int fd, uint64_t from, struct buf *out, uint64_t *size, st
     return 1;
 }
 
-int member_host_image(struct member *member, uint64_t from, uint64_t clock, uint64_t *of, struct buf *out,
-                      uint64_t *size, struct err *err) {
+int member_host_image(struct member *member, uint64_t from, struct image_minimum minimum, uint64_t *of,
+                      struct buf *out, uint64_t *size, struct err *err) {
     uint64_t now_ms = clock_monotonic_ms();
     int rc = 0, fd = -1;
     pthread_mutex_lock(&member->mutex);
-    bool other = from > 0 && *of != 0 && *of != member->image.id, late = member->image.clock >= clock;
+    bool other = from > 0 && *of != 0 && *of != member->image.id, late = is_recent_enough(member, minimum);
     if (member->image.state == IMAGE_FAILED) {
         *err = member->image.err;
         member->image.state = IMAGE_NONE;
@@ -429,7 +434,7 @@ int member_host_image(struct member *member, uint64_t from, uint64_t clock, uint
         rc = fd >= 0 ? 0 : -1;
     } else {
         member->image.begun = false;
-        rc = begin_image(member, clock, now_ms, err);
+        rc = begin_image(member, minimum, now_ms, err);
     }
     pthread_mutex_unlock(&member->mutex);
     return fd >= 0 ? read_piece(fd, from, out, size, err) : rc;

@@ -11,6 +11,7 @@
 #include "cluster/member_actions.h"
 #include "cluster/order.h"
 #include "cluster/order_batch.h"
+#include "cluster/propose_space.h"
 #include "cluster/recover_compare.h"
 
 #include <inttypes.h>
@@ -21,11 +22,15 @@
 #include <time.h>
 #include <unistd.h>
 
-#define ROOM_MS 10000u // minimum interval between attempts to free space in etcd
-#define TRY_MS  10000u // time without quorum before a local etcd that was given up is restarted
+#define ROOM_MS       10000u     // minimum interval between attempts to free space in etcd
+#define MEASURE_BYTES (1u << 20) // growth of the replicated log after which its size is measured again
+#define TRY_MS        10000u     // time without quorum before a local etcd that was given up is restarted
 
-static const struct trim_settings trims = {
-    .away_ms = 60000, .keep_ms = 600000, .keep_bytes = 64u << 20, .most_bytes = 512u << 20};
+static const struct trim_settings trims = {.away_ms = 60000,
+                                           .keep_ms = 3600000,
+                                           .keep_bytes = 128u << 20,
+                                           .crowded_bytes = 320u << 20,
+                                           .most_bytes = 512u << 20};
 
 static const struct roster_member *own_of(const struct member *member) {
     return roster_find(&member->view.roster, member->state.id);
@@ -66,6 +71,7 @@ static void publish(struct member *member, const struct roster *roster, uint64_t
     pthread_mutex_lock(&member->mutex);
     if (roster) member->view.roster = *roster;
     member->view.reached = roster != NULL;
+    member->view.moves = member->moves;
     memcpy(member->view.self, member->state.id, sizeof member->view.self);
     memcpy(member->view.journal, member->state.journal, sizeof member->view.journal);
     member->view.generation = member->state.generation;
@@ -219,6 +225,9 @@ static void agree(struct member *member, struct proposer *proposer, uint64_t now
     const struct roster_member *oldest;
     char why[PROPOSER_WHY] = "";
     unsigned level = presence_level(&member->presence, &member->view.roster, now_ms, &oldest);
+    // A joining node has not reported its level yet. Room messages need not pause for it, because a release that
+    // does not store messages cannot open this database.
+    if (oldest && oldest->report == 0 && proposer_level(proposer) >= BATCH_MESSAGES) return;
     if (oldest)
         (void)snprintf(why, sizeof why,
                        "%s runs %s%s, which does not support this change: upgrade it to this node's version",
@@ -226,7 +235,22 @@ static void agree(struct member *member, struct proposer *proposer, uint64_t now
     proposer_agree(proposer, (uint8_t)level, why);
 }
 
-static void report(struct member *member, struct proposer *proposer, uint64_t now_ms) {
+// Tells the proposer how large the replicated log is, so that it can refuse room messages. An idle node does not
+// ask etcd again unless the log is too large.
+static void measure_log(struct member *member, struct proposer *proposer) {
+    struct etcd_state state;
+    struct err err;
+    uint64_t applied;
+    (void)proposer_revision(proposer, &applied);
+    bool fits = member->log_size.used > 0 && member->log_size.used <= SPACE_LOG_BYTES;
+    if (fits && applied - member->log_size.applied < MEASURE_BYTES) return;
+    if (etcd_status(member->etcd, &state, &err) != 0) return;
+    member->log_size.used = state.used;
+    member->log_size.applied = applied;
+    proposer_note_log_size(proposer, state.used);
+}
+
+void member_report(struct member *member, struct proposer *proposer, uint64_t now_ms) {
     const struct roster_member *own = own_of(member);
     struct buf value = {0};
     struct err err;
@@ -248,6 +272,7 @@ static void report(struct member *member, struct proposer *proposer, uint64_t no
         now.ready = proposer_is_current(proposer) && !proposer_needs_image(proposer);
         now.holds = member_holds(member, now_ms);
         mark_place(member, now.applied, now_ms);
+        measure_log(member, proposer);
     }
     pthread_mutex_lock(&member->mutex);
     memcpy(now.http, member->served.http, sizeof now.http);
@@ -294,7 +319,8 @@ static void trim_journal(struct member *member, struct proposer *proposer, uint6
         keys[i] = strtoull(roster->members[i].id, NULL, 16);
         members[i] = (struct trim_member){.report = roster->members[i].report,
                                           .applied = roster->members[i].synced,
-                                          .holds = roster->members[i].holds};
+                                          .holds = roster->members[i].holds,
+                                          .standby = roster->members[i].role != ROSTER_VOTER};
     }
     struct trim_journal journal = {.revision = roster->revision, .used = state.used};
     (void)proposer_revision(proposer, &journal.written);
@@ -383,7 +409,7 @@ static void turn(struct member *member, struct proposer *proposer) {
     play_role(member);
     member_judge_etcd(member, now_ms);
     if (own_of(member)) member_tell_address(member, own_of(member));
-    report(member, proposer, now_ms);
+    member_report(member, proposer, now_ms);
     if (proposer) member_read_election(member, proposer);
     if (proposer) member_look_after_coordinator(member, now_ms);
     if (proposer) coordinate(member, proposer, now_ms);

@@ -65,12 +65,14 @@ static int compare(const void *one, const void *other) {
     return a < b ? -1 : a > b;
 }
 
-// Returns the highest log revision that more than half of all nodes have synced to disk.
+// Returns the highest log revision that more than half of the voters have synced to disk.
 static uint64_t of_majority(const struct trim_member *members, size_t count) {
     uint64_t applied[TRIM_MEMBERS];
-    for (size_t i = 0; i < count; i++) applied[i] = members[i].applied;
-    qsort(applied, count, sizeof *applied, compare);
-    return applied[(count - 1) / 2];
+    size_t voters = 0;
+    for (size_t i = 0; i < count; i++)
+        if (!members[i].standby) applied[voters++] = members[i].applied;
+    qsort(applied, voters, sizeof *applied, compare);
+    return voters > 0 ? applied[(voters - 1) / 2] : 0;
 }
 
 uint64_t trim_to(struct trim *trim, const struct trim_settings *settings, const uint64_t *keys,
@@ -82,6 +84,7 @@ uint64_t trim_to(struct trim *trim, const struct trim_settings *settings, const 
     uint64_t far = revision_before(trim, bytes, settings->keep_bytes, now_ms, UINT64_MAX);
     // Rule 5: keep the most recent entries.
     uint64_t to = revision_before(trim, bytes, settings->keep_bytes, now_ms, settings->keep_ms);
+    if (settings->crowded_bytes > 0 && journal->used > settings->crowded_bytes) to = journal->revision;
     uint64_t majority = of_majority(members, count);
     for (size_t i = 0; i < count; i++) {
         const struct trim_member *member = &members[i];

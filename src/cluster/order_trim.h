@@ -4,12 +4,14 @@
 // Rules:
 //  1. A node is online while the revision of its report keeps changing, and offline after `away_ms` without a
 //     change. Only the coordinator's clock is used.
-//  2. Entries that a majority of all nodes has not yet synced are always kept.
+//  2. Entries that a majority of the voters has not yet synced are always kept. Standbys do not count, so a
+//     dead standby cannot fill the log.
 //  3. Entries that an online node lacks are kept, unless it is more than `keep_bytes` behind. Such a node
 //     must download a snapshot.
 //  4. While a node downloads a snapshot, the entries after it are kept, until the log exceeds `most_bytes`.
 //  5. The entries of the last `keep_ms` are kept, up to `keep_bytes`, so that a brief outage needs no
-//     snapshot.
+//     snapshot. This rule is suspended while the log exceeds `crowded_bytes`, which can happen because each
+//     new coordinator starts counting from zero.
 #pragma once
 
 #include <stdbool.h>
@@ -18,12 +20,14 @@
 
 struct trim_settings {
     uint64_t away_ms, keep_ms, keep_bytes, most_bytes;
+    uint64_t crowded_bytes; // 0 means no limit
 };
 
 struct trim_member {
     uint64_t report;  // revision of the node's last report; changes with each report
     uint64_t applied; // log revision that the node has synced to disk
     uint64_t holds;   // entries after this revision are needed for a snapshot; 0 if none
+    bool standby;     // the node has no vote
 };
 
 #define TRIM_MARKS   64

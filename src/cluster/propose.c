@@ -11,9 +11,9 @@
 #include "cluster/propose.h"
 
 #include "base/log.h"
-#include "cluster/order_replica.h"
 #include "cluster/order_watch.h"
-#include "cluster/propose_queue.h"
+#include "cluster/propose_private.h"
+#include "cluster/propose_space.h"
 #include "store/cache.h"
 #include "store/directory.h"
 
@@ -28,36 +28,13 @@
 #include <string.h>
 #include <time.h>
 
-#define PAUSE_MAX_US  5000               // to let a batch gather
-#define WAL_MAX       (16 * 1024 * 1024) // bytes in the write-ahead log before it is emptied
-#define WARM_AFTER_US 5000               // without a proposal: then accounts are read into memory,
-#define WARM_PAGE     256                // so many before a proposal is looked for again
-#define TIDY_AFTER_US 1000000            // without a change: then the index of names is tidied
-#define CLOSE_MS      2000u              // for the others to answer before the end
-
-struct proposer {
-    struct replica replica; // the storage thread's while it runs, but for its clocks
-    struct cache *cache;    // not owned; NULL: none
-    bool warming;           // the storage thread's: there may be accounts that the cache was not offered,
-    uint64_t warmed;        // created after this clock
-    uint64_t tidy_us;       // the storage thread's: when to tidy; UINT64_MAX: it is tidy
-    struct mailbox *home;
-    pthread_t thread;
-    pthread_mutex_t mutex;
-    pthread_cond_t filled; // the queue is no longer empty, there is news, or it closes
-    struct propose_queue queue;
-    atomic_bool congested; // a copy of queue_is_congested that can be read without the mutex
-    bool closing, news;
-    uint64_t wanted; // proposals in the queue before the storage thread is woken; 0: it does not wait
-    uint64_t together, pause_us, gather_us; // the storage thread's: see gather
-    bool failing, refusing; // the storage thread's: something is wrong; it is the disk, and that is logged
-    struct task *task;      // for the storage thread; NULL: none
-    pthread_cond_t done;    // it is, or not
-    char trouble[240];
-    char older[PROPOSER_WHY]; // why `level` is not ours; empty: it is, or nobody has said so yet
-    _Atomic uint64_t outcomes[OUTCOME_UNKNOWN + 1];
-    _Atomic uint8_t level;
-};
+#define PAUSE_MAX_US     5000               // to let a batch gather
+#define WAL_MAX          (16 * 1024 * 1024) // bytes in the write-ahead log before it is emptied
+#define WARM_AFTER_US    5000               // without a proposal: then accounts are read into memory,
+#define WARM_PAGE        256                // so many before a proposal is looked for again
+#define TIDY_AFTER_US    1000000            // without a change: then the index of names is tidied
+#define SPACE_WARNING_US 60000000           // between two warnings that room messages are refused
+#define CLOSE_MS         2000u              // for the others to answer before the end
 
 static uint64_t now_us(void) {
     struct timespec now;
@@ -281,13 +258,27 @@ static int change_order(struct proposer *proposer, struct task *task) {
     return replica_sync(replica, task->err); // what the old order had may be thrown away now
 }
 
+// Passes a batch to the replica, without the messages for which there is no space.
+static void submit(struct proposer *proposer, struct proposal *batch, uint64_t began_us) {
+    struct replica *replica = &proposer->replica;
+    const char *why;
+    for (struct proposal *p = batch; p; p = p->next) p->waited_us = began_us - p->proposed_us;
+    struct proposal *refused =
+        space_take_refused(&batch, replica->store, atomic_load(&proposer->log_bytes), &why);
+    if (refused && began_us >= proposer->space_warning_us) {
+        log_warn(L_MSG("room messages are refused"), L_STR("why", why));
+        proposer->space_warning_us = began_us + SPACE_WARNING_US;
+    }
+    if (refused) fail(proposer, refused, ERR_STORAGE, why);
+    if (batch && replica_take(replica, batch, began_us / 1000) != 0)
+        fail(proposer, batch, ERR_MEMORY, "out of memory");
+}
+
 // Returns when to come again without news, in microseconds.
 static uint64_t take_turn(struct proposer *proposer, const struct turn *turn) {
     struct replica *replica = &proposer->replica;
     uint64_t began_us = now_us(), before = proposer_clock(proposer), again_ms;
-    for (struct proposal *p = turn->batch; p; p = p->next) p->waited_us = began_us - p->proposed_us;
-    if (turn->batch && replica_take(replica, turn->batch, began_us / 1000) != 0)
-        fail(proposer, turn->batch, ERR_MEMORY, "out of memory");
+    submit(proposer, turn->batch, began_us);
     run_task(proposer);
     struct proposal *answered = replica_step(replica, began_us / 1000, &again_ms);
     proposer->warming |= proposer->cache && proposer_clock(proposer) != before;
@@ -417,6 +408,10 @@ void proposer_agree(struct proposer *proposer, uint8_t level, const char *why) {
     atomic_store(&proposer->level, level);
 }
 
+void proposer_note_log_size(struct proposer *proposer, uint64_t bytes) {
+    atomic_store(&proposer->log_bytes, bytes);
+}
+
 // Of what is older whoever proposes it has asked (proposer_may).
 static bool refuse_later(struct proposer *proposer, struct proposal *proposal) {
     char why[PROPOSER_WHY];
@@ -429,31 +424,6 @@ static bool refuse_later(struct proposer *proposer, struct proposal *proposal) {
     fail(proposer, proposal, ERR_VERSION,
          why[0] ? why : "the Herald versions of the other nodes are not known yet; try again");
     return true;
-}
-
-bool proposer_may(struct proposer *proposer, enum change_kind kind) {
-    return batch_level_of(kind) <= atomic_load(&proposer->level);
-}
-
-uint64_t proposer_revision(struct proposer *proposer, uint64_t *bytes) {
-    if (bytes) *bytes = atomic_load(&proposer->replica.bytes);
-    return atomic_load(&proposer->replica.revision);
-}
-
-uint64_t proposer_synced(struct proposer *proposer) {
-    return atomic_load(&proposer->replica.synced);
-}
-
-bool proposer_is_over(struct proposer *proposer) {
-    return atomic_load(&proposer->replica.over);
-}
-
-bool proposer_needs_image(struct proposer *proposer) {
-    return atomic_load(&proposer->replica.needs_image);
-}
-
-bool proposer_is_current(struct proposer *proposer) {
-    return atomic_load(&proposer->replica.current);
 }
 
 static int have_done(struct proposer *proposer, struct task *task) {
@@ -509,10 +479,6 @@ void propose(struct proposer *proposer, struct proposal *proposal) {
     if (enough) wake(proposer);
 }
 
-bool proposer_is_congested(struct proposer *proposer) {
-    return atomic_load(&proposer->congested);
-}
-
 void proposer_close(struct proposer *proposer) {
     if (!proposer) return;
     pthread_mutex_lock(&proposer->mutex);
@@ -524,26 +490,6 @@ void proposer_close(struct proposer *proposer) {
     free_proposer(proposer);
 }
 
-struct cache *proposer_cache(const struct proposer *proposer) {
-    return proposer->cache;
-}
-
-uint64_t proposer_clock(struct proposer *proposer) {
-    return atomic_load(&proposer->replica.clock);
-}
-
-uint64_t proposer_commits(struct proposer *proposer) {
-    return atomic_load(&proposer->replica.commits);
-}
-
-uint64_t proposer_ended(struct proposer *proposer) {
-    return atomic_load(&proposer->replica.ended);
-}
-
-uint64_t proposer_epoch(struct proposer *proposer) {
-    return atomic_load(&proposer->replica.epoch);
-}
-
 struct watch *proposer_watch(struct proposer *proposer, struct mailbox *mailbox, watch_callback *callback,
                              void *context) {
     return watches_add(proposer->replica.watches, mailbox, callback, context);
@@ -551,21 +497,6 @@ struct watch *proposer_watch(struct proposer *proposer, struct mailbox *mailbox,
 
 void proposer_unwatch(struct proposer *proposer, struct watch *watch) {
     watches_remove(proposer->replica.watches, watch);
-}
-
-void proposer_trouble(struct proposer *proposer, char *text, size_t capacity) {
-    pthread_mutex_lock(&proposer->mutex);
-    (void)snprintf(text, capacity, "%s", proposer->trouble);
-    pthread_mutex_unlock(&proposer->mutex);
-}
-
-void proposer_counts(struct proposer *proposer, struct proposer_counts *counts) {
-    pthread_mutex_lock(&proposer->mutex);
-    counts->waiting = queue_length(&proposer->queue);
-    pthread_mutex_unlock(&proposer->mutex);
-    counts->batches = atomic_load_explicit(&proposer->replica.batches, memory_order_relaxed);
-    for (int i = 0; i <= OUTCOME_UNKNOWN; i++)
-        counts->outcomes[i] = atomic_load_explicit(&proposer->outcomes[i], memory_order_relaxed);
 }
 
 // --- repeats -----------------------------------------------------------------------------------------------

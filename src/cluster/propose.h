@@ -56,6 +56,7 @@ void proposer_keep_time(struct proposer *proposer, bool keeps);
 void proposer_agree(struct proposer *proposer, uint8_t level, const char *why);
 // May a change of this kind be proposed? Whoever proposes older ones asks before: a member that does not know it would stop.
 bool proposer_may(struct proposer *proposer, enum change_kind kind);
+uint8_t proposer_level(struct proposer *proposer); // the level of the last proposer_agree
 // How far the journal is applied here, and how many bytes of batches that were since the start; and how far that is on our
 // disk. Any thread.
 uint64_t proposer_revision(struct proposer *proposer, uint64_t *bytes);
@@ -91,6 +92,8 @@ void proposer_close(struct proposer *proposer);
 // Returns true if the queue of messages is full, or if they arrive faster than herald.history.rate allows. Any
 // thread may call this.
 bool proposer_is_congested(struct proposer *proposer);
+// Reports how many bytes the replicated log occupies (propose_space.h). Any thread may call this.
+void proposer_note_log_size(struct proposer *proposer, uint64_t bytes);
 // Returns a number that grows with every commit and installed snapshot, before watchers and proposals learn of
 // it. Messages do not advance the clock, so readers renew their snapshots by this number. Any thread may call
 // this.

@@ -256,7 +256,8 @@ static struct standing stand(const struct member *member, struct proposer *propo
     struct standing own = {.address = state->address,
                            .generation = state->generation,
                            .root = state->root,
-                           .clock = proposer_clock(proposer)};
+                           .clock = proposer_clock(proposer),
+                           .revision = proposer_revision(proposer, NULL)};
     memcpy(own.journal, state->journal, sizeof own.journal);
     return own;
 }

@@ -249,15 +249,17 @@ struct roster_roll member_roll(const struct member *member) {
 }
 
 bool member_may_take_from(const struct member *member, struct proposer *proposer, const char *address,
-                          uint64_t *clock) {
+                          struct image_minimum *minimum) {
     const struct member_view *view = &member->view;
     const struct roster_member *giver = roster_at(&view->roster, address, NULL);
     bool apart = member->comparer && member->comparer->apart;
-    *clock = proposer ? proposer_clock(proposer) : 0;
+    minimum->clock = proposer ? proposer_clock(proposer) : 0;
+    // The revisions of different logs are not comparable.
+    minimum->revision = proposer && !member->moves ? proposer_revision(proposer, NULL) : 0;
     if (!giver) return !apart;
     enum rolls_stand stand = rolls_judge(&view->roster, view->there, (size_t)(giver - view->roster.members));
     if (!apart) return stand != ROLLS_APART;
-    *clock = giver->clock; // the diverged local revision is meaningless
+    minimum->clock = giver->clock; // the diverged local revision is meaningless
     return stand == ROLLS_SAME && giver->applied >= proposer_revision(proposer, NULL);
 }
 

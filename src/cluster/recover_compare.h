@@ -38,14 +38,15 @@ bool rolls_due(const struct roster *roster, const bool *there, uint64_t since_ms
 
 // --- this node's part in the comparison --------------------------------------------------------------------
 
+struct image_minimum;
 struct member;
 struct proposer;
 // Does one step of comparing the nodes' databases. Call it in each iteration of the cluster thread with
 // quorum.
 void member_check_roll(struct member *member, struct proposer *proposer, uint64_t now_ms);
 struct roster_roll member_roll(const struct member *member); // this node's database digest, for its status
-// Returns true if a snapshot may be downloaded from the node at `address`. Sets *clock to the minimum
-// revision that the snapshot must have, which is normally the local one.
+// Returns true if a snapshot may be downloaded from the node at `address`. Sets *minimum to the
+// revisions that the snapshot must have, which are normally the local ones.
 bool member_may_take_from(const struct member *member, struct proposer *proposer, const char *address,
-                          uint64_t *clock);
+                          struct image_minimum *minimum);
 void member_end_roll(struct member *member); // stops the digest thread

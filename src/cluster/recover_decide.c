@@ -13,11 +13,17 @@ bool standing_yields(const struct standing *own, const struct standing *other) {
     return other->reached && own->root < own->generation && goes_before(other, own);
 }
 
+// Returns true if `one` has applied more of their common log than `other`.
+static bool is_ahead(const struct standing *one, const struct standing *other) {
+    if (one->revision == 0 || other->revision == 0) return one->clock > other->clock;
+    return one->revision > other->revision;
+}
+
 // Returns true if the node `other` would recover the cluster automatically instead of this node, because it
-// has the same database revision and a lower address.
+// has the same changes and a lower address.
 static bool survives_first(const struct standing *own, const struct standing *other) {
-    return other->survives && strcmp(other->journal, own->journal) == 0 && other->clock == own->clock &&
-           strcmp(other->address, own->address) < 0;
+    return other->survives && strcmp(other->journal, own->journal) == 0 && !is_ahead(own, other) &&
+           !is_ahead(other, own) && strcmp(other->address, own->address) < 0;
 }
 
 struct outlook standing_judge(const struct standing *own, const struct standing *others, size_t count,
@@ -36,7 +42,7 @@ struct outlook standing_judge(const struct standing *own, const struct standing 
             (!outlook.other || goes_before(other, outlook.other)))
             outlook = (struct outlook){MOVE_JOIN, other, NULL};
         const struct standing *best = outlook.better;
-        bool ahead = same && other->clock > (best ? best->clock : own->clock);
+        bool ahead = same && is_ahead(other, best ? best : own);
         // Rule 3: this node must not recover the cluster if another node has quorum or more changes.
         if (other->reached || (ahead && !(best && best->reached))) outlook.better = other;
         first &= !survives_first(own, other);

@@ -8,7 +8,8 @@
 //     after STANDING_PATIENCE_MS without quorum. Until then, the nodes of its own generation may still
 //     return.
 //  3. Otherwise the node stays. An operator may bootstrap the next generation on it, unless another node has
-//     quorum or has more changes of this generation.
+//     quorum or has more changes of this generation. Nodes are compared by log revision, because room
+//     messages do not advance the database revision.
 //  4. With --survive, the node bootstraps the next generation automatically after that long without quorum,
 //     if rule 3 would allow it. Among nodes at the same revision, the one with the lowest address does so.
 // With quorum, in a generation that was bootstrapped by rule 4:
@@ -31,13 +32,14 @@
 struct standing {
     const char *address;
     uint64_t generation, root, clock;
-    uint64_t synced; // log revision that the requester had synced, as far as the responder knows
-    bool reached;    // the responder has quorum
-    bool member;     // the requester is in the responder's roster
-    bool survives;   // the responder would recover the cluster automatically (--survive)
-    bool there;      // the responder sees the requester as online
-    bool twin;       // the responder is the same node as the requester, in another process
-    bool anew;       // no status: the peer is in a new cluster bootstrapped from this cluster's database
+    uint64_t revision; // applied log revision; 0 if unknown, as for a node of an older release
+    uint64_t synced;   // log revision that the requester had synced, as far as the responder knows
+    bool reached;      // the responder has quorum
+    bool member;       // the requester is in the responder's roster
+    bool survives;     // the responder would recover the cluster automatically (--survive)
+    bool there;        // the responder sees the requester as online
+    bool twin;         // the responder is the same node as the requester, in another process
+    bool anew;         // no status: the peer is in a new cluster bootstrapped from this cluster's database
     char journal[STORE_JOURNAL_ID_SIZE];
     // The name and address that the responder's cluster has on record for the requester, or empty. They
     // reveal a duplicate of the requester that runs elsewhere (recover_rejoin.c).

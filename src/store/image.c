@@ -10,7 +10,7 @@
 #include <unistd.h>
 
 #define PATIENCE_MS 5000
-// SQLite VM steps between progress checks. A row takes a few steps and is at most 64 KiB.
+// SQLite VM steps between progress checks. A row takes a few steps and is at most 1 MiB.
 #define LOOK_EACH 200
 
 // Converts an SQLite error to `err` (through store_refused) for a plain SQLite connection that has no struct
@@ -35,13 +35,26 @@ struct making {
     bool crowds;
 };
 
+// Returns the disk space that a snapshot must leave for other writers.
+static uint64_t reserve_of(const struct store_room *room) {
+    return room->all / 8 < STORE_IMAGE_LEAVES ? room->all / 8 : STORE_IMAGE_LEAVES;
+}
+
+bool store_image_fits(struct store *store, uint64_t growth) {
+    struct store_room room;
+    int64_t pages, free_pages, page_size;
+    if (!store_room(store->directory, &room) || store_ask(store, "PRAGMA page_count", &pages, NULL) != 0 ||
+        store_ask(store, "PRAGMA freelist_count", &free_pages, NULL) != 0 ||
+        store_ask(store, "PRAGMA page_size", &page_size, NULL) != 0)
+        return true;
+    // The growth is written three times: to the write-ahead log, the database and the snapshot.
+    return room.free >= (uint64_t)((pages - free_pages) * page_size) + 3 * growth + reserve_of(&room);
+}
+
 static int look_around(void *context) {
     struct making *making = context;
     struct store_room room;
-    if (store_room(making->path, &room)) {
-        uint64_t leaves = room.all / 8 < STORE_IMAGE_LEAVES ? room.all / 8 : STORE_IMAGE_LEAVES;
-        making->crowds = room.free < leaves;
-    }
+    if (store_room(making->path, &room)) making->crowds = room.free < reserve_of(&room);
     return making->crowds || (making->stop && atomic_load_explicit(making->stop, memory_order_relaxed));
 }
 
@@ -102,17 +115,25 @@ static int look(struct store *image, int64_t version, struct store_image *found,
     return read ? 0 : store_refused(image, SQLITE_CORRUPT, err);
 }
 
-int store_image_check(const char *path, struct store_image *found, struct err *err) {
+static int inspect(const char *path, bool all_pages, struct store_image *found, struct err *err) {
     struct store image = {.directory = (char *)path, .lock = -1};
     int64_t version;
     int rc = open_file(path, SQLITE_OPEN_READONLY, &image.db, err);
     image.writer = true; // accept an older schema; installing migrates it
     if (rc == 0) rc = schema_check(&image, &version, err);
     if (rc == 0 && version == 0) rc = store_refused(&image, SQLITE_NOTADB, err);
-    if (rc == 0) rc = store_check_pages(&image, NULL, err);
+    if (rc == 0 && all_pages) rc = store_check_pages(&image, NULL, err);
     if (rc == 0) rc = look(&image, version, found, err);
     (void)sqlite3_close(image.db);
     return rc;
+}
+
+int store_image_check(const char *path, struct store_image *found, struct err *err) {
+    return inspect(path, true, found, err);
+}
+
+int store_image_describe(const char *path, struct store_image *found, struct err *err) {
+    return inspect(path, false, found, err);
 }
 
 static int copy_pages(struct store *store, sqlite3 *image, struct err *err) {
@@ -129,7 +150,7 @@ int store_image_take(struct store *store, const char *path, struct err *err) {
     int64_t version;
     struct store_meta meta;
     struct store_image found;
-    if (store_image_check(path, &found, err) != 0 ||
+    if (store_image_describe(path, &found, err) != 0 ||
         open_file(path, SQLITE_OPEN_READONLY, &image, err) != 0) {
         (void)sqlite3_close(image);
         return -1;

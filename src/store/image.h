@@ -17,6 +17,10 @@
 #define STORE_IMAGE_LEAVES (16u << 20)
 int store_image_make(const char *directory, const char *path, const atomic_bool *stop, struct err *err);
 
+// Returns false if the disk would have no space for a snapshot after the database has grown by `growth` bytes.
+// Free pages of the database do not count, so deleting rows helps. Returns true if the sizes are unknown.
+bool store_image_fits(struct store *store, uint64_t growth);
+
 // The result of checking a snapshot before anything is changed. The file must be an intact Herald database
 // with the current schema or an older one, which is migrated when the snapshot is installed.
 struct store_image {
@@ -24,6 +28,8 @@ struct store_image {
     struct store_journal journal; // the snapshot's position in the replicated log
 };
 int store_image_check(const char *path, struct store_image *image, struct err *err);
+// Like store_image_check, but does not read the whole file. Use it for a snapshot that has been checked.
+int store_image_describe(const char *path, struct store_image *image, struct err *err);
 
 // Opens a read-only connection that is pinned to the current state of the database, and reports that state's
 // position in the replicated log. The thread that writes the database calls this outside a transaction.
@@ -43,5 +49,5 @@ int store_moment_digest(struct store *moment, const atomic_bool *stop, struct se
 int store_check_pages(struct store *store, const atomic_bool *stop, struct err *err);
 
 // Atomically replaces the database's contents with the snapshot at `path`, and clears the account cache. The
-// snapshot file is kept. The thread that writes the database calls this outside a transaction.
+// snapshot must have passed store_image_check, and its file is kept. The thread that writes the database calls this outside a transaction.
 int store_image_take(struct store *store, const char *path, struct err *err);

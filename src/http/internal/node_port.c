@@ -72,14 +72,16 @@ static void image(struct conn *conn) {
     struct http_worker *worker = conn->worker;
     struct str query = conn->http.request.query, name, value;
     struct buf piece = {0}, header = {0};
-    uint64_t from = 0, clock = 0, of = 0, size = 0;
+    struct image_minimum minimum = {0};
+    uint64_t from = 0, of = 0, size = 0;
     struct err err;
     while (http_parameter(&query, &name, &value)) {
         if (str_equal_text(name, "from")) (void)text_parse_u64(value, &from);
         if (str_equal_text(name, "of")) (void)text_parse_u64(value, &of);
-        if (str_equal_text(name, "clock")) (void)text_parse_u64(value, &clock);
+        if (str_equal_text(name, "clock")) (void)text_parse_u64(value, &minimum.clock);
+        if (str_equal_text(name, "revision")) (void)text_parse_u64(value, &minimum.revision);
     }
-    int rc = member_host_image(worker->server->member, from, clock, &of, &piece, &size, &err);
+    int rc = member_host_image(worker->server->member, from, minimum, &of, &piece, &size, &err);
     if (rc < 0)
         refuse(conn, PROBLEM_BUSY, err.text);
     else if (rc == 0)

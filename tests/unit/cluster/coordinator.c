@@ -427,6 +427,27 @@ static void rule_2_what_a_majority_lacks_is_kept(void **state) {
     }
 }
 
+static void rule_2_dead_standbys_do_not_prevent_compaction(void **state) {
+    (void)state;
+    struct log log = {.members = {{0}, {.standby = true}, {.standby = true}}};
+    run(&log, 100, -1, -1);
+    uint64_t at = log.journal.revision;
+    assert_true(run(&log, 200, 1, 2) > at);
+}
+
+static void rule_5_a_new_coordinator_compacts_a_crowded_log_at_once(void **state) {
+    static const uint64_t keys[3] = {1, 2, 3};
+    const struct trim_member members[3] = {{1, 900, 0, false}, {1, 950, 0, false}, {1, 990, 0, false}};
+    struct trim_settings limited = settings;
+    struct trim trim = {0};
+    struct trim_journal journal = {.revision = 1000, .used = 300000};
+    (void)state;
+    limited.crowded_bytes = 300000;
+    assert_int_equal(trim_to(&trim, &limited, keys, members, 3, &journal, 1000), 0);
+    journal.used++;
+    assert_int_equal(trim_to(&trim, &limited, keys, members, 3, &journal, 2000), 900);
+}
+
 static void rule_4_an_image_holds_it_back_but_not_for_ever(void **state) {
     (void)state;
     struct log log = {0};
@@ -455,6 +476,8 @@ int main(void) {
         cmocka_unit_test(rule_5_the_last_of_it_is_kept),
         cmocka_unit_test(rules_1_and_3_what_a_member_lacks_is_kept_while_it_is_there),
         cmocka_unit_test(rule_2_what_a_majority_lacks_is_kept),
+        cmocka_unit_test(rule_2_dead_standbys_do_not_prevent_compaction),
+        cmocka_unit_test(rule_5_a_new_coordinator_compacts_a_crowded_log_at_once),
         cmocka_unit_test(rule_4_an_image_holds_it_back_but_not_for_ever),
     };
     return cmocka_run_group_tests_name("coordinating", tests, NULL, NULL);

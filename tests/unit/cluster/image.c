@@ -29,10 +29,12 @@ struct place {
 
 static struct world {
     struct place giver, taker;
-    struct place newer;      // a member whose server was renewed
-    void (*meanwhile)(void); // called once, when the taker has two pieces
-    unsigned begun;          // how often it began to take
-    uint64_t clock;          // of the giver's roll
+    struct place newer;       // a member whose server was renewed
+    void (*meanwhile)(void);  // called once, when the taker has two pieces
+    unsigned begun;           // how often it began to take
+    uint64_t clock;           // of the giver's roll
+    uint64_t message_batches; // batches that advanced only the giver's log revision
+    uint64_t wanted_revision; // the log revision that ask_of requires
 } world;
 
 // --- what stands in for the rest of the server ----------------------------------------------------------------
@@ -58,7 +60,7 @@ uint64_t __wrap_clock_monotonic_ms(void) {
 
 uint64_t __wrap_proposer_revision(struct proposer *proposer, uint64_t *bytes) {
     (void)proposer, (void)bytes;
-    return 7;
+    return 7 + world.message_batches;
 }
 
 uint64_t __wrap_proposer_clock(const struct proposer *proposer) {
@@ -89,7 +91,7 @@ int __wrap_member_client_ask(struct member_client *ask, const char *method, cons
         world.meanwhile = NULL;
         meanwhile();
     }
-    int rc = member_host_image(&giver->member, from, 0, &of, answer, &size, err);
+    int rc = member_host_image(&giver->member, from, (struct image_minimum){0}, &of, answer, &size, err);
     assert_true(answer->len <= most);
     if (rc == 1 && from == 0) world.begun++;
     *whole = rc == 1 ? (struct member_whole){size, of} : (struct member_whole){0};
@@ -184,12 +186,13 @@ static void take(void) {
 
 // Another machine asks for the image until there is one. Which it is.
 static uint64_t ask_of(struct place *giver, uint64_t clock) {
+    struct image_minimum minimum = {.clock = clock, .revision = world.wanted_revision};
     uint64_t end_ms = clock_monotonic_ms() + WAIT_MS;
     for (;;) {
         uint64_t of = 0, size;
         struct buf piece = {0};
         struct err err = {0};
-        int rc = member_host_image(&giver->member, 0, clock, &of, &piece, &size, &err);
+        int rc = member_host_image(&giver->member, 0, minimum, &of, &piece, &size, &err);
         buf_free(&piece);
         if (rc < 0) fail_msg("%s", err.text);
         if (rc == 1) return of;
@@ -257,9 +260,20 @@ static void who_is_further_than_an_image_gets_another(void **state) {
     assert_int_equal(ask_beside(9), first);
     world.clock = 11;
     assert_int_not_equal(ask_beside(11), first);
-    assert_int_equal(member_host_image(&world.giver.member, 0, 12, &of, &piece, &size, &err),
+    assert_int_equal(member_host_image(&world.giver.member, 0, (struct image_minimum){.clock = 12}, &of,
+                                       &piece, &size, &err),
                      -1); // it is behind
     buf_free(&piece);
+}
+
+static void a_snapshot_that_lacks_messages_of_the_requester_is_replaced(void **state) {
+    (void)state;
+    world.wanted_revision = 7;
+    uint64_t first = ask_beside(0);
+    world.message_batches = 1;
+    assert_int_equal(ask_beside(0), first);
+    world.wanted_revision = 8;
+    assert_int_not_equal(ask_beside(0), first);
 }
 
 // While a cluster is renewed member by member, the old ones cannot read what the new ones have.
@@ -292,6 +306,8 @@ int main(void) {
                                         setup, teardown),
         cmocka_unit_test_setup_teardown(who_takes_it_at_the_same_time_gets_the_same, setup, teardown),
         cmocka_unit_test_setup_teardown(who_is_further_than_an_image_gets_another, setup, teardown),
+        cmocka_unit_test_setup_teardown(a_snapshot_that_lacks_messages_of_the_requester_is_replaced, setup,
+                                        teardown),
         cmocka_unit_test_setup_teardown(a_roll_that_cannot_be_read_is_taken_from_another_member, setup,
                                         teardown),
     };

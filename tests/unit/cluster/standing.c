@@ -61,6 +61,22 @@ static void rule_3_the_next_generation_begins_where_most_is(void **state) {
     assert_null(judge(&other_history, 1, 0).better);
 }
 
+static void rule_3_nodes_are_compared_by_log_revision(void **state) {
+    struct standing self = own;
+    struct standing other = {
+        .address = "c:1", .journal = OLD, .clock = 100, .revision = 501, .member = true, .survives = true};
+    (void)state;
+    self.revision = 500;
+    assert_ptr_equal(standing_judge(&self, &other, 1, 5000, 5000).better, &other);
+    assert_int_equal(standing_judge(&self, &other, 1, 5000, 5000).move, MOVE_STAY);
+    other.address = "a:1"; // A lower address does not outweigh missing messages.
+    other.revision = 499;
+    assert_int_equal(standing_judge(&self, &other, 1, 5000, 5000).move, MOVE_FOUND);
+    other.revision = 0; // An older release reports only its database revision.
+    other.clock = 101;
+    assert_ptr_equal(standing_judge(&self, &other, 1, 5000, 5000).better, &other);
+}
+
 static void rule_4_who_shall_survive_founds_when_a_person_might(void **state) {
     const struct standing behind = {
         .address = "a:1", .journal = OLD, .clock = 99, .member = true, .survives = true};
@@ -113,6 +129,7 @@ int main(void) {
         cmocka_unit_test(rule_1_who_was_taken_out_goes),
         cmocka_unit_test(rule_2_a_later_generation_is_joined_when_the_own_one_does_not_come),
         cmocka_unit_test(rule_3_the_next_generation_begins_where_most_is),
+        cmocka_unit_test(rule_3_nodes_are_compared_by_log_revision),
         cmocka_unit_test(rule_4_who_shall_survive_founds_when_a_person_might),
         cmocka_unit_test(rule_5_what_went_on_by_itself_gives_way),
     };
