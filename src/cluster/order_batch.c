@@ -38,7 +38,7 @@ uint8_t batch_level_of(enum change_kind kind) {
 
 uint8_t batch_level_for(const struct change *change) {
     if (change->kind > CHANGE_SESSION_END) return batch_level_of(change->kind);
-    if (change_has_room_fields(change)) return BATCH_MESSAGES;
+    if (change_has_room_fields(change) || change_has_signin_fields(change)) return BATCH_MESSAGES;
     if (change->strict) return BATCH_STRICT;
     if (change_is_later(change)) return 4;
     return change->moved ? 2 : batch_level_of(change->kind);

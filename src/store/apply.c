@@ -8,11 +8,13 @@
 //                   ▼                  ▼                ▼
 //               REPEATED          CREDENTIAL     TAKEN, ABSENT, VERSION, ...: nothing has happened
 #include "store/internal.h"
+#include "store/signin_private.h"
 
 #include <assert.h>
 #include <string.h>
 
 static apply_function *const functions[] = {
+    SIGNIN_APPLY_FUNCTIONS,
     [CHANGE_CREATE] = apply_create,
     [CHANGE_MODIFY] = apply_modify,
     [CHANGE_DELETE] = apply_delete,

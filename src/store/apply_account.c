@@ -1,6 +1,6 @@
 // What changes of accounts do.
 #include "base/imported_hash.h"
-#include "store/internal.h"
+#include "store/signin_private.h"
 
 #include <assert.h>
 #include <string.h>
@@ -87,7 +87,8 @@ enum outcome apply_create(struct store *store, const struct change *change, stru
     if ((account.admin && !person_allows(change)) ||
         ((account.disabled || account.verified) && !admin_allows(change)))
         return OUTCOME_FORBIDDEN;
-    enum outcome outcome = reserved_meet(store, change, answer, err);
+    enum outcome outcome = login_permit(store, change, NULL, answer, err);
+    if (outcome == OUTCOME_DONE) outcome = reserved_meet(store, change, answer, err);
     if (outcome == OUTCOME_DONE) outcome = login_meet(store, change, account.created, err);
     if (outcome == OUTCOME_DONE) outcome = email_meet(store, change, account.created, answer, err);
     if (outcome != OUTCOME_DONE) return outcome;
@@ -100,6 +101,7 @@ enum outcome apply_create(struct store *store, const struct change *change, stru
     if (sqlite3_changes(store->db) == 0) return OUTCOME_TAKEN;
     answer->account = account;
     store->meta.accounts++;
+    if (change->moved && former_login_drop(store, change->login.fold, err) < 0) return OUTCOME_FAILED;
     return reserved_end(store, change, err) < 0 ? OUTCOME_FAILED : OUTCOME_DONE;
 }
 
@@ -122,12 +124,13 @@ static bool counts_as_admin(const struct account *account) {
 
 // May it become so? `after` NULL: it goes.
 static enum outcome permit(struct store *store, const struct change *change, const struct account *before,
-                           const struct account *after, struct err *err) {
+                           const struct account *after, bool proves_address, struct err *err) {
     bool own = change_is_own(change);
     if (before->admin && !own && !person_allows(change)) return OUTCOME_FORBIDDEN;
     if (after && after->admin && !before->admin && !person_allows(change)) return OUTCOME_FORBIDDEN;
-    bool says = change->kind == CHANGE_MODIFY && (change->sets & (CHANGE_SETS_DISABLED | CHANGE_SETS_ADMIN) ||
-                                                  (change->sets & CHANGE_SETS_EMAIL && change->verified));
+    bool says = change->kind == CHANGE_MODIFY &&
+                (change->sets & (CHANGE_SETS_DISABLED | CHANGE_SETS_ADMIN) ||
+                 (change->sets & CHANGE_SETS_EMAIL && change->verified && !proves_address));
     if (says && !admin_allows(change) && !(before->admin && own)) return OUTCOME_FORBIDDEN;
     if (!counts_as_admin(before) || (after && counts_as_admin(after))) return OUTCOME_DONE;
     struct row row = row_begin(store, STATEMENT_ADMIN_OTHER);
@@ -140,13 +143,18 @@ static enum outcome permit(struct store *store, const struct change *change, con
 static enum outcome rename_account(struct store *store, const struct change *change, struct holding *holding,
                                    struct answer *answer, struct err *err) {
     uint64_t owner;
+    enum outcome outcome = login_permit(store, change, &holding->account, answer, err);
+    if (outcome != OUTCOME_DONE) return outcome;
     int found = fold_owner(store, change->login.fold, &owner, err);
     if (found < 0) return OUTCOME_FAILED;
     if (found == 1 && owner != holding->account.created) return OUTCOME_TAKEN;
-    enum outcome outcome = reserved_meet(store, change, answer, err);
+    outcome = reserved_meet(store, change, answer, err);
     if (outcome == OUTCOME_DONE && found == 0)
         outcome = login_meet(store, change, holding->account.created, err);
     if (outcome != OUTCOME_DONE) return outcome;
+    if (found == 0 && (former_login_drop(store, change->login.fold, err) < 0 ||
+                       former_login_keep(store, change, &holding->account, holding->fold, err) != 0))
+        return OUTCOME_FAILED;
     struct row row = row_begin(store, STATEMENT_RENAME);
     row_put_natural(&row, holding->account.created);
     row_put_text(&row, change->login.name);
@@ -238,19 +246,25 @@ enum outcome apply_modify(struct store *store, const struct change *change, stru
     if (outcome != OUTCOME_DONE) goto out;
     const struct account before = holding.account;
     holding.account = modified(change, &before, store->meta.clock + 1);
-    outcome = permit(store, change, &before, &holding.account, err);
+    struct link_use link;
+    outcome = link_meet(store, change, &before, &link, answer, err);
+    if (outcome == OUTCOME_DONE)
+        outcome = permit(store, change, &before, &holding.account, link.verifies, err);
     if (outcome == OUTCOME_DONE && change->sets & CHANGE_SETS_EMAIL)
         outcome = email_meet(store, change, before.created, answer, err);
     // Another spelling is another name: sessions speak under the old one.
     bool renames = change->sets & CHANGE_SETS_LOGIN && strcmp(before.login, change->login.name) != 0;
     if (outcome == OUTCOME_DONE && renames) outcome = rename_account(store, change, &holding, answer, err);
-    if (outcome == OUTCOME_DONE && modify_account(store, change, &holding, err) != 0)
+    if (outcome == OUTCOME_DONE && (modify_account(store, change, &holding, err) != 0 ||
+                                    link_spend(store, change, &link, &holding.account, err) != 0))
         outcome = OUTCOME_FAILED;
     if (outcome != OUTCOME_DONE) goto out;
     answer->account = holding.account;
     if (store->cache) cache_forget(store->cache, holding.fold, holding.account.version);
     if (end_sessions(store, change, &before, renames, answer, err) != 0 ||
-        links_follow(store, change, &before, &holding.account, err) != 0)
+        links_follow(store, change, &before, &holding.account, err) != 0 ||
+        (change->sets & CHANGE_SETS_SECRET &&
+         credentials_follow_password(store, change, before.created, link.removes_totp, err) != 0))
         outcome = OUTCOME_FAILED;
 out:
     secret_wipe(&holding, sizeof holding);
@@ -260,7 +274,7 @@ out:
 // What an account has besides its row.
 static int drop_account(struct store *store, uint64_t created, struct err *err) {
     if (search_drop(store, created, err) != 0 || groups_leave(store, created, err) != 0 ||
-        sessions_end(store, created, err) != 0)
+        sessions_end(store, created, err) != 0 || credentials_drop_all(store, created, err) != 0)
         return -1;
     struct row row = row_begin(store, STATEMENT_DELETE);
     row_put_natural(&row, created);
@@ -272,9 +286,11 @@ enum outcome apply_delete(struct store *store, const struct change *change, stru
     struct holding holding = {0};
     check(change);
     enum outcome outcome = meet(store, change, &holding, answer, err);
-    if (outcome == OUTCOME_DONE) outcome = permit(store, change, &holding.account, NULL, err);
-    if (outcome == OUTCOME_DONE && (drop_account(store, holding.account.created, err) != 0 ||
-                                    links_follow(store, change, &holding.account, NULL, err) != 0))
+    if (outcome == OUTCOME_DONE) outcome = permit(store, change, &holding.account, NULL, false, err);
+    if (outcome == OUTCOME_DONE &&
+        (former_login_keep(store, change, &holding.account, holding.fold, err) != 0 ||
+         drop_account(store, holding.account.created, err) != 0 ||
+         links_follow(store, change, &holding.account, NULL, err) != 0))
         outcome = OUTCOME_FAILED;
     if (outcome == OUTCOME_DONE) {
         answer->account = holding.account;

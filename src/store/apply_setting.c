@@ -1,5 +1,5 @@
 // What changes of settings and admin tokens do.
-#include "store/internal.h"
+#include "store/signin_private.h"
 
 #include <assert.h>
 #include <string.h>
@@ -66,7 +66,7 @@ enum outcome apply_token_add(struct store *store, const struct change *change, s
     if (row_run(&row, err) != 0) return OUTCOME_FAILED;
     if (sqlite3_changes(store->db) == 0) return OUTCOME_TAKEN;
     store->meta.tokens++;
-    return OUTCOME_DONE;
+    return token_scope_follow(store, change, err) == 0 ? OUTCOME_DONE : OUTCOME_FAILED;
 }
 
 enum outcome apply_token_revoke(struct store *store, const struct change *change, struct answer *answer,
@@ -79,5 +79,5 @@ enum outcome apply_token_revoke(struct store *store, const struct change *change
     answer->ended = true;
     answer->whose = change->uuid;
     store->meta.tokens--;
-    return OUTCOME_DONE;
+    return token_scope_follow(store, change, err) == 0 ? OUTCOME_DONE : OUTCOME_FAILED;
 }

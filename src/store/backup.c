@@ -133,6 +133,8 @@ static int finish(const char *directory, const char *path, bool papers, uint64_t
                         "PRAGMA journal_mode = MEMORY; PRAGMA synchronous = OFF; PRAGMA secure_delete = ON;"
                         "DROP TABLE IF EXISTS backup_papers",
                         err);
+    if (rc == 0)
+        rc = store_exec(&image, "DELETE FROM keys", err); // A backup must not be able to issue tokens.
     if (rc == 0 && papers) rc = add_papers(&image, directory, err);
     if (rc == 0) rc = store_ask(&image, "SELECT clock FROM meta", &number, err);
     *clock = (uint64_t)number;

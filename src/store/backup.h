@@ -46,7 +46,8 @@ struct store_restore {
 struct store_restored {
     uint64_t epoch, clock, accounts, settings, tokens; // as in struct store_meta
     int64_t at_ms;
-    bool papers; // the backup contained a TLS key and certificate
+    int64_t apps, credentials; // numbers of applications, and of second factors and app passwords
+    bool papers;               // the backup contained a TLS key and certificate
     // The data directory already had a TLS key and certificate, which were kept.
     bool stay;
 };

@@ -3,7 +3,7 @@
 #include "store/journal.h"
 
 static bool of_member(enum change_kind kind) {
-    return kind == CHANGE_MEMBER_ADD || kind == CHANGE_MEMBER_REMOVE;
+    return kind == CHANGE_MEMBER_ADD || kind == CHANGE_MEMBER_REMOVE || change_is_of_credential(kind);
 }
 
 static bool of_account(enum change_kind kind) {
@@ -26,7 +26,7 @@ int changes_note(struct store *store, const struct change *change, const struct 
         row_put_nothing(&row);
     else
         row_put_bytes(&row, change->uuid.bytes, sizeof change->uuid.bytes);
-    if (of_account(change->kind) || change_is_of_group(change->kind)) {
+    if (of_account(change->kind) || change_is_of_group(change->kind) || change_is_of_signin(change->kind)) {
         row_put_fold(&row, answer->account.login);
         row_put_text(&row, answer->account.name);
     } else {

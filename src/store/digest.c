@@ -17,6 +17,7 @@ static const char *const tables[] = {
     "SELECT * FROM groups ORDER BY created",
     "SELECT * FROM membership ORDER BY account, grp",
     "SELECT * FROM sessions ORDER BY number",
+    SIGNIN_DIGEST_QUERIES,
     // By these people are found: the rows alone do not tell that somebody is.
     "SELECT fold, created FROM accounts INDEXED BY accounts_fold ORDER BY fold",
     "SELECT uuid, created FROM accounts INDEXED BY accounts_uuid ORDER BY uuid",

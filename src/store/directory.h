@@ -98,6 +98,9 @@ int store_groups_of(struct store *store, const struct uuid *account, uint64_t af
 #define ACCOUNT_SESSIONS_MOST 20
 
 #define LINK_BY_MACHINE "control socket"
+// The issuer of a "forgot password" link, and the least time between two such links for one account.
+#define LINK_BY_MAIL          "mail"
+#define LINK_BY_MAIL_PAUSE_MS 300000
 
 struct stored_session {
     struct uuid id;
@@ -112,7 +115,9 @@ struct stored_session {
     // Callers must therefore also reject a session once made_ms + lasts_ms has passed.
     int64_t made_ms;
     uint32_t lasts_ms;
-    uint64_t number; // serial number; newer sessions have higher numbers
+    uint64_t number;  // serial number; newer sessions have higher numbers
+    unsigned factors; // FACTOR_...: what the user presented besides a password
+    bool mailed;      // The link was mailed to the account's current address.
 };
 
 // Finds a browser session or password reset link by the digest of its token, together with its account, which

@@ -1,12 +1,15 @@
-// Ends password links whose account or issuer has changed. Links are rows of `sessions` (sessions.c).
+// The rules for password links and for links that verify an address. Links are rows of `sessions` (sessions.c).
 //
 // A change with the `strict` flag ends a link when:
 //   - the account gets a newer link (sessions.c), another e-mail address or admin rights;
 //   - the token that issued the link is revoked;
 //   - the admin who issued the link is demoted, disabled or deleted, or gets another password.
 //
+// A mailed link also ends when the address changes or stops being verified.
+//
 // Links of earlier releases name no issuer, so they end when any token or admin is revoked in these ways.
-#include "store/internal.h"
+#include "store/signin_private.h"
+#include "store/user_credentials.h"
 
 #include <string.h>
 
@@ -30,6 +33,12 @@ int links_revoke(struct store *store, const struct uuid *issuer, struct err *err
 
 int links_follow(struct store *store, const struct change *change, const struct account *before,
                  const struct account *after, struct err *err) {
+    if (after != NULL &&
+        (strcmp(after->email, before->email) != 0 || (before->verified && !after->verified))) {
+        struct row row = row_begin(store, STATEMENT_LINKS_MAILED_END);
+        row_put_natural(&row, before->created);
+        if (sessions_drop(store, &row, err) != 0) return -1;
+    }
     if (!change->strict) return 0;
     if (after != NULL && ((after->admin && !before->admin) || strcmp(after->email, before->email) != 0) &&
         links_end(store, before->created, err) != 0)
@@ -51,4 +60,65 @@ int link_issuer_holds(struct store *store, const struct stored_session *link, co
     if (found != 0) return found < 0 ? -1 : !account->admin;
     found = store_find_uuid(store, &issuer, &admin, NULL, err);
     return found == 1 ? admin.admin && !admin.disabled : found;
+}
+
+// --- creating a link ---------------------------------------------------------------------------------------
+
+bool link_is_forgotten_password(const struct change *change) {
+    return change->session == SESSION_LINK && change->signin.mailed && change->credential == 0 &&
+           !admin_allows(change);
+}
+
+enum outcome link_permit(struct store *store, const struct change *change, const struct account *account,
+                         struct answer *answer, struct err *err) {
+    if (change->session == SESSION_VERIFY && !change->signin.mailed) return OUTCOME_FORBIDDEN;
+    if (change->signin.mailed &&
+        (account->email[0] == '\0' || strcmp(change->email.text, account->email) != 0))
+        return refuse_with(answer, OUTCOME_FORBIDDEN, "the account's e-mail address has changed; try again");
+    if (!link_is_forgotten_password(change)) return OUTCOME_DONE;
+    if (!account->verified || account->admin) return OUTCOME_FORBIDDEN;
+    struct row row = row_begin(store, STATEMENT_LINK_RECENT);
+    row_put_natural(&row, account->created);
+    row_put_text(&row, LINK_BY_MAIL);
+    row_put_number(&row, change->at_ms - LINK_BY_MAIL_PAUSE_MS);
+    row_put_number(&row, SESSION_LINK);
+    int recent = row_exists(&row, err);
+    return outcome_of(recent < 0 ? -1 : !recent, OUTCOME_TAKEN);
+}
+
+// --- using a link ------------------------------------------------------------------------------------------
+
+enum outcome link_meet(struct store *store, const struct change *change, const struct account *account,
+                       struct link_use *use, struct answer *answer, struct err *err) {
+    struct stored_session link;
+    struct account owner;
+    *use = (struct link_use){0};
+    if (!change->strict || uuid_is_nil(&change->link)) return OUTCOME_DONE;
+    int found = session_by_id(store, &change->link, &link, &owner, err);
+    if (found != 1) return found < 0 ? OUTCOME_FAILED : OUTCOME_DONE; // apply.c has checked that it exists.
+    use->verifies = link.mailed;
+    if (link.mailed && owner.created != account->created) return OUTCOME_FORBIDDEN;
+    if (link.kind == SESSION_VERIFY)
+        return change->sets == CHANGE_SETS_EMAIL && strcmp(change->email.text, account->email) == 0
+                   ? OUTCOME_DONE
+                   : OUTCOME_FORBIDDEN;
+    if (link.mailed && change->sets != CHANGE_SETS_SECRET) return OUTCOME_FORBIDDEN;
+    use->removes_totp = strcmp(link.client, LINK_BY_MACHINE) == 0;
+    int totp = use->removes_totp ? 0 : store_totp(store, &account->uuid, NULL, err);
+    if (totp < 0) return OUTCOME_FAILED;
+    if (totp == 1 && change->signin.factors == 0) return OUTCOME_CREDENTIAL;
+    return once_meet(store, &change->signin.once, answer, err);
+}
+
+int link_spend(struct store *store, const struct change *change, const struct link_use *use,
+               struct account *account, struct err *err) {
+    if (once_note(store, &change->signin.once, err) != 0) return -1;
+    if (!use->verifies) return 0;
+    if (session_delete(store, &change->link, err) != 0) return -1;
+    // The address stays unverified if another account has verified it.
+    struct row row = row_begin(store, STATEMENT_ADDRESS_VERIFY);
+    row_put_natural(&row, account->created);
+    if (row_run(&row, err) != 0) return -1;
+    account->verified = sqlite3_changes(store->db) > 0;
+    return 0;
 }

@@ -9,7 +9,7 @@
 // lifetime therefore starts at the next tick.
 #include "store/reserved.h"
 
-#include "store/internal.h"
+#include "store/signin_private.h"
 
 #include <assert.h>
 #include <string.h>
@@ -36,7 +36,8 @@ int store_forget_reserved(struct store *store, struct err *err) {
 enum outcome reserved_meet(struct store *store, const struct change *change, struct answer *answer,
                            struct err *err) {
     struct reservation reservation;
-    if (store->meta.reserved == 0) return OUTCOME_DONE;
+    enum outcome outcome = former_login_meet(store, change, answer, err);
+    if (outcome != OUTCOME_DONE || store->meta.reserved == 0) return outcome;
     int found = store_reserved(store, change->login.fold, &reservation, err);
     if (found < 0) return OUTCOME_FAILED;
     answer->reserved = found == 1 && memcmp(&reservation.uuid, &change->uuid, sizeof change->uuid) != 0;

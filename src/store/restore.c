@@ -214,14 +214,16 @@ static int take_papers(const struct restoring *restoring, struct store *store, s
 // --- the database ------------------------------------------------------------------------------------------
 
 // Gives the restored database a new history number (epoch), even if the same backup was restored before. Also
-// deletes all sessions, because the backup may contain sessions that were ended after it was taken.
+// deletes all sessions, because the backup may contain sessions that were ended after it was taken. For the same
+// reason it deletes the signing and encryption keys, which a plain copy of state.db contains.
 static int begin_anew(const struct restoring *restoring, struct store *store, struct err *err) {
     const struct store_journal none = {0};
     if (store_begin(store, err) != 0) return -1;
     store->meta.epoch = epoch_next(store->meta.epoch, restoring->how->now_ms);
     store->changed = true;
-    if (sessions_forget(store, err) == 0 && store_journal_begin(store, &none, err) == 0 &&
-        store_commit(store, err) == 0)
+    if (sessions_forget(store, err) == 0 &&
+        store_exec(store, "PRAGMA secure_delete = ON; DELETE FROM keys", err) == 0 &&
+        store_journal_begin(store, &none, err) == 0 && store_commit(store, err) == 0)
         return 0;
     store_rollback(store);
     return -1;
@@ -237,7 +239,8 @@ static int tell(const struct restoring *restoring, struct store *store, struct e
     restored->settings = meta.settings;
     restored->tokens = meta.tokens;
     restored->at_ms = meta.at_ms;
-    return 0;
+    if (store_ask(store, "SELECT count(*) FROM apps", &restored->apps, err) != 0) return -1;
+    return store_ask(store, "SELECT count(*) FROM credentials", &restored->credentials, err);
 }
 
 static int make_roll(const struct restoring *restoring, struct err *err) {

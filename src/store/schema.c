@@ -207,6 +207,7 @@ static const struct {
      // Of as many parts one is made, four times as many as usual: less is written again.
      "INSERT INTO found (found, rank) VALUES ('automerge', 16);",
      search_fill},
+    {6, SIGNIN_MIGRATION},
 };
 
 int schema_check(struct store *store, int64_t *version, struct err *err) {

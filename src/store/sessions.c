@@ -2,7 +2,8 @@
 //
 // They create no events in the change log, because sign-ins must not evict the changes that mirrors need.
 // They expire in the same way as username reservations (reserved.c).
-#include "store/internal.h"
+#include "store/signin_private.h"
+#include "store/user_credentials.h"
 
 #include <assert.h>
 #include <string.h>
@@ -11,7 +12,9 @@ static bool copy_session(struct row *row, struct stored_session *session, struct
     *session = (struct stored_session){.kind = (enum session_kind)row_number(row, ACCOUNT_END + 1),
                                        .made_ms = row_number(row, ACCOUNT_END + 4),
                                        .lasts_ms = (uint32_t)row_natural(row, ACCOUNT_END + 5),
-                                       .number = row_natural(row, ACCOUNT_END + 6)};
+                                       .number = row_natural(row, ACCOUNT_END + 6),
+                                       .factors = (unsigned)row_natural(row, ACCOUNT_END + 7),
+                                       .mailed = row_number(row, ACCOUNT_END + 8) != 0};
     if (!row_account(row, account)) return false;
     session->account = account->uuid;
     return row_bytes(row, ACCOUNT_END, session->id.bytes, sizeof session->id.bytes) &&
@@ -28,6 +31,16 @@ int store_find_session(struct store *store, const struct secret_digest *secret,
     row_end(&row);
     return found == 1 && session->kind == SESSION_LINK ? link_issuer_holds(store, session, account, err)
                                                        : found;
+}
+
+int session_by_id(struct store *store, const struct uuid *id, struct stored_session *session,
+                  struct account *account, struct err *err) {
+    struct row row = row_begin(store, STATEMENT_SESSION_BY_ID);
+    row_put_id(&row, id);
+    int found = row_next(&row, err);
+    if (found == 1 && !copy_session(&row, session, account)) found = row_damaged(&row, err);
+    row_end(&row);
+    return found;
 }
 
 int session_owner(struct store *store, const struct uuid *id, bool *of_admin, struct err *err) {
@@ -67,6 +80,12 @@ int sessions_drop(struct store *store, struct row *row, struct err *err) {
     return 0;
 }
 
+int session_delete(struct store *store, const struct uuid *id, struct err *err) {
+    struct row row = row_begin(store, STATEMENT_SESSION_END);
+    row_put_id(&row, id);
+    return sessions_drop(store, &row, err);
+}
+
 int sessions_end(struct store *store, uint64_t account, struct err *err) {
     if (store->meta.sessions == 0) return 0;
     struct row row = row_begin(store, STATEMENT_SESSIONS_END);
@@ -77,7 +96,7 @@ int sessions_end(struct store *store, uint64_t account, struct err *err) {
 int sessions_age(struct store *store, struct err *err) {
     struct row over = row_begin(store, STATEMENT_SESSIONS_OVER);
     row_put_number(&over, store->meta.elapsed_ms);
-    if (sessions_drop(store, &over, err) != 0) return -1;
+    if (sessions_drop(store, &over, err) != 0 || once_age(store, err) != 0) return -1;
     struct row begin = row_begin(store, STATEMENT_SESSIONS_BEGIN);
     row_put_number(&begin, store->meta.elapsed_ms);
     return row_run(&begin, err);
@@ -92,39 +111,77 @@ int sessions_forget(struct store *store, struct err *err) {
 // --- changes ----------------------------------------------------------------------------------------------
 
 static int keep_few(struct store *store, uint64_t account, const struct change *change, struct err *err) {
+    bool only_one = (change->strict && change->session == SESSION_LINK) || change->session == SESSION_VERIFY;
     struct row row = row_begin(store, STATEMENT_SESSIONS_MOST);
     row_put_natural(&row, account);
     row_put_number(&row, change->session);
-    row_put_number(&row, change->strict && change->session == SESSION_LINK ? 1 : ACCOUNT_SESSIONS_MOST);
+    row_put_number(&row, only_one ? 1 : ACCOUNT_SESSIONS_MOST);
     return sessions_drop(store, &row, err);
 }
 
-// Adds a browser session or a password reset link. A link to an admin's account grants that admin's rights,
-// so creating such a link needs a stricter permission check.
+int session_note(struct store *store, const struct uuid *id, unsigned factors, const char *mailed_to,
+                 struct err *err) {
+    struct row row = row_begin(store, STATEMENT_SESSION_DETAILS);
+    row_put_id(&row, id);
+    row_put_number(&row, factors);
+    row_put_fold(&row, mailed_to);
+    return row_run(&row, err);
+}
+
+// Stores the second factor or mail address of a new session, and replaces the browser's previous session.
+static int note_signin_fields(struct store *store, const struct change *change, uint64_t account,
+                              struct err *err) {
+    const struct signin_fields *signin = &change->signin;
+    if (!change_has_signin_fields(change)) return 0;
+    if (session_note(store, &change->uuid, signin->factors, signin->mailed ? change->email.text : "", err) !=
+            0 ||
+        once_note(store, &signin->once, err) != 0)
+        return -1;
+    if (change->session != SESSION_BROWSER || uuid_is_nil(&signin->session)) return 0;
+    if (grants_inherit(store, &signin->session, &change->uuid, account, err) != 0 ||
+        session_delete(store, &signin->session, err) != 0)
+        return -1;
+    return grants_sign_out(store, &signin->session, err); // The previous session may be another user's.
+}
+
+// A link to an admin's account grants that admin's rights, so creating such a link needs a stricter permission
+// check.
+static enum outcome permit(struct store *store, const struct change *change, const struct account *account,
+                           struct answer *answer, struct err *err) {
+    if (account->disabled || (change->credential && change->credential != account->credential_version))
+        return OUTCOME_CREDENTIAL;
+    if (!change_is_own(change) && !link_is_forgotten_password(change) &&
+        !(account->admin ? person_allows(change) : admin_allows(change)))
+        return OUTCOME_FORBIDDEN;
+    if (change->session != SESSION_BROWSER) return link_permit(store, change, account, answer, err);
+    int lacks_factor = change->signin.factors == 0 ? store_totp(store, &account->uuid, NULL, err) : 0;
+    if (lacks_factor != 0) return lacks_factor < 0 ? OUTCOME_FAILED : OUTCOME_CREDENTIAL;
+    return once_meet(store, &change->signin.once, answer, err);
+}
+
+// Adds a browser session or a link.
 enum outcome apply_session_add(struct store *store, const struct change *change, struct answer *answer,
                                struct err *err) {
     struct account account;
-    (void)answer;
     assert(memchr(change->label, '\0', sizeof change->label));
     assert(memchr(change->created_from, '\0', sizeof change->created_from));
     int found = store_find_uuid(store, &change->member, &account, NULL, err);
     if (found <= 0) return found < 0 ? OUTCOME_FAILED : OUTCOME_ABSENT;
-    if (account.disabled || (change->credential && change->credential != account.credential_version))
-        return OUTCOME_CREDENTIAL;
-    if (!change_is_own(change) && !(account.admin ? person_allows(change) : admin_allows(change)))
-        return OUTCOME_FORBIDDEN;
+    enum outcome outcome = permit(store, change, &account, answer, err);
+    if (outcome != OUTCOME_DONE) return outcome;
     struct row row = row_begin(store, STATEMENT_SESSION_ADD);
     row_put_bytes(&row, change->uuid.bytes, sizeof change->uuid.bytes);
     row_put_bytes(&row, change->token.bytes, sizeof change->token.bytes);
     row_put_number(&row, change->session);
     row_put_natural(&row, account.created);
-    row_put_text(&row, change->label);
+    row_put_text(&row, link_is_forgotten_password(change) ? LINK_BY_MAIL : change->label);
     row_put_text(&row, change->created_from);
     row_put_number(&row, change->at_ms);
     row_put_natural(&row, change->lasts_ms);
     if (row_run(&row, err) != 0) return OUTCOME_FAILED;
     if (sqlite3_changes(store->db) == 0) return OUTCOME_TAKEN;
     store->meta.sessions++;
+    if (note_signin_fields(store, change, account.created, err) != 0) return OUTCOME_FAILED;
     return keep_few(store, account.created, change, err) == 0 ? OUTCOME_DONE : OUTCOME_FAILED;
 }
 
@@ -137,8 +194,7 @@ enum outcome apply_session_end(struct store *store, const struct change *change,
         if (session_owner(store, &change->uuid, &of_admin, err) < 0) return OUTCOME_FAILED;
         if (of_admin) return OUTCOME_FORBIDDEN;
     }
-    struct row row = row_begin(store, STATEMENT_SESSION_END);
-    row_put_bytes(&row, change->uuid.bytes, sizeof change->uuid.bytes);
-    if (sessions_drop(store, &row, err) != 0) return OUTCOME_FAILED;
-    return store->meta.sessions < before ? OUTCOME_DONE : OUTCOME_ABSENT;
+    if (session_delete(store, &change->uuid, err) != 0) return OUTCOME_FAILED;
+    if (store->meta.sessions == before) return OUTCOME_ABSENT;
+    return grants_sign_out(store, &change->uuid, err) == 0 ? OUTCOME_DONE : OUTCOME_FAILED;
 }

@@ -1,6 +1,8 @@
 // All prepared SQL statements, and the columns of an account. Only internal.h includes this file.
 #pragma once
 
+#include "store/signin_sql.h"
+
 // The columns of an account, named after the fields of struct account. They appear in the table `accounts`,
 // and in `requests` as part of a stored response. A new column needs a row here, a field in struct account, a
 // column in both tables (schema.c), and possibly a place in the cache (cache.c).
@@ -41,12 +43,14 @@ enum {
 
 #define GROUP_COLUMNS "uuid, name, speakers, created_ms, modified_ms, created, version, members "
 #define SESSION_ROW                                                                                          \
-    ACCOUNT_COLUMNS "secret_hash IS NOT NULL, id, kind, client, address, made_ms, lasts_ms, number "         \
+    ACCOUNT_COLUMNS "secret_hash IS NOT NULL, id, kind, client, address, made_ms, lasts_ms, number, "        \
+                    "factors, mailed_to IS NOT NULL "                                                        \
                     "FROM sessions JOIN accounts ON created = account "
 
 // These SQL statements stay prepared while the database is open. Read-only connections prepare only the
 // queries.
 #define STATEMENTS(X)                                                                                        \
+    SIGNIN_STATEMENTS(X)                                                                                     \
     X(FIND, true, "SELECT " ACCOUNT_ROW "WHERE fold = ?1")                                                   \
     X(FIND_UUID, true, "SELECT " ACCOUNT_ROW "WHERE uuid = ?1")                                              \
     X(ACCOUNTS, true, "SELECT " ACCOUNT_ROW "WHERE created > ?1 ORDER BY created LIMIT ?2")                  \

@@ -11,7 +11,7 @@ struct store;
 struct cache; // cache.h
 
 #define STORE_FILE           "state.db"
-#define STORE_SCHEMA_VERSION 5
+#define STORE_SCHEMA_VERSION 6
 
 #define STORE_CHANGES_KEPT     1000000             // of the change log
 #define STORE_REQUESTS_KEPT    100000              // requests that a repeat is recognised of ...
@@ -160,6 +160,7 @@ struct answer {
     struct account account;
     bool made;            // DONE, REPEATED of a SETTING_PUT: there was none before
     bool reserved, email; // TAKEN: for an account that is to come; it is the e-mail that is another's
+    const char *refusal;  // FORBIDDEN, TAKEN, FULL: A static text with cause and remedy, or NULL.
     bool ended;           // DONE: whoever was let in as `whose` before must go
     struct uuid whose;    // an account: CHANGE_SETS_ENDING, or it was deleted; a token that was revoked
 };

@@ -32,6 +32,10 @@ struct app_settings {
 // underscores, and starts with a letter or digit. It therefore needs no escaping in a URL, a DN or JSON.
 bool app_name_valid(struct str name);
 
+// Checks a URI that is to be registered for redirects or for logout. Returns NULL if it is acceptable, and
+// otherwise a static text with the cause and the remedy.
+const char *app_uri_problem(struct str uri, bool allow_http);
+
 // Appends the encoding. Returns -1 if out of memory.
 int app_settings_encode(const struct app_settings *settings, struct buf *out);
 // Returns -1 for anything that app_settings_encode would not have written.

@@ -17,8 +17,9 @@
 #define CHANGE_LATER   3
 
 enum { WHO_PERSON = 1, WHO_MACHINE = 2, WHO_STRICT = 4, WHO_LINK = 8 };
-enum { WHO_ROOM = 64 }; // The fields of change.room follow those of the kind.
-enum { WHO_ALL = WHO_PERSON | WHO_MACHINE | WHO_STRICT | WHO_LINK | WHO_ROOM };
+enum { WHO_ROOM = 64 };    // The fields of change.room follow those of the kind.
+enum { WHO_SIGNIN = 128 }; // The fields of change.signin follow those of the kind.
+enum { WHO_ALL = WHO_PERSON | WHO_MACHINE | WHO_STRICT | WHO_LINK | WHO_ROOM | WHO_SIGNIN };
 enum { IS_VERIFIED = 1, IS_DISABLED = 2, IS_ADMIN = 4, IS_ALL = 7 };
 enum { FLAG_EXPECTS = 1, FLAG_REQUEST = 2, FLAG_SECRET = 4, FLAG_ADMIN = 8, FLAG_MOVED = 16, FLAGS_ALL = 31 };
 
@@ -34,7 +35,7 @@ const char *change_kind_name(enum change_kind kind) {
 
 bool change_deletes(enum change_kind kind) {
     return kind == CHANGE_DELETE || kind == CHANGE_SETTING_DELETE || kind == CHANGE_TOKEN_REVOKE ||
-           kind == CHANGE_GROUP_DELETE;
+           kind == CHANGE_GROUP_DELETE || kind == CHANGE_APP_DELETE;
 }
 
 static bool is_of_session(enum change_kind kind) {
@@ -43,7 +44,7 @@ static bool is_of_session(enum change_kind kind) {
 
 bool change_is_silent(enum change_kind kind) {
     return kind == CHANGE_RESERVE || kind == CHANGE_RELEASE || is_of_session(kind) ||
-           change_is_of_messages(kind);
+           change_is_of_messages(kind) || change_is_of_grant(kind);
 }
 
 bool change_is_of_group(enum change_kind kind) {
@@ -51,7 +52,7 @@ bool change_is_of_group(enum change_kind kind) {
 }
 
 bool change_is_quiet(enum change_kind kind) {
-    return kind == CHANGE_RENEW || kind == CHANGE_EPOCH;
+    return kind == CHANGE_RENEW || kind == CHANGE_EPOCH || change_is_of_keys(kind);
 }
 
 const char *outcome_name(enum outcome outcome) {
@@ -227,7 +228,8 @@ static void code_session(struct coder *coder, struct change *change) {
     code_bytes(coder, change->member.bytes, sizeof change->member.bytes);
     change->credential = code_natural(coder, change->credential, 8);
     change->session = (enum session_kind)code_natural(coder, (uint64_t)change->session, 1);
-    coder_require(coder, change->session == SESSION_BROWSER || change->session == SESSION_LINK);
+    coder_require(coder, change->session == SESSION_BROWSER || change->session == SESSION_LINK ||
+                             change->session == SESSION_VERIFY);
     change->lasts_ms = (uint32_t)code_natural(coder, change->lasts_ms, 4);
     CODE_TEXT(coder, change->label, 0);
     CODE_TEXT(coder, change->created_from, 0);
@@ -240,7 +242,8 @@ static bool is_of_token(const struct change *change) {
 
 static bool has_version(enum change_kind kind) {
     return kind == CHANGE_MODIFY || kind == CHANGE_DELETE || kind == CHANGE_SETTING_PUT ||
-           kind == CHANGE_SETTING_DELETE || kind == CHANGE_GROUP_MODIFY || kind == CHANGE_GROUP_DELETE;
+           kind == CHANGE_SETTING_DELETE || kind == CHANGE_GROUP_MODIFY || kind == CHANGE_GROUP_DELETE ||
+           (change_is_of_app(kind) && kind != CHANGE_APP_ADD);
 }
 
 // Nobody asks for it.
@@ -249,7 +252,7 @@ static bool is_own(const struct change *change) {
 }
 
 bool change_is_later(const struct change *change) {
-    if (change->kind > CHANGE_EPOCH) return true;
+    if (change->kind > CHANGE_EPOCH || change_has_signin_fields(change)) return true;
     if (is_own(change)) return false;
     if (change->strict || change->machine || !uuid_is_nil(&change->person)) return true;
     if (change->kind == CHANGE_MODIFY) return change->sets > 7;
@@ -284,6 +287,7 @@ static unsigned code_who(struct coder *coder, struct change *change) {
     unsigned who = (uuid_is_nil(&change->person) ? 0u : WHO_PERSON) | (change->machine ? WHO_MACHINE : 0u);
     if (change->strict) who |= WHO_STRICT | (uuid_is_nil(&change->link) ? 0u : WHO_LINK);
     if (change_has_room_fields(change)) who |= WHO_ROOM;
+    if (change_has_signin_fields(change)) who |= WHO_SIGNIN;
     who = (unsigned)code_natural(coder, who, 1);
     coder_require(coder, (who & ~(unsigned)WHO_ALL) == 0);
     change->machine = who & WHO_MACHINE;
@@ -336,6 +340,7 @@ static void code_kind(struct coder *coder, struct change *change, bool secret, b
     case CHANGE_ERASE:
     case CHANGE_READ:
     case CHANGE_IMPORT: message_change_code(coder, change); break;
+    default: signin_code_kind(coder, change); break;
     }
 }
 
@@ -371,6 +376,7 @@ static void fields(struct coder *coder, struct change *change) {
     unsigned who = later ? code_who(coder, change) : 0;
     code_kind(coder, change, secret, later);
     if (who & WHO_ROOM) room_change_code(coder, change);
+    if (who & WHO_SIGNIN) signin_code_fields(coder, change);
     coder_require(coder, change->kind != CHANGE_GROUP_MODIFY || change->sets || change->room.sets);
     coder_require(coder, coder->status != 0 || later == change_is_later(change));
 }

@@ -8,9 +8,7 @@
 #include "base/uuid.h"
 #include "wire/email.h"
 #include "wire/message_change.h"
-
-#include <stdbool.h>
-#include <stdint.h>
+#include "wire/signin_change.h"
 
 // One list, many uses: the enum, the byte in the log (never given to another kind), change_kind_name().
 #define CHANGE_KINDS(X)                                                                                      \
@@ -32,7 +30,7 @@
     X(MEMBER_REMOVE, 16, "member_remove")                                                                    \
     X(SESSION_ADD, 17, "session_add") /* of a browser; or a link by which somebody sets a password */        \
     X(SESSION_END, 18, "session_end")                                                                        \
-    MESSAGE_CHANGE_KINDS(X)
+    MESSAGE_CHANGE_KINDS(X) SIGNIN_CHANGE_KINDS(X)
 
 enum change_kind {
 #define CHANGE_ENUM(name, number, text) CHANGE_##name = number,
@@ -98,6 +96,8 @@ enum {
 enum session_kind {
     SESSION_BROWSER = 1, // somebody is signed in; takes the `credential` that let them in
     SESSION_LINK = 2,    // whoever has it may set a password, once
+    SESSION_GRANT = 3,   // A sign-in to an application (store/grants.h), which only GRANT_ADD creates.
+    SESSION_VERIFY = 4,  // A mailed link that only verifies the address.
 };
 
 // Makes a repeat of a request answer as the request did. Kept only of what was done.
@@ -176,6 +176,7 @@ struct change {
 
     struct message_change message; // MESSAGE, EDIT, ERASE, IMPORT
     struct room_change room;       // GROUP_ADD, GROUP_MODIFY, MEMBER_ADD
+    struct signin_fields signin;   // See signin_change.h.
 };
 
 // Does it have what a Herald before groups could not read? Those are written in another form, all others as ever.

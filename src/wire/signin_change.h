@@ -125,6 +125,7 @@ bool change_is_of_app(int kind);
 bool change_is_of_keys(int kind);
 bool change_is_of_credential(int kind);
 bool change_is_of_grant(int kind);
+bool change_is_of_signin(int kind); // any of SIGNIN_CHANGE_KINDS
 
 // Returns whether a change of an earlier kind sets one of the fields above, and so needs batch level 6.
 bool change_has_signin_fields(const struct change *change);

@@ -59,6 +59,18 @@ static int write_group(struct buf *out, const struct logged *logged) {
     return rc | buf_printf(out, ",\"member\":\"%s\",\"login\":", uuid) | value_write_text(out, logged->login);
 }
 
+// These events have no `uuid` or `key` either.
+static int write_signin(struct buf *out, const struct logged *logged) {
+    char uuid[UUID_TEXT_SIZE];
+    if (change_is_of_app(logged->kind))
+        return buf_append_text(out, ",\"app\":") | value_write_text(out, logged->name);
+    if (logged->kind == CHANGE_LOGIN_RELEASE)
+        return buf_append_text(out, ",\"login\":") | value_write_text(out, logged->login);
+    if (!change_is_of_credential(logged->kind)) return 0;
+    uuid_format(&logged->member, uuid);
+    return buf_printf(out, ",\"member\":\"%s\",\"login\":", uuid) | value_write_text(out, logged->login);
+}
+
 int change_write(struct buf *out, uint64_t epoch, const struct logged *logged, bool own) {
     int rc = buf_printf(out, "{\"clock\":\"%" PRIu64 ".%" PRIu64 "\",\"kind\":\"%s\"", epoch, logged->clock,
                         change_kind_name(logged->kind)) |
@@ -76,7 +88,7 @@ int change_write(struct buf *out, uint64_t epoch, const struct logged *logged, b
     case CHANGE_GROUP_DELETE:
     case CHANGE_MEMBER_ADD:
     case CHANGE_MEMBER_REMOVE: rc |= write_group(out, logged); break;
-    default: break; // The other kinds have no public details, or are never logged.
+    default: rc |= write_signin(out, logged); break;
     }
     return rc | buf_append_text(out, "}");
 }
@@ -90,6 +102,7 @@ static bool is_told(const struct events *events, const struct logged *logged) {
     const struct follow *follow = events->follow;
     struct membership membership;
     if (change_is_quiet(logged->kind) || room_is_general(&logged->group)) return false;
+    if (change_is_of_signin(logged->kind)) return follow->admin || is_of(follow, &logged->member);
     if (!change_is_of_group(logged->kind) || follow->admin) return true;
     if (follow->asker != ASKER_ACCOUNT) return false;
     return is_of(follow, &logged->member) ||

@@ -179,6 +179,8 @@ static void a_copy_of_version_1_is_restored_as_todays(void **state) {
 
 // What a roll of today has beyond version 4, taken away again.
 static const char *const without_5 =
+    "DROP TABLE apps; DROP TABLE keys; DROP TABLE credentials; DROP TABLE token_scopes;"
+    "DROP TABLE former_logins; DROP TABLE used_ids;"
     "DROP TABLE found; DROP TABLE groups; DROP TABLE membership; DROP TABLE sessions;"
     "DROP INDEX accounts_email; DROP INDEX accounts_admin;"
     "ALTER TABLE accounts DROP COLUMN email; ALTER TABLE accounts DROP COLUMN email_fold;"

@@ -1,0 +1,247 @@
+// Applications, the accounts that they admit, and the scopes of admin tokens. See apps.h.
+#include "store/apps.h"
+
+#include "store/signin_private.h"
+
+#include <assert.h>
+#include <string.h>
+
+// --- lookups -----------------------------------------------------------------------------------------------
+
+// Like row_next, and copies the row.
+static int next_app(struct row *row, struct app *app, struct err *err) {
+    struct str settings;
+    int found = row_next(row, err);
+    if (found != 1) return found;
+    app->secret_version = row_natural(row, 3);
+    app->created = row_natural(row, 4);
+    app->version = row_natural(row, 5);
+    app->created_ms = row_number(row, 6);
+    app->modified_ms = row_number(row, 7);
+    bool whole = row_id(row, 0, &app->uuid) && row_text(row, 1, app->name, sizeof app->name) &&
+                 row_bytes(row, 2, app->secret.bytes, sizeof app->secret.bytes) &&
+                 row_str(row, 8, &settings) && app_settings_decode(settings, &app->settings) == 0;
+    return whole ? 1 : row_damaged(row, err);
+}
+
+int store_app(struct store *store, const struct uuid *uuid, struct app *app, struct err *err) {
+    struct row row = row_begin(store, STATEMENT_APP);
+    row_put_id(&row, uuid);
+    int found = next_app(&row, app, err);
+    row_end(&row);
+    return found;
+}
+
+int store_app_named(struct store *store, struct str name, struct app *app, struct err *err) {
+    if (!app_name_valid(name)) return 0;
+    struct row row = row_begin(store, STATEMENT_APP_NAMED);
+    row_put_str(&row, name);
+    int found = next_app(&row, app, err);
+    row_end(&row);
+    return found;
+}
+
+int store_apps(struct store *store, uint64_t after, unsigned limit,
+               bool (*each)(const struct app *app, void *context), void *context, struct err *err) {
+    struct row row = row_begin(store, STATEMENT_APPS);
+    struct app app;
+    int count = 0, more;
+    row_put_natural(&row, after);
+    row_put_natural(&row, limit);
+    while ((more = next_app(&row, &app, err)) == 1) {
+        count++;
+        if (!each(&app, context)) break;
+    }
+    row_end(&row);
+    return more < 0 ? -1 : count;
+}
+
+int store_has_apps(struct store *store, struct err *err) {
+    struct row row = row_begin(store, STATEMENT_APPS_ANY);
+    return row_exists(&row, err);
+}
+
+// --- admission ---------------------------------------------------------------------------------------------
+
+static int is_member(struct store *store, const struct uuid *group, const struct account *account,
+                     struct err *err) {
+    struct membership membership;
+    return store_membership(store, group, &account->uuid, &membership, err);
+}
+
+int store_app_admits(struct store *store, const struct app *app, const struct account *account,
+                     struct err *err) {
+    const struct app_settings *settings = &app->settings;
+    if (account->disabled) return 0;
+    int admits = (settings->flags & APP_EVERYONE) != 0 ||
+                 memcmp(&settings->account, &account->uuid, sizeof account->uuid) == 0;
+    for (unsigned i = 0; i < settings->group_count && admits == 0; i++)
+        admits = is_member(store, &settings->groups[i], account, err);
+    return admits;
+}
+
+int store_directory_admits(struct store *store, const struct account *account, struct err *err) {
+    struct row row = row_begin(store, STATEMENT_APPS_FLAGGED);
+    struct app app;
+    int admits = 0, more = 0;
+    row_put_number(&row, APP_DIRECTORY);
+    while (admits == 0 && (more = next_app(&row, &app, err)) == 1)
+        admits = store_app_admits(store, &app, account, err);
+    row_end(&row);
+    return more < 0 ? -1 : admits;
+}
+
+int store_app_unverified(struct store *store, const struct app_settings *settings, unsigned most,
+                         struct err *err) {
+    bool everyone = (settings->flags & APP_EVERYONE) != 0;
+    struct row row = row_begin(store, everyone ? STATEMENT_UNVERIFIED : STATEMENT_UNVERIFIED_MEMBERS);
+    row_put_natural(&row, most);
+    if (!everyone) row_put_bytes(&row, settings->groups, settings->group_count * sizeof *settings->groups);
+    int count = row_next(&row, err);
+    if (count == 1) count = (int)row_number(&row, 0);
+    row_end(&row);
+    return count;
+}
+
+// --- changes -----------------------------------------------------------------------------------------------
+
+// Reads the flags from the change's settings, and checks that the application would not act as an admin.
+static enum outcome meet_settings(struct store *store, const struct change *change, unsigned *flags,
+                                  struct answer *answer, struct err *err) {
+    struct app_settings settings;
+    struct account account;
+    int rc = app_settings_decode(change->value, &settings);
+    assert(rc == 0);
+    *flags = settings.flags;
+    int found = store_find_uuid(store, &settings.account, &account, NULL, err);
+    if (found == 1 && account.admin)
+        return refuse_with(answer, OUTCOME_FORBIDDEN,
+                           "an application cannot act as an admin; create a separate account for it");
+    return found < 0 ? OUTCOME_FAILED : OUTCOME_DONE;
+}
+
+static enum outcome permit(const struct change *change, struct answer *answer) {
+    if (person_allows(change)) return OUTCOME_DONE;
+    return refuse_with(answer, OUTCOME_FORBIDDEN,
+                       "an admin token cannot change applications; sign in as an admin, or use --data on the "
+                       "server's machine");
+}
+
+static void note_app(struct answer *answer, const struct change *change, const char *name) {
+    answer->account.uuid = change->uuid;
+    (void)str_copy(str_of(name), answer->account.name, sizeof answer->account.name);
+}
+
+static enum outcome has_room(struct store *store, struct answer *answer, struct err *err) {
+    static_assert(APPS_MOST == 1000, "the refusal names the limit");
+    struct row row = row_begin(store, STATEMENT_APPS_COUNT);
+    int found = row_next(&row, err);
+    bool full = found == 1 && row_natural(&row, 0) >= APPS_MOST;
+    row_end(&row);
+    if (full) return refuse_with(answer, OUTCOME_FULL, "the limit is 1000 applications; delete one first");
+    return found < 0 ? OUTCOME_FAILED : OUTCOME_DONE;
+}
+
+enum outcome apply_app_add(struct store *store, const struct change *change, struct answer *answer,
+                           struct err *err) {
+    unsigned flags = 0;
+    assert(app_name_valid(str_of(change->label)));
+    enum outcome outcome = permit(change, answer);
+    if (outcome == OUTCOME_DONE) outcome = meet_settings(store, change, &flags, answer, err);
+    if (outcome == OUTCOME_DONE) outcome = has_room(store, answer, err);
+    if (outcome != OUTCOME_DONE) return outcome;
+    struct row row = row_begin(store, STATEMENT_APP_ADD);
+    row_put_natural(&row, store->meta.clock + 1);
+    row_put_id(&row, &change->uuid);
+    row_put_text(&row, change->label);
+    row_put_bytes(&row, change->token.bytes, sizeof change->token.bytes);
+    row_put_number(&row, change->at_ms);
+    row_put_number(&row, flags);
+    row_put_bytes(&row, change->value.ptr, change->value.len);
+    if (row_run(&row, err) != 0) return OUTCOME_FAILED;
+    if (sqlite3_changes(store->db) == 0)
+        return refuse_with(answer, OUTCOME_TAKEN,
+                           "an application with this name exists; choose another name");
+    note_app(answer, change, change->label);
+    return OUTCOME_DONE;
+}
+
+static int update_app(struct store *store, const struct change *change, const struct app *app, unsigned flags,
+                      struct err *err) {
+    bool secret = change->kind == CHANGE_APP_SECRET;
+    struct row row = row_begin(store, secret ? STATEMENT_APP_SECRET : STATEMENT_APP_MODIFY);
+    row_put_natural(&row, app->created);
+    row_put_natural(&row, store->meta.clock + 1);
+    row_put_number(&row, change->at_ms);
+    if (secret) {
+        row_put_bytes(&row, change->token.bytes, sizeof change->token.bytes);
+    } else {
+        row_put_number(&row, flags);
+        row_put_bytes(&row, change->value.ptr, change->value.len);
+    }
+    return row_run(&row, err);
+}
+
+static int delete_app(struct store *store, const struct app *app, struct err *err) {
+    struct row grants = row_begin(store, STATEMENT_GRANTS_OF_APP_END);
+    row_put_id(&grants, &app->uuid);
+    if (sessions_drop(store, &grants, err) != 0) return -1;
+    struct row row = row_begin(store, STATEMENT_APP_DELETE);
+    row_put_natural(&row, app->created);
+    return row_run(&row, err);
+}
+
+enum outcome apply_app_change(struct store *store, const struct change *change, struct answer *answer,
+                              struct err *err) {
+    struct app app = {0};
+    unsigned flags = 0;
+    enum outcome outcome = permit(change, answer);
+    if (outcome == OUTCOME_DONE)
+        outcome = outcome_of(store_app(store, &change->uuid, &app, err), OUTCOME_ABSENT);
+    if (outcome != OUTCOME_DONE) return outcome;
+    answer->version = app.version;
+    if (change->expects && change->expected != app.version) return OUTCOME_VERSION;
+    if (change->kind == CHANGE_APP_MODIFY) outcome = meet_settings(store, change, &flags, answer, err);
+    if (outcome != OUTCOME_DONE) return outcome;
+    note_app(answer, change, app.name);
+    int rc = change->kind == CHANGE_APP_DELETE ? delete_app(store, &app, err)
+                                               : update_app(store, change, &app, flags, err);
+    return rc == 0 ? OUTCOME_DONE : OUTCOME_FAILED;
+}
+
+// --- admin tokens that act for users -----------------------------------------------------------------------
+
+int store_token_scope(struct store *store, const struct uuid *token, struct token_scope *scope,
+                      struct err *err) {
+    struct row row = row_begin(store, STATEMENT_TOKEN_SCOPE);
+    *scope = (struct token_scope){0};
+    row_put_id(&row, token);
+    int found = row_next(&row, err);
+    if (found == 1 && sqlite3_column_type(row.statement, 0) != SQLITE_NULL) {
+        scope->everyone = sqlite3_column_type(row.statement, 1) == SQLITE_NULL;
+        if (!scope->everyone && !row_id(&row, 1, &scope->group)) found = row_damaged(&row, err);
+    }
+    row_end(&row);
+    return found;
+}
+
+int store_token_acts_for(struct store *store, const struct uuid *token, const struct account *account,
+                         struct err *err) {
+    struct token_scope scope;
+    if (account->admin || account->disabled) return 0;
+    int found = store_token_scope(store, token, &scope, err);
+    if (found != 1 || scope.everyone) return found;
+    return uuid_is_nil(&scope.group) ? 0 : is_member(store, &scope.group, account, err);
+}
+
+int token_scope_follow(struct store *store, const struct change *change, struct err *err) {
+    bool adds = change->kind == CHANGE_TOKEN_ADD;
+    if (adds && !change_has_signin_fields(change)) return 0;
+    struct row row = row_begin(store, adds ? STATEMENT_TOKEN_SCOPE_ADD : STATEMENT_TOKEN_SCOPE_DROP);
+    row_put_id(&row, &change->uuid);
+    if (adds && change->signin.act_for_everyone)
+        row_put_nothing(&row);
+    else if (adds)
+        row_put_id(&row, &change->signin.act_for);
+    return row_run(&row, err);
+}

@@ -1,0 +1,93 @@
+// Protects the logins by which applications identify users. See "former logins" in apps.h.
+#include "store/apps.h"
+#include "store/signin_private.h"
+
+#include <string.h>
+
+static int next_former(struct row *row, struct former_login *former, struct err *err) {
+    int found = row_next(row, err);
+    if (found != 1) return found;
+    former->freed_ms = row_number(row, 2);
+    former->freed = row_natural(row, 3);
+    bool whole = row_text(row, 0, former->login, sizeof former->login) && row_id(row, 1, &former->account);
+    return whole ? 1 : row_damaged(row, err);
+}
+
+int store_former_login(struct store *store, const char *fold, struct former_login *former, struct err *err) {
+    struct row row = row_begin(store, STATEMENT_FORMER_LOGIN);
+    row_put_text(&row, fold);
+    int found = next_former(&row, former, err);
+    row_end(&row);
+    return found;
+}
+
+int store_former_logins(struct store *store, uint64_t after, unsigned limit,
+                        bool (*each)(const struct former_login *former, void *context), void *context,
+                        struct err *err) {
+    struct row row = row_begin(store, STATEMENT_FORMER_LOGINS);
+    struct former_login former;
+    int count = 0, more;
+    row_put_natural(&row, after);
+    row_put_natural(&row, limit);
+    while ((more = next_former(&row, &former, err)) == 1) {
+        count++;
+        if (!each(&former, context)) break;
+    }
+    row_end(&row);
+    return more < 0 ? -1 : count;
+}
+
+enum outcome login_permit(struct store *store, const struct change *change, const struct account *before,
+                          struct answer *answer, struct err *err) {
+    if (admin_allows(change) || (before != NULL && before->admin && change_is_own(change)))
+        return OUTCOME_DONE;
+    if (before == NULL && strchr(change->login.fold, '@') == NULL) return OUTCOME_DONE;
+    int guarded = store_has_apps(store, err);
+    if (guarded <= 0) return guarded < 0 ? OUTCOME_FAILED : OUTCOME_DONE;
+    return refuse_with(answer, OUTCOME_FORBIDDEN,
+                       before != NULL
+                           ? "other applications know users by their login, so only an admin can change it"
+                           : "only an admin can create a login that contains @; choose another login");
+}
+
+enum outcome former_login_meet(struct store *store, const struct change *change, struct answer *answer,
+                               struct err *err) {
+    struct former_login former;
+    int found = store_former_login(store, change->login.fold, &former, err);
+    if (found < 0) return OUTCOME_FAILED;
+    if (found == 0 || memcmp(&former.account, &change->uuid, sizeof change->uuid) == 0) return OUTCOME_DONE;
+    return refuse_with(answer, OUTCOME_TAKEN,
+                       "this login is reserved for the account that had it before; choose another login, or "
+                       "ask an admin to run herald app release LOGIN");
+}
+
+int former_login_keep(struct store *store, const struct change *change, const struct account *account,
+                      const char *fold, struct err *err) {
+    int guarded = store_has_apps(store, err);
+    if (guarded <= 0) return guarded;
+    struct row row = row_begin(store, STATEMENT_FORMER_LOGIN_ADD);
+    row_put_natural(&row, store->meta.clock + 1);
+    row_put_text(&row, fold);
+    row_put_text(&row, account->login);
+    row_put_id(&row, &account->uuid);
+    row_put_number(&row, change->at_ms);
+    return row_run(&row, err);
+}
+
+int former_login_drop(struct store *store, const char *fold, struct err *err) {
+    struct row row = row_begin(store, STATEMENT_FORMER_LOGIN_DROP);
+    row_put_text(&row, fold);
+    return row_run(&row, err) != 0 ? -1 : sqlite3_changes(store->db);
+}
+
+enum outcome apply_login_release(struct store *store, const struct change *change, struct answer *answer,
+                                 struct err *err) {
+    struct former_login former;
+    if (!admin_allows(change)) return OUTCOME_FORBIDDEN;
+    int found = store_former_login(store, change->login.fold, &former, err);
+    if (found == 1) found = former_login_drop(store, change->login.fold, err);
+    if (found != 1) return outcome_of(found, OUTCOME_ABSENT);
+    answer->account.uuid = former.account;
+    (void)str_copy(str_of(former.login), answer->account.login, sizeof answer->account.login);
+    return OUTCOME_DONE;
+}

@@ -1,0 +1,176 @@
+// Grants, and the IDs of values that work only once. See grants.h.
+#include "store/grants.h"
+
+#include "store/apps.h"
+#include "store/signin_private.h"
+
+#include <string.h>
+
+// --- single-use IDs ----------------------------------------------------------------------------------------
+// They have their own table, so that a replay fails however the session or grant has ended in the meantime.
+
+int store_was_used(struct store *store, const struct uuid *id, struct err *err) {
+    struct row row = row_begin(store, STATEMENT_USED);
+    row_put_id(&row, id);
+    return row_exists(&row, err);
+}
+
+enum outcome once_meet(struct store *store, const struct uuid *id, struct answer *answer, struct err *err) {
+    int used = uuid_is_nil(id) ? 0 : store_was_used(store, id, err);
+    if (used == 1)
+        return refuse_with(answer, OUTCOME_TAKEN, "this code has already been used; use a new code");
+    return used < 0 ? OUTCOME_FAILED : OUTCOME_DONE;
+}
+
+int once_note(struct store *store, const struct uuid *id, struct err *err) {
+    if (uuid_is_nil(id)) return 0;
+    struct row row = row_begin(store, STATEMENT_USED_ADD);
+    row_put_id(&row, id);
+    return row_run(&row, err);
+}
+
+int once_age(struct store *store, struct err *err) {
+    struct row over = row_begin(store, STATEMENT_USED_OVER);
+    row_put_number(&over, store->meta.elapsed_ms);
+    if (row_run(&over, err) != 0) return -1;
+    struct row begin = row_begin(store, STATEMENT_USED_BEGIN);
+    row_put_number(&begin, store->meta.elapsed_ms + SINGLE_USE_MS);
+    return row_run(&begin, err);
+}
+
+// --- lookups -----------------------------------------------------------------------------------------------
+
+static int next_grant(struct row *row, struct grant *grant, struct account *account, struct err *err) {
+    int found = row_next(row, err);
+    if (found != 1) return found;
+    *grant = (struct grant){.scopes = (unsigned)row_natural(row, ACCOUNT_END + 3),
+                            .factors = (unsigned)row_natural(row, ACCOUNT_END + 4),
+                            .generation = (uint32_t)row_natural(row, ACCOUNT_END + 5),
+                            .auth_ms = row_number(row, ACCOUNT_END + 6),
+                            .made_ms = row_number(row, ACCOUNT_END + 7),
+                            .refreshed_ms = row_number(row, ACCOUNT_END + 8),
+                            .lasts_ms = (uint32_t)row_natural(row, ACCOUNT_END + 9)};
+    bool whole = row_account(row, account) && row_id(row, ACCOUNT_END, &grant->id) &&
+                 row_id(row, ACCOUNT_END + 1, &grant->app) && row_id(row, ACCOUNT_END + 2, &grant->session) &&
+                 row_text(row, ACCOUNT_END + 10, grant->address, sizeof grant->address);
+    return whole ? 1 : row_damaged(row, err);
+}
+
+int store_grant(struct store *store, const struct uuid *id, struct grant *grant, struct account *account,
+                struct err *err) {
+    struct row row = row_begin(store, STATEMENT_GRANT);
+    row_put_id(&row, id);
+    int found = next_grant(&row, grant, account, err);
+    row_end(&row);
+    return found;
+}
+
+int store_grants(struct store *store, const struct uuid *account,
+                 bool (*each)(const struct grant *grant, void *context), void *context, struct err *err) {
+    struct row row = row_begin(store, STATEMENT_GRANTS);
+    struct grant grant;
+    struct account owner;
+    int count = 0, more;
+    row_put_id(&row, account);
+    while ((more = next_grant(&row, &grant, &owner, err)) == 1) {
+        count++;
+        if (!each(&grant, context)) break;
+    }
+    row_end(&row);
+    return more < 0 ? -1 : count;
+}
+
+int store_session(struct store *store, const struct uuid *id, struct stored_session *session,
+                  struct account *account, struct err *err) {
+    int found = session_by_id(store, id, session, account, err);
+    return found == 1 ? session->kind == SESSION_BROWSER : found;
+}
+
+// --- changes -----------------------------------------------------------------------------------------------
+
+int grants_sign_out(struct store *store, const struct uuid *session, struct err *err) {
+    struct row row = row_begin(store, STATEMENT_GRANTS_SIGN_OUT);
+    row_put_id(&row, session);
+    row_put_number(&row, SCOPE_OFFLINE);
+    return sessions_drop(store, &row, err);
+}
+
+int grants_inherit(struct store *store, const struct uuid *from, const struct uuid *to, uint64_t account,
+                   struct err *err) {
+    struct row row = row_begin(store, STATEMENT_GRANTS_INHERIT);
+    row_put_id(&row, from);
+    row_put_id(&row, to);
+    row_put_natural(&row, account);
+    return row_run(&row, err);
+}
+
+// Returns 1 if the browser session that the code came from may still sign in to the application, 0 if not, and
+// -1 on error.
+static int authorizes(struct store *store, const struct change *change, struct stored_session *session,
+                      struct account *account, struct app *app, struct err *err) {
+    int found = store_session(store, &change->signin.session, session, account, err);
+    if (found == 1) found = store_app(store, &change->signin.app, app, err);
+    if (found != 1) return found;
+    if (memcmp(&account->uuid, &change->member, sizeof account->uuid) != 0 ||
+        change->credential != account->credential_version ||
+        (app->settings.flags & APP_SECOND_FACTOR && session->factors == 0))
+        return 0;
+    return store_app_admits(store, app, account, err);
+}
+
+static int evict(struct store *store, const struct change *change, uint64_t account, struct err *err) {
+    struct row row = row_begin(store, STATEMENT_GRANTS_MOST);
+    row_put_natural(&row, account);
+    row_put_id(&row, &change->signin.app);
+    row_put_id(&row, &change->uuid);
+    row_put_number(&row, ACCOUNT_GRANTS_MOST - 1);
+    return sessions_drop(store, &row, err);
+}
+
+enum outcome apply_grant_add(struct store *store, const struct change *change, struct answer *answer,
+                             struct err *err) {
+    struct stored_session session = {0};
+    struct app app = {0};
+    enum outcome outcome = once_meet(store, &change->uuid, answer, err);
+    if (outcome == OUTCOME_DONE)
+        outcome =
+            outcome_of(authorizes(store, change, &session, &answer->account, &app, err), OUTCOME_CREDENTIAL);
+    if (outcome != OUTCOME_DONE) return outcome;
+    // A grant has no cookie. Its `secret` is the padded ID, which is the digest of no known token.
+    struct secret_digest secret = {0};
+    memcpy(secret.bytes, change->uuid.bytes, sizeof change->uuid.bytes);
+    struct row row = row_begin(store, STATEMENT_GRANT_ADD);
+    row_put_id(&row, &change->uuid);
+    row_put_bytes(&row, secret.bytes, sizeof secret.bytes);
+    row_put_number(&row, SESSION_GRANT);
+    row_put_natural(&row, answer->account.created);
+    row_put_text(&row, app.name);
+    row_put_text(&row, change->created_from);
+    row_put_number(&row, change->at_ms);
+    row_put_natural(&row, change->lasts_ms);
+    row_put_id(&row, &app.uuid);
+    row_put_id(&row, &session.id);
+    row_put_number(&row, change->signin.scopes);
+    row_put_number(&row, session.factors);
+    row_put_number(&row, session.made_ms);
+    if (row_run(&row, err) != 0) return OUTCOME_FAILED;
+    if (sqlite3_changes(store->db) == 0) return OUTCOME_TAKEN;
+    store->meta.sessions++;
+    return once_note(store, &change->uuid, err) == 0 &&
+                   evict(store, change, answer->account.created, err) == 0
+               ? OUTCOME_DONE
+               : OUTCOME_FAILED;
+}
+
+enum outcome apply_grant_refresh(struct store *store, const struct change *change, struct answer *answer,
+                                 struct err *err) {
+    struct grant grant;
+    int found = store_grant(store, &change->uuid, &grant, &answer->account, err);
+    if (found != 1) return outcome_of(found, OUTCOME_ABSENT);
+    if (grant.generation != change->signin.generation) return OUTCOME_VERSION;
+    struct row row = row_begin(store, STATEMENT_GRANT_REFRESH);
+    row_put_id(&row, &change->uuid);
+    row_put_natural(&row, grant.generation + change->signin.rotates);
+    row_put_number(&row, change->at_ms);
+    return row_run(&row, err) == 0 ? OUTCOME_DONE : OUTCOME_FAILED;
+}

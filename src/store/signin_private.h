@@ -1,0 +1,106 @@
+// What the files of single sign-on share with the rest of this folder. Functions that return an int return 0,
+// or -1 on error, unless their comment says otherwise.
+#pragma once
+
+#include "store/internal.h"
+
+apply_function apply_app_add, apply_app_change;                                       // apps.c
+apply_function apply_keys_add, apply_keys_withdraw;                                   // keys.c
+apply_function apply_credential_add, apply_credential_remove, apply_credential_reset; // user_credentials.c
+apply_function apply_grant_add, apply_grant_refresh;                                  // grants.c
+apply_function apply_login_release;                                                   // former_logins.c
+
+#define SIGNIN_APPLY_FUNCTIONS                                                                               \
+    [CHANGE_APP_ADD] = apply_app_add, [CHANGE_APP_MODIFY] = apply_app_change,                                \
+    [CHANGE_APP_SECRET] = apply_app_change, [CHANGE_APP_DELETE] = apply_app_change,                          \
+    [CHANGE_KEYS_ADD] = apply_keys_add, [CHANGE_KEYS_WITHDRAW] = apply_keys_withdraw,                        \
+    [CHANGE_CREDENTIAL_ADD] = apply_credential_add, [CHANGE_CREDENTIAL_REMOVE] = apply_credential_remove,    \
+    [CHANGE_CREDENTIAL_RESET] = apply_credential_reset, [CHANGE_GRANT_ADD] = apply_grant_add,                \
+    [CHANGE_GRANT_REFRESH] = apply_grant_refresh, [CHANGE_LOGIN_RELEASE] = apply_login_release
+
+// Returns `outcome` after noting the explanation for the client.
+static inline enum outcome refuse_with(struct answer *answer, enum outcome outcome, const char *refusal) {
+    answer->refusal = refusal;
+    return outcome;
+}
+
+// Turns the result of a lookup (1, 0 or -1) into DONE, `otherwise` or FAILED.
+static inline enum outcome outcome_of(int found, enum outcome otherwise) {
+    if (found < 0) return OUTCOME_FAILED;
+    return found > 0 ? OUTCOME_DONE : otherwise;
+}
+
+static inline void row_put_id(struct row *row, const struct uuid *id) {
+    row_put_bytes(row, id->bytes, sizeof id->bytes);
+}
+
+static inline bool row_id(struct row *row, int column, struct uuid *id) {
+    return row_bytes(row, column, id->bytes, sizeof id->bytes);
+}
+
+// Runs and ends a query. Returns 1 if it has a row, 0 if not, and -1 on error.
+static inline int row_exists(struct row *row, struct err *err) {
+    int found = row_next(row, err);
+    row_end(row);
+    return found;
+}
+
+// --- apps.c ------------------------------------------------------------------------------------------------
+int token_scope_follow(struct store *store, const struct change *change, struct err *err); // TOKEN_...
+
+// --- former_logins.c ---------------------------------------------------------------------------------------
+// Checks whether the author of the change may give its login to a new account (`before` is NULL) or rename an
+// account to it. Returns DONE, FORBIDDEN or FAILED.
+enum outcome login_permit(struct store *store, const struct change *change, const struct account *before,
+                          struct answer *answer, struct err *err);
+// Returns TAKEN if the change's login is reserved for another UUID, and otherwise DONE or FAILED.
+apply_function former_login_meet;
+// Records that the account gives up the login `fold`, if any application exists.
+int former_login_keep(struct store *store, const struct change *change, const struct account *account,
+                      const char *fold, struct err *err);
+// Ends the reservation of a login. Returns 1, 0 if there was none, or -1.
+int former_login_drop(struct store *store, const char *fold, struct err *err);
+
+// --- user_credentials.c ------------------------------------------------------------------------------------
+// Removes the credentials that do not survive the change's new password.
+int credentials_follow_password(struct store *store, const struct change *change, uint64_t account,
+                                bool removes_totp, struct err *err);
+int credentials_drop_all(struct store *store, uint64_t account, struct err *err);
+
+// --- grants.c ----------------------------------------------------------------------------------------------
+// Returns TAKEN if the single-use ID was used, and otherwise DONE or FAILED. A nil ID is never used.
+enum outcome once_meet(struct store *store, const struct uuid *id, struct answer *answer, struct err *err);
+int once_note(struct store *store, const struct uuid *id, struct err *err);
+int once_age(struct store *store, struct err *err);
+// Ends the grants of a browser session that lack SCOPE_OFFLINE.
+int grants_sign_out(struct store *store, const struct uuid *session, struct err *err);
+// Moves the account's grants from one browser session to another.
+int grants_inherit(struct store *store, const struct uuid *from, const struct uuid *to, uint64_t account,
+                   struct err *err);
+
+// --- sessions.c --------------------------------------------------------------------------------------------
+// Finds a session, link or grant of an enabled account by its ID. Returns 1, 0 or -1.
+int session_by_id(struct store *store, const struct uuid *id, struct stored_session *session,
+                  struct account *account, struct err *err);
+int session_delete(struct store *store, const struct uuid *id, struct err *err);
+// Adds factors to a session, and sets the address to which a link was mailed ("" for none).
+int session_note(struct store *store, const struct uuid *id, unsigned factors, const char *mailed_to,
+                 struct err *err);
+
+// --- links.c -----------------------------------------------------------------------------------------------
+// What the link that allows a MODIFY contributes to it.
+struct link_use {
+    bool verifies;     // The link was mailed, so using it proves the address.
+    bool removes_totp; // The link was created on the server's machine.
+};
+// Checks that the change's link, if it has one, allows the change. Returns DONE or the refusal.
+enum outcome link_meet(struct store *store, const struct change *change, const struct account *account,
+                       struct link_use *use, struct answer *answer, struct err *err);
+// Uses up the link after the change, and marks the address of `account` as verified if the link proves it.
+int link_spend(struct store *store, const struct change *change, const struct link_use *use,
+               struct account *account, struct err *err);
+// Checks a SESSION_ADD of a link. Returns DONE or the refusal.
+enum outcome link_permit(struct store *store, const struct change *change, const struct account *account,
+                         struct answer *answer, struct err *err);
+// Returns whether the change adds a "forgot password" link, which an unauthenticated client requests.
+bool link_is_forgotten_password(const struct change *change);

@@ -1,0 +1,158 @@
+// The tables and prepared statements of single sign-on. schema.c, statements.h and digest.c insert these lists
+// into their own. Columns named `account` hold `accounts.created`, and `created` is a database revision.
+#pragma once
+
+#define SIGNIN_MIGRATION                                                                                     \
+    "CREATE TABLE apps ("                                                                                    \
+    "  created INTEGER PRIMARY KEY,"                                                                         \
+    "  version INTEGER NOT NULL,"                                                                            \
+    "  uuid BLOB NOT NULL UNIQUE CHECK (length(uuid) = 16),"                                                 \
+    "  name TEXT NOT NULL UNIQUE,"                                                                           \
+    "  secret BLOB NOT NULL CHECK (length(secret) = 32)," /* digest */                                       \
+    "  secret_version INTEGER NOT NULL,"                                                                     \
+    "  created_ms INTEGER NOT NULL,"                                                                         \
+    "  modified_ms INTEGER NOT NULL,"                                                                        \
+    "  flags INTEGER NOT NULL," /* a copy from `settings`, for queries */                                    \
+    "  settings BLOB NOT NULL"  /* see wire/app.c */                                                         \
+    ") STRICT;"                                                                                              \
+    "CREATE TABLE keys ("                                                                                    \
+    "  created INTEGER NOT NULL,"                                                                            \
+    "  kind INTEGER NOT NULL,"                                                                               \
+    "  id BLOB NOT NULL CHECK (length(id) = 16),"                                                            \
+    "  signs_from_ms INTEGER NOT NULL,"                                                                      \
+    "  withdrawn_ms INTEGER NOT NULL,"                                                                       \
+    "  bytes BLOB NOT NULL,"                                                                                 \
+    "  PRIMARY KEY (created, kind)"                                                                          \
+    ") STRICT;"                                                                                              \
+    "CREATE TABLE credentials ("                                                                             \
+    "  number INTEGER PRIMARY KEY,"                                                                          \
+    "  id BLOB NOT NULL UNIQUE CHECK (length(id) = 16),"                                                     \
+    "  account INTEGER NOT NULL,"                                                                            \
+    "  kind INTEGER NOT NULL,"                                                                               \
+    "  label TEXT NOT NULL,"                                                                                 \
+    "  lookup BLOB NOT NULL CHECK (length(lookup) = 32),"                                                    \
+    "  revision INTEGER NOT NULL,"                                                                           \
+    "  added_ms INTEGER NOT NULL,"                                                                           \
+    "  data BLOB NOT NULL,"                                                                                  \
+    "  UNIQUE (lookup, kind)"                                                                                \
+    ") STRICT;"                                                                                              \
+    "CREATE INDEX credentials_account ON credentials (account, kind);"                                       \
+    "CREATE TABLE token_scopes ("                                                                            \
+    "  token BLOB NOT NULL PRIMARY KEY," /* tokens.id */                                                     \
+    "  grp BLOB"                         /* groups.uuid, or NULL for everyone */                             \
+    ") STRICT, WITHOUT ROWID;"                                                                               \
+    "CREATE TABLE former_logins ("                                                                           \
+    "  freed INTEGER PRIMARY KEY," /* database revision */                                                   \
+    "  fold TEXT NOT NULL UNIQUE,"                                                                           \
+    "  login TEXT NOT NULL,"                                                                                 \
+    "  uuid BLOB NOT NULL CHECK (length(uuid) = 16),"                                                        \
+    "  freed_ms INTEGER NOT NULL"                                                                            \
+    ") STRICT;"                                                                                              \
+    "CREATE TABLE used_ids ("                                                                                \
+    "  id BLOB NOT NULL PRIMARY KEY,"                                                                        \
+    "  until_ms INTEGER" /* elapsed time, or NULL until the next tick */                                     \
+    ") STRICT, WITHOUT ROWID;"                                                                               \
+    "CREATE INDEX used_ids_until ON used_ids (until_ms);"                                                    \
+    "ALTER TABLE sessions ADD COLUMN factors INTEGER NOT NULL DEFAULT 0;"                                    \
+    "ALTER TABLE sessions ADD COLUMN mailed_to TEXT;"                                                        \
+    "ALTER TABLE sessions ADD COLUMN app BLOB;" /* Only grants use this column and the following ones. */    \
+    "ALTER TABLE sessions ADD COLUMN parent BLOB;"                                                           \
+    "ALTER TABLE sessions ADD COLUMN scopes INTEGER;"                                                        \
+    "ALTER TABLE sessions ADD COLUMN generation INTEGER;"                                                    \
+    "ALTER TABLE sessions ADD COLUMN auth_ms INTEGER;"                                                       \
+    "ALTER TABLE sessions ADD COLUMN refreshed_ms INTEGER;"                                                  \
+    "CREATE INDEX sessions_app ON sessions (app) WHERE app IS NOT NULL;"                                     \
+    "CREATE INDEX sessions_parent ON sessions (parent) WHERE parent IS NOT NULL;"
+
+#define SIGNIN_DIGEST_QUERIES                                                                                \
+    "SELECT * FROM apps ORDER BY created", "SELECT * FROM keys ORDER BY created, kind",                      \
+        "SELECT * FROM credentials ORDER BY number", "SELECT * FROM token_scopes ORDER BY token",            \
+        "SELECT * FROM former_logins ORDER BY freed", "SELECT * FROM used_ids ORDER BY id"
+
+#define APP_ROW                                                                                              \
+    "uuid, name, secret, secret_version, created, version, created_ms, modified_ms, settings FROM apps "
+#define CREDENTIAL_ROW                                                                                       \
+    "id, uuid, kind, label, lookup, revision, added_ms, data FROM credentials "                              \
+    "JOIN accounts ON created = account "
+#define GRANT_ROW                                                                                            \
+    ACCOUNT_COLUMNS                                                                                          \
+        "secret_hash IS NOT NULL, id, app, parent, scopes, factors, generation, auth_ms, "                   \
+        "made_ms, refreshed_ms, lasts_ms, address FROM sessions JOIN accounts ON created = account "
+#define FORMER_LOGIN_ROW "login, uuid, freed_ms, freed FROM former_logins "
+
+// Each row has a name, whether read-only connections prepare the statement, and the SQL.
+#define SIGNIN_STATEMENTS(X)                                                                                 \
+    X(APP, true, "SELECT " APP_ROW "WHERE uuid = ?1")                                                        \
+    X(APP_NAMED, true, "SELECT " APP_ROW "WHERE name = ?1")                                                  \
+    X(APPS, true, "SELECT " APP_ROW "WHERE created > ?1 ORDER BY created LIMIT ?2")                          \
+    X(APPS_FLAGGED, true, "SELECT " APP_ROW "WHERE flags & ?1")                                              \
+    X(APPS_ANY, true, "SELECT 1 FROM apps LIMIT 1")                                                          \
+    X(APPS_COUNT, false, "SELECT count(*) FROM apps")                                                        \
+    X(APP_ADD, false,                                                                                        \
+      "INSERT INTO apps VALUES (?1, ?1, ?2, ?3, ?4, ?1, ?5, ?5, ?6, ?7) ON CONFLICT DO NOTHING")             \
+    X(APP_MODIFY, false,                                                                                     \
+      "UPDATE apps SET version = ?2, modified_ms = ?3, flags = ?4, settings = ?5 WHERE created = ?1")        \
+    X(APP_SECRET, false,                                                                                     \
+      "UPDATE apps SET version = ?2, secret_version = ?2, modified_ms = ?3, secret = ?4 WHERE created = ?1") \
+    X(APP_DELETE, false, "DELETE FROM apps WHERE created = ?1")                                              \
+    X(UNVERIFIED, true,                                                                                      \
+      "SELECT count(*) FROM (SELECT 1 FROM accounts WHERE NOT verified AND NOT disabled LIMIT ?1)")          \
+    X(UNVERIFIED_MEMBERS, true, /* ?2 is a list of group UUIDs. */                                           \
+      "SELECT count(*) FROM (SELECT DISTINCT account FROM groups g CROSS JOIN membership ON grp = "          \
+      "g.created "                                                                                           \
+      "CROSS JOIN accounts a ON a.created = account WHERE instr(?2, g.uuid) AND NOT verified AND NOT "       \
+      "disabled LIMIT ?1)")                                                                                  \
+    X(TOKEN_SCOPE, true,                                                                                     \
+      "SELECT s.token, grp FROM tokens LEFT JOIN token_scopes s ON s.token = id WHERE id = ?1")              \
+    X(TOKEN_SCOPE_ADD, false, "INSERT OR REPLACE INTO token_scopes VALUES (?1, ?2)")                         \
+    X(TOKEN_SCOPE_DROP, false, "DELETE FROM token_scopes WHERE token = ?1")                                  \
+    X(FORMER_LOGIN, true, "SELECT " FORMER_LOGIN_ROW "WHERE fold = ?1")                                      \
+    X(FORMER_LOGINS, true, "SELECT " FORMER_LOGIN_ROW "WHERE freed > ?1 ORDER BY freed LIMIT ?2")            \
+    X(FORMER_LOGIN_ADD, false, "INSERT OR REPLACE INTO former_logins VALUES (?1, ?2, ?3, ?4, ?5)")           \
+    X(FORMER_LOGIN_DROP, false, "DELETE FROM former_logins WHERE fold = ?1")                                 \
+    X(KEYS, true,                                                                                            \
+      "SELECT id, kind, created, signs_from_ms, withdrawn_ms, bytes FROM keys WHERE withdrawn_ms > ?1 "      \
+      "ORDER BY created, kind")                                                                              \
+    X(KEY_ADD, false, "INSERT INTO keys VALUES (?1, ?2, ?3, ?4, ?5, ?6)")                                    \
+    X(KEYS_WITHDRAW, false,                                                                                  \
+      "UPDATE keys SET withdrawn_ms = min(withdrawn_ms, ?3) WHERE kind = ?1 AND created <= ?2")              \
+    X(KEYS_PURGE, false, "DELETE FROM keys WHERE withdrawn_ms <= ?1")                                        \
+    X(CREDENTIAL, true, "SELECT " CREDENTIAL_ROW "WHERE id = ?1")                                            \
+    X(CREDENTIAL_FIND, true, "SELECT " CREDENTIAL_ROW "WHERE lookup = ?1 AND kind = ?2")                     \
+    X(CREDENTIAL_OF_KIND, true, "SELECT " CREDENTIAL_ROW "WHERE uuid = ?1 AND kind = ?2")                    \
+    X(CREDENTIALS, true, "SELECT " CREDENTIAL_ROW "WHERE uuid = ?1 ORDER BY number")                         \
+    X(CREDENTIAL_KINDS, true,                                                                                \
+      "SELECT kind, count(*) FROM credentials WHERE account = (SELECT created FROM accounts WHERE uuid = "   \
+      "?1) "                                                                                                 \
+      "GROUP BY kind")                                                                                       \
+    X(CREDENTIAL_ADD, false,                                                                                 \
+      "INSERT INTO credentials VALUES (NULL, ?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8) ON CONFLICT DO NOTHING")        \
+    X(CREDENTIAL_DROP, false, "DELETE FROM credentials WHERE account = ?1 AND id = ?2")                      \
+    X(CREDENTIALS_DROP, false, /* ?2 has a bit for each kind, and ?3 is a list of IDs to keep. */            \
+      "DELETE FROM credentials WHERE account = ?1 AND (1 << kind) & ?2 AND NOT instr(?3, id)")               \
+    X(CREDENTIAL_VERSION, false, "UPDATE accounts SET credential_version = ?2 WHERE created = ?1")           \
+    X(ADDRESS_VERIFY, false, "UPDATE OR IGNORE accounts SET verified = 1 WHERE created = ?1")                \
+    X(GRANT, true, "SELECT " GRANT_ROW "WHERE id = ?1 AND app IS NOT NULL AND NOT disabled")                 \
+    X(GRANTS, true, "SELECT " GRANT_ROW "WHERE uuid = ?1 AND +app IS NOT NULL ORDER BY number")              \
+    X(GRANT_ADD, false,                                                                                      \
+      "INSERT INTO sessions (id, secret, kind, account, client, address, made_ms, refreshed_ms, lasts_ms, "  \
+      "app, parent, scopes, factors, auth_ms, generation) "                                                  \
+      "VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?7, ?8, ?9, ?10, ?11, ?12, ?13, 0) ON CONFLICT DO NOTHING")       \
+    X(GRANT_REFRESH, false,                                                                                  \
+      "UPDATE sessions SET generation = ?2, refreshed_ms = ?3, until_ms = NULL WHERE id = ?1")               \
+    X(GRANTS_MOST, false,                                                                                    \
+      "DELETE FROM sessions WHERE number IN (SELECT number FROM sessions WHERE account = ?1 AND +app = ?2 "  \
+      "AND id <> ?3 ORDER BY refreshed_ms DESC, number DESC LIMIT -1 OFFSET ?4)")                            \
+    X(GRANTS_OF_APP_END, false, "DELETE FROM sessions WHERE app = ?1")                                       \
+    X(GRANTS_SIGN_OUT, false, "DELETE FROM sessions WHERE parent = ?1 AND NOT scopes & ?2")                  \
+    X(GRANTS_INHERIT, false, "UPDATE sessions SET parent = ?2 WHERE parent = ?1 AND account = ?3")           \
+    X(SESSION_BY_ID, true, "SELECT " SESSION_ROW "WHERE id = ?1 AND NOT disabled")                           \
+    X(SESSION_DETAILS, false, "UPDATE sessions SET factors = factors | ?2, mailed_to = ?3 WHERE id = ?1")    \
+    X(SESSIONS_END_OTHERS, false, "DELETE FROM sessions WHERE account = ?1 AND id <> ?2")                    \
+    X(LINK_RECENT, false,                                                                                    \
+      "SELECT 1 FROM sessions WHERE account = ?1 AND client = ?2 AND made_ms > ?3 AND kind = ?4")            \
+    X(LINKS_MAILED_END, false, "DELETE FROM sessions WHERE account = ?1 AND mailed_to IS NOT NULL")          \
+    X(USED, true, "SELECT 1 FROM used_ids WHERE id = ?1")                                                    \
+    X(USED_ADD, false, "INSERT INTO used_ids VALUES (?1, NULL) ON CONFLICT DO NOTHING")                      \
+    X(USED_OVER, false, "DELETE FROM used_ids WHERE until_ms <= ?1")                                         \
+    X(USED_BEGIN, false, "UPDATE used_ids SET until_ms = ?1 WHERE until_ms IS NULL")

@@ -1,0 +1,305 @@
+// TOTP, passkeys, recovery codes and app passwords. See user_credentials.h.
+#include "store/user_credentials.h"
+
+#include "store/signin_private.h"
+
+#include <assert.h>
+#include <string.h>
+
+// Sets of credential kinds.
+#define KIND(name)   (1u << CREDENTIAL_##name)
+#define KINDS_TOTP   (KIND(TOTP) | KIND(RECOVERY_CODE))
+#define KINDS_FACTOR (KINDS_TOTP | KIND(PASSKEY))
+#define KINDS_ALL    (KINDS_FACTOR | KIND(APP_PASSWORD))
+
+// --- lookups -----------------------------------------------------------------------------------------------
+
+// Like row_next, and copies the row unless `credential` is NULL.
+static int next_credential(struct row *row, struct stored_credential *credential, struct err *err) {
+    struct str data;
+    int found = row_next(row, err);
+    if (found != 1 || credential == NULL) return found;
+    credential->kind = (enum credential_kind)row_number(row, 2);
+    credential->created = row_natural(row, 5);
+    credential->created_ms = row_number(row, 6);
+    if (!row_id(row, 0, &credential->id) || !row_id(row, 1, &credential->account) ||
+        !row_text(row, 3, credential->label, sizeof credential->label) ||
+        !row_bytes(row, 4, credential->lookup.bytes, sizeof credential->lookup.bytes) ||
+        !row_str(row, 7, &data) || data.len > sizeof credential->data)
+        return row_damaged(row, err);
+    credential->data_len = data.len;
+    if (data.len > 0) memcpy(credential->data, data.ptr, data.len);
+    return 1;
+}
+
+static int take_credential(struct row *row, struct stored_credential *credential, struct err *err) {
+    int found = next_credential(row, credential, err);
+    row_end(row);
+    return found;
+}
+
+int store_find_credential(struct store *store, enum credential_kind kind, const struct secret_digest *lookup,
+                          struct stored_credential *credential, struct err *err) {
+    struct row row = row_begin(store, STATEMENT_CREDENTIAL_FIND);
+    row_put_bytes(&row, lookup->bytes, sizeof lookup->bytes);
+    row_put_number(&row, kind);
+    return take_credential(&row, credential, err);
+}
+
+int store_credential(struct store *store, const struct uuid *id, struct stored_credential *credential,
+                     struct err *err) {
+    struct row row = row_begin(store, STATEMENT_CREDENTIAL);
+    row_put_id(&row, id);
+    return take_credential(&row, credential, err);
+}
+
+int store_totp(struct store *store, const struct uuid *account, struct stored_credential *credential,
+               struct err *err) {
+    struct row row = row_begin(store, STATEMENT_CREDENTIAL_OF_KIND);
+    row_put_id(&row, account);
+    row_put_number(&row, CREDENTIAL_TOTP);
+    return take_credential(&row, credential, err);
+}
+
+int store_credentials(struct store *store, const struct uuid *account,
+                      bool (*each)(const struct stored_credential *credential, void *context), void *context,
+                      struct err *err) {
+    struct row row = row_begin(store, STATEMENT_CREDENTIALS);
+    struct stored_credential credential;
+    int count = 0, more;
+    row_put_id(&row, account);
+    while ((more = next_credential(&row, &credential, err)) == 1) {
+        count++;
+        if (!each(&credential, context)) break;
+    }
+    row_end(&row);
+    secret_wipe(&credential, sizeof credential);
+    return more < 0 ? -1 : count;
+}
+
+struct credential_counts {
+    unsigned all, of[CREDENTIAL_APP_PASSWORD + 1];
+};
+
+static int count_credentials(struct store *store, const struct uuid *account,
+                             struct credential_counts *counts, struct err *err) {
+    struct row row = row_begin(store, STATEMENT_CREDENTIAL_KINDS);
+    int more;
+    *counts = (struct credential_counts){0};
+    row_put_id(&row, account);
+    while ((more = row_next(&row, err)) == 1) {
+        uint64_t kind = row_natural(&row, 0);
+        unsigned count = (unsigned)row_natural(&row, 1);
+        if (kind <= CREDENTIAL_APP_PASSWORD) counts->of[kind] = count;
+        counts->all += count;
+    }
+    row_end(&row);
+    return more;
+}
+
+int store_factors(struct store *store, const struct uuid *account, struct err *err) {
+    struct credential_counts counts;
+    if (count_credentials(store, account, &counts, err) != 0) return -1;
+    return (counts.of[CREDENTIAL_TOTP] > 0 ? FACTOR_TOTP : 0) |
+           (counts.of[CREDENTIAL_RECOVERY_CODE] > 0 ? FACTOR_RECOVERY_CODE : 0) |
+           (counts.of[CREDENTIAL_PASSKEY] > 0 ? FACTOR_PASSKEY : 0);
+}
+
+// --- removing ----------------------------------------------------------------------------------------------
+
+// Removes the account's credentials of these kinds, except for those whose IDs are in `spared`.
+static int drop_kinds(struct store *store, uint64_t account, unsigned kinds, struct str spared,
+                      struct err *err) {
+    struct row row = row_begin(store, STATEMENT_CREDENTIALS_DROP);
+    row_put_natural(&row, account);
+    row_put_number(&row, kinds);
+    row_put_bytes(&row, spared.ptr, spared.len);
+    return row_run(&row, err);
+}
+
+int credentials_drop_all(struct store *store, uint64_t account, struct err *err) {
+    return drop_kinds(store, account, KINDS_ALL, STR(""), err);
+}
+
+int credentials_follow_password(struct store *store, const struct change *change, uint64_t account,
+                                bool removes_totp, struct err *err) {
+    bool signed_in = change_is_own(change) && uuid_is_nil(&change->link);
+    unsigned kinds = KIND(APP_PASSWORD) | (signed_in ? 0u : KIND(PASSKEY)) | (removes_totp ? KINDS_TOTP : 0u);
+    return drop_kinds(store, account, kinds, change->signin.spares ? change->value : STR(""), err);
+}
+
+// Finds the change's account, which it stores in the answer, and checks the credential version.
+static enum outcome meet_account(struct store *store, const struct change *change, struct answer *answer,
+                                 struct err *err) {
+    int found = store_find_uuid(store, &change->member, &answer->account, NULL, err);
+    if (found == 1 && change->credential != 0 && change->credential != answer->account.credential_version)
+        return OUTCOME_CREDENTIAL;
+    return outcome_of(found, OUTCOME_ABSENT);
+}
+
+static enum outcome permit_removal(struct store *store, const struct change *change, struct answer *answer,
+                                   struct err *err) {
+    enum outcome outcome = meet_account(store, change, answer, err);
+    if (outcome != OUTCOME_DONE || change_is_own(change)) return outcome;
+    bool allowed = answer->account.admin ? person_allows(change) : admin_allows(change);
+    return allowed ? OUTCOME_DONE : OUTCOME_FORBIDDEN;
+}
+
+static void end_connections(struct answer *answer) {
+    answer->ended = true;
+    answer->whose = answer->account.uuid;
+}
+
+enum outcome apply_credential_remove(struct store *store, const struct change *change, struct answer *answer,
+                                     struct err *err) {
+    struct credential_counts before, after;
+    enum outcome outcome = permit_removal(store, change, answer, err);
+    if (outcome != OUTCOME_DONE) return outcome;
+    if (count_credentials(store, &change->member, &before, err) != 0) return OUTCOME_FAILED;
+    for (size_t at = 0; at + sizeof(struct uuid) <= change->value.len; at += sizeof(struct uuid)) {
+        struct row row = row_begin(store, STATEMENT_CREDENTIAL_DROP);
+        row_put_natural(&row, answer->account.created);
+        row_put_bytes(&row, change->value.ptr + at, sizeof(struct uuid));
+        if (row_run(&row, err) != 0) return OUTCOME_FAILED;
+    }
+    if (count_credentials(store, &change->member, &after, err) != 0) return OUTCOME_FAILED;
+    if (after.all == before.all) return OUTCOME_ABSENT;
+    // Connections do not record which app password opened them.
+    if (after.of[CREDENTIAL_APP_PASSWORD] < before.of[CREDENTIAL_APP_PASSWORD]) end_connections(answer);
+    if (after.of[CREDENTIAL_TOTP] == 0 &&
+        drop_kinds(store, answer->account.created, KINDS_TOTP, STR(""), err) != 0)
+        return OUTCOME_FAILED;
+    return OUTCOME_DONE;
+}
+
+enum outcome apply_credential_reset(struct store *store, const struct change *change, struct answer *answer,
+                                    struct err *err) {
+    enum outcome outcome = permit_removal(store, change, answer, err);
+    if (outcome == OUTCOME_DONE &&
+        drop_kinds(store, answer->account.created, KINDS_FACTOR, STR(""), err) != 0)
+        return OUTCOME_FAILED;
+    return outcome;
+}
+
+// --- adding ------------------------------------------------------------------------------------------------
+
+struct new_credential {
+    struct uuid id;
+    enum credential_kind kind;
+    const char *label;
+    struct secret_digest lookup;
+    struct str data;
+};
+
+static int insert(struct store *store, const struct change *change, uint64_t account,
+                  const struct new_credential *credential, struct err *err) {
+    struct row row = row_begin(store, STATEMENT_CREDENTIAL_ADD);
+    row_put_id(&row, &credential->id);
+    row_put_natural(&row, account);
+    row_put_number(&row, credential->kind);
+    row_put_text(&row, credential->label);
+    row_put_bytes(&row, credential->lookup.bytes, sizeof credential->lookup.bytes);
+    row_put_natural(&row, store->meta.clock + 1);
+    row_put_number(&row, change->at_ms);
+    row_put_bytes(&row, credential->data.ptr, credential->data.len);
+    return row_run(&row, err);
+}
+
+// The ID of a recovery code derives from its digest, so that it stays the same in a merge.
+static int replace_recovery_codes(struct store *store, const struct change *change, uint64_t account,
+                                  struct str digests, struct err *err) {
+    if (drop_kinds(store, account, KIND(RECOVERY_CODE), STR(""), err) != 0) return -1;
+    for (size_t at = 0; at < digests.len; at += SECRET_DIGEST_SIZE) {
+        struct new_credential code = {.kind = CREDENTIAL_RECOVERY_CODE, .label = ""};
+        struct secret_digest id;
+        memcpy(code.lookup.bytes, digests.ptr + at, SECRET_DIGEST_SIZE);
+        secret_digest(&(struct secret_key){0}, (struct str){digests.ptr + at, SECRET_DIGEST_SIZE}, &id);
+        memcpy(code.id.bytes, id.bytes, sizeof code.id.bytes);
+        if (insert(store, change, account, &code, err) != 0) return -1;
+    }
+    return 0;
+}
+
+// Ends everything that the password alone has opened, except for the session that enables TOTP. The new
+// credential version also invalidates cached passwords, unredeemed codes and sessions that are held in memory.
+static int end_password_access(struct store *store, const struct change *change, struct answer *answer,
+                               struct err *err) {
+    struct holding holding;
+    int found = holding_find(store, &change->member, &holding, err);
+    if (found == 1 && store->cache) cache_forget(store->cache, holding.fold, store->meta.clock + 1);
+    secret_wipe(&holding, sizeof holding);
+    if (found < 0) return -1;
+    struct row version = row_begin(store, STATEMENT_CREDENTIAL_VERSION);
+    row_put_natural(&version, answer->account.created);
+    row_put_natural(&version, ++answer->account.credential_version);
+    if (row_run(&version, err) != 0) return -1;
+    struct row others = row_begin(store, STATEMENT_SESSIONS_END_OTHERS);
+    row_put_natural(&others, answer->account.created);
+    row_put_id(&others, &change->signin.session);
+    if (sessions_drop(store, &others, err) != 0) return -1;
+    end_connections(answer);
+    return session_note(store, &change->signin.session, FACTOR_TOTP, "", err);
+}
+
+static enum outcome has_room(struct store *store, const struct change *change, struct answer *answer,
+                             struct err *err) {
+    static_assert(ACCOUNT_CREDENTIALS_MOST == 50, "the refusal names the limit");
+    const struct signin_fields *signin = &change->signin;
+    struct credential_counts counts;
+    if (count_credentials(store, &change->member, &counts, err) != 0) return OUTCOME_FAILED;
+    bool only_codes = signin->credential_kind == CREDENTIAL_RECOVERY_CODE;
+    if (signin->credential_kind == CREDENTIAL_TOTP && counts.of[CREDENTIAL_TOTP] > 0)
+        return refuse_with(answer, OUTCOME_TAKEN,
+                           "the account already has an authenticator app; remove it first");
+    if (only_codes && counts.of[CREDENTIAL_TOTP] == 0)
+        return refuse_with(answer, OUTCOME_FORBIDDEN,
+                           "recovery codes need an authenticator app; add one first");
+    unsigned kept = only_codes ? counts.all - counts.of[CREDENTIAL_RECOVERY_CODE] : counts.all + 1;
+    if (kept + signin->recovery_codes <= ACCOUNT_CREDENTIALS_MOST) return OUTCOME_DONE;
+    return refuse_with(
+        answer, OUTCOME_FULL,
+        "the limit is 50 credentials per account, including recovery codes; remove some first");
+}
+
+static enum outcome permit_addition(struct store *store, const struct change *change, struct answer *answer,
+                                    struct err *err) {
+    enum outcome outcome = meet_account(store, change, answer, err);
+    if (outcome != OUTCOME_DONE) return outcome;
+    bool own = change_is_own(change) || memcmp(&change->person, &change->member, sizeof change->member) == 0;
+    if (!own && !change->machine)
+        return refuse_with(answer, OUTCOME_FORBIDDEN, "only the account itself can add credentials");
+    if (own && answer->account.disabled) return OUTCOME_CREDENTIAL;
+    outcome = once_meet(store, &change->signin.once, answer, err);
+    return outcome == OUTCOME_DONE ? has_room(store, change, answer, err) : outcome;
+}
+
+enum outcome apply_credential_add(struct store *store, const struct change *change, struct answer *answer,
+                                  struct err *err) {
+    size_t codes_len = (size_t)change->signin.recovery_codes * SECRET_DIGEST_SIZE;
+    assert(change->value.len >= codes_len && change->value.len - codes_len <= CREDENTIAL_DATA_MAX);
+    struct new_credential credential = {.id = change->uuid,
+                                        .kind = (enum credential_kind)change->signin.credential_kind,
+                                        .label = change->label,
+                                        .lookup = change->token,
+                                        .data = {change->value.ptr, change->value.len - codes_len}};
+    enum outcome outcome = permit_addition(store, change, answer, err);
+    if (outcome != OUTCOME_DONE) return outcome;
+    uint64_t account = answer->account.created;
+    bool totp = credential.kind == CREDENTIAL_TOTP;
+    if (totp) { // TOTP is found by its account, so any unique value will do.
+        credential.lookup = (struct secret_digest){0};
+        memcpy(credential.lookup.bytes, change->member.bytes, sizeof change->member.bytes);
+    }
+    if (credential.kind != CREDENTIAL_RECOVERY_CODE) {
+        if (insert(store, change, account, &credential, err) != 0) return OUTCOME_FAILED;
+        if (sqlite3_changes(store->db) == 0)
+            return refuse_with(answer, OUTCOME_TAKEN, "this credential is already registered");
+    }
+    struct str codes = {codes_len > 0 ? change->value.ptr + credential.data.len : "", codes_len};
+    if (((1u << credential.kind) & KINDS_TOTP &&
+         replace_recovery_codes(store, change, account, codes, err) != 0) ||
+        (totp && end_password_access(store, change, answer, err) != 0) ||
+        once_note(store, &change->signin.once, err) != 0)
+        return OUTCOME_FAILED;
+    return OUTCOME_DONE;
+}

@@ -1,0 +1,109 @@
+// Application names, and the encoding of application settings:
+//
+//   flags (2) | account (16) | group count (1) | groups (16 each) | redirect URIs | logout URIs
+#include "wire/app.h"
+
+#include "wire/coder.h"
+
+#include <ctype.h>
+#include <string.h>
+#include <strings.h>
+
+bool app_name_valid(struct str name) {
+    if (name.len == 0 || name.len > APP_NAME_MAX) return false;
+    for (size_t i = 0; i < name.len; i++) {
+        char byte = name.ptr[i];
+        if ((byte >= 'a' && byte <= 'z') || (byte >= '0' && byte <= '9')) continue;
+        if (i == 0 || (byte != '.' && byte != '-' && byte != '_')) return false;
+    }
+    return true;
+}
+
+// --- URIs --------------------------------------------------------------------------------------------------
+
+static bool is_named(struct str text, const char *name) {
+    return text.len == strlen(name) && strncasecmp(text.ptr, name, text.len) == 0;
+}
+
+static size_t span_until(struct str text, const char *stops) {
+    size_t len = 0;
+    while (len < text.len && strchr(stops, text.ptr[len]) == NULL) len++;
+    return len;
+}
+
+static bool is_scheme(struct str scheme) {
+    for (size_t i = 0; i < scheme.len; i++) {
+        unsigned char byte = (unsigned char)scheme.ptr[i];
+        if (!isalpha(byte) && (i == 0 || (!isdigit(byte) && strchr("+.-", byte) == NULL))) return false;
+    }
+    return scheme.len > 0;
+}
+
+// `rest` is what follows "http:" or "https:".
+static const char *web_uri_problem(struct str rest, bool needs_loopback) {
+    static const char *const no_host = "the URI needs a host, as in https://app.example.org/callback";
+    if (rest.len < 2 || memcmp(rest.ptr, "//", 2) != 0) return no_host;
+    struct str host = {rest.ptr + 2, rest.len - 2};
+    host.len = span_until(host, "/?");
+    if (memchr(host.ptr, '@', host.len) != NULL) return "the URI must not contain a user name or password";
+    if (memchr(host.ptr, '*', host.len) != NULL) return "wildcards are not supported; register each URI";
+    const char *bracket = host.len > 0 && host.ptr[0] == '[' ? memchr(host.ptr, ']', host.len) : NULL;
+    host.len = bracket != NULL ? (size_t)(bracket - host.ptr) + 1 : span_until(host, ":");
+    if (host.len == 0) return no_host;
+    if (!needs_loopback || is_named(host, "localhost") || is_named(host, "127.0.0.1") ||
+        is_named(host, "[::1]"))
+        return NULL;
+    return "http would expose sign-in codes on the network; use https, or accept that risk with --allow-http";
+}
+
+const char *app_uri_problem(struct str uri, bool allow_http) {
+    static const char *const refused[] = {"javascript", "data", "vbscript", "file", "blob",
+                                          "about",      "ftp",  "ws",       "wss"};
+    for (size_t i = 0; i < uri.len; i++)
+        if (uri.ptr[i] < '!' || uri.ptr[i] > '~' || strchr("\"<>\\", uri.ptr[i]) != NULL)
+            return "the URI has a space, quote, angle bracket, backslash or non-ASCII character; "
+                   "percent-encode it";
+    struct str scheme = {uri.ptr, span_until(uri, ":")};
+    if (scheme.len + 1 >= uri.len || !is_scheme(scheme))
+        return "the URI must be absolute, as in https://app.example.org/callback";
+    if (memchr(uri.ptr, '#', uri.len) != NULL)
+        return "the URI must not have a fragment; remove the part from #";
+    for (size_t i = 0; i < sizeof refused / sizeof *refused; i++)
+        if (is_named(scheme, refused[i]))
+            return "this URI scheme is not allowed; use https or the application's own scheme";
+    struct str rest = {uri.ptr + scheme.len + 1, uri.len - scheme.len - 1};
+    if (is_named(scheme, "http")) return web_uri_problem(rest, !allow_http);
+    return is_named(scheme, "https") ? web_uri_problem(rest, false) : NULL;
+}
+
+// --- encoding ----------------------------------------------------------------------------------------------
+
+static void code_uris(struct coder *coder, char uris[APP_URIS_MAX + 1]) {
+    code_text(coder, uris, APP_URIS_MAX + 1, 0);
+    coder_require(coder, uris[0] == '\0' || uris[strlen(uris) - 1] == '\n');
+}
+
+static void code_settings(struct coder *coder, struct app_settings *settings) {
+    settings->flags = (unsigned)code_natural(coder, settings->flags, 2);
+    code_bytes(coder, settings->account.bytes, sizeof settings->account.bytes);
+    settings->group_count = (unsigned)code_natural(coder, settings->group_count, 1);
+    coder_require(coder, settings->flags <= APP_FLAGS_ALL && settings->group_count <= APP_GROUPS_MAX);
+    if (coder->status != 0) return;
+    code_bytes(coder, settings->groups, settings->group_count * sizeof *settings->groups);
+    code_uris(coder, settings->redirects);
+    code_uris(coder, settings->after_logout);
+}
+
+int app_settings_encode(const struct app_settings *settings, struct buf *out) {
+    struct coder coder = {.out = out};
+    struct app_settings copy = *settings; // The coder writes back the values that it reads.
+    code_settings(&coder, &copy);
+    return coder.status;
+}
+
+int app_settings_decode(struct str bytes, struct app_settings *settings) {
+    struct coder coder = {.left = bytes};
+    memset(settings, 0, sizeof *settings);
+    code_settings(&coder, settings);
+    return coder.status != 0 || coder.left.len > 0 ? -1 : 0;
+}

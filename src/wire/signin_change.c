@@ -1,0 +1,159 @@
+// Encodes and decodes the changes of single sign-on. See signin_change.h.
+#include "wire/app.h"
+#include "wire/change.h"
+#include "wire/coder.h"
+
+bool change_is_of_app(int kind) {
+    return kind >= CHANGE_APP_ADD && kind <= CHANGE_APP_DELETE;
+}
+
+bool change_is_of_keys(int kind) {
+    return kind == CHANGE_KEYS_ADD || kind == CHANGE_KEYS_WITHDRAW;
+}
+
+bool change_is_of_credential(int kind) {
+    return kind >= CHANGE_CREDENTIAL_ADD && kind <= CHANGE_CREDENTIAL_RESET;
+}
+
+bool change_is_of_grant(int kind) {
+    return kind == CHANGE_GRANT_ADD || kind == CHANGE_GRANT_REFRESH;
+}
+
+bool change_is_of_signin(int kind) {
+    return kind >= CHANGE_APP_ADD && kind <= CHANGE_LOGIN_RELEASE;
+}
+
+bool change_has_signin_fields(const struct change *change) {
+    const struct signin_fields *signin = &change->signin;
+    bool proves = signin->factors != 0 || !uuid_is_nil(&signin->once);
+    switch (change->kind) {
+    case CHANGE_SESSION_ADD: return proves || signin->mailed || !uuid_is_nil(&signin->session);
+    case CHANGE_MODIFY: return proves || signin->spares;
+    case CHANGE_TOKEN_ADD: return signin->act_for_everyone || !uuid_is_nil(&signin->act_for);
+    default: return false;
+    }
+}
+
+// --- fields ------------------------------------------------------------------------------------------------
+
+static void code_small(struct coder *coder, uint8_t *number, unsigned most) {
+    *number = (uint8_t)code_natural(coder, *number, 1);
+    coder_require(coder, *number <= most);
+}
+
+static void code_switch(struct coder *coder, bool *on) {
+    uint8_t number = *on;
+    code_small(coder, &number, 1);
+    *on = number != 0;
+}
+
+static void code_time(struct coder *coder, int64_t *ms) {
+    *ms = (int64_t)code_natural(coder, (uint64_t)*ms, 8);
+}
+
+static void code_account(struct coder *coder, struct change *change) {
+    code_uuid(coder, &change->member);
+    change->credential = code_natural(coder, change->credential, 8);
+}
+
+static void code_credential_ids(struct coder *coder, struct change *change) {
+    code_value(coder, &change->value, CHANGE_VALUE_MAX);
+    coder_require(coder, change->value.len % sizeof(struct uuid) == 0);
+}
+
+// --- kinds -------------------------------------------------------------------------------------------------
+
+static void code_app(struct coder *coder, struct change *change) {
+    struct app_settings settings;
+    bool adds = change->kind == CHANGE_APP_ADD;
+    code_uuid(coder, &change->uuid);
+    if (adds) {
+        CODE_TEXT(coder, change->label, 1);
+        coder_require(coder, app_name_valid(str_of(change->label)));
+    }
+    if (adds || change->kind == CHANGE_APP_SECRET)
+        code_bytes(coder, change->token.bytes, sizeof change->token.bytes);
+    if (adds || change->kind == CHANGE_APP_MODIFY) {
+        code_value(coder, &change->value, CHANGE_VALUE_MAX);
+        coder_require(coder, coder->status != 0 || app_settings_decode(change->value, &settings) == 0);
+    }
+}
+
+static void code_keys(struct coder *coder, struct change *change) {
+    struct signin_fields *signin = &change->signin;
+    code_time(coder, &signin->withdraw_ms);
+    code_switch(coder, &signin->encryption);
+    if (change->kind == CHANGE_KEYS_WITHDRAW) {
+        signin->revision = code_natural(coder, signin->revision, 8);
+        return;
+    }
+    code_uuid(coder, &change->uuid);
+    code_time(coder, &signin->signs_from_ms);
+    code_switch(coder, &signin->unless_present);
+    if (signin->encryption) code_bytes(coder, change->secret_key.bytes, sizeof change->secret_key.bytes);
+    code_value(coder, &change->value, KEY_BYTES_MAX);
+}
+
+static void code_credential_add(struct coder *coder, struct change *change) {
+    struct signin_fields *signin = &change->signin;
+    code_uuid(coder, &change->uuid);
+    code_uuid(coder, &signin->session);
+    code_uuid(coder, &signin->once);
+    code_small(coder, &signin->credential_kind, CREDENTIAL_APP_PASSWORD);
+    code_small(coder, &signin->recovery_codes, RECOVERY_CODES);
+    CODE_TEXT(coder, change->label, 0);
+    code_bytes(coder, change->token.bytes, sizeof change->token.bytes);
+    code_value(coder, &change->value, CHANGE_VALUE_MAX);
+    size_t codes = signin->recovery_codes * sizeof(struct secret_digest);
+    bool has_codes =
+        signin->credential_kind == CREDENTIAL_TOTP || signin->credential_kind == CREDENTIAL_RECOVERY_CODE;
+    coder_require(coder, signin->credential_kind != 0 && (has_codes || codes == 0));
+    coder_require(coder, change->value.len >= codes && change->value.len - codes <= CREDENTIAL_DATA_MAX);
+}
+
+static void code_grant(struct coder *coder, struct change *change) {
+    struct signin_fields *signin = &change->signin;
+    code_uuid(coder, &change->uuid);
+    if (change->kind == CHANGE_GRANT_REFRESH) {
+        signin->generation = (uint32_t)code_natural(coder, signin->generation, 4);
+        code_switch(coder, &signin->rotates);
+        return;
+    }
+    code_account(coder, change);
+    code_uuid(coder, &signin->app);
+    code_uuid(coder, &signin->session);
+    code_small(coder, &signin->scopes, SCOPES_ALL);
+    change->lasts_ms = (uint32_t)code_natural(coder, change->lasts_ms, 4);
+    CODE_TEXT(coder, change->created_from, 0);
+}
+
+void signin_code_kind(struct coder *coder, struct change *change) {
+    if (change_is_of_app(change->kind)) code_app(coder, change);
+    if (change_is_of_keys(change->kind)) code_keys(coder, change);
+    if (change_is_of_grant(change->kind)) code_grant(coder, change);
+    if (change_is_of_credential(change->kind)) code_account(coder, change);
+    if (change->kind == CHANGE_CREDENTIAL_ADD) code_credential_add(coder, change);
+    if (change->kind == CHANGE_CREDENTIAL_REMOVE) code_credential_ids(coder, change);
+    if (change->kind == CHANGE_LOGIN_RELEASE) CODE_TEXT(coder, change->login.fold, 1);
+}
+
+void signin_code_fields(struct coder *coder, struct change *change) {
+    struct signin_fields *signin = &change->signin;
+    if (change->kind == CHANGE_TOKEN_ADD) {
+        code_uuid(coder, &signin->act_for);
+        code_switch(coder, &signin->act_for_everyone);
+    } else {
+        code_small(coder, &signin->factors, FACTORS_ALL);
+        code_uuid(coder, &signin->once);
+    }
+    if (change->kind == CHANGE_MODIFY) {
+        code_switch(coder, &signin->spares);
+        if (signin->spares) code_credential_ids(coder, change);
+    }
+    if (change->kind == CHANGE_SESSION_ADD) {
+        code_uuid(coder, &signin->session);
+        code_switch(coder, &signin->mailed);
+        if (signin->mailed) CODE_TEXT(coder, change->email.text, 1);
+    }
+    coder_require(coder, coder->status != 0 || change_has_signin_fields(change));
+}
