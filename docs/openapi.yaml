@@ -149,7 +149,7 @@ paths:
       tags: [identities]
       summary: Import users from a file
       description: >-
-        Creates users and their groups from a file in any format that `herald import` reads. Existing users keep their password and status, but are added to the groups that the file lists. Each request works for about a second. Send the same file again with `after` until `next` is null.
+        Creates users and their groups from a file in any format that `herald import` reads. Existing users are added to the groups that the file lists, and change further only with `update`. Each request works for about a second. Send the same file again with `after` until `next` is null.
       security: [{account: []}, {session: []}, {admin: []}]
       parameters:
         - name: file
@@ -164,6 +164,26 @@ paths:
           in: query
           schema: {type: string}
           description: "The encoding of the file if it is neither UTF-8 nor UTF-16, such as `windows-1252`."
+        - name: update
+          in: query
+          schema: {type: boolean, default: false}
+          description: "Update the name, e-mail address, status and groups of existing users, like `herald import --update`."
+        - name: replace_groups
+          in: query
+          schema: {type: boolean, default: false}
+          description: "Like `update`, and listed users leave every group that is not on their line."
+        - name: enable_listed
+          in: query
+          schema: {type: boolean, default: false}
+          description: "Like `update`, and disabled users are enabled unless the file marks them as disabled."
+        - name: reassign
+          in: query
+          schema: {type: boolean, default: false}
+          description: "Like `update`, and accept lines that give an account to another person. Its password and sessions end."
+        - name: verified
+          in: query
+          schema: {type: boolean, default: false}
+          description: "Mark the e-mail addresses as verified, except those that another user already has verified."
         - name: preview
           in: query
           schema: {type: boolean, default: false}
@@ -235,6 +255,10 @@ paths:
           in: query
           schema: {type: boolean, default: false}
           description: "Include the groups of each user. Admins only."
+        - name: has_password
+          in: query
+          schema: {type: boolean, default: false}
+          description: "Include whether the user has a password. Admins only."
         - name: If-None-Match
           in: header
           schema: {type: string}
@@ -2030,6 +2054,35 @@ paths:
           $ref: '#/components/responses/Problem'
         "503":
           $ref: '#/components/responses/Problem'
+  /v1/links/check:
+    post:
+      operationId: checkLink
+      tags: [sessions]
+      summary: Check a password reset link
+      description: >-
+        Returns the user whose password the link can set. The link stays valid.
+      security: []
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: '#/components/schemas/LinkCheck'}
+            example: {link: herald_5f1c}
+      responses:
+        "200":
+          description: OK.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/LinkOwner'}
+              example: {login: alice, name: Alice Smith}
+        "400":
+          $ref: '#/components/responses/Problem'
+        "401":
+          $ref: '#/components/responses/Problem'
+        "422":
+          $ref: '#/components/responses/Problem'
+        "503":
+          $ref: '#/components/responses/Problem'
 components:
   headers:
     Replayed:
@@ -2081,6 +2134,7 @@ components:
         disabled: {const: true, description: "The user cannot authenticate."}
         admin: {const: true}
         groups: {type: array, items: {type: string}, description: "The names of the user's groups. Present if the `groups` parameter is true."}
+        has_password: {type: boolean, description: Present if the `has_password` parameter is true.}
         password_hash:
           type: [string, 'null']
           description: "Present if the `secrets` parameter is true. Null if the user has no password."
@@ -2134,10 +2188,15 @@ components:
         no_password: {type: integer, description: "The number of created users that have no password."}
         disabled: {type: integer, description: The number of created accounts that are disabled.}
         joined: {type: integer, description: The number of existing accounts that get a new group.}
+        updated: {type: integer, description: The number of existing accounts that `update` changes.}
+        without_password:
+          type: array
+          description: The UUIDs of the file's enabled users who have no password. Empty in a preview.
+          items: {type: string}
         notes:
           type: array
           maxItems: 1000
-          description: "Existing accounts that get a new group, or whose status differs from the file and is kept."
+          description: "Existing accounts that change or get a new group, and values of the file that are not applied."
           items:
             type: object
             additionalProperties: false
@@ -2320,6 +2379,7 @@ components:
       required: [name, version, registration, anonymous, max_message, has_admin]
       properties:
         name: {type: string}
+        site_name: {type: string, description: The setting `herald.name`. Absent if unset or invalid.}
         stream_port: {type: integer, description: The TCP port of the stream protocol.}
         stream_tls: {type: boolean, description: Whether that port accepts TLS.}
         version: {type: string}
@@ -2375,7 +2435,8 @@ components:
               name: {type: string, description: "The name of a cluster node or of the responding server. For other servers, the address."}
               state: {enum: [coordinator, follower, joining, away, linked], description: "`linked` means a server that has its own account database."}
               address: {type: string, description: "The HOST:PORT for clients. May be empty."}
-              clients: {type: integer, description: "The number of logged-in clients."}
+              clients: {type: integer, description: "The number of logged-in TCP clients."}
+              subscribers: {type: integer, description: "The number of subscribers over TCP, SSE and WebSocket. Only for the responding server."}
               version: {type: string, description: "The version of a cluster node or of the responding server. Empty for other servers."}
     Load:
       type: object
@@ -2420,6 +2481,19 @@ components:
         group: {$ref: '#/components/schemas/Uuid'}
         member: {$ref: '#/components/schemas/Uuid'}
         sets: {type: array, items: {enum: [login, name, password, email, disabled, admin]}}
+    LinkCheck:
+      type: object
+      additionalProperties: false
+      required: [link]
+      properties:
+        link: {type: string, description: "The part of the link after `#link=`."}
+    LinkOwner:
+      type: object
+      additionalProperties: false
+      required: [login, name]
+      properties:
+        login: {type: string}
+        name: {type: string}
     Problem:
       description: "An error with its cause and remedy (RFC 9457)."
       type: object

@@ -395,6 +395,8 @@ int identity_write(struct buf *out, const struct account *account, const struct 
           value_write_text(out, str_of(more->address ? account->created_from : ""));
     if (more->own) rc |= put_own(out, account);
     if (more->groups.len > 0) rc |= buf_append_text(out, ",\"groups\":") | buf_append_str(out, more->groups);
+    if (more->has_password)
+        rc |= buf_printf(out, ",\"has_password\":%s", account->has_secret ? "true" : "false");
     if (more->credential) rc |= put_credential(out, more->credential);
     return rc | buf_append_text(out, "}");
 }

@@ -6,8 +6,9 @@
 
 // Selects the restricted fields that are written in addition to the public fields of an account.
 struct identity_more {
-    bool address; // whether to fill in created_from, which is otherwise empty
-    bool own;     // whether to include e-mail, disabled and admin (for the user and admins)
+    bool address;      // whether to fill in created_from, which is otherwise empty
+    bool own;          // whether to include e-mail, disabled and admin (for the user and admins)
+    bool has_password; // whether to include the field has_password
     const struct credential *credential; // the password hash to include, or NULL
     struct str groups;                   // a JSON array of group names to include, or empty
 };

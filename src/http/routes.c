@@ -3,6 +3,7 @@
 
 #include "http/api_section.h"
 #include "http/handlers.h"
+#include "http/signin/link_check.h"
 
 #include <assert.h>
 #include <limits.h>
@@ -33,22 +34,25 @@ static const struct route routes[] = {
      .about = "Creates a user account. If the account has no password, only an admin can change it later.",
      .body = "NewIdentity", .gives = "201 Identity,409,422"},
     {METHOD_GET, IDENTITIES, WHO_READER, TAKES_NOTHING, JSON_MAX, .handle = identities_list, .limited = true,
-     .query = "begins email groups login limit after secrets", .headers = "If-None-Match",
+     .query = "begins email groups has_password login limit after secrets", .headers = "If-None-Match",
      .operation = "listIdentities", .tag = "identities", .summary = "List or search users",
      .about = "Returns a page of users in order of creation, optionally filtered by `begins` or `email`. "
               "With `login`, returns that one user instead of a page.",
      .gives = "200 IdentityOrPage,304,404"},
     {METHOD_POST, "/v1/import", WHO_ADMIN, TAKES_BYTES, LIST_MOST, .prepare = import_next,
-     .steps = import_steps, .query = "file columns encoding preview after", .operation = "importPeople",
-     .tag = "identities", .summary = "Import users from a file",
-     .about = "Creates users and their groups from a file in any format that `herald import` reads. Existing "
-              "users keep their password and status, but are added to the groups that the file lists. Each "
-              "request works for about a second. Send the same file again with `after` until `next` is null.",
+     .steps = import_steps,
+     .query = "file columns encoding update replace_groups enable_listed reassign verified preview after",
+     .operation = "importPeople", .tag = "identities", .summary = "Import users from a file",
+     .about =
+         "Creates users and their groups from a file in any format that `herald import` reads. Existing "
+         "users are added to the groups that the file lists, and change further only with `update`. Each "
+         "request works for about a second. Send the same file again with `after` until `next` is null.",
      .body = "Value", .gives = "200 Import"},
 
     {METHOD_GET, IDENTITY, WHO_READER, TAKES_NOTHING, JSON_MAX, .handle = identities_get, .limited = true,
-     .query = "groups", .headers = "If-None-Match", .operation = "getIdentity", .tag = "identities",
-     .summary = "Get a user", .about = "Returns one user account.", .gives = "200 Identity,304,404"},
+     .query = "groups has_password", .headers = "If-None-Match", .operation = "getIdentity",
+     .tag = "identities", .summary = "Get a user", .about = "Returns one user account.",
+     .gives = "200 Identity,304,404"},
     {METHOD_PATCH, IDENTITY, WHO_OWNER, TAKES_PATCH, JSON_MAX, .prepare = identities_modify,
      .headers = "If-Match Idempotency-Key", .operation = "modifyIdentity", .tag = "identities",
      .summary = "Update a user",
@@ -247,6 +251,7 @@ static const struct api_section core_api = {routes, sizeof routes / sizeof *rout
 
 static const struct api_section *const sections[] = {
     &core_api,
+    &link_check_api,
 };
 #define SECTIONS (sizeof sections / sizeof sections[0])
 

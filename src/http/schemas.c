@@ -30,6 +30,7 @@ const char *const core_schemas[] = {
     "        admin: {const: true}",
     ("        groups: {type: array, items: {type: string}, description: \"The names of the user's groups. "
      "Present if the `groups` parameter is true.\"}"),
+    "        has_password: {type: boolean, description: Present if the `has_password` parameter is true.}",
     "        password_hash:",
     "          type: [string, 'null']",
     ("          description: \"Present if the `secrets` parameter is true. Null if the user has no "
@@ -92,11 +93,16 @@ const char *const core_schemas[] = {
      "password.\"}"),
     "        disabled: {type: integer, description: The number of created accounts that are disabled.}",
     "        joined: {type: integer, description: The number of existing accounts that get a new group.}",
+    "        updated: {type: integer, description: The number of existing accounts that `update` changes.}",
+    "        without_password:",
+    "          type: array",
+    "          description: The UUIDs of the file's enabled users who have no password. Empty in a preview.",
+    "          items: {type: string}",
     "        notes:",
     "          type: array",
     "          maxItems: 1000",
-    ("          description: \"Existing accounts that get a new group, or whose status differs from the file "
-     "and is kept.\""),
+    ("          description: \"Existing accounts that change or get a new group, and values of the file "
+     "that are not applied.\""),
     "          items:",
     "            type: object",
     "            additionalProperties: false",
@@ -291,6 +297,8 @@ const char *const core_schemas[] = {
     "      required: [name, version, registration, anonymous, max_message, has_admin]",
     "      properties:",
     "        name: {type: string}",
+    "        site_name: {type: string, description: The setting `herald.name`. Absent if unset or invalid.}",
+    "        address: {type: string, description: The option `address`. Absent if unset.}",
     "        stream_port: {type: integer, description: The TCP port of the stream protocol.}",
     "        stream_tls: {type: boolean, description: Whether that port accepts TLS.}",
     "        version: {type: string}",
@@ -357,7 +365,9 @@ const char *const core_schemas[] = {
     ("              state: {enum: [coordinator, follower, joining, away, linked], description: \"`linked` "
      "means a server that has its own account database.\"}"),
     "              address: {type: string, description: \"The HOST:PORT for clients. May be empty.\"}",
-    "              clients: {type: integer, description: \"The number of logged-in clients.\"}",
+    "              clients: {type: integer, description: \"The number of logged-in TCP clients.\"}",
+    ("              subscribers: {type: integer, description: \"The number of subscribers over TCP, SSE and "
+     "WebSocket. Only for the responding server.\"}"),
     ("              version: {type: string, description: \"The version of a cluster node or of the "
      "responding server. Empty for other servers.\"}"),
     "    Load:",

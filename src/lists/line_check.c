@@ -100,3 +100,24 @@ int line_check_unique(const struct list_record *record, uint64_t line, struct se
     if (!is_verified(record) || email_parse(buf_str(&record->email), &email, NULL) != 0) return 0;
     return check_once(unique, str_of(email.fold), line, "verified e-mail address", err);
 }
+
+bool line_renames(const struct list_record *record, struct str name) {
+    return record->name.len > 0 && !str_equal(buf_str(&record->name), name);
+}
+
+bool line_enables(const struct list_record *record, bool enable_listed) {
+    return !record->disabled && (record->told || enable_listed);
+}
+
+static bool has_other_email(const struct list_record *record, struct str email) {
+    struct email listed, held;
+    if (email_parse(buf_str(&record->email), &listed, NULL) != 0) return false;
+    return email_parse(email, &held, NULL) != 0 || strcmp(held.fold, listed.fold) != 0;
+}
+
+// A disabled account usually belongs to someone who has left. For such an account, a changed name suggests a
+// new owner even if the import file has no e-mail addresses.
+bool line_changes_owner(const struct list_record *record, struct str name, struct str email, bool disabled,
+                        bool gains_access) {
+    return line_renames(record, name) && (has_other_email(record, email) || disabled) && gains_access;
+}

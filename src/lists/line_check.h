@@ -18,4 +18,14 @@ int line_check_new(const struct list_record *record, enum importer importer, str
 // it with seen_fini. Returns -1 and sets `err` for a duplicate.
 int line_check_unique(const struct list_record *record, uint64_t line, struct seen *unique, struct err *err);
 
+// Returns true if the line gives another full name to an account that is called `name`.
+bool line_renames(const struct list_record *record, struct str name);
+// Returns true if an update enables the line's account, in case that account is disabled.
+bool line_enables(const struct list_record *record, bool enable_listed);
+// Returns true if an update seems to give an existing account to another person, so that the previous owner's
+// password would open the new owner's groups. `name`, `email` and `disabled` describe the account.
+// `gains_access` is true if the line adds the account to a group or enables it.
+bool line_changes_owner(const struct list_record *record, struct str name, struct str email, bool disabled,
+                        bool gains_access);
+
 bool line_is_admin(const struct list_record *record); // the line asks for an admin account

@@ -5,6 +5,7 @@
 // groups.
 #include "cli/import/work.h"
 
+#include "lists/line_check.h"
 #include "wire/change.h"
 
 #include <string.h>
@@ -34,30 +35,20 @@ bool existing_gains_group(const struct import *import, const struct value *ident
 }
 
 bool existing_is_renamed(const struct value *identity, const struct slot *slot) {
-    struct str name = buf_str(&slot->record.name);
-    return name.len > 0 && !str_equal(value_member_text(identity, "name"), name);
+    return line_renames(&slot->record, value_member_text(identity, "name"));
 }
 
 bool existing_is_enabled(const struct import *import, const struct value *identity, const struct slot *slot) {
     const struct args *args = import->api.args;
-    return args->update && is_disabled(identity) && !slot->record.disabled &&
-           (slot->record.told || args->enable_listed);
+    return args->update && is_disabled(identity) && line_enables(&slot->record, args->enable_listed);
 }
 
-static bool has_other_email(const struct value *identity, const struct slot *slot) {
-    struct email listed, held;
-    if (email_parse(buf_str(&slot->record.email), &listed, NULL) != 0) return false;
-    return email_parse(value_member_text(identity, "email"), &held, NULL) != 0 ||
-           strcmp(held.fold, listed.fold) != 0;
-}
-
-// A disabled account usually belongs to someone who has left. For such an account, a changed name suggests a
-// new owner even if the import file has no e-mail addresses.
 bool existing_changes_owner(const struct import *import, const struct value *identity,
                             const struct slot *slot) {
-    return existing_is_renamed(identity, slot) &&
-           (has_other_email(identity, slot) || is_disabled(identity)) &&
-           (existing_gains_group(import, identity, slot) || existing_is_enabled(import, identity, slot));
+    bool gains_access =
+        existing_gains_group(import, identity, slot) || existing_is_enabled(import, identity, slot);
+    return line_changes_owner(&slot->record, value_member_text(identity, "name"),
+                              value_member_text(identity, "email"), is_disabled(identity), gains_access);
 }
 
 // Setting or removing the password also ends the account's sessions and password links. It is sent in the same request as the

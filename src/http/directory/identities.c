@@ -58,20 +58,23 @@ static bool take_more(struct call *call, const char *name, bool *wanted) {
 static void give(struct call *call, const struct account *account) {
     struct http_worker *worker = call->worker;
     struct buf groups = {0};
-    bool same, with_groups;
-    if (!call_not_modified(call, account->version, &same) || !take_more(call, "groups", &with_groups)) return;
+    bool same, with_groups, has_password;
+    if (!call_not_modified(call, account->version, &same) || !take_more(call, "groups", &with_groups) ||
+        !take_more(call, "has_password", &has_password))
+        return;
     if (with_groups && put_groups(worker_store(worker), &account->uuid, &groups) != 0)
         call->conn->doomed = true;
     begin_answer(call);
     call_put_tag(call, account->version);
     const struct identity_more more = {.address = permit_address(call, account),
                                        .own = permit_private(call, &account->uuid),
+                                       .has_password = has_password,
                                        .groups = groups.len > 2 ? buf_str(&groups) : (struct str){0}};
     if (identity_write(&worker->body, account, &more) != 0) call->conn->doomed = true;
     buf_free(&groups);
     // A cache may have it as others see it, under the same tag.
     bool told_more = more.own && (account->email[0] || account->disabled || account->admin);
-    if (same && !told_more && !with_groups)
+    if (same && !told_more && !with_groups && !has_password)
         call_reply(call, 304, NULL);
     else
         call_json(call, 200);
@@ -114,7 +117,7 @@ struct page {
     struct buf *out;
     uint64_t last;
     int rc;
-    bool begun, secrets, groups;
+    bool begun, secrets, groups, has_password;
 };
 
 static bool add_to_page(const struct account *account, void *context) {
@@ -127,6 +130,7 @@ static bool add_to_page(const struct account *account, void *context) {
     if (page->groups) page->rc |= put_groups(store, &account->uuid, &groups);
     const struct identity_more more = {.address = permit_address(page->call, account),
                                        .own = permit_private(page->call, &account->uuid),
+                                       .has_password = page->has_password,
                                        .credential = page->secrets ? &credential : NULL,
                                        .groups = groups.len > 2 ? buf_str(&groups) : (struct str){0}};
     page->rc |=
@@ -167,6 +171,7 @@ void identities_list(struct call *call) {
     uint64_t from = 0;
     struct err err;
     if (!take_more(call, "secrets", &page.secrets) || !take_more(call, "groups", &page.groups) ||
+        !take_more(call, "has_password", &page.has_password) ||
         !call_parameter(call, "login", &by_login, &login))
         return;
     if (page.secrets && !permit_recent(call)) return;

@@ -11,6 +11,7 @@
 #include "http/call_read.h"
 #include "http/cursor.h"
 #include "http/directory/edit.h"
+#include "http/directory/import_update.h"
 #include "http/handlers.h"
 #include "lists/line_check.h"
 #include "store/directory.h"
@@ -43,6 +44,14 @@ struct import {
     bool joins;                     // `who` has groups in the record, from this place on
     size_t group_at;
     struct uuid who;
+    struct import_options options;
+    struct import_scan scan;
+    bool scanning;               // An update reads the whole file once before it changes anything.
+    uint64_t updated;            // existing accounts that change or leave a group
+    bool gains_group;            // The current line adds an existing account to a group.
+    struct buf leaving;          // a `struct uuid` for each group that `who` still has to leave
+    struct buf summary;          // describes the update of the current line
+    struct buf without_password; // JSON, as in the response
 };
 
 static void forget(void *kept) {
@@ -54,6 +63,10 @@ static void forget(void *kept) {
     buf_free(&import->notes);
     seen_fini(&import->unique);
     buf_free(&import->why);
+    import_scan_fini(&import->scan);
+    buf_free(&import->leaving);
+    buf_free(&import->summary);
+    buf_free(&import->without_password);
     free(import);
 }
 
@@ -100,8 +113,10 @@ static bool begin(struct call *call) {
         return false;
     }
     if (!take_text(call, "file", import->file) || !take_text(call, "columns", import->columns) ||
-        !take_text(call, "encoding", import->encoding) || !take_place(call, import))
+        !take_text(call, "encoding", import->encoding) || !take_place(call, import) ||
+        !import_read_options(call, &import->options))
         return false;
+    import->scanning = import->options.update;
     source = &import->source;
     *source = (struct list_source){.name = import->file,
                                    .fd = -1,
@@ -172,7 +187,9 @@ static void answer(struct call *call, bool more) {
         buf_append_str(out, buf_str(&import->lines)) |
         buf_printf(out, "],\"disabled\":%llu,\"joined\":%llu,\"notes\":[",
                    (unsigned long long)import->disabled, (unsigned long long)import->joined) |
-        buf_append_str(out, buf_str(&import->notes)) | buf_append_text(out, "],\"next\":") |
+        buf_append_str(out, buf_str(&import->notes)) |
+        buf_printf(out, "],\"updated\":%llu,\"without_password\":[", (unsigned long long)import->updated) |
+        buf_append_str(out, buf_str(&import->without_password)) | buf_append_text(out, "],\"next\":") |
         (more ? cursor_write(out, import->reader.offset) : buf_append_text(out, "null"));
     if (import->trouble.text[0])
         rc |= buf_append_text(out, ",\"trouble\":") | value_write_text(out, str_of(import->trouble.text));
@@ -246,6 +263,27 @@ static bool make_member(struct call *call) {
     return edit_new(call, CHANGE_MEMBER_ADD);
 }
 
+static bool make_departure(struct call *call) {
+    return edit_new(call, CHANGE_MEMBER_REMOVE);
+}
+
+// Returns true if `who` is to leave another group now. Users join their new groups before they leave any.
+static bool next_departure(struct call *call) {
+    struct import *import = call->kept;
+    while (import->leaving.len > 0) {
+        size_t last = import->leaving.len - sizeof(struct uuid);
+        struct change *change = try(call, make_departure);
+        if (change != NULL) {
+            memcpy(&change->uuid, import->leaving.data + last, sizeof change->uuid);
+            change->member = import->who;
+        }
+        buf_truncate(&import->leaving, last);
+        if (change != NULL) return true;
+        refuse(import, buf_str(&import->why));
+    }
+    return false;
+}
+
 // The groups of the record: True: there is something to be done for the one at group_at.
 static bool next_group(struct call *call) {
     struct import *import = call->kept;
@@ -276,25 +314,20 @@ static bool next_group(struct call *call) {
     return false;
 }
 
-static void join(struct import *import, const struct uuid *who) {
-    import->who = *who;
-    import->group_at = 0;
-    import->joins = !import->preview;
+static void list_without_password(struct import *import, const struct account *account) {
+    struct buf *out = &import->without_password;
+    char uuid[UUID_TEXT_SIZE];
+    if (import->preview || account->has_secret || account->disabled) return;
+    uuid_format(&account->uuid, uuid);
+    if (buf_printf(out, "%s\"%s\"", out->len > 0 ? "," : "", uuid) != 0)
+        err_set(&import->trouble, ERR_MEMORY, "out of memory");
 }
 
-static bool gains_group(struct call *call, const struct account *account) {
-    const struct import *import = call->kept;
-    struct store *store = worker_store(call->worker);
-    for (struct str names = buf_str(&import->record.groups); names.len > 0;) {
-        struct membership membership;
-        struct group group;
-        struct login name;
-        if (group_name_parse(next_text(&names), &name, NULL) != 0 ||
-            store_group_named(store, name.fold, &group, NULL) != 1 ||
-            store_membership(store, &group.uuid, &account->uuid, &membership, NULL) != 1)
-            return true;
-    }
-    return false;
+static void join(struct import *import, const struct account *account) {
+    list_without_password(import, account);
+    import->who = account->uuid;
+    import->group_at = 0;
+    import->joins = !import->preview;
 }
 
 static void note(struct import *import, const char *text) {
@@ -304,7 +337,7 @@ static void note(struct import *import, const char *text) {
 // Reports what the admin may not expect of an existing account, which could belong to another person of the same name.
 static void note_existing(struct call *call, const struct account *account) {
     struct import *import = call->kept;
-    if (gains_group(call, account)) {
+    if (import_gains_group(worker_store(call->worker), &import->record, account)) {
         import->joined++;
         note(import, "already exists, gets new groups, and keeps its password and its other groups");
     }
@@ -322,12 +355,97 @@ static void meet(struct call *call, const struct account *account) {
     if (!record->named || str_equal_text(buf_str(&record->name), account->name)) {
         import->present++;
         note_existing(call, account);
-        join(import, &account->uuid);
+        join(import, account);
         return;
     }
     (void)snprintf(why, sizeof why, "the login is already taken by %s",
                    account->name[0] ? account->name : "a user without a full name");
     refuse(import, str_of(why));
+}
+
+// Marks the line's address as verified if the import asks for that. Several users can share an address, such as a
+// parent's, and only the first of them gets it verified. `owner` is NULL for a new account.
+static void verify_email(struct call *call, struct change *change, const struct account *owner) {
+    struct import *import = call->kept;
+    struct account other;
+    bool same;
+    if (!import->options.verified || change->verified || !change->email.text[0]) return;
+    bool taken = store_find_verified(worker_store(call->worker), change->email.fold, &other, NULL) == 1 &&
+                 (owner == NULL || other.created != owner->created);
+    if (!taken && import->preview) {
+        if (import->unique.places == 0) seen_init(&import->unique);
+        taken =
+            seen_add(&import->unique, str_of(change->email.fold), STR(""), import->reader.line, &same) != 0;
+    }
+    change->verified = !taken;
+    if (taken) note(import, "shares its e-mail address with another user, so the address is not verified");
+}
+
+// Finds the groups that the account leaves, and adds them to the summary.
+static void plan_departures(struct call *call, const struct account *account) {
+    struct import *import = call->kept;
+    struct buf names = {0};
+    struct buf *summary = &import->summary;
+    if (import_groups_to_leave(worker_store(call->worker), &import->options, &import->scan, &import->record,
+                               account, &import->leaving, &names, &import->trouble) != 0) {
+        buf_truncate(&import->leaving, 0);
+    } else if (names.len > 0 && import->scan.incomplete) {
+        buf_truncate(&import->leaving, 0);
+        note(import, "stays in its old groups, because an unreadable line could be about this user");
+    } else if (names.len > 0 && buf_printf(summary, "%sleaves %.*s", summary->len > 0 ? "; " : "",
+                                           (int)names.len, names.data) != 0) {
+        err_set(&import->trouble, ERR_MEMORY, "out of memory");
+    }
+    buf_free(&names);
+}
+
+// Counts and reports an existing account whose own fields are up to date now. Its groups follow.
+static void finish_update(struct import *import, const struct account *account) {
+    if (import->summary.len > 0) {
+        import->updated++;
+        if (import->noted++ < LINES_MOST) add_line(import, &import->notes, buf_str(&import->summary));
+    } else {
+        import->present++;
+    }
+    if (import->gains_group) {
+        import->joined++;
+        note(import, "already exists and gets new groups");
+    }
+    if (import->preview) buf_truncate(&import->leaving, 0);
+    join(import, account);
+}
+
+// Returns true if the account is to be changed now. The pending change then updates the account instead of
+// creating it.
+static bool take_update(struct call *call, const struct account *account) {
+    struct import *import = call->kept;
+    struct change *change = &call->edit->proposal.change;
+    import->gains_group = import_gains_group(worker_store(call->worker), &import->record, account);
+    struct import_plan plan = import_plan(&import->options, &import->record, account, import->gains_group);
+    if (plan.refusal != NULL) {
+        refuse(import, str_of(plan.refusal));
+        return false;
+    }
+    if (plan.may_verify)
+        verify_email(call, change, account);
+    else
+        change->verified = false;
+    if (change->verified && !account->verified) plan.sets |= CHANGE_SETS_EMAIL;
+    if (plan.sets != 0 && account->admin && call->asker == ASKER_ADMIN) {
+        refuse(import,
+               STR("this account is an admin, which an admin token cannot change; import as an admin user"));
+        return false;
+    }
+    import_plan_to_change(&plan, account, change);
+    call->edit->hashes &= plan.new_owner;
+    buf_truncate(&import->summary, 0);
+    if (import_describe(change, account, &import->summary) != 0)
+        err_set(&import->trouble, ERR_MEMORY, "out of memory");
+    if (plan.disabled && !import->record.disabled) note(import, "stays disabled");
+    plan_departures(call, account);
+    if (plan.sets != 0 && !import->preview) return true;
+    finish_update(import, account);
+    return false;
 }
 
 static void count_new(struct import *import) {
@@ -353,7 +471,7 @@ static int check_conflicts(struct call *call, const struct change *change, struc
 }
 
 // Returns true if the account is to be created now.
-static bool take_new(struct call *call, const struct change *change, enum importer importer) {
+static bool take_new(struct call *call, struct change *change, enum importer importer) {
     struct import *import = call->kept;
     struct err err;
     if (line_check_new(&import->record, importer, &err) != 0 ||
@@ -361,11 +479,12 @@ static bool take_new(struct call *call, const struct change *change, enum import
         refuse(import, str_of(err.text));
         return false;
     }
+    verify_email(call, change, NULL);
     if (import->preview) count_new(import);
     return !import->preview;
 }
 
-// Returns true if the account is to be created now.
+// Returns true if the account is to be created or changed now.
 static bool take_person(struct call *call) {
     struct import *import = call->kept;
     enum importer importer = call->asker == ASKER_ADMIN ? IMPORTER_TOKEN : IMPORTER_ADMIN;
@@ -382,12 +501,13 @@ static bool take_person(struct call *call) {
         return false;
     }
     if (import->record.email_dropped) note(import, LIST_EMAIL_DROPPED);
-    const struct change *change = try(call, make_person);
+    struct change *change = try(call, make_person);
     int found = change != NULL ? store_find(worker_store(call->worker), change->login.fold, &account, NULL,
                                             &import->trouble)
                                : -1;
     if (change == NULL) refuse(import, buf_str(&import->why));
-    if (found == 1) meet(call, &account);
+    if (found == 1 && !import->options.update) meet(call, &account);
+    if (found == 1 && import->options.update && take_update(call, &account)) return true;
     if (found == 0 && take_new(call, change, importer)) return true;
     drop_edit(call);
     return false;
@@ -415,6 +535,19 @@ static bool read_one(struct call *call, enum list_result *result, struct err *er
     return false;
 }
 
+// Reads one more line for the scan. After the last line, the import starts again at the top of the file.
+static void scan_one(struct call *call) {
+    struct import *import = call->kept;
+    struct err err;
+    enum list_result result = list_next(&import->reader, &import->record, &err);
+    import_scan_add(&import->scan, result, &import->record);
+    if (result != LIST_END && result != LIST_FAILED) return;
+    import->scanning = false;
+    list_close(&import->reader);
+    (void)list_open(&import->reader, &import->source, call->worker->parser, &import->trouble);
+    import->until_ms = clock_monotonic_ms() + PIECE_MS;
+}
+
 bool import_next(struct call *call) {
     if (call->kept == NULL && !begin(call)) return false;
     struct import *import = call->kept;
@@ -422,7 +555,11 @@ bool import_next(struct call *call) {
     for (unsigned i = 0; i < TURN_MOST; i++) {
         enum list_result result;
         struct err err = {0};
-        if (next_group(call)) return true;
+        if (import->scanning) {
+            scan_one(call);
+            continue;
+        }
+        if (next_group(call) || next_departure(call)) return true;
         if (!read_one(call, &result, &err)) return false;
         if (import->reader.offset <= import->after) continue;
         if (result == LIST_WRONG) refuse(import, str_of(err.text));
@@ -436,20 +573,25 @@ bool import_next(struct call *call) {
 bool import_took(struct call *call) {
     struct import *import = call->kept;
     const struct answer *answer = &call->edit->proposal.answer;
-    bool group = change_is_of_group(call->edit->proposal.change.kind);
+    enum change_kind kind = call->edit->proposal.change.kind;
+    bool group = change_is_of_group(kind);
     if (answer->outcome == OUTCOME_FAILED || answer->outcome == OUTCOME_UNKNOWN ||
         answer->outcome == OUTCOME_CREDENTIAL)
         return false;
+    if (kind == CHANGE_MEMBER_REMOVE && answer->outcome == OUTCOME_ABSENT) return true;
     if (answer->outcome != OUTCOME_DONE) {
         buf_truncate(&import->why, 0);
         call->aside = &import->why;
         call_changed(call, answer);
         call->aside = NULL;
         refuse(import, buf_str(&import->why));
-        if (group) import->group_at += strlen(import->record.groups.data + import->group_at) + 1;
+        buf_truncate(&import->leaving, 0); // A user whose line is refused stays in the old groups.
+        if (import->joins) import->group_at += strlen(import->record.groups.data + import->group_at) + 1;
+    } else if (kind == CHANGE_MODIFY) {
+        finish_update(import, &answer->account);
     } else if (!group) {
         count_new(import);
-        join(import, &answer->account.uuid);
+        join(import, &answer->account);
     }
     return true;
 }

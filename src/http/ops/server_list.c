@@ -40,6 +40,15 @@ static int put_server(struct buf *out, const struct stream_server *one, const ch
            put_text(out, "address", address) | put_text(out, "version", version) | buf_append_text(out, "}");
 }
 
+// Adds this server's subscribers, as the load history counts them, to the entry that was written last. Servers
+// exchange only their numbers of TCP clients, so the subscribers of other servers are unknown.
+static int put_subscribers(struct http_worker *worker) {
+    struct stream_gauges gauges;
+    stream_gauges(worker->stream, &gauges);
+    buf_truncate(&worker->body, worker->body.len - 1); // the closing brace
+    return buf_printf(&worker->body, ",\"subscribers\":%" PRIu64 "}", (uint64_t)gauges.listeners);
+}
+
 // Writes the federated servers as JSON, and marks in `seen` those that are also nodes of this cluster.
 static int put_known(struct http_worker *worker, const struct stream_servers *all,
                      const struct member_view *view, bool seen[ROSTER_MEMBERS]) {
@@ -60,6 +69,7 @@ static int put_known(struct http_worker *worker, const struct stream_servers *al
             version = member->version;
         }
         rc |= put_server(&worker->body, one, address, name, state, version);
+        if (i == 0 && rc == 0) rc = put_subscribers(worker);
     }
     return rc;
 }

@@ -1,0 +1,161 @@
+// Plans the updates of an import. See import_update.h.
+#include "http/directory/import_update.h"
+
+#include "http/call_read.h"
+#include "lists/line_check.h"
+
+#include <string.h>
+
+bool import_read_options(struct call *call, struct import_options *options) {
+    if (!call_switch(call, "update", &options->update) ||
+        !call_switch(call, "replace_groups", &options->replace_groups) ||
+        !call_switch(call, "enable_listed", &options->enable_listed) ||
+        !call_switch(call, "reassign", &options->reassign) ||
+        !call_switch(call, "verified", &options->verified))
+        return false;
+    options->update |= options->replace_groups || options->enable_listed || options->reassign;
+    return true;
+}
+
+// --- groups -------------------------------------------------------------------------------------------------
+
+void import_scan_add(struct import_scan *scan, enum list_result result, const struct list_record *record) {
+    const struct buf *names = &record->groups;
+    if (result == LIST_WRONG || result == LIST_FAILED) scan->incomplete = true;
+    if (result != LIST_RECORD) return;
+    for (size_t at = 0; at < names->len; at += strlen(names->data + at) + 1) {
+        struct login name;
+        bool same;
+        if (group_name_parse(str_of(names->data + at), &name, NULL) != 0) continue;
+        if (scan->groups.places == 0) seen_init(&scan->groups);
+        if (seen_add(&scan->groups, str_of(name.fold), STR(""), 1, &same) < 0) scan->incomplete = true;
+    }
+}
+
+void import_scan_fini(struct import_scan *scan) {
+    seen_fini(&scan->groups);
+}
+
+bool import_gains_group(struct store *store, const struct list_record *record,
+                        const struct account *account) {
+    const struct buf *names = &record->groups;
+    for (size_t at = 0; at < names->len; at += strlen(names->data + at) + 1) {
+        struct membership membership;
+        struct group group;
+        struct login name;
+        if (group_name_parse(str_of(names->data + at), &name, NULL) != 0 ||
+            store_group_named(store, name.fold, &group, NULL) != 1 ||
+            store_membership(store, &group.uuid, &account->uuid, &membership, NULL) != 1)
+            return true;
+    }
+    return false;
+}
+
+static bool lists_group(const struct list_record *record, const char *fold) {
+    const struct buf *names = &record->groups;
+    struct login name;
+    for (size_t at = 0; at < names->len; at += strlen(names->data + at) + 1)
+        if (group_name_parse(str_of(names->data + at), &name, NULL) == 0 && strcmp(name.fold, fold) == 0)
+            return true;
+    return false;
+}
+
+struct departures {
+    const struct import_options *options;
+    const struct import_scan *scan;
+    const struct list_record *record;
+    struct buf *leaving, *names;
+    int status;
+};
+
+static bool add_departure(const struct group *group, const struct membership *membership, void *context) {
+    struct departures *found = context;
+    struct login name;
+    (void)membership;
+    if (group_name_parse(str_of(group->name), &name, NULL) != 0 || lists_group(found->record, name.fold))
+        return true;
+    if (!found->options->replace_groups && !seen_has(&found->scan->groups, str_of(name.fold))) return true;
+    found->status = buf_append(found->leaving, &group->uuid, sizeof group->uuid) |
+                    buf_printf(found->names, "%s%s", found->names->len > 0 ? ", " : "", group->name);
+    return found->status == 0;
+}
+
+int import_groups_to_leave(struct store *store, const struct import_options *options,
+                           const struct import_scan *scan, const struct list_record *record,
+                           const struct account *account, struct buf *leaving, struct buf *names,
+                           struct err *err) {
+    struct departures found = {options, scan, record, leaving, names, 0};
+    if (scan->groups.count == 0) return 0; // A file without groups says nothing about memberships.
+    if (store_groups_of(store, &account->uuid, 0, ACCOUNT_GROUPS_MOST, add_departure, &found, err) < 0)
+        return -1;
+    return found.status == 0 ? 0 : err_set(err, ERR_MEMORY, "out of memory");
+}
+
+// --- the fields of an account -------------------------------------------------------------------------------
+
+struct import_plan import_plan(const struct import_options *options, const struct list_record *record,
+                               const struct account *account, bool gains_group) {
+    bool renames = line_renames(record, str_of(account->name));
+    bool enables = account->disabled && line_enables(record, options->enable_listed);
+    struct import_plan plan = {
+        .disabled = record->disabled || (account->disabled && !enables),
+        .new_owner = line_changes_owner(record, str_of(account->name), str_of(account->email),
+                                        account->disabled, gains_group || enables),
+    };
+    // Applications link accounts by verified address. If the name changes and the password stays, the address
+    // could belong to somebody other than the person who knows that password.
+    plan.may_verify = !renames || plan.new_owner;
+    if (renames) plan.sets |= CHANGE_SETS_NAME;
+    if (record->email.len > 0 && !str_equal_text(buf_str(&record->email), account->email))
+        plan.sets |= CHANGE_SETS_EMAIL;
+    if (plan.disabled != account->disabled) plan.sets |= CHANGE_SETS_DISABLED;
+    if (plan.new_owner) plan.sets |= CHANGE_SETS_SECRET;
+    if (plan.new_owner && account->admin)
+        plan.refusal = "an import never gives an admin's account to another person; use another login";
+    else if (plan.new_owner && !options->reassign)
+        plan.refusal =
+            "the account seems to belong to another person; use another login, delete the account, "
+            "or reassign it";
+    return plan;
+}
+
+void import_plan_to_change(const struct import_plan *plan, const struct account *account,
+                           struct change *change) {
+    struct change update = {.kind = CHANGE_MODIFY,
+                            .expects = true,
+                            .expected = account->version,
+                            .uuid = account->uuid,
+                            .sets = plan->sets};
+    if (plan->sets & CHANGE_SETS_NAME) memcpy(update.name, change->name, sizeof update.name);
+    if (plan->sets & CHANGE_SETS_DISABLED) update.disabled = plan->disabled;
+    if (plan->sets & CHANGE_SETS_EMAIL) {
+        update.email = change->email;
+        update.verified = change->verified;
+    }
+    if (plan->sets & CHANGE_SETS_SECRET) {
+        update.secret_key = change->secret_key;
+        memcpy(update.secret_hash, change->secret_hash, sizeof update.secret_hash);
+    }
+    *change = update;
+    secret_wipe(&update, sizeof update);
+}
+
+// Returns the separator that must precede the next part of a description.
+static const char *separator(const struct buf *out) {
+    return out->len > 0 ? "; " : "";
+}
+
+int import_describe(const struct change *change, const struct account *account, struct buf *out) {
+    int status = 0;
+    if (change->sets & CHANGE_SETS_NAME)
+        status |= buf_printf(
+            out, "the name changes from \"%s\" to \"%s\", and %s", account->name, change->name,
+            change->sets & CHANGE_SETS_SECRET ? "the old password and sessions end" : "the password is kept");
+    if (change->sets & CHANGE_SETS_EMAIL)
+        status |= buf_printf(out, "%sthe e-mail address becomes %s (%s)", separator(out), change->email.text,
+                             change->verified ? "verified" : "not verified");
+    if (change->sets & CHANGE_SETS_DISABLED)
+        status |=
+            buf_printf(out, "%sthe account is %s", separator(out), change->disabled ? "disabled" : "enabled");
+    return status;
+}
