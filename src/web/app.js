@@ -1,7 +1,7 @@
 // Entry point of the web UI: tracks the signed-in user and the open tab. The URL fragment holds the current
 // view, such as #people?begins=car.
 import { account } from "./account.js";
-import { byId, icon, make, pause } from "./dom.js";
+import { byId, icon, make, pause, siteName } from "./dom.js";
 import { gate, signInAgain } from "./signin.js";
 import { Herald, Refused } from "./herald.js";
 
@@ -61,7 +61,7 @@ function stay(about) {
       }
       for (const [, { root }] of open) root.hidden = root !== here.root;
       byId("tabs").replaceChildren(...tabs.filter(({ under }) => !under).map((one) => make("a", { href: `#${one.id}`, "aria-current": one.id === (tab.under || tab.id) ? "page" : undefined }, icon(one.id), one.title)));
-      document.title = `${tab.title} · ${about.name}`;
+      document.title = `${tab.title} · ${siteName(about)}`;
       (await here.opened).shown?.(new URLSearchParams(query));
     };
     let left = false;
@@ -98,17 +98,35 @@ function stay(about) {
   });
 }
 
+// Returns the token of the password link in the address bar, or an empty string.
+const linkInAddress = () => new URLSearchParams(location.hash.slice(1)).get("link") || "";
+
+// Returns the owner of a password link. If the link is no longer valid, explains that and resolves to null afterwards.
+/** @param {string} link @returns {Promise<{login: string, name: string} | null>} */
+async function linkOwner(link) {
+  const owner = await insist(() => herald.request("POST", "/v1/links/check", { link })).catch(() => null);
+  return owner || new Promise((done) => {
+    const next = make("button", { className: "main", onclick: () => done(null) }, "Continue to sign-in");
+    byId("page").replaceChildren(make("main", "gate", make("form", "form", make("h1", {}, "This link is no longer valid"),
+      make("p", "soft", "It has been used, has expired or was replaced. If you have already chosen a password, sign in with it. Otherwise ask an admin for a new link."), next)));
+    next.focus();
+  });
+}
+
 async function start() {
+  // Pasting a link into an open page changes only the fragment, which does not load the page again.
+  addEventListener("hashchange", () => linkInAddress() && location.reload());
   const about = await insist(() => herald.request("GET", "/v1/about"));
-  byId("place").textContent = about.name;
-  document.title = about.name;
-  const secret = new URLSearchParams(location.hash.slice(1)).get("link") || "";
+  byId("place").textContent = document.title = siteName(about);
+  const secret = linkInAddress();
   // Remove the reset link's token from the address bar and the browser history.
   if (secret) history.replaceState(null, "", location.pathname);
-  else herald.me = await insist(() => herald.request("GET", "/v1/sessions/self")).catch(() => null);
-  for (let link = secret; ; link = "") {
-    if (!herald.me) await gate({ herald, about, signIn: () => {}, signOut: async () => {} }, link);
+  const owner = secret ? await linkOwner(secret) : null;
+  if (!owner) herald.me = await insist(() => herald.request("GET", "/v1/sessions/self")).catch(() => null);
+  for (let link = owner ? secret : ""; ; link = "") {
+    if (!herald.me) await gate({ herald, about, signIn: () => {}, signOut: async () => {} }, link, owner?.login);
     await stay(about);
+    document.title = siteName(about);
   }
 }
 

@@ -45,6 +45,9 @@ export const icon = (name) => draw("svg", { class: "icon", "aria-hidden": "true"
 /** @param {string} text */
 export const name = (text) => make("bdi", { translate: false }, text);
 
+/** @param {About} about */
+export const siteName = (about) => about.site_name || "Herald";
+
 /** @param {string} id @returns {HTMLElement} */
 export const byId = (id) => /** @type {HTMLElement} */ (document.getElementById(id));
 
@@ -174,7 +177,7 @@ export function when(whole, ready) {
  * @param {string} title @param {Content} content @returns {HTMLDialogElement}
  */
 export function box(title, ...content) {
-  const heading = make("h2", { id: "box-title" }, title);
+  const heading = make("h2", { id: `box-title-${Math.random()}` }, title);
   const dialog = make("dialog", { "aria-labelledby": heading.id }, make("div", "form", heading, ...content));
   dialog.addEventListener("close", () => dialog.remove());
   document.body.append(dialog);

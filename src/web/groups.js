@@ -3,7 +3,7 @@ import { box, button, closer, form, inRow, make, name, toast, when } from "./dom
 import { address, byLogin, list, people, search } from "./list.js";
 import { columns, Entry, panel } from "./panel.js";
 import { allGroups, marks } from "./users.js";
-import { newPassword } from "./user.js";
+import { handOut } from "./handout.js";
 import { called, shield } from "./avatar.js";
 
 // Maximum number of suggestions in the "Add member" search.
@@ -13,29 +13,17 @@ const ENOUGH = 8;
 const line = ({ login, name: real, muted }, called, ...tools) => make("li", "row", shield(login),
   make("span", "grow", called, ...marks({ muted }), make("span", "soft small line", name(real))), ...tools);
 
-// Resets the password of every group member except admins, and shows a printable list.
-/** @param {Herald} herald @param {Group} group */
-function passwords(herald, { uuid, name: title }) {
-  const rows = make("tbody");
-  const print = make("button", { className: "main", hidden: true, onclick: () => window.print() }, "Print");
-  const begin = button("Reset passwords", async () => {
-    // Clear the rows of an interrupted attempt.
-    rows.replaceChildren();
-    let next = "";
-    do {
-      const part = await herald.request("GET", `/v1/groups/${uuid}/members?limit=100${next && `&after=${encodeURIComponent(next)}`}`);
-      for (const { uuid: who, login, name: real } of part.members) {
-        if ((await herald.request("GET", `/v1/identities/${who}`)).admin) continue;
-        const password = newPassword();
-        await herald.request("PATCH", `/v1/identities/${who}`, { password });
-        rows.append(make("tr", {}, make("td", {}, name(login), make("span", "soft small line", name(real))), make("td", {}, make("code", { translate: false }, password))));
-      }
-      next = part.next;
-    } while (next);
-    begin.hidden = !(print.hidden = false);
-  }, { className: "main" });
-  box(`Reset passwords for ${title}`, make("p", "soft", "All members except admins get a new password and are signed out. The passwords are shown only once."),
-    make("table", {}, rows), inRow(begin, print, closer("Close")));
+// Returns all members of a group.
+/** @param {Herald} herald @param {string} uuid @returns {Promise<Person[]>} */
+async function allMembers(herald, uuid) {
+  const members = [];
+  let next = "";
+  do {
+    const part = await herald.request("GET", `/v1/groups/${uuid}/members?limit=1000${next && `&after=${encodeURIComponent(next)}`}`);
+    members.push(...part.members);
+    next = part.next;
+  } while (next);
+  return members;
 }
 
 // Returns a group's member list, with controls to add, mute and remove members.
@@ -93,7 +81,8 @@ export function membersOf(herald, uuid, told) {
 }
 
 /** @param {Page} page @param {string} uuid @param {{close: () => void, changed: () => void}} on */
-async function group({ herald }, uuid, on) {
+async function group(page, uuid, on) {
+  const { herald } = page;
   const path = `/v1/groups/${uuid}`;
   const entry = new Entry(herald, path);
   const [all] = await Promise.all([allGroups(herald), entry.read()]);
@@ -124,10 +113,11 @@ async function group({ herald }, uuid, on) {
     on.changed();
     on.close();
   });
+  const logins = () => allMembers(herald, uuid).then((members) => handOut(page, `Logins for ${entry.now.name}`, members), (why) => toast(why.message));
   const whole = panel(on.close, heading);
   whole.append(rename, make("div", {}, make("h3", {}, "Members"), membersOf(herald, uuid, on.changed)),
     make("label", {}, "Who can post in the room", speakers, make("small", {}, "Only members can read the room. Add yourself to see it in Chat."), wrong),
-    inRow(make("button", { onclick: () => passwords(herald, /** @type {any} */ (entry.now)) }, "Reset all passwords…"),
+    inRow(make("button", { onclick: logins }, "Passwords or invitation links…"),
       make("span", "grow"), make("button", { className: "alarm", onclick: remove }, "Delete…")));
   return whole;
 }

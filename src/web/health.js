@@ -11,7 +11,7 @@ const round = (value) => value.toLocaleString(undefined, { maximumSignificantDig
 /** @type {What[]} */
 const CHARTS = [
   ["Messages", "per second", ({ activities }) => activities / 10],
-  ["Connections", "subscribed", ({ listeners }) => listeners],
+  ["Subscribers", "connected", ({ listeners }) => listeners],
   ["Delivery latency", "ms (p99)", ({ sent_us }) => sent_us / 1000],
   ["Sign-ins", ({ wrong }) => `per minute, ${wrong * 6} failed`, ({ sign_ins }) => sign_ins * 6],
   ["CPU", "% of all cores", ({ cpu_ms, cores }) => cpu_ms / 100 / cores],

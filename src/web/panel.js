@@ -8,6 +8,27 @@ export const panel = (close, ...title) => make("aside", "sheet form", make("div"
   make("h2", { className: "grow row", tabIndex: -1 }, ...title), make("button", { className: "bare", "aria-label": "Close", onclick: close }, "✕")));
 
 /**
+ * Creates a checkbox, or a radio button if `props` has that type, with a label and an optional hint below the label.
+ * @param {Node | string} label @param {string} hint @param {Record<string, any>} [props]
+ */
+export function checkbox(label, hint, props = {}) {
+  const input = make("input", { type: "checkbox", ...props });
+  return { input, whole: make("label", "tick option", input, make("span", {}, label, hint && make("small", "soft", hint))) };
+}
+
+// Protects a dialog whose content cannot be shown again: Escape does not close it, and leaving the page asks first.
+/** @param {HTMLDialogElement} dialog */
+export function lockDialog(dialog) {
+  const prevent = (/** @type {Event} */ event) => event.preventDefault();
+  dialog.setAttribute("closedby", "none");
+  // A browser without closedby ignores a prevented cancel event the second time, but not a prevented key press.
+  dialog.addEventListener("keydown", (event) => event.key === "Escape" && prevent(event));
+  dialog.addEventListener("cancel", prevent);
+  addEventListener("beforeunload", prevent);
+  dialog.addEventListener("close", () => removeEventListener("beforeunload", prevent));
+}
+
+/**
  * Lays out a list and a detail panel side by side, or one at a time on a phone. Returns a function that shows a
  * panel or, given null, closes it and returns the focus to the list.
  * @param {HTMLElement} root @param {string} title @param {string} about @param {Node[]} tools Shown beside the title.
@@ -70,11 +91,13 @@ export class Entry {
   /**
    * Saves the changed fields. If someone else edited the record, throws an error that describes their changes.
    * @param {Record<string, string>} values @param {Record<string, string>} names The display names of the fields.
+   * @param {Record<string, any>} [always] Fields that are sent even if they are unchanged.
    */
-  async save(values, names) {
+  async save(values, names, always = {}) {
     const before = this.now;
     try {
-      await this.change(Object.fromEntries(Object.entries(values).filter(([field, value]) => !this.has(field, value))), { "If-Match": this.#tag });
+      const changed = Object.fromEntries(Object.entries(values).filter(([field, value]) => !this.has(field, value)));
+      await this.change({ ...changed, ...always }, { "If-Match": this.#tag });
     } catch (why) {
       if (!(why instanceof Refused) || why.status !== 412) throw why;
       await this.read();

@@ -7,6 +7,13 @@ import { clusterOf, perhaps, survey } from "./server_status.js";
 /** @type {Record<string, string>} */
 const STATES = { coordinator: "coordinator", follower: "follower", joining: "joining", away: "offline", linked: "linked" };
 
+// Describes the load of a server. Other servers report only their TCP clients, so the label names what is counted.
+/** @param {Server} server */
+function load({ subscribers, clients }) {
+  const count = subscribers ?? clients;
+  return `${count.toLocaleString()} ${subscribers === undefined ? "TCP client" : "subscriber"}${count === 1 ? "" : "s"}`;
+}
+
 // Makes a node the coordinator, like `herald cluster transfer`: puts it first in the election rule, waits for
 // it to take over, and restores the rule if that was "stable".
 
@@ -82,7 +89,7 @@ export const open = (root, { herald }) => {
     const below = servers.filter(({ id, parent }) => parent === one.id && !seen.has(id));
     const link = make("a", { href: address("servers", { open: one.name }), className: one.state, "aria-current": one.name === opened ? "true" : undefined },
       make("b", {}, name(one.name)), make("span", "soft", servers.length > 1 ? STATES[one.state] : "standalone"),
-      make("span", "number", one.state === "away" ? "" : `${one.clients.toLocaleString()} ${one.clients === 1 ? "client" : "clients"}`));
+      make("span", "number", one.state === "away" ? "" : load(one)));
     return make("li", {}, link, below.length && make("ul", {}, ...below.map((next) => branch(servers, next, seen))));
   };
 
@@ -90,7 +97,7 @@ export const open = (root, { herald }) => {
   const show = (one) => {
     const member = cluster?.members.find((other) => other.name === one?.name);
     const behind = one?.state === "away" ? 0 : Math.round((member?.lag_ms || 0) / 1000);
-    if (!changed(facts, [one && { ...one, clients: 0 }, member?.trouble, behind])) return;
+    if (!changed(facts, [one && { ...one, clients: 0, subscribers: 0 }, member?.trouble, behind])) return;
     if (!one) return fill(facts, "This server is no longer listed.");
     const told = [["Address", one.address], ["Version", one.version || "unknown"], ["Role", !member ? "independent, with its own accounts" : member.role === "voter" ? "voter" : "standby"],
       ...(member && one.state !== "away" ? [["Replication lag", `${behind} s`]] : [])];

@@ -1,6 +1,6 @@
 // Forms for signing in, creating an account and using a password reset link, and the dialog for an expired
 // session.
-import { box, byId, closer, form, icon, make, name } from "./dom.js";
+import { box, byId, closer, form, icon, make, name, siteName } from "./dom.js";
 
 const LOGIN = { name: "login", label: "Username", autocomplete: "username" };
 const PASSWORD = { name: "password", label: "Password", type: "password", autocomplete: "current-password" };
@@ -13,9 +13,10 @@ const link = (text, onclick) => make("button", { className: "link", onclick }, t
 /**
  * Shows the sign-in screen. Resolves when the user has signed in or continues as a guest.
  * @param {Page} page @param {string} secret The token of a password reset link, or empty.
+ * @param {string} [owner] The username of the link's owner.
  * @returns {Promise<void>}
  */
-export function gate(page, secret) {
+export function gate(page, secret, owner) {
   const { herald, about } = page;
   return new Promise((done) => {
     /** @param {string} title @param {string} words @param {HTMLFormElement} content */
@@ -33,7 +34,7 @@ export function gate(page, secret) {
     const ways = () => [
       ...(about.registration === "open" ? [link("Create account", create)] : []), make("span", "grow"),
       ...(about.anonymous === "accept" ? [link("Continue as guest", done)] : [])];
-    const signIn = () => show(about.name, "Sign in to read and send messages.",
+    const signIn = () => show(siteName(about), "Sign in to read and send messages.",
       form([LOGIN, PASSWORD, KEEP], "Sign in", async ({ login, password, keep }) => {
         await herald.signIn(login, password, keep);
         done();
@@ -45,7 +46,7 @@ export function gate(page, secret) {
           await herald.signIn(login, password);
           done();
         }, link("Already have an account? Sign in", signIn)));
-    const choose = () => show("Choose a password", "You will sign in with this password. The link works only once.",
+    const choose = () => show("Choose a password", `Your username is ${owner}. You will sign in with it and this password.`,
       form([NEW_PASSWORD], "Sign in", async ({ password }) => {
         herald.me = await herald.request("POST", "/v1/sessions", { link: secret, password });
         about.has_admin ||= !!herald.me?.admin;

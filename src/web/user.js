@@ -2,7 +2,7 @@
 import { signedIn } from "./account.js";
 import { box, button, closer, form, inRow, make, name, toast, when } from "./dom.js";
 import { date } from "./list.js";
-import { Entry, panel } from "./panel.js";
+import { Entry, lockDialog, panel } from "./panel.js";
 import { called, shield } from "./avatar.js";
 
 // A password of 57 bits such as "4829-7352-9463-2857-3924". It has no letters, so it cannot spell a word.
@@ -20,8 +20,8 @@ export function once(title, words, secret) {
   const copy = navigator.clipboard ? [button("Copy", () => navigator.clipboard.writeText(secret))] : [];
   const done = closer("Done");
   done.className = "main";
-  box(title, make("p", {}, ...words), make("p", {}, make("code", { className: "secret", translate: false }, secret)),
-    make("p", "soft", "Copy it now. It will not be shown again."), inRow(done, ...copy));
+  lockDialog(box(title, make("p", {}, ...words), make("p", {}, make("code", { className: "secret", translate: false }, secret)),
+    make("p", "soft", "Copy it now. It will not be shown again."), inRow(done, ...copy)));
 }
 
 // Asks for confirmation before granting admin rights. Rejects with an empty error if the dialog is cancelled.
@@ -54,6 +54,8 @@ function tick(entry, label, hint, is, checked, set) {
   return { input, whole: make("label", "tick", input, make("span", {}, label, make("small", "soft", hint), wrong)) };
 }
 
+export const VERIFIED = { name: "verified", label: "Email address is verified", type: "checkbox",
+  hint: "Only a verified address works for signing in and is passed to applications." };
 const FIELDS = { login: "username", name: "full name", email: "email" };
 
 /**
@@ -89,16 +91,25 @@ export async function person({ herald }, uuid, groups, on) {
           once("Password", ["New password for ", name(login), ":"], password);
         }, link, closer("Cancel")));
   };
-  const fields = when(form([{ name: "login", label: "Username" }, { name: "name", label: "Full name", required: false, autocapitalize: "words" },
-    { name: "email", label: "Email", required: false, inputMode: "email" }].map((field) => ({ ...field, value: entry.now[field.name] || "" })),
-  "Save", async (values) => {
+  const texts = [{ name: "login", label: "Username" }, { name: "name", label: "Full name", required: false, autocapitalize: "words" },
+    { name: "email", label: "Email", required: false, inputMode: "email" }].map((field) => ({ ...field, value: entry.now[field.name] || "" }));
+  // "Verified" is preselected for an address that the admin enters, but not for one that the user has entered.
+  const fields = form([...texts, { ...VERIFIED, checked: !entry.now.email || !!entry.now.email_verified }], "Save", async ({ verified: _, ...values }) => {
     const { login } = entry.now;
-    await entry.save(values, FIELDS);
+    const address = entry.has("email", values.email) && !verifiedChanged() ? {} : { email: values.email, email_verified: isVerified() };
+    await entry.save(values, FIELDS, address);
     // Reload after renaming the current user, because the old username appears throughout the UI.
     if (self && values.login !== login) location.reload();
     changed();
     toast("Saved.");
-  }, make("button", { onclick: reset }, "Reset password…")), (field) => whole.classList.toggle("unsaved", Object.keys(FIELDS).some((key) => !entry.has(key, field(key)))));
+  }, make("button", { onclick: reset }, "Reset password…"));
+  const [email, verified] = ["email", "verified"].map((field) => /** @type {HTMLInputElement} */ (fields.elements.namedItem(field)));
+  const isVerified = () => verified.checked && !!email.value;
+  const verifiedChanged = () => isVerified() !== !!entry.now.email_verified;
+  when(fields, (field) => {
+    /** @type {HTMLElement} */ (verified.parentElement).hidden = !email.value;
+    return whole.classList.toggle("unsaved", verifiedChanged() || Object.keys(FIELDS).some((key) => !entry.has(key, field(key))));
+  });
 
   const change = (/** @type {Record<string, any>} */ patch) => entry.change(patch).then(changed);
   const admin = tick(entry, "Admin", "Can manage all users, settings and servers", "an admin", !!entry.now.admin, async (wanted) => {

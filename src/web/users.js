@@ -2,7 +2,8 @@
 import { button, form, box, closer, make, name, toast } from "./dom.js";
 import { address, byLogin, byName, list, search, sheet } from "./list.js";
 import { columns } from "./panel.js";
-import { newPassword, once, person } from "./user.js";
+import { Selection } from "./selection.js";
+import { newPassword, once, person, VERIFIED } from "./user.js";
 import { called, shield } from "./avatar.js";
 
 // Splits text into words as the server's search does, ignoring case and accents.
@@ -36,11 +37,12 @@ function create({ herald }, at, group, made) {
   let key = newPassword();
   const fields = form([{ name: "login", label: "Username", value: real ? "" : at.begins.trim() },
     { name: "name", label: "Full name", value: real ? at.begins.trim() : "", required: false, autocapitalize: "words" },
+    { name: "email", label: "Email", required: false, inputMode: "email" }, { ...VERIFIED, checked: true },
     { name: "password", label: "Password", hint: "Randomly generated. You can type a different one.", value: newPassword() },
     ...(group ? [{ name: "member", label: `Add to ${group.name}`, type: "checkbox", checked: true }] : []),
     { name: "admin", label: "Admin: can manage all users, settings and servers", type: "checkbox" }],
-  "Create user", async ({ member, ...values }) => {
-    const { uuid } = await herald.request("POST", "/v1/identities", values, { "Idempotency-Key": key });
+  "Create user", async ({ member, verified, ...values }) => {
+    const { uuid } = await herald.request("POST", "/v1/identities", { ...values, email_verified: verified && !!values.email }, { "Idempotency-Key": key });
     if (group && member) await herald.request("PUT", `/v1/groups/${group.uuid}/members/${uuid}`, {});
     dialog.close();
     made(uuid);
@@ -103,7 +105,7 @@ export const open = (root, page) => {
     const link = make("a", { href: here({ open: one.uuid }), "aria-current": one.uuid === at.open ? "true" : undefined },
       shield(one.login), make("span", {}, called(one.login), ...marks(one), make("span", "narrow soft small", name(one.name))));
     link.dataset.uuid = one.uuid;
-    return make("tr", {}, make("td", "who", link), make("td", "wide", name(one.name)),
+    return make("tr", {}, make("td", "pick", make("label", {}, selection.checkbox(one))), make("td", "who", link), make("td", "wide", name(one.name)),
       make("td", "wide soft", name((one.groups || []).sort(byName).join(", "))));
   };
   const end = (/** @type {number} */ count) => {
@@ -120,6 +122,12 @@ export const open = (root, page) => {
   };
   const body = make("tbody");
   const people = list(body, ask, row, end);
+  const selection = new Selection(page, body, () => ({ groups, shown: at.group }), (deleted) => {
+    people.load();
+    // The open user may have changed too.
+    if (deleted.includes(at.open)) close();
+    else if (at.open && !root.querySelector(".unsaved")) look(person(page, at.open, groups, { close, changed: people.load }), find.input);
+  });
   const find = search("Search users", "Username, name or email…", body, async (text) => {
     const { open } = at;
     at.begins = text;
@@ -138,11 +146,12 @@ export const open = (root, page) => {
     location.hash = here({ open: uuid });
   };
   const close = () => (location.hash = here({ open: "" }));
-  const table = make("table", {}, make("thead", {}, make("tr", {}, make("th", {}, "Username"), make("th", "wide", "Full name"),
+  const table = make("table", {}, make("thead", {}, make("tr", {}, make("td", "pick", make("label", {}, selection.all)), make("th", {}, "Username"), make("th", "wide", "Full name"),
     make("th", "wide", "Groups"))), body);
   const look = columns(root, "Users", "All accounts on this server",
     [make("a", { href: "#import" }, "Import users"), button("Export", () => exportAll(herald)), button("Add user", async () => create(page, { begins: "", group: at.group }, ours(), made), { className: "main" })],
     [find.whole, choice, make("span", "soft small wide", make("kbd", {}, "/"), " to search")], [table, people.foot], close);
+  table.closest(".left")?.append(selection.bar);
 
   let seen = false;
   return {

@@ -329,16 +329,21 @@ def test_a_whole_class_gets_new_passwords(window, roll):
     uuid = roll.ask("POST", "/v1/groups", {"name": "Class"})["uuid"]
     for login in ("carol", "bea", ADMIN[0]):
         roll.ask("PUT", f"/v1/groups/{uuid}/members/{roll.uuid(login)}", {})
+    roll.ask("PATCH", f"/v1/identities/{roll.uuid('carol')}", {"password": "her own"})
     window.show(f"groups?open={uuid}")
     window.find(".members a")  # they push the button down
-    window.press("Reset all passwords…")
-    window.press("Reset passwords")
-    window.find("dialog button.main:not([hidden]):not(:disabled)")
+    window.press("Passwords or invitation links…")
+    window.reads("Create 1 password")
+    window.click("dialog .picklist + .tick input")
+    window.reads("This replaces the password of 1 user")
+    window.press("Create 2 passwords")
     window.reads("Print")
     made = window.run("""return Array.from(document.querySelectorAll('dialog tr'),
         (one) => [one.querySelector('bdi').textContent, one.cells[1].textContent])""")
     assert [login for login, _ in made] == ["carol", "bea"]
     assert all(roll.lets_in(*one) for one in made) and roll.lets_in(*ADMIN)
+    window.press("Done")
+    window.press("Close anyway")
 
 
 # --- shared texts -----------------------------------------------------------------------------------------------

@@ -1,0 +1,237 @@
+"""The admin's work with many users in Chromium: an import that updates, handouts, selections, and password links."""
+
+import base64
+import csv
+import io
+import re
+
+import pytest
+from browser import Driver
+from herald_harness import Http, eventually, new_name
+from test_web_admin import ask, fits, look, signed_in, with_admin
+
+SLIPS = "Array.from(document.querySelectorAll('.slip'), (slip) => Array.from(slip.querySelectorAll('dd'), (one) => one.textContent))"
+
+
+@pytest.fixture(scope="module")
+def server(shared_server):
+    return with_admin(shared_server)
+
+
+@pytest.fixture(scope="module")
+def window(server):
+    with Driver() as driver:
+        yield signed_in(driver, server)
+
+
+def show(window, place):
+    window.run("location.hash = arguments[0]", place)
+    window.reload()
+
+
+def user(server, login):
+    return ask(server, "GET", f"/v1/identities?login={login}&groups=true&has_password=true")
+
+
+def load(server, text):
+    after = ""
+    while after is not None:
+        after = ask(server, "POST", f"/v1/import{after and f'?after={after}'}", text.encode())["next"]
+
+
+def signs_in(server, login, password):
+    with Http(server) as http:
+        return http.request("POST", "/v1/sessions", {"login": login, "password": password}).status == 201
+
+
+def tick(window, label):
+    """Toggles the checkbox with this label by keyboard."""
+    window.wait("""Array.from(document.querySelectorAll('.tick')).some((one) => {
+        if (!one.innerText.startsWith(a[0]) || !one.checkVisibility()) return false;
+        one.control.focus();
+        return true;
+    })""", label)
+    window.keys("Space")
+
+
+def downloaded(window, folder, name):
+    window.tell("Browser.setDownloadBehavior", behavior="allow", downloadPath=str(folder))
+    window.press("Download CSV")
+    eventually(lambda: (folder / name).exists() and (folder / name).stat().st_size > 0, "the file is saved")
+    return list(csv.DictReader(io.StringIO((folder / name).read_text(encoding="utf-8-sig"))))
+
+
+def test_an_imported_class_gets_passwords_on_paper_and_the_teacher_keeps_hers(window, server, tmp_path):
+    teacher, pupil, group = new_name("keller"), new_name("s"), new_name("7b")
+    load(server, f"login,name,password\n{teacher},Eva Keler,chalk and board\n")
+    ask(server, "PUT", "/v1/settings/herald.name", b"Harbour School")
+    file = tmp_path / "class.csv"
+    file.write_text(f"login,name,email,groups\n{teacher},Eva Keller,,{group}\n{pupil}0,=1+1,{pupil}@school.example,{group}\n"
+                    + "".join(f"{pupil}{n},Pupil {n},,{group}\n" for n in range(1, 14)))
+    show(window, "import")
+    window.type("input[type=file]", str(file))
+    window.reads("the login is already taken by Eva Keler")
+    tick(window, "Update existing users")
+    window.reads('the name changes from "Eva Keler" to "Eva Keller"')
+    look(window, "import-update")
+    window.press("Import 14 users and update 1")
+    window.reads("14 users imported, 1 user updated")
+    assert user(server, f"{pupil}0")["email_verified"]
+    look(window, "import-next")
+    window.keys("Enter")  # The next step has the focus.
+    window.reads("Create 14 passwords")
+    window.keys("Enter")
+    window.reads("14 passwords created.")
+    window.keys("Escape", "Escape", "Escape")
+    window.press("Done")
+    window.press("Go back")
+    look(window, "handout")
+
+    slips = window.run(f"return {SLIPS}")
+    assert {login for _, login, _ in slips} == {f"{pupil}{n}" for n in range(14)}
+    assert {address for address, _, _ in slips} == {f"http://127.0.0.1:{server.http_port}"}
+    assert signs_in(server, *slips[-1][1:]) and signs_in(server, teacher, "chalk and board")
+    rows = downloaded(window, tmp_path, "passwords.csv")
+    assert [[row["address"], row["login"], row["password"]] for row in rows] == slips
+    assert "'=1+1" in [row["name"] for row in rows]
+
+    window.tell("Emulation.setEmulatedMedia", media="print")
+    paper = window.text()
+    assert paper.count("Harbour School") == 14 and all(password in paper for _, _, password in slips) and "Print" not in paper
+    assert window.run("return document.querySelector('.slip').getBoundingClientRect().top + scrollY") == 0
+    look(window, "handout-paper")
+    pdf = base64.b64decode(window.tell("Page.printToPDF")["data"])
+    assert len(re.findall(rb"/Type /Page\b", pdf)) == 2
+    window.look(1440)
+    window.press("Done")
+    window.wait("!document.documentElement.outerHTML.includes(a[0])", slips[0][2])
+
+
+def test_selected_users_change_together(window, server):
+    base, group = new_name("u"), new_name("choir")
+    logins = [f"{base}{n}" for n in range(3)]
+    load(server, "login\n" + "\n".join(logins))
+    uuid = ask(server, "POST", "/v1/groups", {"name": group})["uuid"]
+    show(window, f"people?begins={base}")
+    window.reads("All 3 users")
+
+    def act(action, confirm, result):
+        window.keys("Space")  # "Select all" has the focus.
+        window.reads("3 users selected")
+        window.press(action)
+        if "group" in action:
+            window.run("document.querySelector('dialog select').value = arguments[0]", uuid)
+        window.press(confirm)
+        window.reads(result)
+        return [user(server, login) for login in logins]
+
+    window.run("document.querySelector('thead input').focus()")
+    assert all(one["groups"] == [group] for one in act("Add to group…", "Add to group", f"3 users added to {group}."))
+    assert all(one["disabled"] for one in act("Disable…", "Disable", "3 users disabled."))
+    assert not any("disabled" in one for one in act("Enable…", "Enable", "3 users enabled."))
+    assert not any("groups" in one for one in act("Remove from group…", "Remove from group", "3 users removed from"))
+
+    window.keys("Space")
+    window.click(f"[aria-label='Select {logins[0]}']")
+    window.type("[type=search]", "x")
+    window.reads("2 users selected, 2 not listed here")
+    window.keys("Control+a", "mara")
+    window.click("[aria-label='Select mara']")
+    window.press("Delete…")
+    window.reads("Your own account is left out.")
+    window.keys("delete 2", "Enter")
+    window.reads("2 users deleted.")
+    assert [one["login"] for one in ask(server, "GET", f"/v1/identities?begins={base}")["identities"]] == logins[:1]
+
+
+@pytest.mark.long
+def test_a_password_that_was_chosen_in_the_meantime_is_kept(window, server):
+    base, group = new_name("u"), new_name("class")
+    load(server, f"login,groups\n{base}a,{group}\n{base}b,{group}\n")
+    show(window, f"groups?open={ask(server, 'GET', f'/v1/groups?name={group}')['uuid']}")
+    window.find(".members a")
+    window.press("Passwords or invitation links…")
+    window.reads("Create 2 passwords")
+    ask(server, "PATCH", f"/v1/identities/{user(server, f'{base}a')['uuid']}", {"password": "my own choice"})
+    window.press("Create 2 passwords")
+    window.reads("its password was kept")
+    assert [login for _, login, _ in window.run(f"return {SLIPS}")] == [f"{base}b"]
+    assert signs_in(server, f"{base}a", "my own choice")
+    window.press("Done")
+    window.press("Close anyway")
+
+
+def test_an_invitation_link_works_in_an_open_page_and_only_once(window, server, tmp_path):
+    login = new_name("ann")
+    load(server, f"login,name\n{login},Ann Lee\n")
+    ask(server, "PUT", "/v1/settings/herald.name", b"Harbour School")
+    show(window, f"people?begins={login}")
+    window.click(f"[aria-label='Select {login}']")
+    window.press("Invitation links…")
+    window.press("Create 1 invitation link")
+    link = downloaded(window, tmp_path, "links.csv")[0]["link"]
+    window.press("Done")
+
+    guest = window.driver.open(f"http://127.0.0.1:{server.http_port}/")
+    guest.wait("document.querySelector('h1').textContent === a[0] && document.title === a[0]", "Harbour School")
+    guest.go(link)
+    guest.reads(f"Your username is {login}.")
+    guest.type("[name=password]", "my own choice")
+    guest.keys("Enter")
+    guest.find("#me [popovertarget]")
+    guest.go(link)
+    guest.reads("This link is no longer valid")
+    look(guest, "link-used")
+    assert guest.run("return document.querySelector('input')") is None
+    guest.keys("Enter")
+    guest.find("#me [popovertarget]")
+    guest.close()
+
+
+@pytest.mark.long
+def test_an_address_that_the_admin_enters_is_verified_unless_unticked(window, server):
+    login = new_name("ann")
+    show(window, "people")
+    window.press("Add user")
+    window.type("dialog [name=login]", login)
+    window.type("dialog [name=email]", f"{login}@school.example")
+    look(window, "add-user")
+    window.press("Create user")
+    window.find(".secret")
+    window.keys("Escape", "Escape")
+    window.press("Done")
+    assert user(server, login)["email_verified"]
+    window.type("aside [name=email]", "s")
+    window.press("Save")
+    eventually(lambda: user(server, login)["email"].endswith("examples"), "the address is saved")
+    assert user(server, login)["email_verified"]
+    window.reads("Saved.")
+    look(window, "user")
+    tick(window, "Email address is verified")
+    window.press("Save")
+    eventually(lambda: "email_verified" not in user(server, login), "the address is no longer verified")
+
+
+@pytest.mark.long
+def test_selections_and_handouts_fit_every_screen(window, server):
+    def check(name):
+        fits(window)
+        look(window, name)
+        window.look(320, 640, dark=True)
+        look(window, f"{name}-phone")
+        window.look(1440)
+
+    base = new_name("v")[:8]
+    load(server, f"login,name,groups,password\n{base}1,Ida Roth,7b,\n{base}2,Tim Aas,7c,\n{base}3,Eva Keller,7b,chalk and board\n")
+    show(window, f"people?begins={base}")
+    window.reads("All 3 users")
+    window.click("thead input")
+    check("selection")
+    window.press("Invitation links…")
+    window.reads("Create 2 invitation links")
+    check("chooser")
+    window.press("Create 2 invitation links")
+    window.reads("2 invitation links created.")
+    check("links")
+    window.press("Done")
+    window.press("Close anyway")
