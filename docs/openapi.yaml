@@ -94,6 +94,10 @@ paths:
           in: query
           schema: {type: boolean, default: false}
           description: "Include the groups of each user. Admins only."
+        - name: has_password
+          in: query
+          schema: {type: boolean, default: false}
+          description: "Include whether the user has a password. Admins only."
         - name: login
           in: query
           schema: {type: string}
@@ -2380,6 +2384,7 @@ components:
       properties:
         name: {type: string}
         site_name: {type: string, description: The setting `herald.name`. Absent if unset or invalid.}
+        address: {type: string, description: The option `address`. Absent if unset.}
         stream_port: {type: integer, description: The TCP port of the stream protocol.}
         stream_tls: {type: boolean, description: Whether that port accepts TLS.}
         version: {type: string}
