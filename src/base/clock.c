@@ -86,6 +86,40 @@ bool clock_parse(struct str text, int64_t *wall_ms) {
     return memcmp(again, text.ptr, text.len) == 0;
 }
 
+// Removes the time zone from the end of an RFC 3339 time, and returns its offset. A "+" in a URL arrives as a space.
+static int64_t take_zone(struct str *text) {
+    char offset[] = "1970-01-01T00:00:00.000Z";
+    int64_t offset_ms;
+    if (text->len > 16 && text->ptr[text->len - 1] == 'Z') {
+        text->len--;
+        return 0;
+    }
+    if (text->len < 22) return 0;
+    char sign = text->ptr[text->len - 6];
+    memcpy(offset + 11, text->ptr + text->len - 5, 5);
+    if ((sign != '+' && sign != ' ' && sign != '-') || !clock_parse(str_of(offset), &offset_ms)) return 0;
+    text->len -= 6;
+    return sign == '-' ? -offset_ms : offset_ms;
+}
+
+bool clock_parse_since(struct str text, int64_t now_ms, uint64_t *since_ms) {
+    char full[] = "1970-01-01T00:00:00.000Z";
+    uint64_t ago_ms;
+    int64_t wall_ms;
+    if (text.len >= 13 && text_parse_u64(text, since_ms)) return true;
+    if (text_parse_duration(text, &ago_ms)) {
+        *since_ms = now_ms > 0 && ago_ms < (uint64_t)now_ms ? (uint64_t)now_ms - ago_ms : 0;
+        return true;
+    }
+    int64_t offset_ms = take_zone(&text);
+    while (text.len > 23 && text.ptr[text.len - 1] >= '0' && text.ptr[text.len - 1] <= '9') text.len--;
+    if (text.len != 10 && text.len != 16 && text.len != 19 && (text.len < 21 || text.len > 23)) return false;
+    memcpy(full, text.ptr, text.len);
+    if (!clock_parse((struct str){full, sizeof full - 1}, &wall_ms)) return false;
+    *since_ms = wall_ms > offset_ms ? (uint64_t)(wall_ms - offset_ms) : 0;
+    return true;
+}
+
 bool clock_here(time_t time, struct tm *here) {
     tzset(); // localtime_r need not do it
     return localtime_r(&time, here);

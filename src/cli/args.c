@@ -4,6 +4,7 @@
 //          └option─┘ └command        └─ words ──┘   options can appear anywhere before `--`
 #include "cli/args.h"
 
+#include "base/clock.h"
 #include "base/nearest.h"
 #include "base/secret.h"
 #include "cli/plain.h"
@@ -143,7 +144,8 @@ static int take_since(struct walk *walk, const char *value) {
     bool has_unit = len > 0 && !strchr("0123456789", value[len - 1]);
     walk->args->since = value;
     if (value[0] == 'A' || (has_unit && text_parse_duration(str_of(value), &time) && time > 0)) return 0;
-    return wrong(walk, "--since", "needs a duration, such as 30s, 5m or 2h, or a cursor");
+    if (strchr(value, '-') != NULL && clock_parse_since(str_of(value), 0, &time)) return 0;
+    return wrong(walk, "--since", "needs a duration, such as 30s, 5m or 2h, a date or a cursor");
 }
 
 // Parses the value of --to. Only `post` accepts a UUID, because received messages identify their group by

@@ -8,6 +8,7 @@
 
 void hub_wake_readers(struct hub *hub, unsigned participant) {
     uint64_t now_us = timing_now_us();
+    (void)reel_head(hub->reel); // Saves the batch, so that the readers do not compete to save it.
     for (unsigned i = 0; i < hub->shard_count; i++) {
         struct hub_shard *shard = hub->shards[i];
         uint_fast64_t nothing = 0;

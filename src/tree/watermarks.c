@@ -26,7 +26,15 @@ void watermarks_raise(struct watermarks *heard, uint64_t number) {
     heard->last[i] = number;
 }
 
+bool watermarks_predates(uint64_t number, const struct watermarks *heard) {
+    return run_of(number) < run_of(heard->last[WATERMARKS_RUNS - 1]);
+}
+
 void watermarks_lower(struct watermarks *heard, uint64_t number) {
+    if (watermarks_predates(number, heard)) {
+        memmove(&heard->last[0], &heard->last[1], (WATERMARKS_RUNS - 1) * sizeof heard->last[0]);
+        heard->last[WATERMARKS_RUNS - 1] = number;
+    }
     for (unsigned i = 0; i < WATERMARKS_RUNS; i++)
         if (run_of(heard->last[i]) == run_of(number) && heard->last[i] > number) heard->last[i] = number;
 }
@@ -116,6 +124,15 @@ bool lacks_gone(const struct lacks *lacks, uint32_t *at, uint32_t *origin, uint6
         return true;
     }
     return false;
+}
+
+bool lacks_untracked_runs(const struct lacks *lacks, uint32_t origin) {
+    return watermarks_predates(of(lacks->theirs, origin)->last[0], of(lacks->ours, origin));
+}
+
+bool lacks_untracked(const struct lacks *lacks, uint32_t origin, uint64_t number) {
+    return watermarks_predates(number, of(lacks->ours, origin)) &&
+           number > of(lacks->theirs, origin)->last[0];
 }
 
 void lacks_end(struct lacks *lacks) {

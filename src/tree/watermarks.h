@@ -29,7 +29,11 @@ uint64_t watermarks_until(const struct watermarks *heard, uint64_t number);
 // already are.
 void watermarks_raise(struct watermarks *heard, uint64_t number);
 // Marks the messages that the same server process published after sequence number `number` as not received.
+// If that run is too old to be tracked, it takes the place of the newest run, which must have been rewound.
 void watermarks_lower(struct watermarks *heard, uint64_t number);
+// Returns true if `number` belongs to a run that is too old for `heard` to track. The number 0 stands for the
+// time before the first run.
+bool watermarks_predates(uint64_t number, const struct watermarks *heard);
 
 // Returns the record of messages received from server `origin`, growing the list if needed. Returns NULL if
 // out of memory.
@@ -62,4 +66,8 @@ void lacks_found(struct lacks *lacks, uint32_t origin, uint64_t after, uint64_t 
 // process) at a time. They are the run's oldest missing messages, up to sequence number *until. *at is the
 // iterator, initially 0. Returns false when no run is left.
 bool lacks_gone(const struct lacks *lacks, uint32_t *at, uint32_t *origin, uint64_t *until);
+// Returns true if `theirs` may lack messages of runs that are too old for `ours` to track. They are not counted.
+bool lacks_untracked_runs(const struct lacks *lacks, uint32_t origin);
+// Returns true if this message is one of those.
+bool lacks_untracked(const struct lacks *lacks, uint32_t origin, uint64_t number);
 void lacks_end(struct lacks *lacks);

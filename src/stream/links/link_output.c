@@ -117,6 +117,19 @@ void link_output_back(struct link_output *way, const struct reel *reel, const st
     count_losses(losses, tail, &way->loss, lacks);
 }
 
+void link_output_back_untracked(struct link_output *way, const struct reel *reel, const struct losses *losses,
+                                reel_pos tail, const struct lacks *lacks) {
+    struct reel_back back = reel_back_from(reel, way->cursor);
+    struct reel_frame frame;
+    reel_pos start = way->cursor;
+    bool any = false;
+    for (uint32_t origin = 0; origin < lacks->ours->count; origin++)
+        any |= lacks_untracked_runs(lacks, origin);
+    while (any && reel_frame_before(reel, tail, &back, &frame))
+        if (lacks_untracked(lacks, frame.origin, frame.sequence)) way->cursor = back.pos;
+    if (way->cursor < start) way->loss = losses_from(losses, way->cursor);
+}
+
 static int tell_gone(const struct lacks *lacks, const struct node *node, struct buf *out) {
     uint32_t at = 0, origin;
     uint64_t until;
@@ -139,6 +152,7 @@ int link_output_begin(struct link_output *way, struct reel *reel, const struct l
     if (lacks_begin(&lacks, node_heard(node, number), theirs) != 0) return -1;
     link_output_back(way, reel, losses, head, tail, &lacks);
     int rc = tell_gone(&lacks, node, first);
+    link_output_back_untracked(way, reel, losses, tail, &lacks);
     lacks_end(&lacks);
     return rc;
 }

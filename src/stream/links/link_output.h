@@ -69,6 +69,9 @@ struct link_output {
 // counted in `lacks` afterwards are no longer retained. Call it between reel_enter and reel_leave.
 void link_output_back(struct link_output *way, const struct reel *reel, const struct losses *losses,
                       reel_pos head, reel_pos tail, struct lacks *lacks);
+// After link_output_back, rewinds further to messages of server processes that are too old to be counted.
+void link_output_back_untracked(struct link_output *way, const struct reel *reel, const struct losses *losses,
+                                reel_pos tail, const struct lacks *lacks);
 // Rewinds a link to the oldest message that its peer lacks; `theirs` lists what the peer has received.
 // Messages that are no longer retained are reported in `first`, which must be sent before anything else.
 // Returns -1 if out of memory.

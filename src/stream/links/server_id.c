@@ -29,10 +29,35 @@ static bool place_of(const char *directory, char place[PLACE_SIZE]) {
 
 #define LINKED    "linked\n"
 #define ENDED     "ended "
-#define LINE_SIZE 192
+#define STAMP     "stamp "
+#define LINE_SIZE 256
 
-// Parses the file. Its first line is "ID PLACE NUMBER". A LINKED line and an ENDED line with a number may
-// follow.
+// Writes the STAMP line, which holds the time of the lock file's last status change. Restoring files from a
+// copy cannot set that time back. If `renew` is set, the time is advanced first.
+static bool stamp_of(const char *directory, bool renew, char stamp[PLACE_SIZE]) {
+    char path[PATH_MOST];
+    struct stat status;
+    snprintf(path, sizeof path, "%s/lock", directory);
+    int fd = open(path, O_RDONLY | O_CLOEXEC);
+    if (fd < 0) return false;
+    bool done = (!renew || (futimens(fd, NULL) == 0 && fsync(fd) == 0)) && fstat(fd, &status) == 0;
+    close(fd);
+    if (done)
+        snprintf(stamp, PLACE_SIZE, STAMP "%" PRId64 ".%09ld\n", (int64_t)status.st_ctim.tv_sec,
+                 status.st_ctim.tv_nsec);
+    return done;
+}
+
+// Returns true if `text`, the contents of server.id, was put back from an earlier copy.
+static bool was_restored(const char *directory, struct str text) {
+    char stamp[PLACE_SIZE];
+    const char *saved = memmem(text.ptr, text.len, STAMP, sizeof STAMP - 1);
+    return saved != NULL && stamp_of(directory, false, stamp) &&
+           memmem(text.ptr, text.len, stamp, strlen(stamp)) == NULL;
+}
+
+// Parses the file. Its first line is "ID PLACE NUMBER". A STAMP line, a LINKED line and an ENDED line with a
+// number may follow.
 static bool ident_parse(struct str text, const char *place, int64_t wall_ms, struct server_id *ident) {
     char line[LINE_SIZE], was[PLACE_SIZE];
     uint64_t last;
@@ -61,8 +86,18 @@ static void ident_new(struct server_id *ident) {
     ident->before = ident->ended = 0;
 }
 
+static void ident_add(const char *directory, struct str line) {
+    char path[PATH_MOST];
+    snprintf(path, sizeof path, "%s/" SERVER_ID_FILE, directory);
+    int fd = open(path, O_WRONLY | O_APPEND | O_CLOEXEC);
+    if (fd < 0) return; // without the file, each start gets a new id anyway
+    if (write(fd, line.ptr, line.len) < 0)
+        log_debug(L_MSG("cannot update the server id file"), L_STR("path", path));
+    close(fd);
+}
+
 void server_id_take(const char *directory, int64_t wall_ms, struct server_id *ident) {
-    char path[PATH_MOST], place[PLACE_SIZE], line[SECRET_TOKEN_SIZE + PLACE_SIZE + 32];
+    char path[PATH_MOST], place[PLACE_SIZE], stamp[PLACE_SIZE], line[SECRET_TOKEN_SIZE + PLACE_SIZE + 32];
     struct buf bytes = {0};
     struct err err = {0};
     ident_new(ident);
@@ -77,24 +112,20 @@ void server_id_take(const char *directory, int64_t wall_ms, struct server_id *id
         log_info(L_MSG("this server has a new id"),
                  L_STR("why", SERVER_ID_FILE " was written for another directory"));
         ident_new(ident);
+    } else if (rc == 0 && was_restored(directory, buf_str(&bytes))) {
+        log_info(L_MSG("this server has a new id"),
+                 L_STR("why", "the data directory may have been restored from a copy"));
+        ident_new(ident);
     }
     int len = snprintf(line, sizeof line, "%s %s %" PRIu64 "\n", ident->id, place, ident->first);
     if ((rc != 0 && err.code != ERR_ABSENT) ||
         atomic_file_write(path, 0600, (struct str){line, (size_t)len}, &err) != 0) {
         log_warn(L_MSG("this server has a new id"), L_STR("why", err.text));
         ident_new(ident);
+    } else if (stamp_of(directory, true, stamp)) {
+        ident_add(directory, str_of(stamp));
     }
     buf_free(&bytes);
-}
-
-static void ident_add(const char *directory, struct str line) {
-    char path[PATH_MOST];
-    snprintf(path, sizeof path, "%s/" SERVER_ID_FILE, directory);
-    int fd = open(path, O_WRONLY | O_APPEND | O_CLOEXEC);
-    if (fd < 0) return; // without the file, each start gets a new id anyway
-    if (write(fd, line.ptr, line.len) < 0)
-        log_debug(L_MSG("cannot update the server id file"), L_STR("path", path));
-    close(fd);
 }
 
 void server_id_linked(const char *directory) {

@@ -5,6 +5,10 @@
 // The identity is stored in DIRECTORY/server.id, so a copy of the database does not include it. A copy of the
 // whole directory does, and must not use it, or two servers would share one id. The file therefore records
 // the inode and creation time of the directory's lock file (its "place"), which differ in every copy.
+//
+// A directory whose files were put back from a copy would repeat sequence numbers, so it gets a new id too.
+// The rollback of a whole disk leaves no trace. There, only the wall clock keeps the numbers apart, in steps
+// of 72 minutes.
 #pragma once
 
 #include "base/secret.h"

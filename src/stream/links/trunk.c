@@ -178,6 +178,7 @@ void trunk_resume(void *context, uint32_t link, const struct watermarks_list *th
     struct reel *reel = stream->hub.reel;
     struct cable *cable = cable_find(trunk, link);
     if (cable == NULL) return;
+    known_compare(&stream->hub.known, reel, theirs, cable->way.member);
     // A quarter of the ring is left free, or what it begins with would be gone before it is sent.
     reel_pos tail = reel_enter(reel, REEL_CORE, stream->settings.reel_segments / 4);
     // Nothing of the reel has gone out yet that counts, so what is told first may go by the lane.
@@ -188,8 +189,8 @@ void trunk_resume(void *context, uint32_t link, const struct watermarks_list *th
     cable->end = UINT64_MAX;
 }
 
-void trunk_lose(void *context, uint32_t link, uint32_t origin, uint64_t after, uint64_t until, bool quietly) {
-    struct stream *stream = context;
+static void record_loss(struct stream *stream, uint32_t link, uint32_t origin, uint64_t after, uint64_t until,
+                        bool quietly) {
     struct loss loss = {.at = reel_head(stream->hub.reel),
                         .source = link,
                         .origin = origin,
@@ -198,6 +199,13 @@ void trunk_lose(void *context, uint32_t link, uint32_t origin, uint64_t after, u
                         .quietly = quietly};
     known_lose(&stream->hub.known, &loss, node_origin(&stream->node, origin).ptr);
     stream->trunk->appended = true; // clients are told
+}
+
+void trunk_lose(void *context, uint32_t link, uint32_t origin, uint64_t after, uint64_t until, bool quietly) {
+    struct stream *stream = context;
+    const struct cable *cable = cable_find(stream->trunk, link);
+    if (!quietly) known_gap(&stream->hub.known, stream->hub.reel, origin, cable != NULL && cable->way.member);
+    record_loss(stream, link, origin, after, until, quietly);
 }
 
 // Who is named when a frame of theirs comes, or something of them is noted.
@@ -255,7 +263,8 @@ bool trunk_publish(void *context, const struct message *message, struct str user
         why = "out of memory";
     if (why != NULL) {
         log_warn(L_MSG("message dropped"), L_STR("why", why));
-        if (origin != NODE_OURS) trunk_lose(context, link, origin, sequence - 1, sequence, false);
+        if (deletes) trunk_take_back(&stream->hub, &message->gone);
+        if (origin != NODE_OURS) record_loss(stream, link, origin, sequence - 1, sequence, false);
         return true;
     }
     if (result == REEL_BUSY) return false;

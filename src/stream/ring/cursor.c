@@ -119,11 +119,7 @@ void cursor_drop(struct cursor *cursor, const struct cursor_run *run) {
 }
 
 // Returns the oldest tracked run (lifetime of a server process); all runs before it count as received.
-// Returns 0 if any tracked run has no received message, as can happen after a rewind, because older runs then
-// do not count as received either.
 uint32_t cursor_floor(const struct watermarks *heard) {
-    for (unsigned i = WATERMARKS_RUNS; i-- > 0;)
-        if ((uint32_t)heard->last[i] == 0) return 0;
     return (uint32_t)(heard->last[WATERMARKS_RUNS - 1] >> 32);
 }
 

@@ -64,6 +64,22 @@ void known_lose(struct known *known, const struct loss *loss, const char *name) 
     pthread_mutex_unlock(&known->lock);
 }
 
+static uint64_t newest_received(const struct known *known, uint32_t origin) {
+    return origin < known->heard.count ? known->heard.of[origin].last[0] : 0;
+}
+
+void known_gap(const struct known *known, struct reel *reel, uint32_t origin, bool member) {
+    // A server deletes only its own cluster's messages, so joining a federation hides nothing.
+    if (member || newest_received(known, origin) != 0) reel_forbid_replay(reel);
+}
+
+void known_compare(const struct known *known, struct reel *reel, const struct watermarks_list *theirs,
+                   bool member) {
+    for (uint32_t origin = REEL_OURSELVES + 1; origin < theirs->count; origin++)
+        if (watermarks_predates(newest_received(known, origin), &theirs->of[origin]))
+            known_gap(known, reel, origin, member);
+}
+
 struct str known_name(const struct known *known, uint32_t origin) {
     return str_of(atomic_load_explicit(&known->names[origin], memory_order_acquire));
 }

@@ -38,6 +38,14 @@ int known_publish(struct known *known, struct reel *reel, const struct reel_fram
 // What is lost, told at loss->at. Without memory it is told to links, not to clients.
 void known_lose(struct known *known, const struct loss *loss, const char *name);
 
+// Lost messages may have included deletions, so the messages before such a gap are no longer replayed. Both functions run on the
+// core thread, before the gap is recorded. `member` is true if the news comes from a node of this cluster.
+// Call this one when messages of `origin` are lost.
+void known_gap(const struct known *known, struct reel *reel, uint32_t origin, bool member);
+// Call this one with a peer's watermarks. They name only an origin's latest runs, so the end of an earlier run can be lost unreported.
+void known_compare(const struct known *known, struct reel *reel, const struct watermarks_list *theirs,
+                   bool member);
+
 // Any thread.
 // Within a pass: the frame of that name, down to `tail`. False: it is not there, or was taken back.
 bool known_find(struct known *known, const struct reel *reel, reel_pos tail, const struct message_run *name,

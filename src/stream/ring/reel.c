@@ -23,8 +23,6 @@
 #include <string.h>
 #include <sys/mman.h>
 
-#define NO_PIN UINT64_MAX
-
 // --- opening ---------------------------------------------------------------------------------------------
 
 static void *map(size_t size) {
@@ -67,7 +65,8 @@ struct reel *reel_open(unsigned segments, size_t segment_size, unsigned particip
         goto out_of_memory;
     // Frames are rarely the shortest, so most of the index is never touched; huge pages would take it all the same.
     (void)madvise(reel->index, segments * index_size * sizeof *reel->index, MADV_NOHUGEPAGE);
-    for (unsigned i = 0; i < participants; i++) atomic_init(&reel->pins[i].tail, NO_PIN);
+    for (unsigned i = 0; i <= participants; i++) atomic_init(&reel->pins[i].tail, NO_PIN);
+    atomic_init(&reel->saved, NOT_SAVING);
     reel->first = 1; // so that position 0 lies before every tail: a cursor nobody set is lapped
     atomic_init(&reel->tail, pos_of(reel->first));
     atomic_init(&reel->head, pos_of(reel->first));
@@ -83,13 +82,10 @@ out_of_memory:
 
 void reel_close(struct reel *reel) {
     if (reel == NULL) return;
-    if (reel->keep != NULL) {
-        keep_close(reel);
-    } else {
-        if (reel->bytes != NULL) munmap(reel->bytes, reel->segment_count * reel->segment_size);
-        if (reel->index != NULL)
-            munmap(reel->index, reel->segment_count * reel->index_size * sizeof *reel->index);
-    }
+    if (reel->keep != NULL) keep_close(reel);
+    if (reel->bytes != NULL) munmap(reel->bytes, reel->segment_count * reel->segment_size);
+    if (reel->index != NULL)
+        munmap(reel->index, reel->segment_count * reel->index_size * sizeof *reel->index);
     pthread_mutex_destroy(&reel->lock);
     free(reel->pins);
     free(reel->segments);
@@ -107,7 +103,7 @@ void reel_go_on(struct reel *reel, uint64_t sequence) {
 static bool open_next(struct reel *reel, reel_pos *head) {
     uint64_t serial = serial_of(*head) + 1;
     assert(serial < UINT32_MAX); // 4 PiB with the default segments
-    for (unsigned i = 0; i < reel->participants; i++) {
+    for (unsigned i = 0; i <= reel->participants; i++) {
         if (serial_of(atomic_load(&reel->pins[i].tail)) + reel->segment_count <= serial) return false;
     }
     reel_pos next = pos_of(serial);
@@ -136,20 +132,19 @@ enum reel_result reel_append_numbered(struct reel *reel, const struct reel_frame
     enum reel_result result = REEL_BUSY;
     struct str bytes = frame->bytes;
     assert(bytes.len >= REEL_MIN_FRAME && bytes.len <= reel->segment_size);
-    uint64_t hash = reel->keep != NULL ? keep_hash(bytes) : 0;
+    uint64_t hash = reel->keep != NULL && !frame->gone ? keep_hash(bytes) : KEEP_GONE;
     pthread_mutex_lock(&reel->lock);
     reel_pos head = atomic_load_explicit(&reel->head, memory_order_relaxed);
-    if (bytes.len > reel->segment_size - offset_of(head) && !open_next(reel, &head)) goto out;
+    bool full = bytes.len > reel->segment_size - offset_of(head);
+    if (full && !open_next(reel, &head)) goto out;
 
     struct segment *segment = segment_at(reel, head);
     uint32_t count = atomic_load_explicit(&segment->count, memory_order_relaxed);
     struct entry *entry = index_at(reel, head) + count; // its offset is there already
-    if (reel->keep != NULL) keep_room(reel, head, count, bytes.len);
-    entry[1].sum = 0;
     entry[1].offset = offset_of(head) + (uint32_t)bytes.len;
-    atomic_signal_fence(memory_order_release); // who is killed now leaves no old frame behind this one
     memcpy(bytes_at(reel, head), bytes.ptr, bytes.len);
-    atomic_store_explicit(&entry->source, frame->source, memory_order_relaxed);
+    atomic_store_explicit(&entry->source, frame->source | (frame->gone ? ENTRY_GONE : 0),
+                          memory_order_relaxed);
     entry->origin = frame->origin;
     *sequence = entry->sequence = frame->origin == REEL_LOCAL ? next_local(reel) : frame->sequence;
     entry->at_ms = frame->at_ms;
@@ -162,11 +157,23 @@ enum reel_result reel_append_numbered(struct reel *reel, const struct reel_frame
     result = REEL_OK;
 out:
     pthread_mutex_unlock(&reel->lock);
+    if (full && reel->keep != NULL) keep_save(reel->keep); // Unsaved segments cannot be recycled.
     return result;
 }
 
 reel_pos reel_head(const struct reel *reel) {
-    return atomic_load_explicit(&reel->head, memory_order_acquire);
+    reel_pos head = atomic_load_explicit(&reel->head, memory_order_acquire);
+    if (head > atomic_load_explicit(&reel->saved, memory_order_acquire)) keep_save(reel->keep);
+    return head;
+}
+
+reel_pos reel_replay_tail(const struct reel *reel, reel_pos tail) {
+    reel_pos floor = atomic_load(&reel->replay_floor);
+    return floor > tail ? floor : tail;
+}
+
+bool reel_has_dropped(const struct reel *reel, reel_pos tail) {
+    return reel_replay_tail(reel, tail) > pos_of(1);
 }
 
 uint64_t reel_count(const struct reel *reel) {
@@ -175,10 +182,11 @@ uint64_t reel_count(const struct reel *reel) {
 
 reel_pos reel_here(struct reel *reel, uint64_t *count, uint64_t *sequence) {
     pthread_mutex_lock(&reel->lock);
-    reel_pos head = reel_head(reel);
+    reel_pos head = atomic_load_explicit(&reel->head, memory_order_relaxed);
     *count = reel_count(reel);
     *sequence = reel->local_sequence;
     pthread_mutex_unlock(&reel->lock);
+    (void)reel_head(reel); // Saves the messages up to there.
     return head;
 }
 
@@ -324,12 +332,11 @@ bool reel_find(const struct reel *reel, reel_pos tail, uint32_t origin, uint64_t
 }
 
 void reel_take_back(struct reel *reel, const struct reel_frame *frame) {
-    reel_pos pos = frame->next - frame->bytes.len;
-    struct entry *entry = index_at(reel, pos) + frame->place;
-    pthread_mutex_lock(&reel->lock);
-    atomic_fetch_or_explicit(&entry->source, ENTRY_GONE, memory_order_relaxed);
-    if (reel->keep != NULL) entry->sum = keep_sum(pos, entry, KEEP_GONE);
-    pthread_mutex_unlock(&reel->lock);
+    if (reel->keep != NULL)
+        keep_delete(reel->keep, frame);
+    else
+        atomic_fetch_or_explicit(&index_at(reel, frame->next)[frame->place].source, ENTRY_GONE,
+                                 memory_order_relaxed);
 }
 
 uint64_t reel_frames_between(const struct reel *reel, reel_pos from, reel_pos to) {

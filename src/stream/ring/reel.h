@@ -50,11 +50,13 @@ struct reel;
 struct reel *reel_open(unsigned segments, size_t segment_size, unsigned participants, struct err *err);
 void reel_close(struct reel *reel); // NULL is fine
 
-// Before any append: from now on the reel outlives its process, in DIRECTORY/FILE, and what lies there of server `id` is in
-// it again, up to the first frame that is damaged. Where that cannot be, the log says so, and it ends with the process.
+// Loads the messages in DIRECTORY/FILE, up to the first damaged one, and saves all later changes there. Call it before any append.
+// Messages keep their IDs if the file has another size or was written by a server other than `id`. The log reports every loss.
 #define REEL_FILE "reel"
 void reel_keep(struct reel *reel, const char *directory, const char *file, const char *id);
 bool reel_is_whole(const struct reel *reel); // nothing that was appended in the last run is missing
+// If this server has a new id and the file lacked the newest messages of the previous id, returns the origin of that id. Otherwise 0.
+uint32_t reel_damaged_origin(const struct reel *reel);
 // Some numbers of its owner's are kept with it; 0 at first, and where it is not kept.
 #define REEL_NOTES 4u
 void reel_note(struct reel *reel, unsigned which, uint64_t number);
@@ -90,12 +92,19 @@ enum reel_result reel_append(struct reel *reel, const struct reel_frame *frame);
 // Like reel_append, and on success sets *sequence to the message's sequence number.
 enum reel_result reel_append_numbered(struct reel *reel, const struct reel_frame *frame, uint64_t *sequence);
 
-reel_pos reel_head(const struct reel *reel);  // where the next frame will begin
+// Returns where the next frame will begin. It first writes the new messages to the file, so call it before acknowledging a message.
+reel_pos reel_head(const struct reel *reel);
 uint64_t reel_count(const struct reel *reel); // frames appended since the start
 // As of one moment: the head, with the count, and the number of the last local frame before it. Takes the lock.
 reel_pos reel_here(struct reel *reel, uint64_t *count, uint64_t *sequence);
 size_t reel_lag_limit(const struct reel *reel); // bytes a reader may be behind before it is lapped, about
 size_t reel_lag(const struct reel *reel, reel_pos pos); // bytes that have come since `pos`, about
+
+// Excludes all present messages from replay to clients, also after a restart. Call it on the main thread when deletions may have been missed.
+void reel_forbid_replay(struct reel *reel);
+// These two take the result of reel_enter. They return the oldest position that may be replayed, and whether older messages existed.
+reel_pos reel_replay_tail(const struct reel *reel, reel_pos tail);
+bool reel_has_dropped(const struct reel *reel, reel_pos tail);
 
 #define REEL_CORE 0u // the core thread among the participants; shards have 1 and up
 

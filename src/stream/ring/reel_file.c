@@ -1,17 +1,8 @@
-// Persists the ring buffer across restarts by mapping it from a file. The file has four parts:
+// Loads the ring buffer from its file at startup. See reel_file.h for the format.
 //
-//   head    the format, the server's id, and the serial of the segment in each slot
-//   names   the ids of the origin servers, in order, with their watermarks
-//   index   ┐ as in reel.c. Each entry has a checksum over the frame, its ID, its time and its position,
-//   bytes   ┘ so an incomplete frame, or one left from an earlier lap of the ring, is rejected.
-//
-// Writes to the mapping are in the kernel's page cache, so the process can be killed at any time without
-// loss. A machine crash loses the pages that were not yet on disk.
-//
-// Writing to a page without allocated disk space would kill the process when the disk is full. Space is
-// therefore allocated before the first write. If that fails, anonymous memory is used instead and nothing is
-// persisted.
-#include "stream/ring/reel_private.h"
+// If the file has the configured size and this server's id, its segments are read straight into the ring
+// buffer. Otherwise they are read into a temporary ring buffer, and the messages are copied with their IDs.
+#include "stream/ring/reel_file.h"
 
 #include "base/log.h"
 #include "tree/node.h"
@@ -19,53 +10,15 @@
 #include <assert.h>
 #include <errno.h>
 #include <fcntl.h>
-#include <linux/fs.h>
-#include <stddef.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/ioctl.h>
-#include <sys/mman.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define MAGIC     "herald reel 4\n"
-#define STEP      ((size_t)64 * 1024) // disk space is allocated in multiples of this
-#define PATH_MOST 4096
-#define NOT_KEPT  "message history will not survive a restart"
-#define BOOT_SIZE 40
-#define ID_SIZE   72
-static_assert(ID_SIZE > PEER_ID_MAX, "a server id must fit");
-
-enum part { HEAD, NAMES, INDEX, BYTES, PARTS };
-
-struct head {
-    char magic[16];
-    char id[ID_SIZE];     // the server that owns the file
-    char boot[BOOT_SIZE]; // the kernel's boot id; if it is unchanged, no page was lost
-    uint64_t segments, segment_size;
-    uint64_t ready[PARTS]; // bytes of each part that have disk space allocated
-    uint64_t notes[REEL_NOTES];
-    uint64_t serials[]; // serial number of each ring segment; 0 if the segment is empty
-};
-
-struct name {
-    char id[ID_SIZE];
-    uint64_t last[WATERMARKS_RUNS]; // last sequence numbers received from server `id`
-    uint32_t id_sum, last_sum;
-};
-
-struct keep {
-    char path[PATH_MOST];
-    int fd; // -1 after the disk was full and persistence stopped
-    struct {
-        char *memory;
-        size_t at, size; // offset and size in the file
-        size_t ready;    // bytes that have disk space allocated
-    } parts[PARTS];
-    uint32_t names;
-    bool whole;
-};
+#define INDEX_CHUNK  1024u  // Index entries are read in chunks of this many.
+#define SEGMENTS_MAX 65536u // A header that claims more segments is damaged.
+static_assert(FILE_ID_SIZE > PEER_ID_MAX, "a server id must fit");
 
 // --- checksums ---------------------------------------------------------------------------------------------
 
@@ -92,322 +45,381 @@ uint64_t keep_hash(struct str bytes) {
     return hash[0];
 }
 
-static uint32_t sum(const void *of, size_t size) {
+uint32_t keep_checksum(const void *of, size_t size) {
     uint32_t hash = (uint32_t)keep_hash((struct str){of, size});
     return hash != 0 ? hash : 1;
 }
 
 uint32_t keep_sum(reel_pos pos, const struct entry *entry, uint64_t hash) {
     const uint64_t all[] = {pos, entry->sequence, entry->at_ms, entry->author, entry->origin, hash};
-    return sum(all, sizeof all);
+    return keep_checksum(all, sizeof all);
 }
 
-// --- allocating disk space ---------------------------------------------------------------------------------
+// --- layout ------------------------------------------------------------------------------------------------
 
-static struct head *head_of(const struct keep *keep) {
-    void *memory = keep->parts[HEAD].memory;
-    return memory;
+off_t keep_serial_offset(size_t slot) {
+    return (off_t)(sizeof(struct file_head) + slot * sizeof(uint64_t));
 }
 
-static struct name *name_at(const struct keep *keep, uint32_t origin) {
-    void *memory = keep->parts[NAMES].memory;
-    struct name *names = memory;
-    return &names[origin - 1];
+off_t keep_part_offset(const struct reel *reel, enum file_part part) {
+    const size_t sizes[PART_END] = {
+        [PART_HEAD] = (size_t)keep_serial_offset(reel->segment_count),
+        [PART_NAMES] = NODE_ORIGINS_MAX * sizeof(struct file_name),
+        [PART_INDEX] = reel->segment_count * reel->index_size * sizeof(struct entry),
+        [PART_BYTES] = reel->segment_count * reel->segment_size,
+    };
+    size_t at = 0;
+    for (unsigned i = 0; i < part; i++)
+        at += (sizes[i] + FILE_ALIGNMENT - 1) / FILE_ALIGNMENT * FILE_ALIGNMENT;
+    return (off_t)at;
 }
 
-// Stops saving the ring buffer to its file, and maps anonymous memory over every range that has no disk space
-// yet. No reader has accessed those ranges.
-static void keep_end(struct keep *keep, int why) {
-    log_warn(L_MSG(NOT_KEPT), L_STR("path", keep->path), L_STR("why", strerror(why)),
-             L_STR("cure", "free some disk space and restart the server"));
-    if (keep->parts[HEAD].ready > 0) head_of(keep)->magic[0] = '\0';
-    for (int i = 0; i < PARTS; i++) {
-        size_t ready = keep->parts[i].ready, size = keep->parts[i].size - ready;
-        void *memory = size == 0 ? NULL
-                                 : mmap(keep->parts[i].memory + ready, size, PROT_READ | PROT_WRITE,
-                                        MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE | MAP_FIXED, -1, 0);
-        assert(memory != MAP_FAILED); // it replaces a mapping of the same size
-        keep->parts[i].ready = keep->parts[i].size;
-    }
-    close(keep->fd);
-    keep->fd = -1;
+off_t keep_index_offset(const struct reel *reel, reel_pos pos) {
+    return keep_part_offset(reel, PART_INDEX) +
+           (index_at(reel, pos) - reel->index) * (off_t)sizeof(struct entry);
 }
 
-static void reserve(struct keep *keep, enum part part, size_t until) {
-    size_t ready = keep->parts[part].ready, size = keep->parts[part].size;
-    if (until <= ready) return;
-    until = (until + until / 8 + STEP - 1) / STEP * STEP; // allocate ahead, so that this is rare
-    if (until > size) until = size;
-    int why = posix_fallocate(keep->fd, (off_t)(keep->parts[part].at + ready), (off_t)(until - ready));
-    if (why == 0)
-        head_of(keep)->ready[part] = keep->parts[part].ready = until;
-    else
-        keep_end(keep, why);
+off_t keep_bytes_offset(const struct reel *reel, reel_pos pos) {
+    return keep_part_offset(reel, PART_BYTES) + (bytes_at(reel, pos) - reel->bytes);
 }
 
-// These two functions return how many bytes of the file's message area and of its index must be allocated to
-// store a message. The index also needs the entry after the message's own.
-static size_t bytes_until(const struct reel *reel, reel_pos pos, size_t len) {
-    return slot_at(reel, pos) * reel->segment_size + offset_of(pos) + len;
+// --- reading the file --------------------------------------------------------------------------------------
+
+// The contents of a file.
+struct loaded {
+    int fd;
+    off_t size;
+    struct file_head head;
+    struct file_name *names;
+    uint32_t name_count;
+    struct reel *reel;     // has the segment count and size of the file
+    uint64_t lost;         // the number of messages that are damaged or follow a damaged message
+    bool has_deleted_text; // Earlier versions left the text of a deleted message in the file.
+};
+
+struct slot {
+    uint64_t serial;
+    uint32_t indexed, intact; // numbers of messages
+};
+
+// Bytes that cannot be read keep their value, and then fail their checksum.
+static bool read_at(int fd, void *into, size_t len, off_t at) {
+    return pread(fd, into, len, at) == (ssize_t)len;
 }
 
-static size_t index_until(const struct reel *reel, reel_pos pos, uint32_t place) {
-    return (slot_at(reel, pos) * reel->index_size + place + 2) * sizeof(struct entry);
-}
-
-void keep_room(struct reel *reel, reel_pos pos, uint32_t place, size_t len) {
-    reserve(reel->keep, BYTES, bytes_until(reel, pos, len));
-    reserve(reel->keep, INDEX, index_until(reel, pos, place));
-    if (place > 0) return;
-    index_at(reel, pos)->offset = index_at(reel, pos)->sum = 0;
-    head_of(reel->keep)->serials[slot_at(reel, pos)] = serial_of(pos);
-}
-
-void reel_note(struct reel *reel, unsigned which, uint64_t number) {
-    if (reel->keep != NULL) head_of(reel->keep)->notes[which] = number;
-}
-
-uint64_t reel_noted(const struct reel *reel, unsigned which) {
-    return reel->keep != NULL ? head_of(reel->keep)->notes[which] : 0;
-}
-
-// --- ids of origin servers ---------------------------------------------------------------------------------
-
-void reel_name_next(struct reel *reel, struct str id) {
-    struct keep *keep = reel->keep;
-    if (keep == NULL) return;
-    pthread_mutex_lock(&reel->lock); // an appending thread may find the disk full and end persistence
-    reserve(keep, NAMES, (keep->names + (size_t)1) * sizeof(struct name));
-    struct name *name = name_at(keep, ++keep->names);
-    *name = (struct name){0};
-    str_copy(id, name->id, sizeof name->id);
-    name->id_sum = sum(name->id, sizeof name->id);
-    pthread_mutex_unlock(&reel->lock);
-}
-
-void reel_note_heard(struct reel *reel, const struct watermarks_list *heard) {
-    if (reel->keep == NULL) return;
-    for (uint32_t origin = 1; origin <= reel->keep->names && origin < heard->count; origin++) {
-        struct name *name = name_at(reel->keep, origin);
-        if (memcmp(name->last, heard->of[origin].last, sizeof name->last) == 0) continue;
-        memcpy(name->last, heard->of[origin].last, sizeof name->last);
-        name->last_sum = sum(name->last, sizeof name->last);
+static void read_names(struct loaded *file) {
+    off_t at = keep_part_offset(file->reel, PART_NAMES);
+    for (struct file_name *name = file->names; file->name_count + 1 < NODE_ORIGINS_MAX; name++) {
+        if (!read_at(file->fd, name, sizeof *name, at) ||
+            name->id_sum != keep_checksum(name->id, sizeof name->id) || name->id[FILE_ID_SIZE - 1] != '\0')
+            return;
+        at += (off_t)sizeof *name;
+        file->name_count++;
     }
 }
 
-bool reel_was_heard(const struct reel *reel, uint32_t origin, struct str *id, struct watermarks *last) {
-    *last = (struct watermarks){0};
-    if (reel->keep == NULL || origin > reel->keep->names) return false;
-    const struct name *name = name_at(reel->keep, origin);
-    *id = str_of(name->id);
-    if (name->last_sum == sum(name->last, sizeof name->last))
-        memcpy(last->last, name->last, sizeof last->last);
-    return true;
-}
-
-static void take_names(struct keep *keep) {
-    while ((keep->names + (size_t)1) * sizeof(struct name) <= keep->parts[NAMES].ready) {
-        const struct name *name = name_at(keep, keep->names + 1);
-        if (name->id_sum != sum(name->id, sizeof name->id)) return;
-        keep->names++;
+// Reads the index of the segment at `start`, and returns the number of entries in use.
+static uint32_t read_index(const struct loaded *file, reel_pos start) {
+    const struct reel *reel = file->reel;
+    struct entry *index = index_at(reel, start);
+    for (uint32_t count = 0;; count++) {
+        size_t left = reel->index_size - count;
+        if (count % INDEX_CHUNK == 0)
+            (void)read_at(file->fd, &index[count], (left < INDEX_CHUNK ? left : INDEX_CHUNK) * sizeof *index,
+                          keep_index_offset(reel, start) + (off_t)(count * sizeof *index));
+        if (left == 1 || index[count].sum == 0) return count;
     }
 }
 
-// --- recovering the file's contents ------------------------------------------------------------------------
+static bool is_blank(struct str bytes) {
+    return bytes.ptr[0] == ' ' && memcmp(bytes.ptr, bytes.ptr + 1, bytes.len - 1) == 0;
+}
 
-static bool is_whole(struct reel *reel, reel_pos pos, uint32_t place) {
-    struct entry *entry = index_at(reel, pos) + place;
-    if (index_until(reel, pos, place) > reel->keep->parts[INDEX].ready) return false;
-    if (place + 1 >= reel->index_size || entry->sum == 0 || entry->offset != offset_of(pos) ||
-        entry->origin > reel->keep->names || entry[1].offset > reel->segment_size ||
+// Verifies the message at `pos`, and restores the mark of a deleted message from its checksum.
+static bool check_message(struct loaded *file, reel_pos pos, struct entry *entry) {
+    if (entry->offset != offset_of(pos) || entry->origin > file->name_count ||
+        entry[1].offset > file->reel->segment_size ||
         entry[1].offset < entry->offset + (uint64_t)REEL_MIN_FRAME)
         return false;
-    struct str bytes = {bytes_at(reel, pos), entry[1].offset - entry->offset};
-    if (bytes_until(reel, pos, bytes.len) > reel->keep->parts[BYTES].ready) return false;
-    bool gone = entry->sum == keep_sum(pos, entry, KEEP_GONE);
-    if (gone != ((atomic_load(&entry->source) & ENTRY_GONE) != 0))
-        atomic_store(&entry->source, gone ? ENTRY_GONE : REEL_LOCAL);
-    if (gone) memset(bytes_at(reel, pos), ' ', bytes.len); // erase the deleted message; it has no readers now
-    return gone || entry->sum == keep_sum(pos, entry, keep_hash(bytes));
-}
-
-// Recovers the messages of one ring buffer segment up to the first invalid one. Returns false if it stopped
-// at a damaged message.
-static bool take_segment(struct reel *reel, uint64_t serial) {
-    reel_pos pos = pos_of(serial);
-    const struct entry *index = index_at(reel, pos);
-    uint32_t count = 0;
-    for (; is_whole(reel, pos, count); count++) pos = pos_of(serial) | index[count + 1].offset;
-    struct segment *segment = segment_at(reel, pos);
-    segment->used = offset_of(pos);
-    atomic_store(&segment->count, count);
-    return count + 1 >= reel->index_size || index[count].sum == 0;
-}
-
-static uint64_t find_newest(struct reel *reel) {
-    uint64_t newest = 0;
-    for (unsigned slot = 0; slot < reel->segment_count; slot++) {
-        uint64_t serial = head_of(reel->keep)->serials[slot];
-        if (serial > newest && serial < UINT32_MAX && slot_at(reel, pos_of(serial)) == slot &&
-            is_whole(reel, pos_of(serial), 0))
-            newest = serial;
+    struct str bytes = {bytes_at(file->reel, pos), entry[1].offset - entry->offset};
+    bool deleted = entry->sum == keep_sum(pos, entry, KEEP_GONE);
+    atomic_store(&entry->source, deleted ? ENTRY_GONE : REEL_LOCAL);
+    if (deleted && !is_blank(bytes)) {
+        file->has_deleted_text = true;
+        memset(bytes_at(file->reel, pos), ' ', bytes.len);
     }
-    // Look for a later ring buffer segment whose first message is damaged.
-    for (unsigned slot = 0; slot < reel->segment_count; slot++) {
-        reel_pos pos = pos_of(head_of(reel->keep)->serials[slot]);
-        if (serial_of(pos) > newest && index_until(reel, pos, 0) <= reel->keep->parts[INDEX].ready &&
-            index_at(reel, pos)->sum != 0)
-            reel->keep->whole = false;
-    }
-    return newest;
+    return deleted || entry->sum == keep_sum(pos, entry, keep_hash(bytes));
 }
 
-// Recovers the ring buffer from its file up to the first damaged message, and discards everything after it.
-static void take_frames(struct reel *reel) {
-    struct keep *keep = reel->keep;
-    uint64_t *serials = head_of(keep)->serials, newest = find_newest(reel), serial = newest, count = 0;
+// Reads the segment in a slot, up to its first damaged message.
+static struct slot read_slot(struct loaded *file, size_t number) {
+    const struct reel *reel = file->reel;
+    struct slot slot = {0};
+    if (!read_at(file->fd, &slot.serial, sizeof slot.serial, keep_serial_offset(number)) || slot.serial == 0)
+        return (struct slot){0};
+    // With a damaged serial, the messages are only counted.
+    bool valid = slot.serial < UINT32_MAX - 1 && slot_at(reel, pos_of(slot.serial)) == number;
+    reel_pos start = pos_of(valid ? slot.serial : number + 1), pos = start;
+    struct entry *index = index_at(reel, start);
+    slot.indexed = read_index(file, start);
+    size_t used = index[slot.indexed].offset;
+    (void)read_at(file->fd, bytes_at(reel, start),
+                  used > 0 && used < reel->segment_size ? used : reel->segment_size,
+                  keep_bytes_offset(reel, start));
+    while (valid && slot.intact < slot.indexed && check_message(file, pos, &index[slot.intact]))
+        pos = start | index[++slot.intact].offset;
+    index[slot.intact].offset = offset_of(pos);
+    return slot;
+}
+
+// Makes the loaded messages readable. They count as published before this start.
+static void begin_after_loaded(struct reel *reel, reel_pos head, uint64_t count) {
+    for (unsigned slot = 0; slot < reel->segment_count; slot++) reel->segments[slot].first -= count;
+    reel->begun = head;
+    atomic_store(&reel->frames, 0);
+    atomic_store(&reel->head, head);
+    atomic_store(&reel->tail, pos_of(least_serial(reel, serial_of(head), 0)));
+}
+
+// Joins the consecutive segments that end with `newest`, up to the first damaged message. Returns the number
+// of messages.
+static uint64_t join_segments(struct reel *reel, const struct slot *slots, uint64_t newest) {
+    uint64_t serial = newest, count = 0;
     uint32_t before = UINT32_MAX; // an offset at which no segment ends
-    if (newest == 0) return;
-    while (serial > 1 && serials[slot_at(reel, pos_of(serial - 1))] == serial - 1) serial--;
+    while (serial > least_serial(reel, newest, 0) &&
+           slots[slot_at(reel, pos_of(serial - 1))].serial == serial - 1)
+        serial--;
     reel->first = serial;
     for (;; serial++) {
+        const struct slot *slot = &slots[slot_at(reel, pos_of(serial))];
         struct segment *segment = segment_at(reel, pos_of(serial));
         segment->first = count;
         segment->before = before;
-        keep->whole &= take_segment(reel, serial);
-        count += atomic_load(&segment->count);
-        before = segment->used;
-        if (serial == newest || !keep->whole) break;
+        segment->used = before = index_at(reel, pos_of(serial))[slot->intact].offset;
+        atomic_store(&segment->count, slot->intact);
+        count += slot->intact;
+        if (serial == newest || slot->intact < slot->indexed || slot->intact == 0) break;
     }
-    for (unsigned slot = 0; slot < reel->segment_count; slot++) {
-        reel->segments[slot].first -= count; // message counts are relative to this server start
-        if (serials[slot] < reel->first || serials[slot] > serial) serials[slot] = 0;
+    begin_after_loaded(reel, pos_of(serial) | before, count);
+    return count;
+}
+
+static int read_messages(struct loaded *file) {
+    struct reel *reel = file->reel;
+    struct slot *slots = calloc(reel->segment_count, sizeof *slots);
+    uint64_t newest = 0;
+    if (slots == NULL) return -1;
+    for (unsigned i = 0; i < reel->segment_count; i++) {
+        slots[i] = read_slot(file, i);
+        if (slots[i].intact > 0 && slots[i].serial > newest) newest = slots[i].serial;
     }
-    reel->begun = pos_of(serial) | before;
-    atomic_store(&reel->head, reel->begun);
-    atomic_store(&reel->tail, pos_of(least_serial(reel, serial, 0)));
+    // The segment that is next to be overwritten has already left the ring buffer.
+    for (unsigned i = 0; i < reel->segment_count; i++)
+        if (slots[i].serial != newest + 1 - reel->segment_count) file->lost += slots[i].indexed;
+    if (newest > 0) file->lost -= join_segments(reel, slots, newest);
+    free(slots);
+    return 0;
+}
+
+// --- copying to another size or server id ------------------------------------------------------------------
+
+static bool is_owner(const struct keep *keep, const struct loaded *file) {
+    return memcmp(file->head.id, keep->head.id, sizeof keep->head.id) == 0;
+}
+
+// Returns the number that an origin of the file has in the ring buffer, and adds the origin if it is new.
+// `numbers` caches the results. Returns 0 if there are too many origins.
+static uint32_t copy_origin(struct keep *keep, const struct loaded *file, uint32_t *numbers,
+                            uint32_t origin) {
+    const struct file_name *name = &file->names[origin - 1];
+    bool ours = strcmp(name->id, keep->head.id) == 0;
+    if (numbers[origin] == 0 && (ours || keep->name_count + 1 < NODE_ORIGINS_MAX)) {
+        numbers[origin] = ours ? REEL_OURSELVES : ++keep->name_count;
+        keep->names[numbers[origin] - 1] = *name;
+    }
+    return numbers[origin];
+}
+
+// Copies the messages that may be replayed. Returns the number of messages that did not fit, or -1 if out of
+// memory.
+static int64_t copy_messages(struct keep *keep, const struct loaded *file) {
+    struct reel *reel = keep->reel;
+    struct reel_frame frame;
+    reel_pos tail = atomic_load(&file->reel->tail), head = atomic_load(&file->reel->head);
+    reel_pos floor = file->head.notes[NOTE_REPLAY];
+    uint64_t count = 0;
+    uint32_t *numbers = calloc(file->name_count + (size_t)1, sizeof *numbers);
+    if (numbers == NULL) return -1;
+    // After a change of id, other origins are kept only for their messages. Otherwise a server that gets a
+    // new id at every start would collect origins forever.
+    for (uint32_t origin = 1; origin <= (is_owner(keep, file) ? file->name_count : 1); origin++)
+        (void)copy_origin(keep, file, numbers, origin);
+    if (tail > pos_of(1) || floor > pos_of(1)) { // A first serial above 1 shows that older messages existed.
+        reel->first = 2;
+        segment_at(reel, pos_of(reel->first))->before = UINT32_MAX;
+        begin_after_loaded(reel, pos_of(reel->first), 0);
+    }
+    for (bool more = reel_frame(file->reel, tail, head, &frame); more;
+         more = reel_frame_next(file->reel, head, &frame)) {
+        if (frame.next <= floor) continue;
+        count++;
+        struct reel_frame copy = frame;
+        copy.origin = copy_origin(keep, file, numbers, frame.origin);
+        if (copy.origin != 0 && copy.bytes.len <= reel->segment_size) (void)reel_append(reel, &copy);
+    }
+    free(numbers);
+    begin_after_loaded(reel, reel_head(reel), reel_count(reel));
+    return (int64_t)(count - reel_frames_between(reel, atomic_load(&reel->tail), reel_head(reel)));
 }
 
 // --- opening -----------------------------------------------------------------------------------------------
 
-static void read_boot(char boot[BOOT_SIZE]) {
+static void report_loss(const struct keep *keep, const char *why, struct log_field amount) {
+    log_warn(L_MSG("stored messages were lost"), L_STR("path", keep->path), L_STR("why", why), amount);
+}
+
+// Logs what is missing from the file. Returns true if nothing is.
+static bool report_damage(const struct keep *keep, const struct loaded *file) {
+    off_t size = keep_part_offset(file->reel, PART_END);
+    if (file->size < size)
+        report_loss(keep, "the file was truncated", L_INT("missing_bytes", size - file->size));
+    if (file->lost > 0) report_loss(keep, "the file is damaged", L_UINT("messages", file->lost));
+    if (file->size > size)
+        log_warn(L_MSG("the newest messages may be missing"), L_STR("path", keep->path),
+                 L_STR("why", "the file could not be written when the server last ran"));
+    return file->size == size && file->lost == 0;
+}
+
+// Moves the contents of `file` into the ring buffer. Returns -1 if out of memory.
+static int take_over(struct keep *keep, struct loaded *file) {
+    struct reel *reel = keep->reel;
+    read_names(file);
+    if (file->name_count == 0) { // Every message needs a name for its origin.
+        report_loss(keep, "the file is damaged", L_INT("bytes", file->size));
+        return 0;
+    }
+    if (read_messages(file) != 0) return -1;
+    bool intact = report_damage(keep, file);
+    keep->whole = intact && keep->head.boot[0] != '\0' &&
+                  memcmp(file->head.boot, keep->head.boot, sizeof keep->head.boot) == 0;
+    if (file->reel != reel) {
+        int64_t dropped = copy_messages(keep, file);
+        if (dropped > 0)
+            report_loss(keep, "they do not fit into reel_segments and reel_segment_size",
+                        L_INT("messages", dropped));
+        if (!intact && !is_owner(keep, file) && keep->name_count > 1) keep->damaged_origin = 2;
+        return dropped < 0 ? -1 : 0;
+    }
+    memcpy(keep->names, file->names, file->name_count * sizeof *file->names);
+    keep->name_count = file->name_count;
+    memcpy(keep->head.notes, file->head.notes, sizeof keep->head.notes);
+    reel_pos floor = keep->head.notes[NOTE_REPLAY], head = reel_head(reel);
+    atomic_store(&reel->replay_floor, floor < head ? floor : head);
+    keep->outdated =
+        file->size < keep_part_offset(reel, PART_END) || file->lost > 0 || file->has_deleted_text;
+    return 0;
+}
+
+// Returns -1 if out of memory.
+static int load(struct keep *keep, off_t size) {
+    struct reel *reel = keep->reel;
+    struct loaded file = {.fd = keep->fd, .size = size};
+    struct err err = {0};
+    if (read_at(file.fd, &file.head, sizeof file.head, 0) &&
+        memcmp(file.head.magic, keep->head.magic, sizeof file.head.magic) == 0 &&
+        file.head.segments <= SEGMENTS_MAX) {
+        bool same = is_owner(keep, &file) && file.head.segments == reel->segment_count &&
+                    file.head.segment_size == reel->segment_size;
+        file.reel = same ? reel : reel_open((unsigned)file.head.segments, file.head.segment_size, 0, &err);
+    }
+    if (file.reel == NULL) {
+        report_loss(keep, err.code == ERR_MEMORY ? err.text : "the file has no valid header",
+                    L_INT("bytes", size));
+        return 0;
+    }
+    file.names = calloc(NODE_ORIGINS_MAX, sizeof *file.names);
+    int rc = file.names != NULL ? take_over(keep, &file) : -1;
+    free(file.names);
+    if (file.reel != reel) reel_close(file.reel);
+    return rc;
+}
+
+static void read_boot(char boot[FILE_BOOT_SIZE]) {
     int fd = open("/proc/sys/kernel/random/boot_id", O_RDONLY | O_CLOEXEC);
-    memset(boot, 0, BOOT_SIZE);
+    memset(boot, 0, FILE_BOOT_SIZE);
     if (fd < 0) return;
-    if (read(fd, boot, BOOT_SIZE - 1) < 0) boot[0] = '\0';
+    if (read(fd, boot, FILE_BOOT_SIZE - 1) < 0) boot[0] = '\0';
     close(fd);
 }
 
-static void lay_out(const struct reel *reel, struct keep *keep) {
-    const size_t sizes[PARTS] = {
-        [HEAD] = sizeof(struct head) + reel->segment_count * sizeof(uint64_t),
-        [NAMES] = NODE_ORIGINS_MAX * sizeof(struct name),
-        [INDEX] = reel->segment_count * reel->index_size * sizeof(struct entry),
-        [BYTES] = reel->segment_count * reel->segment_size,
-    };
-    size_t at = 0;
-    // Each part of the file starts on a page boundary, also on systems with large pages.
-    for (int i = 0; i < PARTS; i++) {
-        keep->parts[i].at = at;
-        keep->parts[i].size = (sizes[i] + STEP - 1) / STEP * STEP;
-        at += keep->parts[i].size;
+static struct keep *keep_new(struct reel *reel, const char *id) {
+    struct keep *keep = malloc(sizeof *keep);
+    struct file_name *names = calloc(NODE_ORIGINS_MAX, sizeof *names);
+    if (keep == NULL || names == NULL) {
+        free(keep);
+        free(names);
+        return NULL;
     }
+    *keep = (struct keep){
+        .reel = reel,
+        .names = names,
+        .fd = -1,
+        .outdated = true,
+        .head = {.magic = FILE_MAGIC, .segments = reel->segment_count, .segment_size = reel->segment_size}};
+    for (unsigned part = 0; part < PART_END; part++)
+        keep->head.sizes[part] = (uint64_t)(keep_part_offset(reel, (enum file_part)(part + 1)) -
+                                            keep_part_offset(reel, (enum file_part)part));
+    str_copy(str_of(id), keep->head.id, sizeof keep->head.id);
+    read_boot(keep->head.boot);
+    pthread_mutex_init(&keep->lock, NULL);
+    pthread_cond_init(&keep->retry, NULL);
+    return keep;
 }
 
-static size_t file_size(const struct keep *keep) {
-    return keep->parts[BYTES].at + keep->parts[BYTES].size;
+static void keep_free(struct keep *keep) {
+    if (keep == NULL) return;
+    keep->reel->keep = NULL;
+    if (keep->fd >= 0) close(keep->fd);
+    pthread_cond_destroy(&keep->retry);
+    pthread_mutex_destroy(&keep->lock);
+    free(keep->names);
+    free(keep);
 }
 
-// Returns false if the file belongs to another server or to a ring buffer of another size, and so cannot be
-// reused.
-static bool is_ours(const struct keep *keep, const struct head *ours) {
-    struct head head;
-    return pread(keep->fd, &head, sizeof head, 0) == (ssize_t)sizeof head &&
-           memcmp(head.magic, ours->magic, sizeof head.magic) == 0 &&
-           memcmp(head.id, ours->id, sizeof head.id) == 0 && head.segments == ours->segments &&
-           head.segment_size == ours->segment_size;
-}
-
-static int begin_anew(struct keep *keep) {
-    int flags = 0;
-    if (ftruncate(keep->fd, 0) != 0) return -1;
-    // On a copy-on-write file system, overwriting needs new disk space and could fail. Turn copy-on-write
-    // off; other file systems do not support this flag.
-    if (ioctl(keep->fd, FS_IOC_GETFLAGS, &flags) == 0) {
-        flags |= FS_NOCOW_FL;
-        (void)ioctl(keep->fd, FS_IOC_SETFLAGS, &flags);
-    }
-    return 0;
-}
-
-static int keep_map(struct keep *keep, const struct head *ours, bool *anew) {
-    keep->fd = open(keep->path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
-    if (keep->fd < 0 || fchmod(keep->fd, 0600) != 0) return -1;
-    *anew = !is_ours(keep, ours);
-    if (*anew && begin_anew(keep) != 0) return -1;
-    if (ftruncate(keep->fd, (off_t)file_size(keep)) != 0) return -1;
-    char *memory = mmap(NULL, file_size(keep), PROT_READ | PROT_WRITE, MAP_SHARED, keep->fd, 0);
-    if (memory == MAP_FAILED) return -1;
-    for (int i = 0; i < PARTS; i++) keep->parts[i].memory = memory + keep->parts[i].at;
-    return 0;
-}
-
-// Replaces the ring buffer's anonymous memory with the file's mappings.
-static void keep_take_over(struct reel *reel, struct keep *keep) {
-    munmap(reel->bytes, reel->segment_count * reel->segment_size);
-    munmap(reel->index, reel->segment_count * reel->index_size * sizeof *reel->index);
-    reel->bytes = keep->parts[BYTES].memory;
-    void *index = keep->parts[INDEX].memory;
-    reel->index = index;
-    reel->keep = keep;
-}
-
-static void keep_begin(struct reel *reel, const struct head *ours, bool anew) {
-    struct keep *keep = reel->keep;
-    struct head *head = head_of(keep);
-    reserve(keep, HEAD, keep->parts[HEAD].size);
-    keep->whole = !anew && ours->boot[0] != '\0' && memcmp(head->boot, ours->boot, sizeof head->boot) == 0;
-    for (int i = NAMES; i < PARTS; i++) // the file may have been truncated
-        reserve(keep, (enum part)i,
-                head->ready[i] < keep->parts[i].size ? head->ready[i] : keep->parts[i].size);
-    take_names(keep);
-    take_frames(reel);
-    if (keep->names == 0) reel_name_next(reel, str_of(ours->id));
-    // Allocate disk space for the next message's index entry. The previous message, if any, has already
-    // written its offset there.
-    reel_pos head_pos = atomic_load(&reel->head);
-    uint32_t count = atomic_load(&segment_at(reel, head_pos)->count);
-    reserve(keep, INDEX, index_until(reel, head_pos, count));
-    index_at(reel, head_pos)[count].offset = offset_of(head_pos);
-    if (keep->fd >= 0) memcpy(head, ours, offsetof(struct head, ready));
+// Opens and loads the file. On error, returns -1 and sets errno.
+static int keep_open(struct keep *keep, const char *path) {
+    struct stat status;
+    keep->fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
+    // The file may be a symbolic link to another disk, where its replacement must be created too.
+    if (keep->fd < 0 || fchmod(keep->fd, 0600) != 0 || fstat(keep->fd, &status) != 0 ||
+        realpath(path, keep->path) == NULL)
+        return -1;
+    reel_name_next(keep->reel, str_of(keep->head.id));
+    return status.st_size > 0 ? load(keep, status.st_size) : 0;
 }
 
 void reel_keep(struct reel *reel, const char *directory, const char *file, const char *id) {
-    struct head ours = {.magic = MAGIC, .segments = reel->segment_count, .segment_size = reel->segment_size};
-    struct keep *keep = calloc(1, sizeof *keep);
-    bool anew;
-    if (keep == NULL) return;
-    str_copy(str_of(id), ours.id, sizeof ours.id);
-    read_boot(ours.boot);
-    lay_out(reel, keep);
-    snprintf(keep->path, sizeof keep->path, "%s/%s", directory, file);
-    if (keep_map(keep, &ours, &anew) != 0) {
-        log_warn(L_MSG(NOT_KEPT), L_STR("path", keep->path), L_STR("why", strerror(errno)));
-        if (keep->fd >= 0) close(keep->fd);
-        free(keep);
+    char path[PATH_MAX];
+    snprintf(path, sizeof path, "%s/%s", directory, file);
+    reel->keep = keep_new(reel, id);
+    if (reel->keep != NULL && keep_open(reel->keep, path) == 0) {
+        keep_start(reel->keep);
         return;
     }
-    keep_take_over(reel, keep);
-    keep_begin(reel, &ours, anew);
+    log_warn(L_MSG("message history will not survive a restart"), L_STR("path", path),
+             L_STR("why", strerror(errno)));
+    keep_free(reel->keep);
 }
 
 bool reel_is_whole(const struct reel *reel) {
     return reel->keep != NULL && reel->keep->whole;
 }
 
+uint32_t reel_damaged_origin(const struct reel *reel) {
+    return reel->keep != NULL ? reel->keep->damaged_origin : 0;
+}
+
 void keep_close(struct reel *reel) {
-    struct keep *keep = reel->keep;
-    munmap(keep->parts[HEAD].memory, file_size(keep));
-    if (keep->fd >= 0) close(keep->fd);
-    free(keep);
+    keep_stop(reel->keep);
+    keep_free(reel->keep);
 }

@@ -1,4 +1,4 @@
-// Shared by reel.c and reel_file.c.
+// Shared by reel.c, reel_file.c and reel_save.c.
 #pragma once
 
 #include "stream/ring/reel.h"
@@ -27,6 +27,9 @@ struct segment {
     _Atomic uint32_t count; // number of messages; stored with release order after their entries
 };
 
+#define NO_PIN     UINT64_MAX
+#define NOT_SAVING UINT64_MAX
+
 struct pin {
     alignas(CACHE_LINE) _Atomic reel_pos tail; // oldest position this thread may read; NO_PIN when idle
 };
@@ -35,12 +38,14 @@ struct reel { // NOLINT(clang-analyzer-optin.performance.Padding): writers get s
     alignas(CACHE_LINE) _Atomic reel_pos head;
     _Atomic uint64_t frames; // total number of messages ever appended
     alignas(CACHE_LINE) _Atomic reel_pos tail;
+    _Atomic reel_pos saved;        // The file has the messages before this position; or NOT_SAVING.
+    _Atomic reel_pos replay_floor; // See reel_forbid_replay.
 
     alignas(CACHE_LINE) unsigned segment_count; // the fields from here to `lock` are constant
     unsigned participants;
     size_t segment_size, index_size; // bytes and index entries per segment
     struct segment *segments;
-    struct pin *pins;
+    struct pin *pins; // one for each participant, and one for writing the file
     char *bytes;
     struct entry *index;
     uint64_t first;    // serial number of the first segment
@@ -87,14 +92,14 @@ static inline uint64_t least_serial(const struct reel *reel, uint64_t serial, un
     return beyond > reel->segment_count + reel->first ? beyond - reel->segment_count : reel->first;
 }
 
-// --- reel_file.c -------------------------------------------------------------------------------------------
+// --- reel_file.c and reel_save.c ---------------------------------------------------------------------------
 
 uint64_t keep_hash(struct str bytes);
 // Returns the checksum for the index entry of the message at `pos`. `hash` is keep_hash of the message's
 // bytes.
 uint32_t keep_sum(reel_pos pos, const struct entry *entry, uint64_t hash);
-#define KEEP_GONE 0u // replaces the hash of a deleted message, whose bytes are wiped at the next start
-// Allocates disk space for the message that is about to be written at `pos`, as entry `place` of its segment.
-// The caller holds the ring buffer's mutex.
-void keep_room(struct reel *reel, reel_pos pos, uint32_t place, size_t len);
+#define KEEP_GONE 0u // replaces the hash of a deleted message, whose bytes are erased in the file
+// These two write to the file, so the caller must not hold the ring buffer's mutex.
+void keep_save(struct keep *keep);                                   // Writes all pending changes.
+void keep_delete(struct keep *keep, const struct reel_frame *frame); // Deletes in memory and in the file.
 void keep_close(struct reel *reel);

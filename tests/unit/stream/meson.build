@@ -1,5 +1,5 @@
 # The reel and its readers, compiled directly.
-reel = ['stream/ring/reel.c', 'stream/ring/reel_file.c']
+reel = ['stream/ring/reel.c', 'stream/ring/reel_file.c', 'stream/ring/reel_save.c']
 listen = reel + ['stream/ring/cursor.c', 'stream/ring/known.c', 'stream/clients/subscriber.c',
   'stream/clients/subscriber_start.c', 'stream/links/link_output.c']
 reader = listen + ['stream/ring/reader.c', 'net/send.c']

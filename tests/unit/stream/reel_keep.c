@@ -15,17 +15,20 @@
 #include <stdatomic.h>
 #include <sys/mman.h>
 #include <sys/stat.h>
+#include <sys/uio.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #define SEGMENTS 6u
 #define SEGMENT  4096u
 
-static bool disk_is_full;
+static atomic_bool disk_is_full;
 
 // In place of libc's.
-int posix_fallocate(int fd, off_t at, off_t len) {
-    return disk_is_full ? ENOSPC : fallocate(fd, 0, at, len) == 0 ? 0 : errno;
+ssize_t pwritev(int fd, const struct iovec *parts, int count, off_t at) {
+    if (!disk_is_full) return pwritev2(fd, parts, count, at, 0);
+    errno = ENOSPC;
+    return -1;
 }
 
 static char directory[] = "/tmp/herald-reel-XXXXXX";
@@ -133,18 +136,18 @@ static void names_and_what_was_heard_are_there(void **state) {
     reel_close(reel);
 }
 
-static void nothing_is_left_for_another_server_or_of_another_size(void **state) {
+static void messages_survive_a_change_of_size(void **state) {
     (void)state;
-    write_some(20);
-    struct reel *reel = open_as("them", SEGMENTS);
-    assert_int_equal(read_all(reel, NULL), 0);
+    uint64_t first = 0;
+    write_some(60);
+    struct reel *reel = open_as("us", SEGMENTS + 1);
+    assert_int_equal(read_all(reel, &first), 60);
+    assert_int_equal(first, 1);
+    assert_true(reel_is_whole(reel));
     reel_close(reel);
-    reel = open_again();
-    assert_int_equal(read_all(reel, NULL), 0);
-    reel_close(reel);
-    write_some(20);
-    reel = open_as("us", SEGMENTS + 1);
-    assert_int_equal(read_all(reel, NULL), 0);
+    reel = open_as("us", REEL_MIN_SEGMENTS); // The newest messages are kept.
+    assert_int_equal(read_all(reel, &first), 60);
+    assert_true(first > 1);
     reel_close(reel);
 }
 
@@ -164,6 +167,7 @@ static void who_is_killed_loses_nothing(void **state) {
             struct reel *reel = open_again();
             for (uint64_t i = atomic_load(done) + 1;; i++) {
                 append(reel, i);
+                (void)reel_head(reel); // A message is saved before it is acknowledged.
                 atomic_store(done, i);
             }
         }
@@ -228,6 +232,7 @@ static void on_a_full_disk_it_goes_on_in_memory(void **state) {
     struct reel *reel = open_as("us", 100);
     name_others(reel);
     for (uint64_t i = 1; i <= 100; i++) append(reel, i);
+    (void)reel_head(reel);
     disk_is_full = true;
     for (uint64_t i = 101; i <= 2000; i++) append(reel, i);
     reel_pos tail = reel_enter(reel, 0, 0), head = reel_head(reel);
@@ -241,6 +246,38 @@ static void on_a_full_disk_it_goes_on_in_memory(void **state) {
     disk_is_full = false;
     reel = open_as("us", 100);
     assert_int_equal(read_all(reel, NULL), 0);
+    reel_close(reel);
+}
+
+// The disk refuses every write, as a full copy-on-write file system does.
+static void a_full_disk_costs_only_the_unsaved_messages(void **state) {
+    (void)state;
+    write_some(10);
+    disk_is_full = true;
+    struct reel *reel = open_as("us", SEGMENTS + 1);
+    append(reel, 11);
+    reel_close(reel);
+    disk_is_full = false;
+    reel = open_again();
+    assert_int_equal(read_all(reel, NULL), 10);
+    assert_false(reel_is_whole(reel));
+    reel_close(reel);
+}
+
+static void a_deletion_that_cannot_be_saved_does_not_come_undone(void **state) {
+    (void)state;
+    struct reel_frame frame;
+    write_some(10);
+    struct reel *reel = open_again();
+    disk_is_full = true;
+    assert_true(reel_find(reel, reel_enter(reel, 0, 0), 2, 4, &frame));
+    reel_take_back(reel, &frame);
+    reel_leave(reel, 0);
+    reel_close(reel);
+    disk_is_full = false;
+    reel = open_again();
+    assert_false(reel_find(reel, reel_enter(reel, 0, 0), 2, 4, &frame));
+    reel_leave(reel, 0);
     reel_close(reel);
 }
 
@@ -272,10 +309,12 @@ int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(what_was_appended_is_there_after_every_start),
         cmocka_unit_test(names_and_what_was_heard_are_there),
-        cmocka_unit_test(nothing_is_left_for_another_server_or_of_another_size),
+        cmocka_unit_test(messages_survive_a_change_of_size),
         cmocka_unit_test(who_is_killed_loses_nothing),
         cmocka_unit_test(a_file_that_was_cut_or_changed_anywhere_ends_before_that),
         cmocka_unit_test(on_a_full_disk_it_goes_on_in_memory),
+        cmocka_unit_test(a_full_disk_costs_only_the_unsaved_messages),
+        cmocka_unit_test(a_deletion_that_cannot_be_saved_does_not_come_undone),
         cmocka_unit_test(where_no_file_can_be_it_goes_on_in_memory),
     };
     return cmocka_run_group_tests(tests, make_directory, remove_directory);
