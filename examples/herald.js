@@ -31,6 +31,7 @@
  * @typedef {object} Waiting A message that has not been confirmed yet.
  * @property {Activity} activity
  * @property {string} [to]
+ * @property {string} key The Idempotency-Key, with which a retry is not published twice. Empty for an older server.
  * @property {boolean} generated This client generated the `id`, so no other message has it.
  * @property {boolean} posted
  * @property {boolean} [accepted] The server accepted the last POST.
@@ -398,7 +399,7 @@ export class Herald {
     const generated = typeof what === "string" || what.id === undefined;
     const activity = typeof what === "string" ? note(what, this.me?.login || "") : { ...what, id: generated ? newId() : what.id };
     return new Promise((done, failed) => {
-      this.waiting.push({ activity, to, generated, posted: false, done, failed });
+      this.waiting.push({ activity, to, key: newId(), generated, posted: false, done, failed });
       this.changed();
       this.#post();
     });
@@ -442,16 +443,20 @@ export class Herald {
       this.#posting = next;
       Object.assign(next, { posted: true, accepted: false, echo: "" });
       this.changed();
-      const { activity, to } = next;
+      const { activity, to, key } = next;
       const comesBack = () => (to === undefined ? this.#hearing : this.#hearing?.room);
       try {
-        if (to === undefined) await this.request("POST", "/v1/activities", activity);
-        else await this.request("POST", `/v1/activities?to=${encodeURIComponent(to)}`, activity, this.clock ? { "Herald-Clock": this.clock } : {});
+        const response = await this.ask("POST", `/v1/activities${to === undefined ? "" : `?to=${encodeURIComponent(to)}`}`, activity, {
+          ...(key && { "Idempotency-Key": key }), ...(to !== undefined && this.clock && { "Herald-Clock": this.clock }),
+        });
+        await response.text();
         next.accepted = true;
-        if (next.echo || !comesBack()) this.#forget(next).done();
+        if (next.echo || !comesBack() || response.headers.has("idempotency-replayed")) this.#forget(next).done();
       } catch (why) {
         const refused = why instanceof Refused ? why : null;
-        if (refused && (refused.status === 429 || refused.status === 503)) {
+        if (key && refused?.field === "Idempotency-Key") {
+          Object.assign(next, { key: "", posted: false }); // An older server rejects keys.
+        } else if (refused && (refused.status === 429 || refused.status === 503)) {
           next.posted = false; // Retry later.
           await after((refused.wait || 1) * 1000);
         } else if (refused?.status === 401) {

@@ -47,6 +47,7 @@ class Refused(Exception):
             problem = {}
         super().__init__(problem.get("detail") or f"the server responded with status {answer.code}")
         self.code = problem.get("code", "")
+        self.field = problem.get("field", "")  # The request field that caused the error.
         self.later = answer.code in (429, 502, 503, 504)  # The request may succeed if it is retried.
         wait = answer.headers.get("Retry-After", "")
         self.wait = float(wait) if wait.isdecimal() else 1.0  # A proxy may send a date.
@@ -85,15 +86,18 @@ class Herald:
         """Publishes text or an activity, publicly or `to` a room (a group's name or UUID). Retries while the server is down or
         busy. Raises OSError if the connection breaks during the request; the message may then have been published."""
         room = "" if to is None else "?to=" + urllib.parse.quote(to, safe="")
-        clock = {"Herald-Clock": "%d.%d" % self.clock} if room and any(self.clock) else {}
+        headers = {"Herald-Clock": "%d.%d" % self.clock} if room and any(self.clock) else {}
+        headers["Idempotency-Key"] = uuid.uuid4().urn  # With the key, a retry is not published twice.
         if isinstance(what, str):
             note = {"type": "Note", "mediaType": "text/plain", "content": what}
             what = {"@context": "https://www.w3.org/ns/activitystreams", "type": "Create", "id": uuid.uuid4().urn, "object": note}
         while True:
             try:
-                self.request("POST", "/v1/activities" + room, what, clock)
+                self.request("POST", "/v1/activities" + room, what, headers)
                 return
             except Refused as refused:
+                if refused.field == "Idempotency-Key" and headers.pop(refused.field, None):  # An older server rejects keys.
+                    continue
                 if not refused.later:
                     raise
                 time.sleep(refused.wait)
