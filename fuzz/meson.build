@@ -19,6 +19,7 @@ fuzzers = [
   ['message', wire],
   ['proxy', net],
   ['session', stream],
+  ['since', wire],
   ['tls', net_tls],
   ['token', cluster],
 ]

@@ -144,7 +144,7 @@ static const char *const more[OPTION_COUNT] = {
     [OPTION_reel_segments] =
         "The ring buffer holds the most recent messages, so its size determines message retention. As it "
         "fills, it grows to `reel_segments` times `reel_segment_size` bytes plus an index, in memory and in "
-        "the file `reel` in the data directory. Its contents survive a restart unless its size changes. A "
+        "the file `reel` in the data directory. Its contents survive a restart and a change of size. A "
         "client that falls behind by about seven eighths of the buffer is disconnected as a slow consumer. "
         "Room messages use a second ring buffer of the same size, in the file `rooms`.",
     [OPTION_reel_segment_size] =
