@@ -7,7 +7,7 @@
 //                   │                  │                │         request are noted
 //                   ▼                  ▼                ▼
 //               REPEATED          CREDENTIAL     TAKEN, ABSENT, VERSION, ...: nothing has happened
-#include "store/internal.h"
+#include "store/messages_private.h"
 #include "store/signin_private.h"
 
 #include <assert.h>
@@ -33,6 +33,11 @@ static apply_function *const functions[] = {
     [CHANGE_MEMBER_REMOVE] = apply_member_remove,
     [CHANGE_SESSION_ADD] = apply_session_add,
     [CHANGE_SESSION_END] = apply_session_end,
+    [CHANGE_MESSAGE] = apply_message,
+    [CHANGE_EDIT] = apply_edit,
+    [CHANGE_ERASE] = apply_erase,
+    [CHANGE_READ] = apply_read,
+    [CHANGE_IMPORT] = apply_import,
 };
 
 // The bookkeeping of every change that is done.
@@ -48,7 +53,8 @@ static int note_done(struct store *store, const struct change *change, struct an
     answer->clock = ++meta->clock;
     answer->version = change_deletes(change->kind) ? 0 : answer->clock;
     if (change->at_ms > meta->at_ms) meta->at_ms = change->at_ms;
-    if (changes_note(store, change, answer, err) != 0 || search_follow(store, meta->clock - 1, err) != 0)
+    if (changes_note(store, change, answer, err) != 0 || search_follow(store, meta->clock - 1, err) != 0 ||
+        history_follow(store, change, answer, err) != 0)
         return -1;
     return change->request.key[0] ? request_note(store, change, answer, err) : 0;
 }
@@ -103,10 +109,12 @@ enum outcome store_apply(struct store *store, const struct change *change, struc
     if (known > 0) return answer->outcome;
 
     answer->kind = change->kind;
-    known = still_holds(store, change, err);
+    // A message's key is checked before its credentials, so apply_message checks the token itself.
+    known = change->kind == CHANGE_MESSAGE ? 1 : still_holds(store, change, err);
     if (known < 0) return answer->outcome = OUTCOME_FAILED;
     if (known == 0) return answer->outcome = OUTCOME_CREDENTIAL;
     answer->outcome = functions[change->kind](store, change, answer, err);
+    if (answer->outcome == OUTCOME_REPEATED) answer->clock = store->meta.clock;
     if (answer->outcome == OUTCOME_DONE && note_done(store, change, answer, err) != 0)
         answer->outcome = OUTCOME_FAILED;
     return answer->outcome;

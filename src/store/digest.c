@@ -18,6 +18,12 @@ static const char *const tables[] = {
     "SELECT * FROM membership ORDER BY account, grp",
     "SELECT * FROM sessions ORDER BY number",
     SIGNIN_DIGEST_QUERIES,
+    // `generation_began` belongs to a node's position in the log, which is not replicated.
+    "SELECT last_id, row_count, bytes, stored, evicted, markers, upgraded FROM history",
+    "SELECT * FROM rooms ORDER BY id",
+    "SELECT * FROM usage ORDER BY author",
+    "SELECT * FROM purges ORDER BY number",
+    "SELECT * FROM reads ORDER BY account, room",
     // By these people are found: the rows alone do not tell that somebody is.
     "SELECT fold, created FROM accounts INDEXED BY accounts_fold ORDER BY fold",
     "SELECT uuid, created FROM accounts INDEXED BY accounts_uuid ORDER BY uuid",
@@ -25,10 +31,23 @@ static const char *const tables[] = {
     "SELECT id FROM found_docsize ORDER BY id",
 };
 
+// A full scan of the messages would hold its snapshot too long, so nodes compare a sample of consecutive rows.
+// It starts at ?1 millionths of the range of IDs, but early enough to have ?2 rows.
+#define SAMPLE_ROWS   20000
+#define SAMPLE_BYTES  (UINT64_C(32) << 20)
+#define SAMPLE_PLACES 1000000
+static const char all_messages[] = "SELECT * FROM messages ORDER BY id";
+static const char some_messages[] =
+    "WITH ids (low, high) AS (SELECT (SELECT min(id) FROM messages), (SELECT max(id) FROM messages)) "
+    "SELECT * FROM messages WHERE id >= (SELECT min(low + CAST((high - low) * (?1 / 1e6) AS INTEGER), "
+    "coalesce((SELECT id FROM messages ORDER BY id DESC LIMIT 1 OFFSET ?2 - 1), low)) FROM ids) ORDER BY id "
+    "LIMIT ?2";
+
 struct digesting {
     struct store *store;
     struct secret_digest *digest;
     const atomic_bool *stop;
+    uint64_t place; // where the sample of messages starts, below SAMPLE_PLACES
 };
 
 static int append_column(struct row *row, int column, struct buf *bytes) {
@@ -65,11 +84,16 @@ static int digest_table(const struct digesting *digesting, const char *sql, stru
     struct store *store = digesting->store;
     struct row row = {.store = store};
     struct buf bytes = {0};
-    int more;
+    uint64_t total = 0, most = sql == some_messages ? SAMPLE_BYTES : UINT64_MAX;
+    int more = 0;
     int rc = sqlite3_prepare_v2(store->db, sql, -1, &row.statement, NULL);
     if (rc != SQLITE_OK) return store_refused(store, rc, err);
+    if (sql == some_messages) {
+        row_put_natural(&row, digesting->place);
+        row_put_natural(&row, SAMPLE_ROWS);
+    }
     chain(digest, str_of(sql));
-    while ((more = row_next(&row, err)) == 1) {
+    while (total < most && (more = row_next(&row, err)) == 1) {
         buf_truncate(&bytes, 0);
         for (int i = 0; i < sqlite3_column_count(row.statement) && more == 1; i++)
             if (append_column(&row, i, &bytes) != 0) more = err_set(err, ERR_MEMORY, "out of memory");
@@ -77,10 +101,11 @@ static int digest_table(const struct digesting *digesting, const char *sql, stru
             more = err_set(err, ERR_BUSY, "the database check was stopped");
         if (more < 0) break;
         chain(digest, buf_str(&bytes));
+        total += bytes.len;
     }
     (void)sqlite3_finalize(row.statement);
     buf_wipe(&bytes);
-    return more;
+    return more < 0 ? -1 : 0;
 }
 
 static int interrupt_if_stopped(void *digesting) {
@@ -98,26 +123,34 @@ int store_check_pages(struct store *store, const atomic_bool *stop, struct err *
     return rc == 0 && faults > 0 ? store_refused(store, SQLITE_CORRUPT, err) : rc;
 }
 
+static int digest_state(const struct digesting *digesting, const char *messages, struct err *err) {
+    memset(digesting->digest, 0, sizeof *digesting->digest);
+    for (size_t i = 0; i < sizeof tables / sizeof *tables; i++)
+        if (digest_table(digesting, tables[i], err) != 0) return -1;
+    return digest_table(digesting, messages, err);
+}
+
 int store_moment_digest(struct store *moment, const atomic_bool *stop, struct secret_digest *digest,
                         struct err *err) {
-    const struct digesting digesting = {moment, digest, stop};
-    int rc = 0;
-    memset(digest, 0, sizeof *digest);
-    for (size_t i = 0; i < sizeof tables / sizeof *tables && rc == 0; i++)
-        rc = digest_table(&digesting, tables[i], err);
-    return rc;
+    struct store_journal journal;
+    if (store_journal(moment, &journal, err) != 0) return -1;
+    // The factor has no divisor in common with SAMPLE_PLACES, and sends nearby revisions to distant places.
+    const struct digesting digesting = {moment, digest, stop,
+                                        journal.revision % SAMPLE_PLACES * 618033 % SAMPLE_PLACES};
+    return digest_state(&digesting, some_messages, err);
 }
 
 unsigned store_moment_schema(void) {
     struct secret_digest digest = {.bytes = {STORE_SCHEMA_VERSION}};
     for (size_t i = 0; i < sizeof tables / sizeof *tables; i++) chain(&digest, str_of(tables[i]));
+    chain(&digest, str_of(some_messages));
     return 1u + digest.bytes[0] + 256u * digest.bytes[1] + 65536u * digest.bytes[2];
 }
 
 int store_digest(struct store *store, struct secret_digest *digest, struct err *err) {
     assert(sqlite3_get_autocommit(store->db)); // what is not committed is nobody's state
     if (store_run(store, STATEMENT_SNAPSHOT, err) != 0) return -1;
-    int rc = store_moment_digest(store, NULL, digest, err);
+    int rc = digest_state(&(struct digesting){.store = store, .digest = digest}, all_messages, err);
     store_rollback(store); // nothing was written
     return rc;
 }

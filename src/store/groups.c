@@ -1,19 +1,22 @@
 // Groups and their members. See directory.h.
-#include "store/internal.h"
+#include "store/messages_private.h"
 
 #include <assert.h>
 #include <string.h>
 
 // --- lookups -----------------------------------------------------------------------------------------------
 
-#define GROUP_END 8 // number of columns in GROUP_COLUMNS
+#define GROUP_END 11 // number of columns in GROUP_COLUMNS
 
 static bool copy_group(struct row *row, struct group *group) {
     *group = (struct group){.created_ms = row_number(row, 3),
                             .modified_ms = row_number(row, 4),
                             .created = row_natural(row, 5),
                             .version = row_natural(row, 6),
-                            .members = row_natural(row, 7)};
+                            .members = row_natural(row, 7),
+                            .room = {.live_only = row_number(row, 8) != 0,
+                                     .past_all = row_number(row, 9) != 0,
+                                     .max_age_ms = row_natural(row, 10)}};
     bool all = sqlite3_column_type(row->statement, 2) == SQLITE_NULL;
     return row_bytes(row, 0, group->uuid.bytes, sizeof group->uuid.bytes) &&
            row_text(row, 1, group->name, sizeof group->name) &&
@@ -40,7 +43,9 @@ int store_group_named(struct store *store, const char *fold, struct group *group
 }
 
 static struct membership membership_at(struct row *row, int column) {
-    return (struct membership){.joined = row_natural(row, column), .muted = row_number(row, column + 1) != 0};
+    return (struct membership){.joined = row_natural(row, column),
+                               .muted = row_number(row, column + 1) != 0,
+                               .moderator = row_number(row, column + 2) != 0};
 }
 
 // Looks up an account's membership in a group. Both are identified by the database revision that created
@@ -96,7 +101,8 @@ int store_members(struct store *store, const struct uuid *group, uint64_t after,
                   bool (*each)(const struct account *account, const struct membership *membership,
                                void *context),
                   void *context, struct err *err) {
-    struct row row = begin_list(store, STATEMENT_MEMBERS, group, after, limit);
+    struct row row = begin_list(store, room_is_general(group) ? STATEMENT_GENERAL_MEMBERS : STATEMENT_MEMBERS,
+                                group, after, limit);
     struct account account;
     int count = 0, more;
     while ((more = row_next(&row, err)) == 1) {
@@ -144,8 +150,9 @@ enum outcome apply_group_add(struct store *store, const struct change *change, s
                              struct err *err) {
     assert(change->login.name[0] && change->login.fold[0]);
     if (store->meta.groups >= GROUPS_MOST) return OUTCOME_FULL;
+    const struct group group = {.uuid = change->uuid, .created = store->meta.clock + 1};
     struct row row = row_begin(store, STATEMENT_GROUP_ADD);
-    row_put_natural(&row, store->meta.clock + 1);
+    row_put_natural(&row, group.created);
     row_put_bytes(&row, change->uuid.bytes, sizeof change->uuid.bytes);
     row_put_text(&row, change->login.name);
     row_put_text(&row, change->login.fold);
@@ -155,7 +162,7 @@ enum outcome apply_group_add(struct store *store, const struct change *change, s
     if (sqlite3_changes(store->db) == 0) return OUTCOME_TAKEN;
     store->meta.groups++;
     note_name(answer, change, change->login.name);
-    return OUTCOME_DONE;
+    return room_set_options(store, &group, &change->room, err) == 0 ? OUTCOME_DONE : OUTCOME_FAILED;
 }
 
 static enum outcome meet(struct store *store, const struct change *change, struct group *group,
@@ -171,7 +178,7 @@ static enum outcome meet(struct store *store, const struct change *change, struc
 enum outcome apply_group_modify(struct store *store, const struct change *change, struct answer *answer,
                                 struct err *err) {
     struct group group = {0};
-    assert(change->sets && (change->sets & ~(unsigned)CHANGE_SETS_GROUP) == 0);
+    assert((change->sets || change->room.sets) && (change->sets & ~(unsigned)CHANGE_SETS_GROUP) == 0);
     enum outcome outcome = meet(store, change, &group, answer, err);
     if (outcome != OUTCOME_DONE) return outcome;
     bool renames = change->sets & CHANGE_SETS_NAME;
@@ -185,13 +192,7 @@ enum outcome apply_group_modify(struct store *store, const struct change *change
     if (row_run(&row, err) != 0) return OUTCOME_FAILED;
     if (sqlite3_changes(store->db) == 0) return OUTCOME_TAKEN;
     if (renames) note_name(answer, change, change->login.name);
-    return OUTCOME_DONE;
-}
-
-static int run_with(struct store *store, enum statement which, uint64_t number, struct err *err) {
-    struct row row = row_begin(store, which);
-    row_put_natural(&row, number);
-    return row_run(&row, err);
+    return room_set_options(store, &group, &change->room, err) == 0 ? OUTCOME_DONE : OUTCOME_FAILED;
 }
 
 enum outcome apply_group_delete(struct store *store, const struct change *change, struct answer *answer,
@@ -199,8 +200,9 @@ enum outcome apply_group_delete(struct store *store, const struct change *change
     struct group group = {0};
     enum outcome outcome = meet(store, change, &group, answer, err);
     if (outcome != OUTCOME_DONE) return outcome;
-    if (run_with(store, STATEMENT_GROUP_EMPTY, group.created, err) != 0 ||
-        run_with(store, STATEMENT_GROUP_DELETE, group.created, err) != 0)
+    if (run_with_number(store, STATEMENT_GROUP_EMPTY, (int64_t)group.created, err) != 0 ||
+        run_with_number(store, STATEMENT_GROUP_DELETE, (int64_t)group.created, err) != 0 ||
+        retention_delete_room(store, group.created, err) != 0)
         return OUTCOME_FAILED;
     store->meta.groups--;
     return OUTCOME_DONE;
@@ -219,7 +221,8 @@ static int grow(struct store *store, uint64_t group, int by, struct err *err) {
 // and -1 on error.
 static int meet_both(struct store *store, const struct change *change, struct group *group,
                      struct account *account, struct answer *answer, struct err *err) {
-    int found = store_group(store, &change->uuid, group, err);
+    *group = (struct group){.uuid = change->uuid, .name = GENERAL_NAME, .created = ROOM_GENERAL};
+    int found = room_is_general(&change->uuid) ? 1 : store_group(store, &change->uuid, group, err);
     if (found == 1) found = store_find_uuid(store, &change->member, account, NULL, err);
     if (found != 1) return found;
     note_name(answer, change, group->name);
@@ -238,24 +241,42 @@ static enum outcome has_room(struct store *store, const struct group *group, con
     return found < 0 ? OUTCOME_FAILED : full ? OUTCOME_FULL : OUTCOME_DONE;
 }
 
+// A moderator may mute and unmute the room's ordinary members, and nothing else.
+static enum outcome moderator_may(struct store *store, const struct change *change, bool is_member,
+                                  const struct membership *before, struct err *err) {
+    struct room_user actor;
+    struct room_access access;
+    int found = room_user_find(store, &change->room.actor, change->credential, &actor, err);
+    if (found != 1) return found < 0 ? OUTCOME_FAILED : OUTCOME_CREDENTIAL;
+    found = room_find_readable(store, &actor, &(struct room_ref){.uuid = change->uuid}, &access, err);
+    if (found < 0) return OUTCOME_FAILED;
+    if (found == 0 || !access.view.moderator || before->moderator) return OUTCOME_FORBIDDEN;
+    return is_member ? OUTCOME_DONE : OUTCOME_ABSENT;
+}
+
 enum outcome apply_member_add(struct store *store, const struct change *change, struct answer *answer,
                               struct err *err) {
     struct group group = {0};
     struct account account = {0};
-    struct membership before;
+    struct membership before = {0};
     int found = meet_both(store, change, &group, &account, answer, err);
     if (found <= 0) return found < 0 ? OUTCOME_FAILED : OUTCOME_ABSENT;
     found = find_member(store, group.created, account.created, &before, err);
-    enum outcome outcome = found < 0    ? OUTCOME_FAILED
-                           : found == 0 ? has_room(store, &group, &account, err)
-                                        : OUTCOME_DONE;
+    if (found < 0) return OUTCOME_FAILED;
+    bool is_member = found == 1 || group.created == ROOM_GENERAL;
+    enum outcome outcome = change->room.sets & ROOM_BY_MODERATOR
+                               ? moderator_may(store, change, is_member, &before, err)
+                           : is_member ? OUTCOME_DONE
+                                       : has_room(store, &group, &account, err);
     if (outcome != OUTCOME_DONE) return outcome;
     struct row row = row_begin(store, STATEMENT_MEMBER_ADD);
     row_put_natural(&row, account.created);
     row_put_natural(&row, group.created);
     row_put_natural(&row, store->meta.clock + 1);
-    row_put_number(&row, change->keeps_muted ? found == 1 && before.muted : change->muted);
-    if (row_run(&row, err) != 0 || (found == 0 && grow(store, group.created, 1, err) != 0))
+    row_put_number(&row, change->keeps_muted ? before.muted : change->muted);
+    row_put_number(&row, change->room.sets & ROOM_SETS_MODERATOR ? change->room.moderator : before.moderator);
+    row_put_natural(&row, store->history.last_id);
+    if (row_run(&row, err) != 0 || (!is_member && grow(store, group.created, 1, err) != 0))
         return OUTCOME_FAILED;
     return OUTCOME_DONE;
 }
@@ -275,8 +296,7 @@ enum outcome apply_member_remove(struct store *store, const struct change *chang
 }
 
 int groups_leave(struct store *store, uint64_t account, struct err *err) {
-    if (store->meta.groups == 0) return 0;
-    return run_with(store, STATEMENT_MEMBER_LEAVES, account, err) != 0
-               ? -1
-               : run_with(store, STATEMENT_MEMBER_FORGET, account, err);
+    if (store->meta.groups > 0 && run_with_number(store, STATEMENT_MEMBER_LEAVES, (int64_t)account, err) != 0)
+        return -1;
+    return run_with_number(store, STATEMENT_MEMBER_FORGET, (int64_t)account, err); // General needs no group.
 }

@@ -3,9 +3,17 @@
 
 #include "store/cache.h"
 #include "store/directory.h"
+#include "store/messages.h"
 #include "store/statements.h"
 
 #include <sqlite3.h>
+
+enum statement {
+#define STATEMENT_ENUM(name, reads, sql) STATEMENT_##name,
+    STATEMENTS(STATEMENT_ENUM)
+#undef STATEMENT_ENUM
+        STATEMENT_END
+};
 
 struct store {
     sqlite3 *db;
@@ -20,6 +28,10 @@ struct store {
     struct store_meta meta;
     bool changed;                         // it, and hence the state, in this transaction
     uint64_t changes_kept, requests_kept; // STORE_..._KEPT; tests have smaller ones
+    // The writer keeps the row of `history` and the parsed `herald.*` settings during a transaction.
+    struct history_state history;
+    struct room_settings room_settings;
+    bool history_changed, knows_room_settings;
     sqlite3_stmt *statements[STATEMENT_END];
 };
 

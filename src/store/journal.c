@@ -1,7 +1,7 @@
 // The database's position in the replicated log. See journal.h.
 #include "store/journal.h"
 
-#include "store/internal.h"
+#include "store/messages_private.h"
 
 int store_journal(struct store *store, struct store_journal *journal, struct err *err) {
     struct row row = row_begin(store, STATEMENT_JOURNAL);
@@ -74,6 +74,7 @@ int store_journals_before(struct store *store, char identities[STORE_JOURNALS_BE
 
 int store_journal_begin(struct store *store, const struct store_journal *journal, struct err *err) {
     if (note_before(store, err) != 0) return -1;
+    history_new_generation(store);
     return keep_journal(store, journal, err) != 0 ? -1 : store_run(store, STATEMENT_SLOTS_FORGET, err);
 }
 
@@ -89,6 +90,7 @@ static int begin_epoch(struct store *store, uint64_t epoch, uint64_t clock, stru
     if (store_history_back(store, before, (unsigned)store->changes_kept, &until, err) != 0) return -1;
     struct row row = row_begin(store, STATEMENT_LOG_FORGET);
     row_put_natural(&row, until);
+    history_new_generation(store);
     store->meta.epoch = epoch;
     store->meta.clock = store->meta.changes_after = clock;
     store->changed = true;

@@ -208,6 +208,92 @@ static const struct {
      "INSERT INTO found (found, rank) VALUES ('automerge', 16);",
      search_fill},
     {6, SIGNIN_MIGRATION},
+    // Stored room messages (messages.h, rooms.h).
+    {7,
+     "ALTER TABLE membership ADD COLUMN moderator INTEGER NOT NULL DEFAULT 0;"
+     // The last message ID when the account joined or was enabled again.
+     "ALTER TABLE membership ADD COLUMN after_id INTEGER NOT NULL DEFAULT 0;"
+     "CREATE TABLE history (" // The single row holds struct history_state.
+     "  id INTEGER PRIMARY KEY CHECK (id = 1),"
+     "  last_id INTEGER NOT NULL DEFAULT 0,"
+     "  generation_began INTEGER NOT NULL DEFAULT 0,"
+     "  row_count INTEGER NOT NULL DEFAULT 0,"
+     "  bytes INTEGER NOT NULL DEFAULT 0,"
+     "  stored INTEGER NOT NULL DEFAULT 0,"
+     "  evicted INTEGER NOT NULL DEFAULT 0,"
+     "  markers INTEGER NOT NULL DEFAULT 0,"
+     "  upgraded INTEGER NOT NULL"
+     ") STRICT;"
+     "INSERT INTO history (id, upgraded) SELECT 1, user_version > 0 FROM pragma_user_version;"
+     "CREATE TABLE rooms ("
+     "  id INTEGER PRIMARY KEY," // See rooms.c.
+     "  group_uuid BLOB,"
+     "  a BLOB," // The accounts of a direct room. `a` wrote first.
+     "  b BLOB,"
+     "  live_only INTEGER NOT NULL DEFAULT 0,"
+     "  past_all INTEGER NOT NULL DEFAULT 0,"
+     "  max_age_ms INTEGER NOT NULL DEFAULT 0,"
+     "  oldest_ms INTEGER," // No message is older than this elapsed time. NULL means that the room is empty.
+     "  lost INTEGER NOT NULL DEFAULT 0,"
+     "  cleared INTEGER NOT NULL DEFAULT 0,"       // The messages up to this ID were deleted in bulk.
+     "  clearing INTEGER NOT NULL DEFAULT 0,"      // Some of their rows remain to be removed.
+     "  imported_clock INTEGER NOT NULL DEFAULT 0" // The highest `clock` of an imported message.
+     ") STRICT;"
+     "CREATE UNIQUE INDEX rooms_a ON rooms (a, b) WHERE a IS NOT NULL;"
+     "CREATE INDEX rooms_b ON rooms (b) WHERE b IS NOT NULL;"
+     "CREATE INDEX rooms_lost ON rooms (lost);"
+     "CREATE INDEX rooms_clearing ON rooms (id) WHERE clearing;"
+     "CREATE INDEX rooms_own_age ON rooms (oldest_ms + max_age_ms) WHERE max_age_ms > 0 AND oldest_ms IS NOT "
+     "NULL;"
+     "CREATE INDEX rooms_default_age ON rooms (oldest_ms) WHERE max_age_ms = 0 AND oldest_ms IS NOT NULL;"
+     "INSERT INTO rooms (id, group_uuid, past_all) VALUES (0, x'ffffffffffffffffffffffffffffffff', 1);"
+     "CREATE TABLE messages ("
+     "  id INTEGER PRIMARY KEY,"
+     "  room INTEGER NOT NULL,"
+     "  author INTEGER NOT NULL,"
+     "  kind INTEGER NOT NULL," // enum message_kind
+     "  imported INTEGER NOT NULL,"
+     "  clock INTEGER NOT NULL,"
+     "  at_ms INTEGER NOT NULL,"
+     "  elapsed_ms INTEGER NOT NULL,"
+     "  edited_ms INTEGER NOT NULL,"
+     "  target INTEGER," // The message that a notice is about.
+     "  origin TEXT,"    // With `number`, the name that an imported message has kept.
+     "  number INTEGER NOT NULL,"
+     "  key BLOB,"
+     "  fingerprint INTEGER,"
+     "  body BLOB"
+     ") STRICT;"
+     // Unread counts need only this index, and none of the scattered rows.
+     "CREATE INDEX messages_room ON messages (room, id, author, kind, clock);"
+     "CREATE INDEX messages_author ON messages (author);"
+     "CREATE UNIQUE INDEX messages_key ON messages (key) WHERE key IS NOT NULL;"
+     "CREATE UNIQUE INDEX messages_name ON messages (origin, number) WHERE origin IS NOT NULL AND target IS "
+     "NULL;"
+     "CREATE TABLE usage ("          // A row outlives its account.
+     "  author INTEGER PRIMARY KEY," // The account's `created`, or a negative number if it was unknown.
+     "  bytes INTEGER NOT NULL,"
+     "  uuid BLOB NOT NULL"
+     ") STRICT;"
+     "CREATE INDEX usage_bytes ON usage (bytes);"
+     "CREATE INDEX usage_uuid ON usage (uuid);"
+     "CREATE TABLE purges (" // Bulk deletions by author. Finished ones stay, to keep out imports.
+     "  number INTEGER PRIMARY KEY,"
+     "  author INTEGER NOT NULL,"
+     "  room INTEGER," // NULL means all rooms.
+     "  until INTEGER NOT NULL,"
+     "  progress INTEGER" // The last ID examined, or NULL when finished.
+     ") STRICT;"
+     "CREATE INDEX purges_pending ON purges (author) WHERE progress IS NOT NULL;"
+     "CREATE TABLE reads ("
+     "  account INTEGER NOT NULL,"
+     "  room INTEGER NOT NULL,"
+     "  id INTEGER NOT NULL,"
+     "  serial INTEGER NOT NULL," // The value of history.markers when the marker last advanced.
+     "  PRIMARY KEY (account, room)"
+     ") STRICT, WITHOUT ROWID;"
+     "CREATE INDEX reads_room ON reads (room);"
+     "CREATE INDEX reads_serial ON reads (serial);"},
 };
 
 int schema_check(struct store *store, int64_t *version, struct err *err) {

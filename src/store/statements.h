@@ -1,6 +1,7 @@
 // All prepared SQL statements, and the columns of an account. Only internal.h includes this file.
 #pragma once
 
+#include "store/message_statements.h"
 #include "store/signin_sql.h"
 
 // The columns of an account, named after the fields of struct account. They appear in the table `accounts`,
@@ -41,7 +42,10 @@ enum {
 #define ACCOUNT_VALUES            ACCOUNT_FIELDS(ACCOUNT_VALUE)
 #define ACCOUNT_ROW               ACCOUNT_COLUMNS "secret_hash IS NOT NULL, secret_key, secret_hash, fold FROM accounts "
 
-#define GROUP_COLUMNS "uuid, name, speakers, created_ms, modified_ms, created, version, members "
+#define GROUP_COLUMNS                                                                                        \
+    "uuid, name, speakers, created_ms, modified_ms, created, version, members, live_only, past_all, "        \
+    "max_age_ms "
+#define GROUP_TABLES "groups LEFT JOIN rooms ON id = created "
 #define SESSION_ROW                                                                                          \
     ACCOUNT_COLUMNS "secret_hash IS NOT NULL, id, kind, client, address, made_ms, lasts_ms, number, "        \
                     "factors, mailed_to IS NOT NULL "                                                        \
@@ -50,6 +54,7 @@ enum {
 // These SQL statements stay prepared while the database is open. Read-only connections prepare only the
 // queries.
 #define STATEMENTS(X)                                                                                        \
+    MESSAGE_STATEMENTS(X)                                                                                    \
     SIGNIN_STATEMENTS(X)                                                                                     \
     X(FIND, true, "SELECT " ACCOUNT_ROW "WHERE fold = ?1")                                                   \
     X(FIND_UUID, true, "SELECT " ACCOUNT_ROW "WHERE uuid = ?1")                                              \
@@ -107,11 +112,13 @@ enum {
     X(SEARCH_TIDY, false, "INSERT INTO found (found, rank) VALUES ('merge', 64)") /* pages */                \
     X(ACCOUNT_OWNER, true, "SELECT created FROM accounts WHERE uuid = ?1")                                   \
     X(GROUP_OWNER, true, "SELECT created FROM groups WHERE uuid = ?1")                                       \
-    X(GROUP, true, "SELECT " GROUP_COLUMNS "FROM groups WHERE uuid = ?1")                                    \
-    X(GROUP_NAMED, true, "SELECT " GROUP_COLUMNS "FROM groups WHERE fold = ?1")                              \
-    X(GROUPS, true, "SELECT " GROUP_COLUMNS "FROM groups WHERE created > ?1 ORDER BY created LIMIT ?2")      \
+    X(GROUP, true, "SELECT " GROUP_COLUMNS "FROM " GROUP_TABLES "WHERE uuid = ?1")                           \
+    X(GROUP_NAMED, true, "SELECT " GROUP_COLUMNS "FROM " GROUP_TABLES "WHERE fold = ?1")                     \
+    X(GROUPS, true,                                                                                          \
+      "SELECT " GROUP_COLUMNS "FROM " GROUP_TABLES "WHERE created > ?1 ORDER BY created LIMIT ?2")           \
     X(GROUPS_OF, true,                                                                                       \
-      "SELECT " GROUP_COLUMNS ", joined, muted FROM membership JOIN groups ON created = grp "                \
+      "SELECT " GROUP_COLUMNS ", joined, muted, moderator FROM membership JOIN groups ON created = grp "     \
+      "LEFT JOIN rooms ON id = created "                                                                     \
       "WHERE account = (SELECT created FROM accounts WHERE uuid = ?1) AND grp > ?2 ORDER BY grp LIMIT ?3")   \
     X(GROUP_ADD, false,                                                                                      \
       "INSERT INTO groups (created, version, uuid, name, fold, speakers, created_ms, modified_ms) "          \
@@ -123,14 +130,15 @@ enum {
     X(GROUP_EMPTY, false, "DELETE FROM membership WHERE grp = ?1")                                           \
     X(GROUP_GROWS, false, "UPDATE groups SET members = members + ?2 WHERE created = ?1")                     \
     X(MEMBERS, true,                                                                                         \
-      "SELECT " ACCOUNT_COLUMNS "secret_hash IS NOT NULL, joined, muted FROM membership "                    \
+      "SELECT " ACCOUNT_COLUMNS "secret_hash IS NOT NULL, joined, muted, moderator FROM membership "         \
       "JOIN accounts ON created = account "                                                                  \
       "WHERE grp = (SELECT created FROM groups WHERE uuid = ?1) AND joined > ?2 ORDER BY joined LIMIT ?3")   \
-    X(MEMBER, true, "SELECT joined, muted FROM membership WHERE account = ?1 AND grp = ?2")                  \
-    X(MEMBER_COUNT, true, "SELECT count(*) FROM membership WHERE account = ?1")                              \
+    X(MEMBER, true, "SELECT joined, muted, moderator FROM membership WHERE account = ?1 AND grp = ?2")       \
+    X(MEMBER_COUNT, true, "SELECT count(*) FROM membership WHERE account = ?1 AND grp > 0")                  \
     X(MEMBER_ADD, false,                                                                                     \
-      "INSERT INTO membership (account, grp, joined, muted) VALUES (?1, ?2, ?3, ?4) "                        \
-      "ON CONFLICT DO UPDATE SET muted = ?4")                                                                \
+      "INSERT INTO membership (account, grp, joined, muted, moderator, after_id) VALUES (?1, ?2, ?3, ?4, "   \
+      "?5, ?6) "                                                                                             \
+      "ON CONFLICT DO UPDATE SET muted = ?4, moderator = ?5")                                                \
     X(MEMBER_REMOVE, false, "DELETE FROM membership WHERE account = ?1 AND grp = ?2")                        \
     X(MEMBER_LEAVES, false,                                                                                  \
       "UPDATE groups SET members = members - 1 WHERE created IN (SELECT grp FROM membership WHERE account "  \
@@ -185,10 +193,3 @@ enum {
     X(JOURNAL_ON, false, "UPDATE journal SET revision = ?1")                                                 \
     X(SLOT_KEEP, false, "INSERT OR REPLACE INTO slots (member, slot, version) VALUES (?1, ?2, ?3)")          \
     X(SLOTS_FORGET, false, "DELETE FROM slots")
-
-enum statement {
-#define STATEMENT_ENUM(name, reads, sql) STATEMENT_##name,
-    STATEMENTS(STATEMENT_ENUM)
-#undef STATEMENT_ENUM
-        STATEMENT_END
-};

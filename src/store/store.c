@@ -5,7 +5,7 @@
 //     state.db       what checkpoints have brought home
 //     state.db-wal   what was committed since; synced at every commit
 //     state.db-shm   where in it everything is; rebuilt when lost
-#include "store/internal.h"
+#include "store/messages_private.h"
 
 #include "base/atomic_file.h"
 
@@ -23,7 +23,10 @@
 #define LOCK_FILE "lock"
 // Cache in KiB. The two indexes of a million accounts take 50 MB; twice this cache was measured to be no
 // quicker.
-#define WRITER_PRAGMAS     "PRAGMA synchronous = FULL; PRAGMA cell_size_check = ON; PRAGMA cache_size = -32768"
+// secure_delete overwrites deleted messages, and journal_size_limit shrinks the write-ahead log after a peak.
+#define WRITER_PRAGMAS                                                                                       \
+    "PRAGMA synchronous = FULL; PRAGMA cell_size_check = ON; PRAGMA cache_size = -32768; "                   \
+    "PRAGMA secure_delete = ON; PRAGMA journal_size_limit = 134217728"
 #define WRITER_PATIENCE_MS 5000 // for a backup or a person's sqlite3 that holds the database
 #define READER_PRAGMAS     "PRAGMA query_only = ON; PRAGMA cell_size_check = ON"
 #define READER_PATIENCE_MS 250
@@ -253,7 +256,7 @@ int store_begin(struct store *store, struct err *err) {
     make_room(store);
     if (store_run(store, STATEMENT_BEGIN, err) != 0) return -1;
     store->changed = false;
-    if (meta_read(store, &store->meta, err) == 0) return 0;
+    if (meta_read(store, &store->meta, err) == 0 && history_begin(store, err) == 0) return 0;
     store_rollback(store);
     return -1;
 }
@@ -278,10 +281,12 @@ static int keep_meta(struct store *store, struct err *err) {
 
 int store_tick(struct store *store, uint32_t ms, struct err *err) {
     const struct store_meta *meta = &store->meta;
-    if (ms == 0 || (meta->requests == 0 && meta->reserved == 0 && meta->sessions == 0))
+    if (ms == 0 ||
+        (meta->requests == 0 && meta->reserved == 0 && meta->sessions == 0 && store->history.last_id == 0))
         return 0; // nothing could age
     store->meta.elapsed_ms += ms;
     store->changed = true;
+    if (retention_tick(store, ms, err) != 0) return -1;
     if (meta->reserved > 0 && reserved_age(store, err) != 0) return -1;
     return meta->sessions > 0 ? sessions_age(store, err) : 0;
 }
@@ -291,6 +296,7 @@ int store_commit(struct store *store, struct err *err) {
     if (store->changed &&
         (changes_forget(store, err) != 0 || requests_forget(store, err) != 0 || keep_meta(store, err) != 0))
         goto fail;
+    if (history_commit(store, err) != 0) goto fail;
     struct row row = row_begin(store, STATEMENT_COMMIT);
     if (row_run(&row, err) == 0) {
         store->unsettled = false;

@@ -11,7 +11,7 @@ struct store;
 struct cache; // cache.h
 
 #define STORE_FILE           "state.db"
-#define STORE_SCHEMA_VERSION 6
+#define STORE_SCHEMA_VERSION 7
 
 #define STORE_CHANGES_KEPT     1000000             // of the change log
 #define STORE_REQUESTS_KEPT    100000              // requests that a repeat is recognised of ...
@@ -125,7 +125,7 @@ int store_meta(struct store *store, struct store_meta *meta, struct err *err); /
 int store_clock(struct store *store, uint64_t *clock, struct err *err);
 int store_count(struct store *store, uint64_t *accounts, struct err *err);
 
-// BLAKE2b over every row: equal states, and no others, have equal digests. Reads everything.
+// BLAKE2b over every row, messages included: only equal states have equal digests. Reads everything.
 int store_digest(struct store *store, struct secret_digest *digest, struct err *err);
 
 // --- the change log ---------------------------------------------------------------------------------------

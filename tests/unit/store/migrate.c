@@ -81,6 +81,24 @@ static bool count_changes(const struct logged *logged, void *context) {
     return true;
 }
 
+// A new database differs from an upgraded one only in the defaults for General and direct messages.
+static void open_as_upgraded(struct place *place) {
+    place_open(place);
+    assert_int_equal(store_exec(place->store, "UPDATE history SET upgraded = 1", NULL), 0);
+}
+
+static void an_upgrade_opens_no_new_channel(void **state) {
+    (void)state;
+    struct place place;
+    struct room_settings settings;
+    make_version_1(&place.scratch, 1);
+    place.store = place_writer(&place.scratch);
+    assert_int_equal(store_room_settings(place.store, &settings, NULL), 0);
+    assert_false(settings.general);
+    assert_int_equal(settings.direct, DIRECT_OFF);
+    place_close(&place);
+}
+
 static void a_database_of_version_1_is_all_there(void **state) {
     (void)state;
     enum { MANY = 600 };
@@ -110,7 +128,7 @@ static void a_database_of_version_1_is_all_there(void **state) {
     assert_int_equal(store_changes(place.store, 0, 1000, count_changes, &count, NULL), MANY);
 
     // As if the same had been done today, to the last byte.
-    place_open(&fresh);
+    open_as_upgraded(&fresh);
     for (unsigned i = 0; i < MANY; i++) {
         struct change change = nth(i);
         assert_done(fresh.store, &change, NULL);
@@ -130,7 +148,7 @@ static void an_empty_database_of_version_1_is_as_a_new_one(void **state) {
     struct place place, fresh;
     make_version_1(&place.scratch, 0);
     place.store = place_writer(&place.scratch);
-    place_open(&fresh);
+    open_as_upgraded(&fresh);
     struct secret_digest migrated = digest_of(place.store), made = digest_of(fresh.store);
     assert_memory_equal(&migrated, &made, sizeof made);
     place_close(&place);
@@ -179,6 +197,8 @@ static void a_copy_of_version_1_is_restored_as_todays(void **state) {
 
 // What a roll of today has beyond version 4, taken away again.
 static const char *const without_5 =
+    "DROP TABLE history; DROP TABLE rooms; DROP TABLE messages; DROP TABLE usage; DROP TABLE purges;"
+    "DROP TABLE reads;"
     "DROP TABLE apps; DROP TABLE keys; DROP TABLE credentials; DROP TABLE token_scopes;"
     "DROP TABLE former_logins; DROP TABLE used_ids;"
     "DROP TABLE found; DROP TABLE groups; DROP TABLE membership; DROP TABLE sessions;"
@@ -201,7 +221,7 @@ static void a_database_of_version_3_goes_on(void **state) {
     struct change alice = change_creating("alice", 1);
     struct change reserve = change_reserving(CHANGE_RESERVE, "bob", 2, 1000);
     request(&alice, 1, "key", 1);
-    place_open(&place);
+    open_as_upgraded(&place);
     assert_done(place.store, &alice, NULL);
     struct secret_digest before = digest_of(place.store);
     store_close(place.store);
@@ -225,6 +245,7 @@ static void a_database_of_version_3_goes_on(void **state) {
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_database_of_version_1_is_all_there),
+        cmocka_unit_test(an_upgrade_opens_no_new_channel),
         cmocka_unit_test(an_empty_database_of_version_1_is_as_a_new_one),
         cmocka_unit_test(a_history_with_holes_is_not_told),
         cmocka_unit_test(a_copy_of_version_1_is_restored_as_todays),

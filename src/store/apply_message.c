@@ -1,0 +1,207 @@
+// Applies the changes that post, edit and delete a room message. See wire/message_change.h.
+#include "store/messages_private.h"
+
+#include <string.h>
+
+// --- rows ----------------------------------------------------------------------------------------------------
+
+static void put_body(struct row *row, struct str body) {
+    if (body.len > 0)
+        row_put_bytes(row, body.ptr, body.len);
+    else
+        row_put_nothing(row);
+}
+
+static void count_row(struct store *store, int64_t bytes) {
+    store->history.rows++;
+    store->history.bytes += (uint64_t)bytes;
+    store->history_changed = true;
+}
+
+static int charge_author(struct store *store, const struct new_message *message, int64_t bytes,
+                         struct err *err) {
+    if (run_with_numbers(store, STATEMENT_USAGE_CHANGE, message->author, bytes, err) != 0) return -1;
+    if (sqlite3_changes(store->db) > 0) return 0;
+    struct row row = row_begin(store, STATEMENT_USAGE_ADD);
+    row_put_number(&row, message->author);
+    row_put_number(&row, bytes);
+    row_put_bytes(&row, message->author_uuid->bytes, sizeof message->author_uuid->bytes);
+    return row_run(&row, err);
+}
+
+int message_insert(struct store *store, const struct new_message *message, struct err *err) {
+    int64_t bytes = MESSAGE_OVERHEAD + (int64_t)message->body.len;
+    bool keyed = message_key_is_set(&message->key), deleted = message->body.len == 0;
+    struct row row = row_begin(store, STATEMENT_MESSAGE_ADD);
+    row_put_natural(&row, message->id);
+    row_put_number(&row, message->room);
+    row_put_number(&row, message->author);
+    row_put_number(&row, deleted ? MESSAGE_TOMBSTONE : MESSAGE_POSTED);
+    row_put_number(&row, message->imported);
+    row_put_natural(&row, message->clock);
+    row_put_number(&row, message->at_ms);
+    row_put_number(&row, message->elapsed_ms);
+    row_put_number(&row, message->edited_ms);
+    row_put_fold(&row, message->origin ? message->origin : "");
+    row_put_natural(&row, message->origin ? message->number : 0);
+    put_body(&row, (struct str){(const char *)message->key.digest, keyed ? sizeof message->key.digest : 0});
+    row_put_number(&row, keyed && !deleted ? (int64_t)message->key.fingerprint : 0);
+    put_body(&row, message->body);
+    if (row_run(&row, err) != 0) return -1;
+    count_row(store, bytes);
+    store->history.stored += !deleted;
+    return charge_author(store, message, bytes, err);
+}
+
+// A deleted message has no fingerprint, which would let anyone with a backup confirm a guess of its text.
+int message_find_key(struct store *store, const struct message_key *key, uint64_t *id, bool *same,
+                     struct err *err) {
+    if (!message_key_is_set(key)) return 0;
+    struct row row = row_begin(store, STATEMENT_MESSAGE_KEYED);
+    row_put_bytes(&row, key->digest, sizeof key->digest);
+    int found = row_next(&row, err);
+    if (found == 1) {
+        *id = row_natural(&row, 0);
+        *same = row_natural(&row, 1) == 0 || row_natural(&row, 1) == key->fingerprint;
+    }
+    row_end(&row);
+    return found;
+}
+
+// Appends the notice for a message whose body had `size` bytes. The message's author pays for the notice, so
+// a moderator's deletions cannot cost the moderator's own history.
+static int append_notice(struct store *store, const struct change *change, uint64_t id, size_t size,
+                         enum message_kind kind, struct err *err) {
+    int64_t bytes = MESSAGE_OVERHEAD + (int64_t)change->value.len - (int64_t)size;
+    struct row row = row_begin(store, STATEMENT_MESSAGE_NOTICE);
+    row_put_natural(&row, id);
+    row_put_natural(&row, history_next_id(store, change->message.now_us));
+    row_put_number(&row, kind);
+    row_put_number(&row, change->at_ms);
+    row_put_number(&row, store->meta.elapsed_ms);
+    put_body(&row, kind == MESSAGE_DELETE_NOTICE ? change->value : STR(""));
+    if (row_run(&row, err) != 0 ||
+        run_with_numbers(store, STATEMENT_USAGE_CHANGE_BY_MESSAGE, (int64_t)id, bytes, err) != 0)
+        return -1;
+    count_row(store, bytes);
+    return retention_evict(store, err);
+}
+
+int message_replace(struct store *store, const struct change *change, uint64_t id, size_t size,
+                    int64_t edited_ms, struct err *err) {
+    struct row row = row_begin(store, STATEMENT_MESSAGE_EDIT);
+    row_put_natural(&row, id);
+    put_body(&row, change->value);
+    row_put_number(&row, edited_ms);
+    return row_run(&row, err) != 0 ? -1 : append_notice(store, change, id, size, MESSAGE_EDIT_NOTICE, err);
+}
+
+int message_erase(struct store *store, const struct change *change, uint64_t id, size_t size,
+                  struct err *err) {
+    if (run_with_number(store, STATEMENT_MESSAGE_ERASE, (int64_t)id, err) != 0) return -1;
+    return append_notice(store, change, id, size, MESSAGE_DELETE_NOTICE, err);
+}
+
+// --- posting -------------------------------------------------------------------------------------------------
+
+enum outcome apply_message(struct store *store, const struct change *change, struct answer *answer,
+                           struct err *err) {
+    const struct message_change *posted = &change->message;
+    struct room_user user;
+    struct room_access access;
+    bool same = false;
+    // The key comes first, so that a retry learns of its success even if the author has lost access since.
+    int known = message_find_key(store, &posted->key, &answer->message, &same, err);
+    if (known != 0) return known < 0 ? OUTCOME_FAILED : same ? OUTCOME_REPEATED : OUTCOME_KEY_REUSED;
+
+    enum outcome outcome = room_may_post(store, change, &posted->room, &user, &access, err);
+    if (outcome == OUTCOME_DONE && access.empty)
+        outcome = room_use(store, &user.uuid, &access.view, store->meta.elapsed_ms, err);
+    if (outcome != OUTCOME_DONE) return outcome;
+    const struct new_message message = {
+        .id = history_next_id(store, posted->now_us),
+        .clock = store->meta.clock,
+        .room = access.view.number,
+        .author = (int64_t)user.created,
+        .author_uuid = &user.uuid,
+        .at_ms = change->at_ms,
+        .elapsed_ms = store->meta.elapsed_ms,
+        .key = posted->key,
+        .body = change->value,
+    };
+    answer->message = message.id;
+    return message_insert(store, &message, err) == 0 && retention_evict(store, err) == 0 ? OUTCOME_DONE
+                                                                                         : OUTCOME_FAILED;
+}
+
+// --- editing and deleting ------------------------------------------------------------------------------------
+
+// The message that an EDIT or ERASE names.
+struct target {
+    const struct uuid *actor; // the account that asks
+    bool exists, is_own;
+    uint64_t id;
+    size_t size;
+    struct uuid author;
+    struct room_ref room;
+};
+
+static bool note_target(const struct stored_message *message, void *context) {
+    struct target *target = context;
+    target->exists = message->kind == MESSAGE_POSTED;
+    target->is_own = memcmp(&message->author, target->actor, sizeof message->author) == 0;
+    target->id = message->id;
+    target->size = message->body.len;
+    target->author = message->author;
+    target->room = stored_message_room(message, target->actor);
+    return true;
+}
+
+static enum outcome find_target(struct store *store, const struct change *change, struct target *target,
+                                struct err *err) {
+    const struct message_change *named = &change->message;
+    *target = (struct target){.actor = &named->author};
+    if (store_message(store, str_of(named->origin), named->id, note_target, target, err) < 0)
+        return OUTCOME_FAILED;
+    return target->exists ? OUTCOME_DONE : OUTCOME_ABSENT;
+}
+
+enum outcome apply_edit(struct store *store, const struct change *change, struct answer *answer,
+                        struct err *err) {
+    struct target target;
+    struct room_user user;
+    struct room_access access;
+    enum outcome outcome = find_target(store, change, &target, err);
+    if (outcome == OUTCOME_DONE)
+        outcome =
+            target.is_own ? room_may_post(store, change, &target.room, &user, &access, err) : OUTCOME_ABSENT;
+    // A room that has become live-only keeps its earlier messages, and they stay editable.
+    if (outcome != OUTCOME_DONE && outcome != OUTCOME_LIVE_ONLY) return outcome;
+    answer->message = target.id;
+    return message_replace(store, change, target.id, target.size, change->at_ms, err) == 0 ? OUTCOME_DONE
+                                                                                           : OUTCOME_FAILED;
+}
+
+static enum outcome may_erase(struct store *store, const struct change *change, const struct target *target,
+                              struct err *err) {
+    struct room_user user;
+    struct room_access access;
+    if (admin_allows(change)) return OUTCOME_DONE;
+    int found = room_user_find(store, &change->message.author, change->credential, &user, err);
+    if (found != 1) return found < 0 ? OUTCOME_FAILED : OUTCOME_CREDENTIAL;
+    if (target->is_own) return OUTCOME_DONE;
+    found = room_find_readable(store, &user, &target->room, &access, err);
+    return found < 0 ? OUTCOME_FAILED : found == 1 && access.view.moderator ? OUTCOME_DONE : OUTCOME_ABSENT;
+}
+
+enum outcome apply_erase(struct store *store, const struct change *change, struct answer *answer,
+                         struct err *err) {
+    struct target target;
+    if (change->message.scope != ERASE_ONE) return apply_bulk_erase(store, change, answer, err);
+    enum outcome outcome = find_target(store, change, &target, err);
+    if (outcome == OUTCOME_DONE) outcome = may_erase(store, change, &target, err);
+    if (outcome != OUTCOME_DONE) return outcome;
+    answer->message = target.id;
+    answer->whose = target.author;
+    return message_erase(store, change, target.id, target.size, err) == 0 ? OUTCOME_DONE : OUTCOME_FAILED;
+}

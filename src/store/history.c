@@ -1,0 +1,180 @@
+// The totals of the message history, and the settings that govern rooms.
+#include "store/messages_private.h"
+
+#include <string.h>
+
+#define DEFAULT_SIZE (UINT64_C(1) << 30)
+#define DEFAULT_RATE (UINT64_C(2) << 20)
+// A clock that is far ahead cannot push IDs beyond this time, so they stay below MESSAGE_ID_MAX.
+#define TIME_MAX_US (UINT64_C(1) << 52)
+
+// --- helpers for statements ----------------------------------------------------------------------------------
+
+int run_with_number(struct store *store, enum statement which, int64_t number, struct err *err) {
+    struct row row = row_begin(store, which);
+    row_put_number(&row, number);
+    return row_run(&row, err);
+}
+
+int run_with_numbers(struct store *store, enum statement which, int64_t first, int64_t second,
+                     struct err *err) {
+    struct row row = row_begin(store, which);
+    row_put_number(&row, first);
+    row_put_number(&row, second);
+    return row_run(&row, err);
+}
+
+int row_take_number(struct row *row, int64_t *number, struct err *err) {
+    int found = row_next(row, err);
+    if (found == 1) *number = row_number(row, 0);
+    row_end(row);
+    return found;
+}
+
+bool row_uuid(struct row *row, int column, struct uuid *uuid) {
+    *uuid = (struct uuid){0};
+    return sqlite3_column_type(row->statement, column) == SQLITE_NULL ||
+           row_bytes(row, column, uuid->bytes, sizeof uuid->bytes);
+}
+
+// --- totals --------------------------------------------------------------------------------------------------
+
+static bool is_writing(const struct store *store) {
+    return store->writer && !sqlite3_get_autocommit(store->db);
+}
+
+static int read_state(struct store *store, struct history_state *state, struct err *err) {
+    struct row row = row_begin(store, STATEMENT_HISTORY);
+    int found = row_next(&row, err);
+    if (found == 1)
+        *state = (struct history_state){
+            .last_id = row_natural(&row, 0),
+            .generation_began = row_natural(&row, 1),
+            .rows = row_natural(&row, 2),
+            .bytes = row_natural(&row, 3),
+            .stored = row_natural(&row, 4),
+            .evicted = row_natural(&row, 5),
+            .markers = row_natural(&row, 6),
+            .upgraded = row_number(&row, 7) != 0,
+        };
+    else if (found == 0)
+        (void)store_refused(store, SQLITE_CORRUPT, err); // The migration creates the row.
+    row_end(&row);
+    return found == 1 ? 0 : -1;
+}
+
+int store_history_state(struct store *store, struct history_state *state, struct err *err) {
+    if (!is_writing(store)) return read_state(store, state, err);
+    *state = store->history;
+    return 0;
+}
+
+int history_begin(struct store *store, struct err *err) {
+    store->history_changed = store->knows_room_settings = false;
+    return read_state(store, &store->history, err);
+}
+
+int history_commit(struct store *store, struct err *err) {
+    const struct history_state *state = &store->history;
+    if (!store->history_changed) return 0;
+    struct row row = row_begin(store, STATEMENT_HISTORY_KEEP);
+    row_put_natural(&row, state->last_id);
+    row_put_natural(&row, state->generation_began);
+    row_put_natural(&row, state->rows);
+    row_put_natural(&row, state->bytes);
+    row_put_natural(&row, state->stored);
+    row_put_natural(&row, state->evicted);
+    row_put_natural(&row, state->markers);
+    return row_run(&row, err);
+}
+
+uint64_t history_next_id(struct store *store, uint64_t now_us) {
+    uint64_t time = now_us < TIME_MAX_US ? now_us : TIME_MAX_US;
+    struct history_state *state = &store->history;
+    state->last_id = time > state->last_id ? time : state->last_id + 1;
+    store->history_changed = true;
+    return state->last_id;
+}
+
+void history_new_generation(struct store *store) {
+    store->history.generation_began = store->history.last_id;
+    store->history_changed = true;
+}
+
+int history_follow(struct store *store, const struct change *change, const struct answer *answer,
+                   struct err *err) {
+    int64_t account = (int64_t)answer->account.created;
+    if (change->kind == CHANGE_SETTING_PUT || change->kind == CHANGE_SETTING_DELETE)
+        store->knows_room_settings = false;
+    if (store->history.last_id == 0) return 0;
+    if (change->kind == CHANGE_DELETE)
+        return run_with_number(store, STATEMENT_MARKERS_OF_ACCOUNT_DELETE, account, err);
+    if (change->kind != CHANGE_MODIFY || answer->account.enabled != answer->clock) return 0;
+    return run_with_numbers(store, STATEMENT_MEMBER_ENABLED, account, (int64_t)store->history.last_id, err);
+}
+
+// --- settings ------------------------------------------------------------------------------------------------
+
+const char *direct_policy_name(enum direct_policy policy) {
+    static const char *const names[] = {
+        [DIRECT_OFF] = "off", [DIRECT_SHARED] = "shared", [DIRECT_ANYONE] = "anyone"};
+    return names[policy];
+}
+
+// A value that was saved from a file or with `echo` ends with a newline.
+static struct str trim_end(struct str value) {
+    while (value.len > 0 && (unsigned char)value.ptr[value.len - 1] <= ' ') value.len--;
+    return value;
+}
+
+// An age needs its unit, because "30" would otherwise delete every message after 30 milliseconds.
+static bool parse_age(struct str value, uint64_t *ms) {
+    uint64_t bare;
+    return !text_parse_u64(value, &bare) && text_parse_duration(value, ms) && *ms <= ROOM_AGE_MAX_MS;
+}
+
+static void take_setting(struct room_settings *settings, struct str key, struct str value) {
+    uint64_t number;
+    if (str_equal_text(key, "herald.history.size")) {
+        if (text_parse_size(value, &number) && number > 0) settings->size = number;
+    } else if (str_equal_text(key, "herald.history.rate")) {
+        if (text_parse_size(value, &number) && number > 0) settings->rate = number;
+    } else if (str_equal_text(key, "herald.history.age")) {
+        if (parse_age(value, &number)) settings->age_ms = number;
+    } else if (str_equal_text(key, "herald.general")) {
+        if (str_equal_text(value, "on")) settings->general = true;
+        if (str_equal_text(value, "off")) settings->general = false;
+    } else {
+        for (enum direct_policy policy = DIRECT_OFF; policy <= DIRECT_ANYONE; policy++)
+            if (str_equal_text(value, direct_policy_name(policy))) settings->direct = policy;
+    }
+}
+
+static int read_settings(struct store *store, struct room_settings *settings, struct err *err) {
+    struct history_state state;
+    struct str key, value;
+    int more;
+    if (store_history_state(store, &state, err) != 0) return -1;
+    *settings = (struct room_settings){.size = DEFAULT_SIZE,
+                                       .rate = DEFAULT_RATE,
+                                       .general = !state.upgraded,
+                                       .direct = state.upgraded ? DIRECT_OFF : DIRECT_ANYONE};
+    struct row row = row_begin(store, STATEMENT_ROOM_SETTINGS);
+    while ((more = row_next(&row, err)) == 1) {
+        if (!row_str(&row, 0, &key) || !row_str(&row, 1, &value)) {
+            more = row_damaged(&row, err);
+            break;
+        }
+        if (value.len > 0) take_setting(settings, key, trim_end(value));
+    }
+    row_end(&row);
+    return more;
+}
+
+int store_room_settings(struct store *store, struct room_settings *settings, struct err *err) {
+    if (!is_writing(store)) return read_settings(store, settings, err);
+    if (!store->knows_room_settings && read_settings(store, &store->room_settings, err) != 0) return -1;
+    store->knows_room_settings = true;
+    *settings = store->room_settings;
+    return 0;
+}

@@ -1,0 +1,85 @@
+// Read markers and unread counts. See rooms.h.
+#include "store/messages_private.h"
+
+static int advance_marker(struct store *store, const struct read_marker *marker, struct err *err) {
+    struct room_user user;
+    struct room_access access;
+    int found = room_user_find(store, &marker->account, 0, &user, err);
+    if (found == 1) found = room_find_readable(store, &user, &marker->room, &access, err);
+    if (found != 1 || access.empty || marker->id == 0) return found < 0 ? -1 : 0;
+    struct row row = row_begin(store, STATEMENT_MARKER_ADVANCE);
+    row_put_natural(&row, user.created);
+    row_put_number(&row, access.view.number);
+    // A marker never moves back, so one in the future would hide new messages for ever.
+    row_put_natural(&row, marker->id < store->history.last_id ? marker->id : store->history.last_id);
+    row_put_natural(&row, store->history.markers + 1);
+    if (row_run(&row, err) != 0) return -1;
+    if (sqlite3_changes(store->db) == 0) return 0;
+    store->history.markers++;
+    store->history_changed = true;
+    return 0;
+}
+
+enum outcome apply_read(struct store *store, const struct change *change, struct answer *answer,
+                        struct err *err) {
+    struct read_marker marker;
+    (void)answer;
+    for (struct str rest = change->value; read_marker_next(&rest, &marker);)
+        if (advance_marker(store, &marker, err) != 0) return OUTCOME_FAILED;
+    return OUTCOME_DONE;
+}
+
+// Scans the room's index from the newest row back to the marker.
+static int count_unread(struct store *store, uint64_t account, const struct room_view *view,
+                        struct room_unread *unread, struct err *err) {
+    struct row row = row_begin(store, STATEMENT_MESSAGES_NEWEST);
+    int more = 0;
+    row_put_number(&row, view->number);
+    row_put_natural(&row, view->floor);
+    row_put_natural(&row, view->since);
+    for (unsigned scanned = 0; scanned < UNREAD_SCAN && unread->unread < UNREAD_MAX; scanned++) {
+        if ((more = row_next(&row, err)) != 1) break;
+        uint64_t id = row_natural(&row, 0);
+        bool readable = row_number(&row, 2) != 0;
+        if (readable && unread->last == 0) unread->last = id;
+        if (id <= unread->read && unread->last != 0) break;
+        if (readable && row_natural(&row, 1) != account) unread->unread++;
+    }
+    row_end(&row);
+    return more < 0 ? -1 : 0;
+}
+
+int store_unread(struct store *store, const struct uuid *account, const struct room_view *view,
+                 struct room_unread *unread, struct err *err) {
+    uint64_t created;
+    int64_t marker = 0;
+    *unread = (struct room_unread){0};
+    int found = uuid_owner(store, STATEMENT_ACCOUNT_OWNER, account, &created, err);
+    if (found != 1) return found;
+    struct row row = row_begin(store, STATEMENT_MARKER);
+    row_put_natural(&row, created);
+    row_put_number(&row, view->number);
+    if (row_take_number(&row, &marker, err) < 0) return -1;
+    unread->read = (uint64_t)marker;
+    return count_unread(store, created, view, unread, err);
+}
+
+int store_markers_after(struct store *store, uint64_t after, unsigned limit,
+                        bool (*each)(const struct read_marker *marker, uint64_t serial, void *context),
+                        void *context, struct err *err) {
+    struct row row = row_begin(store, STATEMENT_MARKERS_AFTER);
+    int count = 0, more;
+    row_put_natural(&row, after);
+    row_put_natural(&row, limit);
+    while ((more = row_next(&row, err)) == 1) {
+        struct read_marker marker = {.room.direct = row_number(&row, 2) != 0, .id = row_natural(&row, 3)};
+        if (!row_uuid(&row, 0, &marker.account) || !row_uuid(&row, 1, &marker.room.uuid)) {
+            more = row_damaged(&row, err);
+            break;
+        }
+        count++;
+        if (!each(&marker, row_natural(&row, 4), context)) break;
+    }
+    row_end(&row);
+    return more < 0 ? -1 : count;
+}

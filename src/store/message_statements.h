@@ -1,0 +1,144 @@
+// The prepared SQL statements of rooms and their messages. statements.h includes this file.
+#pragma once
+
+// Every query for a room returns these columns (rooms.c). The table aliases are `m` for the account's
+// membership and `r` for the room. Either row may be missing, and its columns then read as 0.
+#define ROOM_VIEW_COLUMNS                                                                                    \
+    "m.joined, m.muted, m.moderator, m.after_id, r.live_only, r.past_all, r.max_age_ms, "                    \
+    "r.oldest_ms IS NULL, r.lost, r.cleared, r.imported_clock "
+#define GROUP_ROOM_COLUMNS "g.created, g.uuid, g.name, g.speakers, g.members, " ROOM_VIEW_COLUMNS
+#define DIRECT_ROOM_SELECT                                                                                   \
+    "SELECT r.id, iif(a = ?1, b, a), login, NULL, 2, 0, 0, 0, 0, 0, 1, 0, oldest_ms IS NULL, lost, "         \
+    "cleared, 0 "                                                                                            \
+    "FROM rooms r LEFT JOIN accounts ON uuid = iif(a = ?1, b, a) "
+
+// This condition is true for a row that an unfinished bulk deletion will remove.
+#define MESSAGE_IS_PURGED                                                                                    \
+    "EXISTS (SELECT 1 FROM purges p WHERE p.author = m.author AND p.progress IS NOT NULL "                   \
+    "AND m.id <= p.until AND (p.room IS NULL OR p.room = m.room))"
+
+// An edit notice (kind 4) has no body of its own, so that replaced or deleted text does not stay behind.
+#define MESSAGE_SELECT                                                                                       \
+    "SELECT m.id, m.kind, m.imported, m.target, m.origin, m.number, m.room, r.group_uuid, r.a, r.b, "        \
+    "u.uuid, "                                                                                               \
+    "m.clock, r.past_all, m.at_ms, m.edited_ms, m.key, m.fingerprint, "                                      \
+    "CASE WHEN m.kind = 4 THEN (SELECT t.body FROM messages t WHERE t.id = m.target AND t.room = m.room "    \
+    "AND t.author = m.author) ELSE m.body END, m.id <= r.cleared OR " MESSAGE_IS_PURGED " "                  \
+    "FROM messages m CROSS JOIN rooms r ON r.id = m.room CROSS JOIN usage u ON u.author = m.author "
+
+// Retention selects the rows to remove with these columns (retention.c).
+#define REMOVAL_SELECT "SELECT id, room, author, kind, elapsed_ms, length(body) FROM messages "
+
+#define MESSAGE_STATEMENTS(X)                                                                                \
+    X(HISTORY, true,                                                                                         \
+      "SELECT last_id, generation_began, row_count, bytes, stored, evicted, markers, upgraded FROM history") \
+    X(HISTORY_KEEP, false,                                                                                   \
+      "UPDATE history SET last_id = ?1, generation_began = ?2, row_count = ?3, bytes = ?4, stored = ?5, "    \
+      "evicted = ?6, markers = ?7")                                                                          \
+    X(ROOM_SETTINGS, true,                                                                                   \
+      "SELECT key, value FROM settings WHERE key IN ('herald.history.size', 'herald.history.age', "          \
+      "'herald.history.rate', 'herald.general', 'herald.direct')")                                           \
+    X(ROOM_USER, true,                                                                                       \
+      "SELECT created, enabled, credential_version FROM accounts WHERE uuid = ?1 AND NOT disabled")          \
+    X(ROOM_OF_GROUP, true,                                                                                   \
+      "SELECT " GROUP_ROOM_COLUMNS "FROM groups g "                                                          \
+      "LEFT JOIN membership m ON m.account = ?1 AND m.grp = g.created "                                      \
+      "LEFT JOIN rooms r ON r.id = g.created WHERE g.uuid = ?2")                                             \
+    X(ROOMS_OF_GROUPS, true,                                                                                 \
+      "SELECT " GROUP_ROOM_COLUMNS "FROM membership m CROSS JOIN groups g ON g.created = m.grp "             \
+      "LEFT JOIN rooms r ON r.id = g.created WHERE m.account = ?1 ORDER BY m.grp")                           \
+    X(ROOM_GENERAL, true,                                                                                    \
+      "SELECT 0, r.group_uuid, '" GENERAL_ALIAS "', NULL, (SELECT accounts FROM meta), " ROOM_VIEW_COLUMNS   \
+      "FROM rooms r LEFT JOIN membership m ON m.account = ?1 AND m.grp = 0 WHERE r.id = 0")                  \
+    X(ROOM_DIRECT, true, DIRECT_ROOM_SELECT "WHERE (a = ?1 AND b = ?2) OR (a = ?2 AND b = ?1)")              \
+    X(ROOMS_DIRECT, true, DIRECT_ROOM_SELECT "WHERE a = ?1 OR b = ?1")                                       \
+    X(ROOMS_STARTED, false, "SELECT count(*), (SELECT min(id) FROM rooms) FROM rooms WHERE a = ?1")          \
+    X(ROOMS_SHARED, true,                                                                                    \
+      "SELECT 1 FROM membership x CROSS JOIN membership y ON y.account = ?2 AND y.grp = x.grp "              \
+      "WHERE x.account = ?1 AND x.grp > 0 LIMIT 1")                                                          \
+    X(ROOMS_LOST, true, "SELECT id, group_uuid, a, b, lost FROM rooms WHERE lost > ?1 ORDER BY lost")        \
+    X(ROOM_USE, false,                                                                                       \
+      "INSERT INTO rooms (id, group_uuid, a, b, past_all, oldest_ms) VALUES (?1, ?2, ?3, ?4, ?1 < 0, ?5) "   \
+      "ON CONFLICT (id) DO UPDATE SET oldest_ms = min(coalesce(oldest_ms, ?5), ?5)")                         \
+    X(ROOM_OPTIONS, false,                                                                                   \
+      "INSERT INTO rooms (id, group_uuid, live_only, past_all, max_age_ms) VALUES (?1, ?2, ?3, ?4, ?5) "     \
+      "ON CONFLICT (id) DO UPDATE SET live_only = ?3, past_all = ?4, max_age_ms = ?5")                       \
+    X(ROOM_LOSE, false, "UPDATE rooms SET lost = ?2 WHERE id = ?1 AND lost < ?2")                            \
+    X(ROOM_IMPORTED, false,                                                                                  \
+      "UPDATE rooms SET lost = ?2, imported_clock = max(imported_clock, ?3) WHERE id = ?1")                  \
+    X(ROOM_OLDEST, false, "UPDATE rooms SET oldest_ms = ?2 WHERE id = ?1")                                   \
+    X(ROOM_CLEAR, false, "UPDATE rooms SET cleared = max(cleared, ?2), clearing = 1 WHERE id = ?1")          \
+    X(ROOM_CLEARING, false, "SELECT id, cleared FROM rooms WHERE clearing ORDER BY id LIMIT 1")              \
+    X(ROOM_CLEARED, false, "UPDATE rooms SET clearing = 0 WHERE id = ?1")                                    \
+    X(ROOM_DELETE, false, "DELETE FROM rooms WHERE id = ?1")                                                 \
+    X(ROOM_DUE_OWN, true,                                                                                    \
+      "SELECT id, oldest_ms + max_age_ms, max_age_ms FROM rooms "                                            \
+      "WHERE max_age_ms > 0 AND oldest_ms IS NOT NULL ORDER BY oldest_ms + max_age_ms, id LIMIT 1")          \
+    X(ROOM_DUE_DEFAULT, true,                                                                                \
+      "SELECT id, oldest_ms + ?1, ?1 FROM rooms "                                                            \
+      "WHERE max_age_ms = 0 AND oldest_ms IS NOT NULL ORDER BY oldest_ms, id LIMIT 1")                       \
+    X(MEMBER_ENABLED, false, "UPDATE membership SET after_id = ?2 WHERE account = ?1")                       \
+    X(GENERAL_MEMBERS, true,                                                                                 \
+      "SELECT " ACCOUNT_COLUMNS "secret_hash IS NOT NULL, created, muted, moderator FROM accounts "          \
+      "LEFT JOIN membership ON account = created AND grp = 0 "                                               \
+      "WHERE ?1 IS NOT NULL AND created > ?2 AND NOT disabled ORDER BY created LIMIT ?3")                    \
+    X(MESSAGE, true, MESSAGE_SELECT "WHERE m.id = ?1")                                                       \
+    X(MESSAGES, true, MESSAGE_SELECT "WHERE m.id > ?1 AND m.id <= ?2 ORDER BY m.id")                         \
+    X(MESSAGE_NAMED, true, "SELECT id FROM messages WHERE origin = ?1 AND number = ?2 AND target IS NULL")   \
+    X(MESSAGE_KEYED, false, "SELECT id, fingerprint FROM messages WHERE key = ?1")                           \
+    X(MESSAGE_AFTER, true,                                                                                   \
+      "SELECT id FROM messages WHERE room = ?1 AND id > ?2 AND id < ?3 ORDER BY id LIMIT 1")                 \
+    X(MESSAGE_BEFORE, true,                                                                                  \
+      "SELECT id FROM messages WHERE room = ?1 AND id > ?2 AND id < ?3 ORDER BY id DESC LIMIT 1")            \
+    X(MESSAGE_NEXT_AGE, false, "SELECT elapsed_ms FROM messages WHERE id > ?1 ORDER BY id LIMIT 1")          \
+    X(MESSAGES_NEWEST, true,                                                                                 \
+      "SELECT id, author, kind = 1 AND clock >= ?3 AND NOT " MESSAGE_IS_PURGED " "                           \
+      "FROM messages m WHERE room = ?1 AND id > ?2 ORDER BY id DESC")                                        \
+    X(MESSAGE_ADD, false,                                                                                    \
+      "INSERT INTO messages (id, room, author, kind, imported, clock, at_ms, elapsed_ms, edited_ms, "        \
+      "origin, number, key, fingerprint, body) VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)")           \
+    X(MESSAGE_NOTICE, false,                                                                                 \
+      "INSERT INTO messages (id, room, author, kind, imported, clock, at_ms, elapsed_ms, edited_ms, "        \
+      "target, origin, number, body) SELECT ?2, room, author, ?3, 0, clock, ?4, ?5, 0, id, origin, number, " \
+      "?6 "                                                                                                  \
+      "FROM messages WHERE id = ?1")                                                                         \
+    X(MESSAGE_EDIT, false, "UPDATE messages SET body = ?2, edited_ms = ?3 WHERE id = ?1")                    \
+    X(MESSAGE_ERASE, false, "UPDATE messages SET kind = 2, body = NULL, fingerprint = NULL WHERE id = ?1")   \
+    X(MESSAGE_REMOVE, false, "DELETE FROM messages WHERE id = ?1")                                           \
+    X(REMOVALS_OF_ROOM, false, REMOVAL_SELECT "WHERE room = ?1 AND id > ?2 AND id <= ?3 ORDER BY id")        \
+    X(REMOVALS_OF_AUTHOR, false, REMOVAL_SELECT "WHERE author = ?1 AND id > ?2 AND id <= ?3 ORDER BY id")    \
+    X(USAGE_ADD, false, "INSERT INTO usage (author, bytes, uuid) VALUES (?1, ?2, ?3)")                       \
+    X(USAGE_CHANGE, false, "UPDATE usage SET bytes = bytes + ?2 WHERE author = ?1")                          \
+    X(USAGE_CHANGE_BY_MESSAGE, false,                                                                        \
+      "UPDATE usage SET bytes = bytes + ?2 WHERE author = (SELECT author FROM messages WHERE id = ?1)")      \
+    X(USAGE_AUTHOR, false,                                                                                   \
+      "SELECT coalesce((SELECT created FROM accounts WHERE uuid = ?1), "                                     \
+      "(SELECT max(author) FROM usage WHERE uuid = ?1), min(coalesce((SELECT min(author) FROM usage), 0), "  \
+      "0) - 1)")                                                                                             \
+    X(USAGE_LARGEST, false, "SELECT author FROM usage ORDER BY bytes DESC, author DESC LIMIT 1")             \
+    X(PURGE_ADD, false,                                                                                      \
+      "INSERT INTO purges (author, room, until, progress) SELECT author, ?2, ?3, 0 FROM usage "              \
+      "WHERE uuid = ?1 ORDER BY author")                                                                     \
+    X(PURGE_NEXT, false,                                                                                     \
+      "SELECT number, author, room, until, progress FROM purges WHERE progress IS NOT NULL "                 \
+      "ORDER BY author, number LIMIT 1")                                                                     \
+    X(PURGE_PROGRESS, false, "UPDATE purges SET progress = ?2 WHERE number = ?1")                            \
+    X(PURGE_COVERS, false,                                                                                   \
+      "SELECT 1 FROM purges WHERE author = ?1 AND (room IS NULL OR room = ?2) AND until >= ?3")              \
+    X(REMOVALS_PENDING, true,                                                                                \
+      "SELECT EXISTS (SELECT 1 FROM purges WHERE progress IS NOT NULL) OR "                                  \
+      "EXISTS (SELECT 1 FROM rooms WHERE clearing)")                                                         \
+    X(BULK_DELETIONS, true,                                                                                  \
+      "SELECT group_uuid, NULL, cleared FROM rooms WHERE cleared > ?1 AND cleared < ?2 UNION ALL "           \
+      "SELECT r.group_uuid, u.uuid, until FROM purges p JOIN usage u ON u.author = p.author "                \
+      "LEFT JOIN rooms r ON r.id = p.room WHERE until > ?1 AND (p.room IS NULL OR r.cleared < ?2)")          \
+    X(MARKER, true, "SELECT id FROM reads WHERE account = ?1 AND room = ?2")                                 \
+    X(MARKERS_AFTER, true,                                                                                   \
+      "SELECT uuid, coalesce(r.group_uuid, iif(a = uuid, b, a)), r.id < 0, reads.id, serial FROM reads "     \
+      "CROSS JOIN accounts ON created = account CROSS JOIN rooms r ON r.id = room "                          \
+      "WHERE serial > ?1 ORDER BY serial LIMIT ?2")                                                          \
+    X(MARKER_ADVANCE, false,                                                                                 \
+      "INSERT INTO reads (account, room, id, serial) VALUES (?1, ?2, ?3, ?4) "                               \
+      "ON CONFLICT (account, room) DO UPDATE SET id = ?3, serial = ?4 WHERE id < ?3")                        \
+    X(MARKERS_OF_ACCOUNT_DELETE, false, "DELETE FROM reads WHERE account = ?1")                              \
+    X(MARKERS_OF_ROOM_DELETE, false, "DELETE FROM reads WHERE room = ?1")

@@ -1,0 +1,278 @@
+// Reads stored room messages. See messages.h.
+#include "store/messages_private.h"
+
+#include <assert.h>
+#include <string.h>
+
+enum { // the columns of MESSAGE_SELECT
+    COLUMN_ID,
+    COLUMN_KIND,
+    COLUMN_IMPORTED,
+    COLUMN_TARGET,
+    COLUMN_ORIGIN,
+    COLUMN_NUMBER,
+    COLUMN_ROOM,
+    COLUMN_GROUP,
+    COLUMN_A,
+    COLUMN_B,
+    COLUMN_AUTHOR,
+    COLUMN_CLOCK,
+    COLUMN_PAST_ALL,
+    COLUMN_AT,
+    COLUMN_EDITED,
+    COLUMN_KEY,
+    COLUMN_FINGERPRINT,
+    COLUMN_BODY,
+    COLUMN_HIDDEN,
+};
+
+// --- single rows ---------------------------------------------------------------------------------------------
+
+struct room_ref stored_message_room(const struct stored_message *message, const struct uuid *reader) {
+    if (message->room >= ROOM_GENERAL) return (struct room_ref){.uuid = message->group};
+    bool is_first = memcmp(&message->pair[0], reader, sizeof *reader) == 0;
+    return (struct room_ref){.uuid = message->pair[is_first], .direct = true};
+}
+
+static bool copy_message(struct row *row, struct stored_message *message, bool *hidden) {
+    struct str key;
+    uint64_t target = row_natural(row, COLUMN_TARGET);
+    *message = (struct stored_message){
+        .id = row_natural(row, COLUMN_ID),
+        .kind = (enum message_kind)row_number(row, COLUMN_KIND),
+        .imported = row_number(row, COLUMN_IMPORTED) != 0,
+        .number = row_natural(row, COLUMN_NUMBER),
+        .room = row_number(row, COLUMN_ROOM),
+        .clock = row_natural(row, COLUMN_CLOCK),
+        .past_all = row_number(row, COLUMN_PAST_ALL) != 0,
+        .at_ms = row_number(row, COLUMN_AT),
+        .edited_ms = row_number(row, COLUMN_EDITED),
+        .key.fingerprint = row_natural(row, COLUMN_FINGERPRINT),
+    };
+    bool whole = message->room >= ROOM_GENERAL ? row_uuid(row, COLUMN_GROUP, &message->group)
+                                               : row_uuid(row, COLUMN_A, &message->pair[0]) &&
+                                                     row_uuid(row, COLUMN_B, &message->pair[1]);
+    if (!whole || !row_uuid(row, COLUMN_AUTHOR, &message->author) ||
+        !row_str(row, COLUMN_ORIGIN, &message->origin) || !row_str(row, COLUMN_KEY, &key) ||
+        !row_str(row, COLUMN_BODY, &message->body))
+        return false;
+    if (key.len == sizeof message->key.digest) memcpy(message->key.digest, key.ptr, key.len);
+    message->message = target != 0 ? target : message->id;
+    if (message->origin.len == 0) {
+        message->origin = STR(MESSAGE_ORIGIN);
+        message->number = message->message;
+    }
+    *hidden = row_number(row, COLUMN_HIDDEN) != 0 ||
+              (message->kind == MESSAGE_EDIT_NOTICE && message->body.len == 0);
+    return true;
+}
+
+int message_read(struct store *store, uint64_t id, bool *hidden, message_callback *each, void *context,
+                 struct err *err) {
+    struct stored_message message;
+    struct row row = row_begin(store, STATEMENT_MESSAGE);
+    row_put_natural(&row, id);
+    int found = row_next(&row, err);
+    if (found == 1 && !copy_message(&row, &message, hidden)) found = row_damaged(&row, err);
+    if (found == 1) (void)each(&message, context);
+    row_end(&row);
+    return found;
+}
+
+int message_id_of(struct store *store, struct str origin, uint64_t number, uint64_t *id, struct err *err) {
+    int64_t named = 0;
+    *id = number;
+    if (origin.len == 0 || str_equal_text(origin, MESSAGE_ORIGIN)) return 1;
+    struct row row = row_begin(store, STATEMENT_MESSAGE_NAMED);
+    row_put_str(&row, origin);
+    row_put_natural(&row, number);
+    int found = row_take_number(&row, &named, err);
+    *id = (uint64_t)named;
+    return found;
+}
+
+// --- filtering -----------------------------------------------------------------------------------------------
+
+struct filter {
+    unsigned kinds;
+    uint64_t since; // the lowest database revision to pass
+    message_callback *each;
+    void *context;
+    bool hidden; // This describes the current row.
+    bool ended;  // The callback has ended the list.
+    int count;
+};
+
+static bool pass(const struct stored_message *message, void *context) {
+    struct filter *filter = context;
+    if (filter->hidden || (filter->kinds & message->kind) == 0 || message->clock < filter->since) return true;
+    if (message->imported && (filter->kinds & MESSAGE_IMPORTED) == 0) return true;
+    filter->count++;
+    filter->ended = !filter->each(message, filter->context);
+    return true;
+}
+
+int store_message(struct store *store, struct str origin, uint64_t number, message_callback *each,
+                  void *context, struct err *err) {
+    struct filter filter = {.kinds = MESSAGES_HISTORY | MESSAGE_TOMBSTONE, .each = each, .context = context};
+    uint64_t id;
+    int found = message_id_of(store, origin, number, &id, err);
+    if (found == 1) found = message_read(store, id, &filter.hidden, pass, &filter, err);
+    return found == 1 ? filter.count : found;
+}
+
+static void finish(struct message_query *query, uint64_t last_id) {
+    query->finished = true;
+    if (!query->backward && query->position < last_id) query->position = last_id;
+}
+
+// --- all rooms -----------------------------------------------------------------------------------------------
+
+int store_messages_all(struct store *store, struct message_query *query, message_callback *each,
+                       void *context, struct err *err) {
+    struct filter filter = {.kinds = query->kinds, .each = each, .context = context};
+    struct history_state state;
+    struct stored_message message;
+    int more = 1;
+    assert(!query->backward);
+    query->finished = false;
+    if (store_history_state(store, &state, err) != 0) return -1;
+    struct row row = row_begin(store, STATEMENT_MESSAGES);
+    row_put_natural(&row, query->position);
+    row_put_natural(&row, state.last_id);
+    for (unsigned scanned = 0; scanned < query->scan_max && !filter.ended; scanned++) {
+        more = row_next(&row, err);
+        if (more == 1 && !copy_message(&row, &message, &filter.hidden)) more = row_damaged(&row, err);
+        if (more != 1) break;
+        query->position = message.id;
+        (void)pass(&message, &filter);
+    }
+    row_end(&row);
+    if (more == 0) finish(query, state.last_id);
+    return more < 0 ? -1 : filter.count;
+}
+
+// --- one account's rooms -------------------------------------------------------------------------------------
+// Each room has a cursor on the index of its rows, and the query takes the nearest of them in turn.
+
+struct room_cursor {
+    int64_t room;
+    uint64_t floor, since; // See struct room_view.
+    uint64_t next;         // The room's next row in the direction of the query, or 0 if there is none.
+};
+
+static int advance(struct store *store, struct room_cursor *cursor, const struct message_query *query,
+                   uint64_t last_id, struct err *err) {
+    uint64_t above = cursor->floor, below = last_id + 1;
+    int64_t next = 0;
+    if (query->backward && query->position < below) below = query->position;
+    if (!query->backward && query->position > above) above = query->position;
+    struct row row = row_begin(store, query->backward ? STATEMENT_MESSAGE_BEFORE : STATEMENT_MESSAGE_AFTER);
+    row_put_number(&row, cursor->room);
+    row_put_natural(&row, above);
+    row_put_natural(&row, below);
+    int found = row_take_number(&row, &next, err);
+    cursor->next = (uint64_t)next;
+    return found < 0 ? -1 : 0;
+}
+
+static struct room_cursor *nearest(struct room_cursor *cursors, size_t count, bool backward) {
+    struct room_cursor *best = NULL;
+    for (size_t i = 0; i < count; i++)
+        if (cursors[i].next != 0 && (!best || (cursors[i].next > best->next) == backward)) best = &cursors[i];
+    return best;
+}
+
+static int merge_rooms(struct store *store, struct room_cursor *cursors, size_t count,
+                       struct message_query *query, struct filter *filter, struct err *err) {
+    struct history_state state;
+    struct room_cursor *cursor;
+    query->finished = false;
+    if (store_history_state(store, &state, err) != 0) return -1;
+    for (size_t i = 0; i < count; i++)
+        if (advance(store, &cursors[i], query, state.last_id, err) != 0) return -1;
+    for (unsigned scanned = 0; (cursor = nearest(cursors, count, query->backward)) != NULL; scanned++) {
+        if (filter->ended || scanned == query->scan_max) return filter->count;
+        filter->since = cursor->since;
+        query->position = cursor->next;
+        if (message_read(store, cursor->next, &filter->hidden, pass, filter, err) < 0 ||
+            advance(store, cursor, query, state.last_id, err) != 0)
+            return -1;
+    }
+    finish(query, state.last_id);
+    return filter->count;
+}
+
+static struct room_cursor cursor_of(const struct room_view *view) {
+    return (struct room_cursor){.room = view->number, .floor = view->floor, .since = view->since};
+}
+
+int store_messages_in(struct store *store, const struct room_view *view, struct message_query *query,
+                      message_callback *each, void *context, struct err *err) {
+    struct filter filter = {.kinds = query->kinds, .each = each, .context = context};
+    struct room_cursor cursor = cursor_of(view);
+    return merge_rooms(store, &cursor, 1, query, &filter, err);
+}
+
+static bool add_cursor(const struct room_view *view, void *cursors) {
+    struct room_cursor cursor = cursor_of(view);
+    return buf_append(cursors, &cursor, sizeof cursor) == 0;
+}
+
+int store_messages_of(struct store *store, const struct uuid *account, enum room_scope scope,
+                      struct message_query *query, message_callback *each, void *context, struct err *err) {
+    struct filter filter = {.kinds = query->kinds, .each = each, .context = context};
+    struct buf cursors = {0};
+    int rc = store_room_views(store, account, scope, add_cursor, &cursors, err);
+    size_t count = cursors.len / sizeof(struct room_cursor);
+    if (rc >= 0 && (size_t)rc != count) rc = err_set(err, ERR_MEMORY, "out of memory");
+    void *array = cursors.data;
+    if (rc >= 0) rc = merge_rooms(store, array, count, query, &filter, err);
+    buf_free(&cursors);
+    return rc;
+}
+
+// --- removed rows --------------------------------------------------------------------------------------------
+
+int store_rooms_lost(struct store *store, uint64_t after,
+                     bool (*each)(const struct room_loss *loss, void *context), void *context,
+                     struct err *err) {
+    struct row row = row_begin(store, STATEMENT_ROOMS_LOST);
+    int count = 0, more;
+    row_put_natural(&row, after);
+    while ((more = row_next(&row, err)) == 1) {
+        struct room_loss loss = {.room = row_number(&row, 0), .lost = row_natural(&row, 4)};
+        if (!row_uuid(&row, 1, &loss.group) || !row_uuid(&row, 2, &loss.pair[0]) ||
+            !row_uuid(&row, 3, &loss.pair[1])) {
+            more = row_damaged(&row, err);
+            break;
+        }
+        count++;
+        if (!each(&loss, context)) break;
+    }
+    row_end(&row);
+    return more < 0 ? -1 : count;
+}
+
+int store_bulk_deletions(struct store *store, uint64_t after,
+                         bool (*each)(const struct message_change *erase, void *context), void *context,
+                         struct err *err) {
+    struct row row = row_begin(store, STATEMENT_BULK_DELETIONS);
+    int count = 0, more;
+    row_put_natural(&row, after);
+    row_put_natural(&row, MESSAGE_ID_MAX); // The rooms of deleted groups are cleared up to this ID.
+    while ((more = row_next(&row, err)) == 1) {
+        struct message_change erase = {.id = row_natural(&row, 2)};
+        if (!row_uuid(&row, 0, &erase.room.uuid) || !row_uuid(&row, 1, &erase.author)) {
+            more = row_damaged(&row, err);
+            break;
+        }
+        erase.scope = uuid_is_nil(&erase.room.uuid) ? ERASE_AUTHOR
+                      : uuid_is_nil(&erase.author)  ? ERASE_ROOM
+                                                    : ERASE_AUTHOR_IN_ROOM;
+        count++;
+        if (!each(&erase, context)) break;
+    }
+    row_end(&row);
+    return more < 0 ? -1 : count;
+}

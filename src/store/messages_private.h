@@ -1,0 +1,106 @@
+// What the files behind rooms.h and messages.h share with each other and with the rest of this folder.
+//
+// Functions that change the database run in the writer's transaction, which must be rolled back after -1.
+#pragma once
+
+#include "store/internal.h"
+
+// --- history.c -----------------------------------------------------------------------------------------------
+
+// The writer keeps the row of `history` in store->history during a transaction. These load and save it.
+int history_begin(struct store *store, struct err *err);
+int history_commit(struct store *store, struct err *err);
+// Returns a new ID, which is at least `now_us` unless that time is implausibly late.
+uint64_t history_next_id(struct store *store, uint64_t now_us);
+// Notes that a new epoch or replicated log begins.
+void history_new_generation(struct store *store);
+// Updates read markers and memberships after a change of an account or a setting has been done.
+int history_follow(struct store *store, const struct change *change, const struct answer *answer,
+                   struct err *err);
+
+// Runs a statement that takes one or two numbers and returns no rows.
+int run_with_number(struct store *store, enum statement which, int64_t number, struct err *err);
+int run_with_numbers(struct store *store, enum statement which, int64_t first, int64_t second,
+                     struct err *err);
+// Reads the first column of the only row, and ends the statement. Returns 1, 0 if there is no row, or -1.
+int row_take_number(struct row *row, int64_t *number, struct err *err);
+// Reads a UUID that may be NULL, which gives the nil UUID.
+bool row_uuid(struct row *row, int column, struct uuid *uuid);
+
+// --- rooms.c -------------------------------------------------------------------------------------------------
+
+struct room_user { // an enabled account
+    struct uuid uuid;
+    uint64_t created, enabled, credential_version; // See struct account.
+};
+// Returns 1 if the account exists and is enabled, 0 if not, or -1. A `credential` other than 0 must be its
+// current credential version.
+int room_user_find(struct store *store, const struct uuid *account, uint64_t credential,
+                   struct room_user *user, struct err *err);
+
+struct room_access {
+    struct room_view view;
+    bool member; // The user belongs to the group, or the room is General or direct.
+    bool empty;  // The room's row is missing, or has no `oldest_ms`.
+};
+// Finds a room regardless of permissions and settings. A direct room is found only if it has been used.
+int room_find(struct store *store, const struct room_user *user, const struct room_ref *room,
+              struct room_access *access, struct err *err);
+// Finds a room that the user can read, as store_room_view does.
+int room_find_readable(struct store *store, const struct room_user *user, const struct room_ref *room,
+                       struct room_access *access, struct err *err);
+// Makes the checks of store_may_post for the author of a change and the given room.
+enum outcome room_may_post(struct store *store, const struct change *change, const struct room_ref *room,
+                           struct room_user *user, struct room_access *access, struct err *err);
+// Prepares a room's row for a message of that age, and numbers a direct room at its first use. Returns DONE,
+// FULL or FAILED.
+enum outcome room_use(struct store *store, const struct uuid *author, struct room_view *view,
+                      int64_t elapsed_ms, struct err *err);
+// Stores the options that a GROUP_ADD or GROUP_MODIFY sets.
+int room_set_options(struct store *store, const struct group *group, const struct room_change *change,
+                     struct err *err);
+
+// --- messages.c ----------------------------------------------------------------------------------------------
+
+// Passes the row with this ID to `each`, whatever its kind. Sets *hidden if readers must not see the row.
+int message_read(struct store *store, uint64_t id, bool *hidden, message_callback *each, void *context,
+                 struct err *err);
+// Finds the ID that belongs to a name. For MESSAGE_ORIGIN or an empty origin, the row need not exist.
+int message_id_of(struct store *store, struct str origin, uint64_t number, uint64_t *id, struct err *err);
+
+// --- apply_message.c, apply_import.c, markers.c --------------------------------------------------------------
+
+apply_function apply_message, apply_edit, apply_erase, apply_import, apply_read;
+
+struct new_message {
+    uint64_t id, clock;
+    int64_t room, author; // `author` is the key of the table `usage`.
+    const struct uuid *author_uuid;
+    int64_t at_ms, elapsed_ms, edited_ms;
+    bool imported;
+    const char *origin; // NULL unless the message keeps an older name.
+    uint64_t number;
+    struct message_key key;
+    struct str body; // It is empty for a tombstone.
+};
+// Inserts a row and charges it to its author.
+int message_insert(struct store *store, const struct new_message *message, struct err *err);
+// Finds the row with this key. Sets *same unless that row's content is known to differ.
+int message_find_key(struct store *store, const struct message_key *key, uint64_t *id, bool *same,
+                     struct err *err);
+// These overwrite a message whose body has `size` bytes, and append the notice.
+int message_replace(struct store *store, const struct change *change, uint64_t id, size_t size,
+                    int64_t edited_ms, struct err *err);
+int message_erase(struct store *store, const struct change *change, uint64_t id, size_t size,
+                  struct err *err);
+
+// --- retention.c ---------------------------------------------------------------------------------------------
+
+// Evicts rows while the history is larger than herald.history.size.
+int retention_evict(struct store *store, struct err *err);
+// Continues expiry, bulk deletions and eviction after elapsed time has advanced by `ms`.
+int retention_tick(struct store *store, uint32_t ms, struct err *err);
+// Applies an ERASE with a scope other than ERASE_ONE.
+apply_function apply_bulk_erase;
+// Hides the messages of a deleted group and starts removing them.
+int retention_delete_room(struct store *store, uint64_t group, struct err *err);

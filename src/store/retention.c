@@ -1,0 +1,346 @@
+// Removes rows from the message history: by size (eviction), by age (expiry) and on request (bulk deletion).
+//
+// All of it happens while a change or a tick is applied, and never at a commit, because nodes group batches
+// into commits differently. The work per step is bounded, so no transaction delays account changes for long.
+#include "store/messages_private.h"
+
+#define CHUNK_ROWS 64   // rows that are selected at a time, and evicted from one author
+#define STEP_ROWS  1000 // the most rows that one change or tick removes
+// Removed pages are overwritten with zeros, so a row counts once more for each of these many bytes.
+#define BYTES_PER_ROW 16384
+#define SWEEP_MS      100 // A busy server ticks with every batch, but looks for work only this often.
+// Eviction frees up to this much more than necessary, so that it need not run for every message.
+#define EVICTION_SLACK (UINT64_C(64) << 10)
+
+struct candidate {
+    uint64_t id;
+    int64_t room, author, elapsed_ms, bytes;
+    bool tombstone;
+};
+
+struct chunk {
+    struct candidate rows[CHUNK_ROWS];
+    size_t count; // Fewer than CHUNK_ROWS means that no more rows match.
+};
+
+// One step's removals. Consecutive rows usually share their author and room, so those updates are deferred.
+struct sweep {
+    struct store *store;
+    struct err *err;
+    int64_t budget; // rows
+    int64_t author, freed;
+    int64_t room;
+    uint64_t lost;
+};
+
+// --- removing rows -------------------------------------------------------------------------------------------
+
+static int select_chunk(struct sweep *sweep, enum statement which, int64_t owner, uint64_t after,
+                        uint64_t until, struct chunk *chunk) {
+    struct row row = row_begin(sweep->store, which);
+    int more = 0;
+    row_put_number(&row, owner);
+    row_put_natural(&row, after);
+    row_put_natural(&row, until);
+    for (chunk->count = 0; chunk->count < CHUNK_ROWS && (more = row_next(&row, sweep->err)) == 1;
+         chunk->count++)
+        chunk->rows[chunk->count] = (struct candidate){
+            .id = row_natural(&row, 0),
+            .room = row_number(&row, 1),
+            .author = row_number(&row, 2),
+            .tombstone = row_number(&row, 3) == MESSAGE_TOMBSTONE,
+            .elapsed_ms = row_number(&row, 4),
+            .bytes = MESSAGE_OVERHEAD + row_number(&row, 5),
+        };
+    row_end(&row);
+    return more < 0 ? -1 : 0;
+}
+
+static int flush_usage(struct sweep *sweep) {
+    int64_t freed = sweep->freed;
+    sweep->freed = 0;
+    return freed == 0
+               ? 0
+               : run_with_numbers(sweep->store, STATEMENT_USAGE_CHANGE, sweep->author, -freed, sweep->err);
+}
+
+static int flush_lost(struct sweep *sweep) {
+    int64_t lost = (int64_t)sweep->lost;
+    sweep->lost = 0;
+    return lost == 0 ? 0 : run_with_numbers(sweep->store, STATEMENT_ROOM_LOSE, sweep->room, lost, sweep->err);
+}
+
+static int flush(struct sweep *sweep) {
+    return flush_usage(sweep) != 0 ? -1 : flush_lost(sweep);
+}
+
+// Removes a row, and raises its room's `lost` to the given ID. No subscriber can miss a tombstone.
+static int remove_row(struct sweep *sweep, const struct candidate *row, uint64_t lost) {
+    struct store *store = sweep->store;
+    if ((row->author != sweep->author && flush_usage(sweep) != 0) ||
+        (row->room != sweep->room && flush_lost(sweep) != 0))
+        return -1;
+    sweep->author = row->author;
+    sweep->freed += row->bytes;
+    sweep->room = row->room;
+    if (!row->tombstone && lost > sweep->lost) sweep->lost = lost;
+    sweep->budget -= 1 + row->bytes / BYTES_PER_ROW;
+    store->history.rows--;
+    store->history.bytes -= (uint64_t)row->bytes;
+    store->history_changed = true;
+    return run_with_number(store, STATEMENT_MESSAGE_REMOVE, (int64_t)row->id, sweep->err);
+}
+
+// Each of the following steps returns 1 if it did some work, 0 if there was none, and -1 on error.
+typedef int sweep_step(struct sweep *sweep);
+
+// --- eviction ------------------------------------------------------------------------------------------------
+
+// The author with the most bytes loses their oldest rows, so a flood evicts only the flooder's own messages.
+static int evict(struct sweep *sweep, uint64_t limit) {
+    struct store *store = sweep->store;
+    struct chunk chunk;
+    int64_t author = 0;
+    uint64_t goal = limit - (limit / 64 < EVICTION_SLACK ? limit / 64 : EVICTION_SLACK);
+    struct row largest = row_begin(store, STATEMENT_USAGE_LARGEST);
+    if (row_take_number(&largest, &author, sweep->err) < 0 ||
+        select_chunk(sweep, STATEMENT_REMOVALS_OF_AUTHOR, author, 0, MESSAGE_ID_MAX, &chunk) != 0)
+        return -1;
+    for (size_t i = 0; i < chunk.count && store->history.bytes > goal && sweep->budget > 0; i++) {
+        if (remove_row(sweep, &chunk.rows[i], chunk.rows[i].id) != 0) return -1;
+        store->history.evicted++;
+    }
+    return chunk.count > 0;
+}
+
+// --- expiry --------------------------------------------------------------------------------------------------
+
+struct due_room {
+    int64_t room;
+    int64_t due_ms; // No row of the room expires before this elapsed time.
+    int64_t age_ms;
+};
+
+static int take_earlier(struct row *row, struct due_room *due, struct err *err) {
+    int found = row_next(row, err);
+    if (found == 1 && row_number(row, 1) < due->due_ms)
+        *due = (struct due_room){row_number(row, 0), row_number(row, 1), row_number(row, 2)};
+    row_end(row);
+    return found < 0 ? -1 : 0;
+}
+
+// Finds the room whose oldest row expires first. If no row can expire, due_ms is INT64_MAX.
+static int find_due_room(struct store *store, const struct room_settings *settings, struct due_room *due,
+                         struct err *err) {
+    *due = (struct due_room){.due_ms = INT64_MAX};
+    struct row own = row_begin(store, STATEMENT_ROOM_DUE_OWN);
+    if (take_earlier(&own, due, err) != 0) return -1;
+    if (settings->age_ms == 0) return 0;
+    struct row others = row_begin(store, STATEMENT_ROOM_DUE_DEFAULT);
+    row_put_natural(&others, settings->age_ms);
+    return take_earlier(&others, due, err);
+}
+
+static int expire_step(struct sweep *sweep) {
+    struct store *store = sweep->store;
+    struct room_settings settings;
+    struct due_room due;
+    struct chunk chunk;
+    size_t i = 0;
+    if (store_room_settings(store, &settings, sweep->err) != 0 ||
+        find_due_room(store, &settings, &due, sweep->err) != 0)
+        return -1;
+    if (due.due_ms > store->meta.elapsed_ms) return 0;
+    if (select_chunk(sweep, STATEMENT_REMOVALS_OF_ROOM, due.room, 0, MESSAGE_ID_MAX, &chunk) != 0) return -1;
+    for (; i < chunk.count && sweep->budget > 0 &&
+           chunk.rows[i].elapsed_ms + due.age_ms <= store->meta.elapsed_ms;
+         i++)
+        if (remove_row(sweep, &chunk.rows[i], chunk.rows[i].id) != 0) return -1;
+    if (i == CHUNK_ROWS) return 1;
+    struct row oldest = row_begin(store, STATEMENT_ROOM_OLDEST);
+    row_put_number(&oldest, due.room);
+    if (i < chunk.count)
+        row_put_number(&oldest, chunk.rows[i].elapsed_ms);
+    else
+        row_put_nothing(&oldest);
+    return row_run(&oldest, sweep->err) != 0 ? -1 : 1;
+}
+
+// --- bulk deletion -------------------------------------------------------------------------------------------
+// The rows are hidden from readers at once, by `rooms.cleared` or a row of `purges`, and removed over time.
+
+static int clear_step(struct sweep *sweep) {
+    struct store *store = sweep->store;
+    struct chunk chunk;
+    size_t i = 0;
+    struct row row = row_begin(store, STATEMENT_ROOM_CLEARING);
+    int found = row_next(&row, sweep->err);
+    int64_t room = found == 1 ? row_number(&row, 0) : 0;
+    uint64_t until = found == 1 ? row_natural(&row, 1) : 0;
+    row_end(&row);
+    if (found != 1) return found;
+    if (select_chunk(sweep, STATEMENT_REMOVALS_OF_ROOM, room, 0, until, &chunk) != 0) return -1;
+    for (; i < chunk.count && sweep->budget > 0; i++)
+        if (remove_row(sweep, &chunk.rows[i], 0) != 0) return -1;
+    if (i == CHUNK_ROWS || i < chunk.count) return 1;
+    enum statement finish = until == MESSAGE_ID_MAX ? STATEMENT_ROOM_DELETE : STATEMENT_ROOM_CLEARED;
+    return run_with_number(store, finish, room, sweep->err) != 0 ? -1 : 1;
+}
+
+struct purge {
+    int64_t number, author, room;
+    bool all_rooms;
+    uint64_t until, progress; // The author's rows up to `progress` have been examined.
+};
+
+static int find_purge(struct store *store, struct purge *purge, struct err *err) {
+    struct row row = row_begin(store, STATEMENT_PURGE_NEXT);
+    int found = row_next(&row, err);
+    if (found == 1)
+        *purge = (struct purge){.number = row_number(&row, 0),
+                                .author = row_number(&row, 1),
+                                .all_rooms = sqlite3_column_type(row.statement, 2) == SQLITE_NULL,
+                                .room = row_number(&row, 2),
+                                .until = row_natural(&row, 3),
+                                .progress = row_natural(&row, 4)};
+    row_end(&row);
+    return found;
+}
+
+static int purge_step(struct sweep *sweep) {
+    struct store *store = sweep->store;
+    struct purge purge;
+    struct chunk chunk;
+    size_t i = 0;
+    int found = find_purge(store, &purge, sweep->err);
+    if (found != 1) return found;
+    if (select_chunk(sweep, STATEMENT_REMOVALS_OF_AUTHOR, purge.author, purge.progress, purge.until,
+                     &chunk) != 0)
+        return -1;
+    // A new ID reaches subscribers who are up to date, so that they drop the messages that they show.
+    uint64_t lost = history_next_id(store, 0);
+    for (; i < chunk.count && sweep->budget > 0; i++) {
+        purge.progress = chunk.rows[i].id;
+        if (!purge.all_rooms && chunk.rows[i].room != purge.room)
+            sweep->budget--;
+        else if (remove_row(sweep, &chunk.rows[i], lost) != 0)
+            return -1;
+    }
+    struct row row = row_begin(store, STATEMENT_PURGE_PROGRESS);
+    row_put_number(&row, purge.number);
+    if (i == CHUNK_ROWS || i < chunk.count)
+        row_put_natural(&row, purge.progress);
+    else
+        row_put_nothing(&row);
+    return row_run(&row, sweep->err) != 0 ? -1 : 1;
+}
+
+// --- running the steps ---------------------------------------------------------------------------------------
+
+// Repeats a step while it finds work. A step that removes nothing still uses up the budget of one row.
+static int repeat(struct sweep *sweep, sweep_step *step) {
+    while (sweep->budget > 0) {
+        int64_t before = sweep->budget;
+        int worked = step(sweep);
+        if (worked <= 0) return worked;
+        if (flush(sweep) != 0) return -1;
+        if (sweep->budget == before) sweep->budget--;
+    }
+    return 0;
+}
+
+static int run_steps(struct store *store, sweep_step *step, struct err *err) {
+    struct sweep sweep = {.store = store, .err = err, .budget = STEP_ROWS};
+    return repeat(&sweep, step);
+}
+
+// Rows that are already hidden go first, so that they never cost anybody a readable message.
+static int make_space_step(struct sweep *sweep) {
+    struct room_settings settings;
+    if (store_room_settings(sweep->store, &settings, sweep->err) != 0) return -1;
+    if (sweep->store->history.bytes <= settings.size) return 0;
+    int worked = clear_step(sweep);
+    if (worked == 0) worked = purge_step(sweep);
+    return worked == 0 ? evict(sweep, settings.size) : worked;
+}
+
+int retention_evict(struct store *store, struct err *err) {
+    return run_steps(store, make_space_step, err);
+}
+
+int retention_tick(struct store *store, uint32_t ms, struct err *err) {
+    static sweep_step *const steps[] = {clear_step, purge_step, expire_step, make_space_step};
+    struct sweep sweep = {.store = store, .err = err, .budget = STEP_ROWS};
+    int64_t now_ms = store->meta.elapsed_ms;
+    if (store->history.last_id == 0 || now_ms / SWEEP_MS == (now_ms - ms) / SWEEP_MS) return 0;
+    for (size_t i = 0; i < sizeof steps / sizeof *steps; i++)
+        if (repeat(&sweep, steps[i]) != 0) return -1;
+    return 0;
+}
+
+int store_history_due(struct store *store, uint64_t *ms, struct err *err) {
+    struct history_state state;
+    struct room_settings settings;
+    struct store_meta meta;
+    struct due_room due;
+    int64_t pending = 0;
+    *ms = UINT64_MAX;
+    if (store_history_state(store, &state, err) != 0) return -1;
+    if (state.last_id == 0) return 0;
+    struct row row = row_begin(store, STATEMENT_REMOVALS_PENDING);
+    if (row_take_number(&row, &pending, err) < 0 || store_room_settings(store, &settings, err) != 0 ||
+        store_meta(store, &meta, err) != 0 || find_due_room(store, &settings, &due, err) != 0)
+        return -1;
+    if (pending || state.bytes > settings.size || due.due_ms <= meta.elapsed_ms)
+        *ms = 0;
+    else if (due.due_ms != INT64_MAX)
+        *ms = (uint64_t)(due.due_ms - meta.elapsed_ms);
+    return 0;
+}
+
+// --- requests ------------------------------------------------------------------------------------------------
+
+int retention_delete_room(struct store *store, uint64_t group, struct err *err) {
+    if (run_with_numbers(store, STATEMENT_ROOM_CLEAR, (int64_t)group, (int64_t)MESSAGE_ID_MAX, err) != 0)
+        return -1;
+    if (sqlite3_changes(store->db) == 0) return 0;
+    if (run_with_number(store, STATEMENT_MARKERS_OF_ROOM_DELETE, (int64_t)group, err) != 0) return -1;
+    return run_steps(store, clear_step, err);
+}
+
+static int clear_room(struct store *store, int64_t room, uint64_t until, struct err *err) {
+    if (run_with_numbers(store, STATEMENT_ROOM_CLEAR, room, (int64_t)until, err) != 0 ||
+        run_with_numbers(store, STATEMENT_ROOM_LOSE, room, (int64_t)store->history.last_id, err) != 0)
+        return -1;
+    return run_steps(store, clear_step, err);
+}
+
+static int purge_author(struct store *store, const struct message_change *erase, int64_t room, uint64_t until,
+                        struct err *err) {
+    struct row row = row_begin(store, STATEMENT_PURGE_ADD);
+    row_put_bytes(&row, erase->author.bytes, sizeof erase->author.bytes);
+    if (erase->scope == ERASE_AUTHOR)
+        row_put_nothing(&row);
+    else
+        row_put_number(&row, room);
+    row_put_natural(&row, until);
+    return row_run(&row, err) != 0 ? -1 : run_steps(store, purge_step, err);
+}
+
+enum outcome apply_bulk_erase(struct store *store, const struct change *change, struct answer *answer,
+                              struct err *err) {
+    const struct message_change *erase = &change->message;
+    struct room_access access = {0};
+    (void)answer;
+    if (!admin_allows(change)) return OUTCOME_FORBIDDEN;
+    if (erase->scope != ERASE_AUTHOR) {
+        int found =
+            erase->room.direct ? 0 : room_find(store, &(struct room_user){0}, &erase->room, &access, err);
+        if (found != 1) return found < 0 ? OUTCOME_FAILED : OUTCOME_ABSENT;
+    }
+    uint64_t until = history_next_id(store, erase->now_us);
+    if (erase->id != 0 && erase->id < until) until = erase->id;
+    int rc = erase->scope == ERASE_ROOM ? clear_room(store, access.view.number, until, err)
+                                        : purge_author(store, erase, access.view.number, until, err);
+    return rc == 0 ? OUTCOME_DONE : OUTCOME_FAILED;
+}
