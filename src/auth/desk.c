@@ -4,6 +4,7 @@
 #include "auth/audit.h"
 #include "auth/policy.h"
 #include "base/log.h"
+#include "store/apps.h"
 #include "store/directory.h"
 
 #include <assert.h>
@@ -39,11 +40,19 @@ static void desk_busy(struct request *request) {
     desk_answer(request, VERDICT_BUSY, "", "the server is overloaded; try again in a moment");
 }
 
+static struct throttle *throttle_of(const struct request *request) {
+    return request->shared_address ? request->desk->shared_throttle : request->desk->throttle;
+}
+
 // 1 found, 0 not there, -1 the database failed.
 static int desk_look_up(struct desk *desk, struct request *request) {
     struct err err;
     request->as_of = proposer_clock(desk->proposer); // before: what is found is then no older
     int found = store_find(desk->store, request->login.fold, &request->account, &request->credential, &err);
+    int admitted =
+        found > 0 && request->directory ? store_directory_admits(desk->store, &request->account, &err) : 1;
+    request->barred = request->account.disabled || admitted != 1;
+    if (admitted < 0) found = -1;
     if (found < 0) log_error(L_MSG("cannot look up an account"), L_STR("why", err.text));
     request->looked_up = found > 0;
     return found;
@@ -58,7 +67,9 @@ static void desk_resolve(struct desk *desk, struct request *request) {
     struct email email;
     // An invalid login is treated like any unknown login.
     if (login_parse(username, &request->login, NULL) != 0) memset(&request->login, 0, sizeof request->login);
-    if (request->kind != REQUEST_VERIFY || email_parse_stored(username, &email, NULL) != 0) return;
+    if (request->kind != REQUEST_VERIFY || request->directory ||
+        email_parse_stored(username, &email, NULL) != 0)
+        return;
     if (store_find(desk->store, request->login.fold, &account, NULL, NULL) == 0 &&
         store_find_verified(desk->store, email.fold, &account, NULL) == 1)
         (void)login_parse(str_of(account.login), &request->login, NULL);
@@ -69,7 +80,7 @@ static void desk_count(atomic_uint_fast64_t *counter) {
 }
 
 static void desk_login_ok(struct desk *desk, struct request *request) {
-    throttle_login_succeeded(desk->throttle, address_key(&request->from), request->login.fold);
+    throttle_login_succeeded(throttle_of(request), address_key(&request->from), request->login.fold);
     if (!request->looked_up && desk_look_up(desk, request) <= 0) { // one by a lock has just become an account
         desk_busy(request);
         return;
@@ -79,7 +90,7 @@ static void desk_login_ok(struct desk *desk, struct request *request) {
 }
 
 static void desk_login_failed(struct desk *desk, struct request *request) {
-    throttle_login_failed(desk->throttle, address_key(&request->from), request->login.fold,
+    throttle_login_failed(throttle_of(request), address_key(&request->from), request->login.fold,
                           loop_now(desk->loop));
     desk_count(&desk->failed);
     audit_from(AUDIT_login_failed, &request->from, (struct audit){.login = buf_str(&request->username)});
@@ -112,15 +123,15 @@ static void on_caught_up(struct proposal *proposal, void *context) {
     struct request *request = catching_up->request;
     struct desk *desk = request->desk;
     struct account before = request->account;
-    bool known = request->looked_up;
+    bool known = request->looked_up, barred = request->barred;
     free(catching_up);
     desk->catching_up--;
     request->certain = true;
     desk_resolve(desk, request);
-    bool changed = desk_look_up(desk, request) > 0 &&
-                   (!known || memcmp(&before.uuid, &request->account.uuid, sizeof before.uuid) != 0 ||
-                    before.credential_version != request->account.credential_version ||
-                    before.disabled != request->account.disabled);
+    bool changed =
+        desk_look_up(desk, request) > 0 &&
+        (!known || memcmp(&before.uuid, &request->account.uuid, sizeof before.uuid) != 0 ||
+         before.credential_version != request->account.credential_version || barred != request->barred);
     if (changed && !desk->stopping)
         desk_login_account(desk, request);
     else
@@ -144,7 +155,7 @@ static bool desk_catch_up(struct desk *desk, struct request *request) {
 static void desk_verified(struct desk *desk, struct request *request) {
     struct address from = request->from;
     desk->jobs--;
-    throttle_login_end(desk->throttle, address_key(&from), request->login.fold);
+    throttle_login_end(throttle_of(request), address_key(&from), request->login.fold);
     if (!request->worked) {
         desk_busy(request); // the pool is closing, or memory is out, or too many wait to be told
     } else if (!request->verified) {
@@ -178,7 +189,7 @@ static void verify_done(struct mail *mail, void *context) {
 
 static void desk_verify(struct desk *desk, struct request *request) {
     struct address_key from = address_key(&request->from);
-    if (throttle_login_room(desk->throttle, from, request->login.fold) != THROTTLE_ROOM) {
+    if (throttle_login_room(throttle_of(request), from, request->login.fold) != THROTTLE_ROOM) {
         if (desk_may_keep(desk, request)) DL_APPEND(desk->queued, request);
         return;
     }
@@ -187,7 +198,7 @@ static void desk_verify(struct desk *desk, struct request *request) {
         desk_busy(request);
         return;
     }
-    throttle_login_begin(desk->throttle, from, request->login.fold, loop_now(desk->loop));
+    throttle_login_begin(throttle_of(request), from, request->login.fold, loop_now(desk->loop));
     desk->jobs++;
 }
 
@@ -199,7 +210,7 @@ static void desk_login_account(struct desk *desk, struct request *request) {
                     "the server cannot read its account database; try again later");
         return;
     }
-    if (found == 0 || request->account.disabled || request->credential.hash[0] == '\0') {
+    if (found == 0 || request->barred || request->credential.hash[0] == '\0') {
         // The same work as for a wrong secret: the time does not tell which names exist.
         str_copy(str_of(secret_hash_of_nobody()), request->credential.hash, sizeof request->credential.hash);
     } else if (verified_has(desk->verified, &request->account.uuid, request->account.credential_version,
@@ -219,6 +230,10 @@ static void desk_await(struct lock *lock, struct request *login) {
 
 static void desk_login_now(struct desk *desk, struct request *request) {
     struct lock *lock;
+    if (request->directory) { // No application admits a login that is only reserved.
+        desk_login_account(desk, request);
+        return;
+    }
     switch (locks_login(&desk->tree.node->locks, request->login.fold, buf_str(&request->secret), &lock)) {
     case LOCK_LOGIN_UNKNOWN: desk_login_account(desk, request); break;
     case LOCK_LOGIN_WAIT: desk_await(lock, request); break;
@@ -247,8 +262,8 @@ static void desk_login(struct desk *desk, struct request *request) {
         return;
     }
     desk_resolve(desk, request);
-    uint64_t delay = throttle_login_delay(desk->throttle, address_key(&request->from), request->login.fold,
-                                          loop_now(desk->loop));
+    uint64_t delay = throttle_login_delay(throttle_of(request), address_key(&request->from),
+                                          request->login.fold, loop_now(desk->loop));
     if (delay > 0) desk_count(&desk->delayed);
     if (delay > 0 && request->kind == REQUEST_VERIFY)
         desk_wait(request, delay);
@@ -266,7 +281,7 @@ static void desk_go_on(struct desk *desk, const struct address *from) {
     DL_FOREACH_SAFE(desk->queued, request, next) {
         struct address_key its = address_key(&request->from);
         if (memcmp(&its, &key, sizeof key) != 0) continue;
-        enum throttle_room room = throttle_login_room(desk->throttle, key, request->login.fold);
+        enum throttle_room room = throttle_login_room(throttle_of(request), key, request->login.fold);
         if (room == THROTTLE_ADDRESS_FULL) return;
         if (room == THROTTLE_PAIR_FULL) continue;
         DL_DELETE(desk->queued, request);
@@ -501,6 +516,7 @@ static void set_limits(struct desk *desk) {
                                            .delay_max_ms = settings->login_delay_max_ms,
                                            .registers_per_minute = settings->registers_per_minute};
     throttle_set_limits(desk->throttle, &limits);
+    throttle_set_limits(desk->shared_throttle, &limits);
     verified_set_keep(desk->verified, settings->verified_ms);
 }
 
@@ -530,8 +546,11 @@ bool desk_idle(const struct desk *desk) {
 static int start(struct desk *desk, const char *directory, struct err *err) {
     const struct desk_settings *settings = &desk->settings;
     desk->throttle = throttle_open(&(struct throttle_limits){0});
+    desk->shared_throttle = throttle_open(&(struct throttle_limits){0});
     desk->verified = verified_open(settings->verified_entries, settings->verified_ms);
-    if (desk->throttle == NULL || desk->verified == NULL) return err_set(err, ERR_MEMORY, "out of memory");
+    if (desk->throttle == NULL || desk->shared_throttle == NULL || desk->verified == NULL)
+        return err_set(err, ERR_MEMORY, "out of memory");
+    throttle_ignore_addresses(desk->shared_throttle);
     set_limits(desk);
     desk->timer = timer_open(desk->loop, on_timer, desk, err);
     if (desk->timer != NULL) desk->store = store_open_reader(directory, err);
@@ -570,7 +589,8 @@ void desk_close(struct desk *desk) {
     if (desk->pool != NULL) pool_close(desk->pool);
     store_close(desk->store);
     timer_close(desk->timer);
-    if (desk->throttle != NULL) throttle_close(desk->throttle);
+    throttle_close(desk->throttle);
+    throttle_close(desk->shared_throttle);
     if (desk->verified != NULL) verified_close(desk->verified);
     free(desk);
 }

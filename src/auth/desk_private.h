@@ -21,6 +21,7 @@ struct desk {
     struct store *store; // a reader
     struct pool *pool;
     struct throttle *throttle;
+    struct throttle *shared_throttle; // for requests with shared_address
     struct verified *verified;
     struct request *held;    // by the throttle, until a time
     struct request *queued;  // by the throttle, until one of their address that is being verified is decided

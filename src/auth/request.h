@@ -31,6 +31,10 @@ struct request {
     void *asker; // for `answered`
     struct address from;
     struct buf username, secret; // wiped with the request
+    // VERIFY of an LDAP bind: the username is never an e-mail address, and an account that no directory
+    // application admits fails exactly like a disabled one.
+    bool directory;
+    bool shared_address; // VERIFY: many users share `from`, so failures count only per login
 
     // the answer
     enum verdict verdict;
@@ -48,6 +52,7 @@ struct request {
     uint64_t foreign_ms;          // what their hash took
     struct job job;
     bool looked_up, verified, worked;
+    bool barred;     // The account that was looked up may not log in.
     bool certain;    // LOGIN, VERIFY: all that other members had acknowledged before is looked up, too
     uint64_t due_ms; // held back until
     struct request *next, *prev;

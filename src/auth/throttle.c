@@ -41,6 +41,7 @@ struct throttle {
     struct secret_key key;
     struct throttle_limits limits;
     struct table pairs, addresses, buckets;
+    bool ignores_addresses; // `addresses` stays empty.
 };
 
 // --- tables ---------------------------------------------------------------------------------------------
@@ -181,7 +182,7 @@ void throttle_login_begin(struct throttle *throttle, struct address_key from, co
                           uint64_t now_ms) {
     struct secret_digest pair = digest_of(throttle, from, fold), address = digest_of(throttle, from, NULL);
     count_begun(&throttle->pairs, &pair, now_ms);
-    count_begun(&throttle->addresses, &address, now_ms);
+    if (!throttle->ignores_addresses) count_begun(&throttle->addresses, &address, now_ms);
 }
 
 void throttle_login_end(struct throttle *throttle, struct address_key from, const char *fold) {
@@ -204,7 +205,7 @@ void throttle_login_failed(struct throttle *throttle, struct address_key from, c
                            uint64_t now_ms) {
     struct secret_digest pair = digest_of(throttle, from, fold), address = digest_of(throttle, from, NULL);
     count_failure(throttle, &throttle->pairs, &pair, now_ms);
-    count_failure(throttle, &throttle->addresses, &address, now_ms);
+    if (!throttle->ignores_addresses) count_failure(throttle, &throttle->addresses, &address, now_ms);
 }
 
 void throttle_login_succeeded(struct throttle *throttle, struct address_key from, const char *fold) {
@@ -258,6 +259,10 @@ void throttle_close(struct throttle *throttle) {
     clear(&throttle->buckets);
     secret_wipe(&throttle->key, sizeof throttle->key);
     free(throttle);
+}
+
+void throttle_ignore_addresses(struct throttle *throttle) {
+    throttle->ignores_addresses = true;
 }
 
 void throttle_set_limits(struct throttle *throttle, const struct throttle_limits *limits) {

@@ -27,6 +27,8 @@ struct throttle;
 struct throttle *throttle_open(const struct throttle_limits *limits); // NULL: memory is out
 void throttle_close(struct throttle *throttle);
 void throttle_set_limits(struct throttle *throttle, const struct throttle_limits *limits);
+// From now on, failed logins count only per address and name, and never per address alone.
+void throttle_ignore_addresses(struct throttle *throttle);
 
 // How long an attempt from `from` for `fold` has to wait before it is looked at: milliseconds, 0: none. Time
 // since the last failure counts as waited, so asking again after the wait says 0 unless another one failed.

@@ -68,6 +68,11 @@ void secret_digest(const struct secret_key *key, struct str secret, struct secre
     end(&state, digest);
 }
 
+void token_digest(struct str text, struct secret_digest *digest) {
+    static const struct secret_key key = {.bytes = "herald admin token"};
+    secret_digest(&key, text, digest);
+}
+
 void secret_digest2(const struct secret_key *key, struct str first, struct str second,
                     struct secret_digest *digest) {
     crypto_generichash_state state;

@@ -35,6 +35,8 @@ void secret_token(char token[SECRET_TOKEN_SIZE]);
 
 // BLAKE2b-256 of `secret` under `key`: fast, for comparing and for feeding secret_hash.
 void secret_digest(const struct secret_key *key, struct str secret, struct secret_digest *digest);
+// The digest under which a random token or client secret is stored. It is the same on every server.
+void token_digest(struct str text, struct secret_digest *digest);
 // One digest over two parts, unambiguous about where the first ends.
 void secret_digest2(const struct secret_key *key, struct str first, struct str second,
                     struct secret_digest *digest);

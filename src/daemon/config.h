@@ -6,6 +6,7 @@
 #include "base/log.h"
 #include "daemon/options.h"
 #include "http/http_settings.h"
+#include "ldap/ldap_settings.h"
 #include "serve/conn_limits.h"
 #include "stream/settings.h"
 
@@ -61,6 +62,7 @@ struct config {
     struct desk_settings desk;
     struct stream_settings stream; // secret: also what secret_file holds
     struct http_settings http;
+    struct ldap_settings ldap;
     struct {
         char address[128], join[1001];
         char join_file[CONFIG_PATH_MAX + 1], etcd[CONFIG_PATH_MAX + 1];
@@ -97,6 +99,7 @@ struct settings {
     struct desk_settings desk;
     struct stream_settings stream;
     struct http_settings http;
+    struct ldap_settings ldap;
     bool serves_http; // else there is only the control socket
 };
 

@@ -122,6 +122,22 @@ static void check_origins(const struct config *config, struct complaints *compla
              "such as https://app.example.org, separated by commas");
 }
 
+static void check_ldap(const struct config *config, struct complaints *complaints) {
+    char place[OPTION_PLACE_SIZE];
+    struct dn_base base;
+    if (config->ldap.listen.len > 0) check_exposed(config, OPTION_ldap, &config->ldap.listen, complaints);
+    if (dn_base_init(&base, config->ldap.base)) {
+        dn_base_fini(&base);
+        return;
+    }
+    option_place(config, OPTION_ldap_base, place);
+    complain(
+        complaints, place,
+        "ldap_base = %s is not a valid base DN; permitted: a DN that starts with dc=, o= or ou=, such as "
+        "dc=example,dc=org",
+        config->ldap.base);
+}
+
 static void check_address(const struct config *config, struct complaints *complaints) {
     const char *address = config->http.address;
     char place[OPTION_PLACE_SIZE];
@@ -185,6 +201,7 @@ static void check_together(const struct config *config, struct complaints *compl
     check_tls(config, complaints);
     check_origins(config, complaints);
     check_address(config, complaints);
+    check_ldap(config, complaints);
     if (stream->tree.connect_count > 0 && !stream->tree.secret[0] && complaints->count == 0) {
         bool course = config->course.connect_port >= 0 || config->course.connect_host[0];
         option_place(config, OPTION_connect, place);

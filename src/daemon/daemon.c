@@ -22,6 +22,7 @@
 #include "daemon/option.h"
 #include "daemon/systemd.h"
 #include "http/server.h"
+#include "ldap/server.h"
 #include "net/inherited_sockets.h"
 #include "serve/workers.h"
 #include "store/cache.h"
@@ -57,6 +58,7 @@ struct daemon {
     struct stream *stream;
     struct http_server *http; // also when only the control socket is there
     bool serves_http;         // it listens
+    struct ldap_server *ldap; // NULL if LDAP is off
     unsigned draining;
     struct signal_watch *signals[WATCHED];
     struct timer *watchdog; // of the service manager; NULL: none
@@ -120,7 +122,9 @@ static void reload(struct daemon *daemon) {
     desk_reload(daemon->on.desk, &settings.desk);
     stream_reload(daemon->stream, &settings.stream);
     settings.http.tls = daemon->tls;
+    settings.http.ldap_port = ldap_server_port(daemon->ldap);
     if (settings.serves_http) http_server_reload(daemon->http, &settings.http);
+    ldap_server_reload(daemon->ldap, &settings.ldap);
     log_info(L_MSG("configuration reloaded"));
 out:
     if (fresh) config_wipe(fresh);
@@ -162,6 +166,7 @@ static void caught(void *context, int number) {
     log_info(L_MSG("stopping"), L_STR("signal", name));
     daemon->draining = 2;
     http_server_drain(daemon->http, drained, daemon);
+    ldap_server_drain(daemon->ldap);
     desk_stop(daemon->on.desk);
     stream_drain(daemon->stream, drained, daemon);
 }
@@ -260,7 +265,7 @@ static int open_stream(struct daemon *daemon, struct settings *settings, struct 
         daemon->tls = certificate_serve(config, &settings->stream, err);
         if (!daemon->tls) return -1;
     }
-    settings->stream.tls = settings->http.tls = daemon->tls;
+    settings->stream.tls = settings->http.tls = settings->ldap.tls = daemon->tls;
     daemon->stream = stream_open(&daemon->on, &settings->stream, err);
     return daemon->stream ? 0 : -1;
 }
@@ -287,7 +292,15 @@ static int listen_for_http(struct daemon *daemon, struct err *err) {
 static int open_http(struct daemon *daemon, const struct settings *settings, struct err *err) {
     daemon->http = http_server_open(&daemon->on, &settings->http, daemon->stream, daemon->member, err);
     if (!daemon->http) return -1;
+    http_server_add_metrics(daemon->http, ldap_server_metrics, daemon->ldap);
     return settings->serves_http ? listen_for_http(daemon, err) : 0;
+}
+
+static int open_ldap(struct daemon *daemon, struct settings *settings, struct err *err) {
+    if (settings->ldap.listen.len == 0) return 0;
+    daemon->ldap = ldap_server_open(&daemon->on, &settings->ldap, daemon->member, err);
+    settings->http.ldap_port = ldap_server_port(daemon->ldap);
+    return daemon->ldap ? 0 : -1;
 }
 
 // Else it is learnt when clients are turned away.
@@ -391,8 +404,9 @@ struct daemon *daemon_open(struct config *config, const struct machine *machine,
         (daemon->mailbox = mailbox_open(daemon->loop, daemon, err)) && watch_signals(daemon, err) == 0 &&
         open_log(daemon, err) == 0 && open_cache(daemon, err) == 0 && open_proposer(daemon, err) == 0 &&
         open_serving(daemon, settings, err) == 0 && open_stream(daemon, settings, err) == 0 &&
-        open_http(daemon, settings, err) == 0 && open_membership(daemon, err) == 0 &&
-        workers_start(daemon->on.workers, err) == 0 && open_watchdog(daemon, err) == 0) {
+        open_ldap(daemon, settings, err) == 0 && open_http(daemon, settings, err) == 0 &&
+        open_membership(daemon, err) == 0 && workers_start(daemon->on.workers, err) == 0 &&
+        open_watchdog(daemon, err) == 0) {
         say_listening(daemon, settings);
         inherited_sockets_forget();
         systemd_ready();
@@ -426,6 +440,7 @@ void daemon_close(struct daemon *daemon) {
     if (daemon->stream) log_totals(daemon->stream);
     stream_close(daemon->stream);
     http_server_close(daemon->http);
+    ldap_server_close(daemon->ldap);
     desk_close(daemon->on.desk);
     conn_limits_close(daemon->on.visitors);
     workers_close(daemon->on.workers);

@@ -21,6 +21,12 @@ static const char *const more[OPTION_COUNT] = {
         "`localhost` is also accepted, and `[::]` includes IPv4. Give several addresses on separate lines or "
         "separated by commas. The first address is the one advertised. With `tls = off`, the server refuses "
         "to start on a non-loopback address unless `plaintext = yes`.",
+    [OPTION_ldap] =
+        "The port serves TLS 1.2 and 1.3 with the server's certificate. Clients on this machine may also "
+        "connect "
+        "without TLS. Only applications created with `herald app add --directory` can search the directory.",
+    [OPTION_ldap_base] =
+        "It must start with `dc=`, `o=` or `ou=`. Use the same value on all nodes of a cluster.",
     [OPTION_http] =
         "`auto` always uses loopback, regardless of `listen`. If `http` is not set and that port is in use, "
         "the server logs a warning and runs without the HTTP API.",
@@ -69,7 +75,7 @@ static const char *const more[OPTION_COUNT] = {
         "interface.",
     [OPTION_proxy_from] =
         "Give several on separate lines or separated by commas. Versions 1 and 2 of the PROXY protocol are "
-        "supported, on both the TCP and the HTTP port. Every connection from these addresses must start with "
+        "supported, on the TCP, HTTP and LDAP ports. Every connection from these addresses must start with "
         "the header, so a local proxy should connect from a dedicated address such as `127.0.0.2`. Limits, "
         "logs and `created_from` use the client's address. A proxy on this machine is assumed to terminate "
         "TLS, so its connections may be plaintext.",
@@ -119,7 +125,8 @@ static const char *const more[OPTION_COUNT] = {
         "password hashing.",
     [OPTION_max_message] = "Use the same value on all federated servers.",
     [OPTION_max_connections] =
-        "The limit covers TCP protocol and HTTP connections together. It cannot exceed the open file limit "
+        "The limit covers TCP protocol, HTTP and LDAP connections together. It cannot exceed the open file "
+        "limit "
         "minus the descriptors reserved for the server: 64, plus 4 per worker thread. At startup the server "
         "raises its soft limit to the hard limit.",
     [OPTION_connections_per_address] =

@@ -16,5 +16,5 @@ daemon_lib = static_library('herald-daemon',
     'value.c',
   ),
   include_directories: src,
-  dependencies: [http, dependency('inih')])
-daemon = declare_dependency(link_with: daemon_lib, include_directories: src, dependencies: [http, dependency('inih')])
+  dependencies: [http, ldap, dependency('inih')])
+daemon = declare_dependency(link_with: daemon_lib, include_directories: src, dependencies: [http, ldap, dependency('inih')])

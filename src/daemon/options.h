@@ -42,6 +42,10 @@
       "HTTP address; auto: 127.0.0.1 and the listen port plus 1")                                            \
     X(web, CHOICE, http.web, "yes", "no|yes", NULL, NULL, RELOAD, SERVER,                                    \
       "serve the web UI at / on the HTTP address")                                                           \
+    X(ldap, ADDRESS, ldap.listen, "off", NULL, NULL, "off", RESTART, SERVER,                                 \
+      "address of the read-only LDAP server, such as 0.0.0.0:636")                                           \
+    X(ldap_base, TEXT, ldap.base, "dc=herald", "1", "255", NULL, RESTART, SERVER,                            \
+      "base DN of the LDAP directory, such as dc=example,dc=org")                                            \
     X(registration, CHOICE, http.registration, "open", "open|admin", NULL, NULL, RELOAD, SERVER,             \
       "who may create accounts over HTTP")                                                                   \
     X(stream_registration, CHOICE, stream.registration, "open", "open|closed", NULL, NULL, RELOAD, SERVER,   \

@@ -74,6 +74,14 @@ static void decide_http(const struct config *config, struct settings *settings) 
                              address_parse("127.0.0.1", port > 0 ? (uint16_t)(port + 1) : 0, &http->listen));
 }
 
+static void decide_ldap(const struct config *config, struct settings *settings) {
+    settings->ldap = config->ldap;
+    str_copy(str_of(config->ldap.base), settings->http.ldap_base, sizeof settings->http.ldap_base);
+    settings->ldap.plaintext = settings->stream.plaintext;
+    settings->ldap.proxy_from = settings->stream.proxy_from;
+    settings->ldap.request_timeout_ms = settings->stream.first_message_timeout_ms;
+}
+
 int config_settings(const struct config *config, const struct machine *machine, struct settings *settings,
                     struct complaints *complaints) {
     uint64_t descriptors = machine->descriptors;
@@ -91,7 +99,10 @@ int config_settings(const struct config *config, const struct machine *machine, 
         stream->reel_segment_size = room > 1u << 20 ? room : 1u << 20;
     }
     decide_http(config, settings);
-    uint64_t kept = DESCRIPTORS_KEPT + (uint64_t)settings->workers * WORKER_KEPT;
+    decide_ldap(config, settings);
+    unsigned readers =
+        settings->ldap.listen.len > 0 ? 2 : 1; // LDAP has its own database reader on each worker.
+    uint64_t kept = DESCRIPTORS_KEPT + (uint64_t)settings->workers * readers * WORKER_KEPT;
     uint64_t free = descriptors > kept ? descriptors - kept : 1;
     if (settings->visitors.most == 0) {
         settings->visitors.most = between(free, 1, CONNECTIONS_MOST);

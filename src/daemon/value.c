@@ -195,7 +195,8 @@ static bool address_read(struct str text, struct address *address) {
 static int address_set(struct config *config, enum option_id id, struct str text) {
     struct address address = {0};
     for (size_t i = 0; option_of(id)->also && i < sizeof no_addresses / sizeof *no_addresses; i++) {
-        if (!str_equal_text(text, no_addresses[i].word)) continue;
+        if (!str_equal_text(text, no_addresses[i].word) || !strstr(option_of(id)->also, no_addresses[i].word))
+            continue;
         address.storage.any.sa_family = no_addresses[i].family;
         memcpy(field_of(config, id), &address, sizeof address);
         return 0;
@@ -377,8 +378,8 @@ int option_permitted(enum option_id id, struct buf *out) {
     case TYPE_PLACE:
         return buf_append_text(out, "a host name or numeric address, with an optional port, not a wildcard");
     case TYPE_ADDRESS:
-        return buf_printf(out, "a numeric address and a port, such as 127.0.0.1:3780 or [::]:3780%s",
-                          option->also ? ", or auto or off" : "");
+        return buf_printf(out, "a numeric address and a port, such as 127.0.0.1:3780 or [::]:3780, or %s",
+                          strstr(option->also, "auto") ? "auto or off" : "off");
     case TYPE_LISTEN:
         return buf_printf(
             out, "a numeric address and a port, such as 127.0.0.1:3780 or [::]:3780, at most %d of them",

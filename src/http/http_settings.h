@@ -28,6 +28,8 @@ struct http_settings {
     enum web web;                            // whether the web UI is served
     char allow_origin[CORS_ORIGINS_MAX + 1]; // origins allowed by CORS; empty for none
     char address[256];           // public URL, such as https://herald.example.org; empty if not configured
+    char ldap_base[256];         // the base DN, also while LDAP is off
+    uint16_t ldap_port;          // 0 while LDAP is off
     uint64_t request_timeout_ms; // time limit for receiving a complete request
     uint64_t idle_timeout_ms;    // time limit between requests, and for a client that does not read
     uint64_t drain_ms;

@@ -109,6 +109,12 @@ struct http_server *http_server_open(const struct serving *on, const struct http
     return NULL;
 }
 
+void http_server_add_metrics(struct http_server *server, int (*write)(void *context, struct buf *out),
+                             void *context) {
+    server->write_metrics = write;
+    server->metrics_context = context;
+}
+
 int http_server_listen(struct http_server *server, struct err *err) {
     server->listener = listener_open(server->on.loop, &server->settings.listen, on_accepted, server, err);
     if (server->listener == NULL) return -1;

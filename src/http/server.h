@@ -16,6 +16,9 @@ struct tls_context;
 // everything and returns NULL.
 struct http_server *http_server_open(const struct serving *on, const struct http_settings *settings,
                                      struct stream *stream, struct member *member, struct err *err);
+// Adds another server's metrics to /metrics. `write` runs on the worker threads, so call this before they start.
+void http_server_add_metrics(struct http_server *server, int (*write)(void *context, struct buf *out),
+                             void *context);
 // Starts listening for HTTP. Returns -1 on failure; the server can keep running without the listener.
 int http_server_listen(struct http_server *server, struct err *err);
 // Opens the port for other cluster nodes, which authenticate with mutual TLS (net/tls_mutual.h). The caller

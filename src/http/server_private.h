@@ -31,6 +31,8 @@ struct http_server {
     struct buf document; // docs/openapi.yaml
     // Operation names by route index, for metric labels. The last entry is for requests that match no route.
     const char *operations[METRICS_ROUTES + 1];
+    int (*write_metrics)(void *context, struct buf *out); // of another server, or NULL
+    void *metrics_context;
 
     // Graceful shutdown.
     unsigned workers_draining;

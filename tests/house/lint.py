@@ -19,7 +19,7 @@ from sources import CODE, NAMED, ROOT, files, includes, is_named, lines
 
 # The layer of each folder. A folder may include only its own headers and those of lower layers.
 FLOORS = {"base": 0, "wire": 1, "net": 1, "store": 2, "tree": 2, "etcd": 2, "lists": 2, "serve": 2, "cluster": 3,
-          "auth": 4, "stream": 5, "http": 6, "daemon": 7}
+          "auth": 4, "stream": 5, "http": 6, "ldap": 6, "daemon": 7}
 SIDES = {"client": {"base", "wire", "net"}, "ask": {"base", "net"},
          "cli": {"base", "wire", "net", "store", "lists", "client", "ask"}}
 # The layers within cli, where "" is the folder itself. main.c may include all of them.
@@ -38,7 +38,7 @@ DOORS = {
     "expat.h": "lists", "minizip/unzip.h": "lists",
     "yyjson.h": "wire", "uv.h": "net", "liburing.h": "net",
     "sqlite3.h": "store", "raft.h": "cluster", "llhttp.h": "http", "wslay/wslay.h": "http",
-    "ini.h": "daemon", "ares.h": "client", "histedit.h": "cli", "editline/readline.h": "cli",
+    "lber.h": "ldap", "ini.h": "daemon", "ares.h": "client", "histedit.h": "cli", "editline/readline.h": "cli",
 }
 DOOR_FOLDERS = {"openssl/": {"net"}, "curl/": {"net"}, "nghttp2/": {"bench"}}
 

@@ -83,9 +83,10 @@ static int write_visitors(const struct http_server *server, struct buf *out) {
     int rc = one(out, "herald_connections", "gauge", "Open connections of all protocols",
                  conn_limits_now(server->on.visitors));
     rc |= one(out, "herald_logins_succeeded_total", "counter",
-              "Successful logins over the stream protocol and HTTP", gauges.succeeded);
+              "Successful logins over the stream protocol, HTTP and LDAP", gauges.succeeded);
     rc |= one(out, "herald_logins_failed_total", "counter",
-              "Logins with a wrong username or password, over the stream protocol and HTTP", gauges.failed);
+              "Logins with a wrong username or password, over the stream protocol, HTTP and LDAP",
+              gauges.failed);
     rc |= one(out, "herald_logins_delayed_total", "counter",
               "Logins delayed or rate limited after earlier failures from the same address", gauges.delayed);
     rc |= one(out, "herald_hash_waiting", "gauge", "Passwords waiting to be hashed or verified",
@@ -286,6 +287,7 @@ int metrics_write(struct http_server *server, struct http_worker *worker, struct
               "Log lines dropped because they could not be written to standard error", log_lost());
     rc |= write_roll(server, worker, out) | write_cluster(server, out) | write_cache(server, out) |
           write_visitors(server, out) | write_stream(server, out) | write_requests(server, out);
+    if (server->write_metrics != NULL) rc |= server->write_metrics(server->metrics_context, out);
     for (unsigned i = 0; i < METRICS_HISTOGRAM_COUNT; i++) rc |= write_histogram(server, i, out);
     for (unsigned i = 0; i < server->worker_count; i++)
         followers += read_counter(&server->workers[i].metrics.followers);

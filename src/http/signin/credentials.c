@@ -361,8 +361,3 @@ void token_make(char text[TOKEN_TEXT_SIZE]) {
     text[len] = '\0';
     secret_wipe(bits, sizeof bits);
 }
-
-void token_digest(struct str text, struct secret_digest *digest) {
-    static const struct secret_key key = {.bytes = "herald admin token"}; // the same on every server
-    secret_digest(&key, text, digest);
-}

@@ -13,4 +13,3 @@ void link_make(struct change *change, const struct uuid *account, char secret[TO
 int link_write(struct buf *out, const char *address, const char *secret); // as JSON: "ADDRESS/#link=SECRET"
 
 void token_make(char text[TOKEN_TEXT_SIZE]); // wipe
-void token_digest(struct str text, struct secret_digest *digest);

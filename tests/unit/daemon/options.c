@@ -9,6 +9,8 @@ static const struct {
      "a numeric address and a port, such as 127.0.0.1:3780 or [::]:3780, at most 16 of them"},
     {"http", "auto", "127.0.0.1:0", "off", "herald.example:3781", "127.0.0.1:65536", "on",
      "a numeric address and a port, such as 127.0.0.1:3780 or [::]:3780, or auto or off"},
+    {"ldap", "off", "127.0.0.1:0", "[::1]:65535", "herald.example:636", "127.0.0.1:65536", "auto",
+     "a numeric address and a port, such as 127.0.0.1:3780 or [::]:3780, or off"},
     {"registration", "open", "open", "admin", "closed", "OPEN", "", "open or admin"},
     {"stream_registration", "open", "open", "closed", "admin", "OPEN", "", "open or closed"},
     {"anonymous", "accept", "accept", "refuse", "no", "Accept", "", "accept or refuse"},
@@ -74,10 +76,11 @@ static enum option_id id_of(const char *key) {
 
 static void every_option_is_promised_or_told_by_hand(void **state) {
     (void)state;
-    static const char *const by_hand[] = {
-        "data",      "name",         "secret",   "secret_file", "tls_certificate", "tls_key",
-        "plaintext", "allow_origin", "address",  "speakers",    "cluster",         "join",
-        "join_file", "etcd",         "discover", "web"}; // config.c, load.c, membership.c
+    static const char
+        *const by_hand[] = {"data",    "name",      "secret",       "secret_file", "tls_certificate",
+                            "tls_key", "plaintext", "allow_origin", "address",     "speakers",
+                            "cluster", "join",      "join_file",    "etcd",        "discover",
+                            "web",     "ldap_base"}; // config.c, load.c, membership.c
     for (unsigned i = 0; i < OPTION_COUNT; i++) {
         const char *key = option_of((enum option_id)i)->key;
         unsigned found = 0;

@@ -1,0 +1,229 @@
+// The directory's schema. See attributes.h.
+#include "ldap/attributes.h"
+
+#include "base/glyph.h"
+#include "base/uuid.h"
+#include "ldap/dn.h"
+
+#include <assert.h>
+#include <strings.h>
+#include <time.h>
+
+static_assert(ATTRIBUTE_UNKNOWN <= 32, "a set of attributes fits into 32 bits");
+
+static const struct {
+    const char *name, *alias, *oid;
+    enum syntax syntax;
+    enum attribute_usage usage;
+} attributes[ATTRIBUTE_UNKNOWN] = {
+#define ATTRIBUTE_ROW(name, alias, oid, syntax, usage) {#name, alias, oid, SYNTAX_##syntax, USAGE_##usage},
+    ATTRIBUTES(ATTRIBUTE_ROW)
+#undef ATTRIBUTE_ROW
+};
+
+#define STANDARD_SYNTAX "SYNTAX 1.3.6.1.4.1.1466.115.121.1."
+
+static const struct {
+    unsigned matches; // a set of enum match_kind
+    const char *definition;
+} syntaxes[] = {
+    [SYNTAX_STRING] = {MATCH_EQUALITY | MATCH_ORDERING | MATCH_SUBSTRINGS,
+                       "EQUALITY caseIgnoreMatch ORDERING caseIgnoreOrderingMatch "
+                       "SUBSTR caseIgnoreSubstringsMatch " STANDARD_SYNTAX "15"},
+    [SYNTAX_DN] = {MATCH_EQUALITY, "EQUALITY distinguishedNameMatch " STANDARD_SYNTAX "12"},
+    [SYNTAX_OID] = {MATCH_EQUALITY, "EQUALITY objectIdentifierMatch " STANDARD_SYNTAX "38"},
+    [SYNTAX_TIME] = {MATCH_EQUALITY | MATCH_ORDERING,
+                     "EQUALITY generalizedTimeMatch ORDERING generalizedTimeOrderingMatch " STANDARD_SYNTAX
+                     "24"},
+    [SYNTAX_UUID] = {MATCH_EQUALITY | MATCH_ORDERING,
+                     "EQUALITY uuidMatch ORDERING uuidOrderingMatch SYNTAX 1.3.6.1.1.16.1"},
+    [SYNTAX_INTEGER] = {MATCH_EQUALITY, "EQUALITY integerMatch " STANDARD_SYNTAX "27"},
+    [SYNTAX_ATTRIBUTE_TYPE] = {0, STANDARD_SYNTAX "3"},
+    [SYNTAX_OBJECT_CLASS] = {0, STANDARD_SYNTAX "37"},
+};
+
+// The definitions describe the entries that this server returns, so they differ from the standard ones. A group
+// may be empty, and an entry can have only one structural class.
+static const struct {
+    const char *oid, *name, *definition;
+} classes[] = {
+    {"2.5.6.0", "top", "ABSTRACT MUST objectClass"},
+    {"2.5.6.6", "person", "SUP top STRUCTURAL MUST ( cn $ sn )"},
+    {"2.5.6.7", "organizationalPerson", "SUP person STRUCTURAL"},
+    {"2.16.840.1.113730.3.2.2", "inetOrgPerson",
+     "SUP organizationalPerson STRUCTURAL MAY ( uid $ displayName $ givenName $ mail $ memberOf )"},
+    {"2.5.6.9", "groupOfNames", "SUP top STRUCTURAL MUST cn MAY member"},
+    {"2.5.6.17", "groupOfUniqueNames", "SUP top AUXILIARY MUST cn MAY uniqueMember"},
+    {"2.5.6.5", "organizationalUnit", "SUP top STRUCTURAL MUST ou"},
+    {"2.5.6.4", "organization", "SUP top STRUCTURAL MUST o"},
+    {"0.9.2342.19200300.100.4.13", "domain", "SUP top STRUCTURAL MUST dc"},
+    {"2.5.17.0", "subentry", "SUP top STRUCTURAL MUST cn"},
+    {"2.5.20.1", "subschema", "AUXILIARY MAY ( attributeTypes $ objectClasses )"},
+};
+
+// --- lookups and definitions ------------------------------------------------------------------------------
+
+static bool is_named(struct str text, const char *name) {
+    return name != NULL && text.len == strlen(name) && strncasecmp(text.ptr, name, text.len) == 0;
+}
+
+enum attribute attribute_find(struct str description) {
+    enum attribute each = 0;
+    while (each < ATTRIBUTE_UNKNOWN && !is_named(description, attributes[each].name) &&
+           !is_named(description, attributes[each].alias) && !is_named(description, attributes[each].oid))
+        each++;
+    return each;
+}
+
+struct str attribute_name(enum attribute attribute) {
+    return str_of(attributes[attribute].name);
+}
+
+enum syntax attribute_syntax(enum attribute attribute) {
+    return attributes[attribute].syntax;
+}
+
+uint32_t attribute_selection(struct str item) {
+    bool user = str_equal_text(item, "*");
+    uint32_t selected = 0;
+    if (!user && !str_equal_text(item, "+")) {
+        enum attribute named = attribute_find(item);
+        return named != ATTRIBUTE_UNKNOWN ? UINT32_C(1) << named : 0;
+    }
+    // The attributes of the root DSE also count as "*", because many clients do not ask for them by name.
+    for (enum attribute each = 0; each < ATTRIBUTE_UNKNOWN; each++)
+        if (attributes[each].usage != (user ? USAGE_ENTRY : USAGE_USER)) selected |= UINT32_C(1) << each;
+    return selected;
+}
+
+bool attribute_supports(enum attribute attribute, enum match_kind kind) {
+    return attribute != ATTRIBUTE_UNKNOWN && (syntaxes[attributes[attribute].syntax].matches & kind) != 0;
+}
+
+int attribute_describe(enum attribute attribute, struct buf *out) {
+    static const char *const usages[] = {[USAGE_USER] = "",
+                                         [USAGE_ENTRY] = " NO-USER-MODIFICATION USAGE directoryOperation",
+                                         [USAGE_SERVER] = " NO-USER-MODIFICATION USAGE dSAOperation"};
+    const char *name = attributes[attribute].name, *alias = attributes[attribute].alias;
+    enum syntax syntax = attributes[attribute].syntax;
+    bool single = syntax == SYNTAX_TIME || syntax == SYNTAX_UUID || attribute == ATTRIBUTE_displayName ||
+                  attribute == ATTRIBUTE_dc || attribute == ATTRIBUTE_subschemaSubentry;
+    int rc = buf_printf(out, "( %s NAME ", attributes[attribute].oid);
+    rc |= alias != NULL ? buf_printf(out, "( '%s' '%s' )", name, alias) : buf_printf(out, "'%s'", name);
+    return rc | buf_printf(out, " %s%s%s )", syntaxes[syntax].definition, single ? " SINGLE-VALUE" : "",
+                           usages[attributes[attribute].usage]);
+}
+
+unsigned object_class_count(void) {
+    return sizeof classes / sizeof *classes;
+}
+
+int object_class_describe(unsigned index, struct buf *out) {
+    return buf_printf(out, "( %s NAME '%s' %s )", classes[index].oid, classes[index].name,
+                      classes[index].definition);
+}
+
+// --- timestamps -------------------------------------------------------------------------------------------
+
+bool timestamp_format(int64_t unix_s, char text[TIMESTAMP_SIZE]) {
+    time_t time = unix_s;
+    struct tm date;
+    return gmtime_r(&time, &date) != NULL && date.tm_year >= -1900 &&
+           strftime(text, TIMESTAMP_SIZE, "%Y%m%d%H%M%SZ", &date) == TIMESTAMP_SIZE - 1;
+}
+
+static bool take_char(struct str *text, char wanted) {
+    if (text->len == 0 || text->ptr[0] != wanted) return false;
+    *text = (struct str){text->ptr + 1, text->len - 1};
+    return true;
+}
+
+static bool take_number(struct str *text, size_t digits, unsigned most, int *number) {
+    uint64_t value;
+    if (text->len < digits || !text_parse_u64((struct str){text->ptr, digits}, &value) || value > most)
+        return false;
+    *number = (int)value;
+    *text = (struct str){text->ptr + digits, text->len - digits};
+    return true;
+}
+
+// Takes an optional decimal fraction of `unit_s` seconds, and returns it in microseconds, or -1.
+static int64_t take_fraction(struct str *text, int64_t unit_s) {
+    int64_t micros = 0, weight = unit_s * 1000000;
+    size_t digits = 0;
+    if (!take_char(text, '.') && !take_char(text, ',')) return 0;
+    for (int digit; take_number(text, 1, 9, &digit); digits++) {
+        weight /= 10;
+        micros += digit * weight;
+    }
+    return digits > 0 ? micros : -1;
+}
+
+// Takes "Z" or an offset such as "+0130", and gets the seconds east of UTC.
+static bool take_zone(struct str *text, int *offset_s) {
+    int hours = 0, minutes = 0;
+    bool west = take_char(text, '-');
+    if (west || take_char(text, '+')) {
+        if (!take_number(text, 2, 23, &hours)) return false;
+        (void)take_number(text, 2, 59, &minutes);
+    } else if (!take_char(text, 'Z')) {
+        return false;
+    }
+    *offset_s = (hours * 3600 + minutes * 60) * (west ? -1 : 1);
+    return true;
+}
+
+// The normal form is the time in UTC. A trailing dot stands for a fraction of a second, and sorts the value
+// between two whole seconds.
+static enum normalized timestamp_normalize(struct str text, struct buf *out) {
+    struct tm date = {0};
+    char utc[TIMESTAMP_SIZE];
+    int unit_s = 3600, offset_s;
+    if (!take_number(&text, 4, 9999, &date.tm_year) || !take_number(&text, 2, 12, &date.tm_mon) ||
+        !take_number(&text, 2, 31, &date.tm_mday) || !take_number(&text, 2, 23, &date.tm_hour) ||
+        date.tm_mon == 0 || date.tm_mday == 0)
+        return NORMALIZED_INVALID;
+    if (take_number(&text, 2, 59, &date.tm_min)) unit_s = take_number(&text, 2, 60, &date.tm_sec) ? 1 : 60;
+    int64_t micros = take_fraction(&text, unit_s);
+    if (micros < 0 || !take_zone(&text, &offset_s) || text.len > 0) return NORMALIZED_INVALID;
+    date.tm_year -= 1900;
+    date.tm_mon -= 1;
+    int64_t unix_s = timegm(&date) - offset_s + micros / 1000000;
+    // Clients use extreme years to mean "always" or "never". These two forms sort before and after all others.
+    if (!timestamp_format(unix_s, utc)) (void)str_copy(unix_s < 0 ? STR("0") : STR("A"), utc, sizeof utc);
+    int rc = buf_printf(out, "%s%s", utc, micros % 1000000 != 0 ? "." : "");
+    return rc == 0 ? NORMALIZED : NORMALIZED_NO_MEMORY;
+}
+
+// --- normal forms -----------------------------------------------------------------------------------------
+
+enum normalized string_normalize(struct str text, unsigned trim, struct buf *out) {
+    size_t start = out->len, end = start;
+    if (text.len == 0) return NORMALIZED;
+    if (!text_is_utf8(text)) return NORMALIZED_INVALID;
+    if (normal_write(text, NORMAL_FOLDED, out) != 0) return NORMALIZED_NO_MEMORY;
+    for (size_t i = start; i < out->len; i++) {
+        bool after_space = end > start ? out->data[end - 1] == ' ' : (trim & TRIM_START) != 0;
+        if (out->data[i] != ' ' || !after_space) out->data[end++] = out->data[i];
+    }
+    if ((trim & TRIM_END) != 0 && end > start && out->data[end - 1] == ' ') end--;
+    buf_truncate(out, end);
+    return NORMALIZED;
+}
+
+enum normalized attribute_normalize(enum attribute attribute, struct str value, struct buf *out) {
+    struct uuid uuid;
+    switch (attributes[attribute].syntax) {
+    case SYNTAX_DN: return dn_normalize(value, out);
+    case SYNTAX_TIME: return timestamp_normalize(value, out);
+    case SYNTAX_UUID:
+        if (!uuid_parse(value, &uuid)) return NORMALIZED_INVALID;
+        break;
+    case SYNTAX_OID:
+        for (unsigned i = 0; i < object_class_count(); i++)
+            if (str_equal_text(value, classes[i].oid)) value = str_of(classes[i].name);
+        break;
+    default: break;
+    }
+    return string_normalize(value, TRIM_START | TRIM_END, out);
+}

@@ -1,0 +1,274 @@
+// Simple binds (RFC 4513) of users and applications, and the check that a bind is still valid.
+//
+//   start ──► (a starting node catches up) ─┬─► user: the authenticator checks the password, as for HTTP Basic
+//                                           └─► application: compare digests ──► (catch up, compare again)
+#include "ldap/ldap_private.h"
+
+#include "auth/audit.h"
+#include "auth/desk.h"
+#include "base/clock.h"
+#include "cluster/member.h"
+#include "cluster/propose.h"
+
+#include <stdlib.h>
+
+#define WRONG         "unknown DN or wrong password"
+#define OVERLOADED    "the server is overloaded; try again in a moment"
+#define NOTE_EVERY_MS 60000u // how often a connection in use renews its entry in app_addresses
+
+struct bound_app {
+    struct app app;          // as of `commits`
+    uint64_t secret_version; // of the secret that the client presented
+    uint64_t commits;        // proposer_commits at the last check
+    uint64_t noted_ms;
+    bool valid;
+};
+
+struct pending_bind {
+    struct proposal catch_up; // has no change; it is answered once this node has applied the replicated log
+    struct ldap_conn *conn;
+    int id;
+    enum dn_kind kind; // DN_USER or DN_APP
+    struct buf name;   // case-folded and terminated
+    struct buf password;
+    bool caught_up;
+};
+
+// --- the addresses of applications ------------------------------------------------------------------------
+
+static bool is_same_address(struct address_key a, struct address_key b) {
+    return a.family == b.family && memcmp(a.bytes, b.bytes, sizeof a.bytes) == 0;
+}
+
+static uint64_t now_ms(const struct ldap_conn *conn) {
+    return loop_now(conn->worker->connections.loop);
+}
+
+// Renews the entry of the connection's address, or replaces the oldest entry.
+static void note_app_address(struct ldap_conn *conn) {
+    struct ldap_server *server = conn->worker->server;
+    struct address_key key = address_key(&conn->transport.peer);
+    struct app_address *chosen = server->app_addresses;
+    conn->app->noted_ms = now_ms(conn);
+    pthread_mutex_lock(&server->lock);
+    for (size_t i = 1; i < APP_ADDRESSES && !is_same_address(chosen->key, key); i++) {
+        struct app_address *each = &server->app_addresses[i];
+        if (is_same_address(each->key, key) || each->until_ms < chosen->until_ms) chosen = each;
+    }
+    *chosen = (struct app_address){.key = key, .until_ms = now_ms(conn) + APP_ADDRESS_MS};
+    pthread_mutex_unlock(&server->lock);
+}
+
+static bool is_app_address(const struct ldap_conn *conn) {
+    struct ldap_server *server = conn->worker->server;
+    struct address_key key = address_key(&conn->transport.peer);
+    bool found = false;
+    pthread_mutex_lock(&server->lock);
+    for (size_t i = 0; i < APP_ADDRESSES && !found; i++)
+        found = is_same_address(server->app_addresses[i].key, key) &&
+                server->app_addresses[i].until_ms > now_ms(conn);
+    pthread_mutex_unlock(&server->lock);
+    return found;
+}
+
+// --- revocation -------------------------------------------------------------------------------------------
+
+static bool may_use_directory(const struct app *app) {
+    return (app->settings.flags & (APP_DIRECTORY | APP_PUBLIC)) == APP_DIRECTORY;
+}
+
+// The application is read again only after the database has changed.
+static bool check_app(struct ldap_conn *conn, struct view *view) {
+    struct bound_app *bound = conn->app;
+    if (bound->commits != conn->worker->commits) {
+        struct uuid uuid = bound->app.uuid;
+        bound->valid = view_found(view, store_app(view->store, &uuid, &bound->app, &view->err)) &&
+                       may_use_directory(&bound->app) && bound->app.secret_version == bound->secret_version;
+        bound->app.uuid = uuid; // A failed lookup may have overwritten it.
+        if (!view->failed) bound->commits = conn->worker->commits;
+    }
+    if (bound->valid && now_ms(conn) - bound->noted_ms >= NOTE_EVERY_MS) note_app_address(conn);
+    return bound->valid;
+}
+
+static bool check_user(struct ldap_conn *conn, struct view *view) {
+    struct account *account = &conn->worker->user;
+    return view_found(
+               view, principal_check(&conn->user, view->store, NULL, clock_wall_ms(), account, &view->err)) &&
+           view_found(view, store_directory_admits(view->store, account, &view->err));
+}
+
+struct view *bind_view(struct ldap_conn *conn) {
+    struct view *view = &conn->worker->view;
+    view->failed = false;
+    view->app = conn->app != NULL && check_app(conn, view) ? &conn->app->app : NULL;
+    view->user =
+        conn->user.method != PRINCIPAL_ANONYMOUS && check_user(conn, view) ? &conn->worker->user : NULL;
+    return view;
+}
+
+void bind_forget(struct ldap_conn *conn) {
+    free(conn->app);
+    conn->app = NULL;
+    conn->user = (struct principal){0};
+}
+
+// --- binding ----------------------------------------------------------------------------------------------
+
+static void respond(struct ldap_conn *conn, int id, enum ldap_code code, const char *text) {
+    ldap_conn_respond(conn, id, OPERATION_BIND, (struct ldap_response){.code = code, .text = text});
+}
+
+static void finish(struct pending_bind *bind, enum ldap_code code, const char *text) {
+    struct ldap_conn *conn = bind->conn;
+    if (code != CODE_SUCCESS) bind_forget(conn);
+    respond(conn, bind->id, code, text);
+    conn->bind = NULL;
+    buf_free(&bind->name);
+    buf_wipe(&bind->password);
+    free(bind);
+}
+
+static void finish_unreadable(struct pending_bind *bind, const struct err *err) {
+    log_error(L_MSG("cannot serve an LDAP bind"), L_STR("why", err->text));
+    finish(bind, CODE_UNAVAILABLE, "the server cannot read its account database; try again later");
+}
+
+static void on_verdict(struct request *request) {
+    struct pending_bind *bind = request->asker;
+    struct ldap_conn *conn = bind->conn;
+    switch (request->verdict) {
+    case VERDICT_OK:
+        conn->user = principal_of_account(PRINCIPAL_PASSWORD, &request->account, request->as_of);
+        finish(bind, CODE_SUCCESS, NULL);
+        break;
+    case VERDICT_WRONG: finish(bind, CODE_INVALID_CREDENTIALS, WRONG); break;
+    case VERDICT_WAIT: // Holding the response would stall the other users of an application's connection.
+        finish(bind, CODE_INVALID_CREDENTIALS, "too many failed binds from your address; wait and try again");
+        break;
+    default: finish(bind, CODE_BUSY, request->info); break;
+    }
+    request_free(request);
+    ldap_conn_settle(conn);
+}
+
+static void bind_user(struct pending_bind *bind) {
+    struct ldap_conn *conn = bind->conn;
+    struct ldap_worker *worker = conn->worker;
+    struct account account;
+    // Case folding can make a login longer than a login may be, so prefer its stored spelling.
+    bool known = store_find(worker->view.store, bind->name.data, &account, NULL, NULL) == 1;
+    struct request *request =
+        request_new(REQUEST_VERIFY, &conn->transport.peer, str_of(known ? account.login : bind->name.data),
+                    buf_str(&bind->password));
+    if (request == NULL) {
+        finish(bind, CODE_BUSY, OVERLOADED);
+        return;
+    }
+    request->directory = true;
+    request->shared_address = is_app_address(conn);
+    desk_ask(worker->server->on.desk, request, worker->mailbox, on_verdict, bind);
+}
+
+static void catch_up(struct pending_bind *bind);
+
+// A client secret is random, so guessing it needs no throttle and checking it needs no slow hash.
+static void bind_app(struct pending_bind *bind) {
+    struct ldap_conn *conn = bind->conn;
+    struct ldap_worker *worker = conn->worker;
+    struct secret_digest digest;
+    struct app app;
+    struct err err;
+    token_digest(buf_str(&bind->password), &digest);
+    int found = store_app_named(worker->view.store, str_of(bind->name.data), &app, &err);
+    if (found < 0) {
+        finish_unreadable(bind, &err);
+    } else if (found == 1 && may_use_directory(&app) && secret_equal(&digest, &app.secret, sizeof digest)) {
+        conn->app = malloc(sizeof *conn->app);
+        if (conn->app != NULL) {
+            // No database has made this many commits, so the first request reads the application again.
+            *conn->app =
+                (struct bound_app){.app = app, .secret_version = app.secret_version, .commits = UINT64_MAX};
+            note_app_address(conn);
+        }
+        finish(bind, conn->app != NULL ? CODE_SUCCESS : CODE_BUSY, conn->app != NULL ? NULL : OVERLOADED);
+    } else if (worker->server->member != NULL && !bind->caught_up) {
+        catch_up(bind); // Another node may have just created the application or its secret.
+    } else {
+        audit_from(AUDIT_login_failed, &conn->transport.peer,
+                   (struct audit){.details = {L_STR("app", bind->name.data)}});
+        finish(bind, CODE_INVALID_CREDENTIALS, WRONG);
+    }
+}
+
+// A node that is starting does not know which credentials were revoked while it was down.
+static void proceed(struct pending_bind *bind) {
+    struct ldap_worker *worker = bind->conn->worker;
+    bool starting = !worker->draining && member_is_starting(worker->server->member);
+    if (worker->draining)
+        finish(bind, CODE_UNAVAILABLE, "the server is stopping; use another server, or try again later");
+    else if (!starting && bind->kind == DN_USER)
+        bind_user(bind);
+    else if (!starting)
+        bind_app(bind);
+    else if (!bind->caught_up)
+        catch_up(bind);
+    else
+        finish(
+            bind, CODE_UNAVAILABLE,
+            "this node is starting and has not caught up with the cluster; try again, or use another node");
+}
+
+static void on_caught_up(struct proposal *proposal, void *context) {
+    (void)context;
+    struct pending_bind *bind = (struct pending_bind *)proposal;
+    struct ldap_conn *conn = bind->conn;
+    bind->caught_up = true;
+    proceed(bind);
+    ldap_conn_settle(conn);
+}
+
+static void catch_up(struct pending_bind *bind) {
+    struct ldap_worker *worker = bind->conn->worker;
+    bind->catch_up = (struct proposal){.home = worker->mailbox, .done = on_caught_up};
+    propose(worker->server->on.proposer, &bind->catch_up);
+}
+
+static void authenticate(struct ldap_conn *conn, const struct ldap_request *request) {
+    struct ldap_worker *worker = conn->worker;
+    struct dn_target target = {0};
+    buf_truncate(&worker->name, 0);
+    if (dn_normalize(request->name, &worker->name) == NORMALIZED)
+        target = dn_locate(&worker->server->base, buf_str(&worker->name));
+    if (target.kind != DN_USER && target.kind != DN_APP) {
+        audit_from(AUDIT_login_failed, &conn->transport.peer, (struct audit){.login = request->name});
+        respond(conn, request->id, CODE_INVALID_CREDENTIALS, WRONG);
+        return;
+    }
+    struct pending_bind *bind = malloc(sizeof *bind);
+    if (bind == NULL) {
+        respond(conn, request->id, CODE_BUSY, OVERLOADED);
+        return;
+    }
+    *bind = (struct pending_bind){.conn = conn, .id = request->id, .kind = target.kind};
+    conn->bind = bind;
+    if (buf_append_str(&bind->name, target.name) == 0 && buf_append(&bind->name, "", 1) == 0 &&
+        buf_append_str(&bind->password, request->bind.password) == 0)
+        proceed(bind);
+    else
+        finish(bind, CODE_BUSY, OVERLOADED);
+}
+
+void bind_start(struct ldap_conn *conn, const struct ldap_request *request) {
+    if (request->bind.version != 3)
+        respond(conn, request->id, CODE_PROTOCOL_ERROR, "only LDAP version 3 is supported");
+    else if (!request->bind.simple)
+        respond(conn, request->id, CODE_AUTH_METHOD_NOT_SUPPORTED,
+                "SASL is not supported; use a simple bind");
+    else if (request->bind.password.len > 0)
+        authenticate(conn, request);
+    else if (request->name.len > 0) // Applications would mistake this "unauthenticated bind" for a login.
+        respond(conn, request->id, CODE_UNWILLING_TO_PERFORM, "a bind with a DN needs a password");
+    else
+        respond(conn, request->id, CODE_SUCCESS, NULL);
+}

@@ -1,0 +1,366 @@
+// Accounts and groups as directory entries. See entries.h. Each attribute has one function that produces its
+// values, for filters and for results alike.
+#include "ldap/entries.h"
+
+#include "ldap/protocol.h"
+
+#define TAG_SEARCH_ENTRY 0x64
+#define MEMBERS_PER_STEP 256
+
+#define OID_ALL_OPERATIONAL  "1.3.6.1.4.1.4203.1.5.1" // "+" in an attribute list (RFC 3673)
+#define OID_ABSOLUTE_FILTERS "1.3.6.1.4.1.4203.1.5.3" // "(&)" and "(|)" (RFC 4526)
+
+// --- visibility and lookups -------------------------------------------------------------------------------
+
+void view_free(struct view *view) {
+    buf_free(&view->value);
+    buf_free(&view->normal);
+}
+
+bool view_is_anonymous(const struct view *view) {
+    return view->app == NULL && view->user == NULL;
+}
+
+bool view_found(struct view *view, int result) {
+    view->failed |= result < 0;
+    return result > 0;
+}
+
+bool view_allocated(struct view *view, int rc) {
+    if (rc != 0) (void)view_found(view, err_set(&view->err, ERR_MEMORY, "out of memory"));
+    return rc == 0;
+}
+
+static bool sees_account(struct view *view, const struct account *account) {
+    if (view->app != NULL)
+        return view_found(view, store_app_admits(view->store, view->app, account, &view->err));
+    return view->user != NULL && memcmp(&view->user->uuid, &account->uuid, sizeof account->uuid) == 0;
+}
+
+bool entry_is_visible(struct view *view, const struct entry *entry) {
+    switch (entry->kind) {
+    case DN_ROOT: return true;
+    case DN_USER: return sees_account(view, &entry->account);
+    case DN_GROUP: return view->app != NULL;
+    default: return !view_is_anonymous(view);
+    }
+}
+
+bool entry_find(struct view *view, const struct dn_target *target, struct entry *entry) {
+    char fold[sizeof((struct login *)NULL)->fold];
+    entry->kind = target->kind;
+    entry->members = NULL;
+    if (target->kind != DN_USER && target->kind != DN_GROUP)
+        return target->kind != DN_NOTHING && target->kind != DN_APP;
+    if (!str_copy(target->name, fold, sizeof fold)) return false;
+    return view_found(view, target->kind == DN_USER
+                                ? store_find(view->store, fold, &entry->account, NULL, &view->err)
+                                : store_group_named(view->store, fold, &entry->group, &view->err));
+}
+
+static int append_folded(const char *login, struct buf *out) {
+    return string_normalize(str_of(login), 0, out) == NORMALIZED ? 0 : -1;
+}
+
+struct member_reader {
+    struct view *view;
+    struct member_list *list;
+};
+
+static bool on_member(const struct account *account, const struct membership *membership, void *context) {
+    struct member_reader *reader = context;
+    struct buf *logins = &reader->list->logins;
+    reader->list->after = membership->joined;
+    if (sees_account(reader->view, account) &&
+        view_allocated(reader->view, append_folded(account->login, logins)))
+        (void)view_allocated(reader->view, buf_append_text(logins, "\n"));
+    return !reader->view->failed;
+}
+
+void entry_read_members(struct view *view, const struct entry *group, struct member_list *list) {
+    if (list->group != group->group.created) {
+        buf_truncate(&list->logins, 0);
+        *list = (struct member_list){.group = group->group.created, .logins = list->logins};
+    }
+    if (list->complete) return;
+    struct member_reader reader = {view, list};
+    int count = store_members(view->store, &group->group.uuid, list->after, MEMBERS_PER_STEP, on_member,
+                              &reader, &view->err);
+    (void)view_found(view, count);
+    list->complete = count < MEMBERS_PER_STEP;
+}
+
+// --- values -----------------------------------------------------------------------------------------------
+
+#define OF_EVERY_ENTRY (ATTRIBUTE_BIT(objectClass) | ATTRIBUTE_BIT(subschemaSubentry))
+#define OF_STORED_ENTRY                                                                                      \
+    (OF_EVERY_ENTRY | ATTRIBUTE_BIT(cn) | ATTRIBUTE_BIT(entryUUID) | ATTRIBUTE_BIT(createTimestamp) |        \
+     ATTRIBUTE_BIT(modifyTimestamp))
+
+uint32_t entry_attributes(enum dn_kind kind) {
+    switch (kind) {
+    case DN_ROOT:
+        return OF_EVERY_ENTRY | ATTRIBUTE_BIT(namingContexts) | ATTRIBUTE_BIT(supportedLDAPVersion) |
+               ATTRIBUTE_BIT(supportedControl) | ATTRIBUTE_BIT(supportedExtension) |
+               ATTRIBUTE_BIT(supportedFeatures);
+    case DN_SUBSCHEMA:
+        return OF_EVERY_ENTRY | ATTRIBUTE_BIT(cn) | ATTRIBUTE_BIT(attributeTypes) |
+               ATTRIBUTE_BIT(objectClasses);
+    case DN_BASE: return OF_EVERY_ENTRY | ATTRIBUTE_BIT(dc) | ATTRIBUTE_BIT(o) | ATTRIBUTE_BIT(ou);
+    case DN_USER:
+        return OF_STORED_ENTRY | ATTRIBUTE_BIT(uid) | ATTRIBUTE_BIT(displayName) | ATTRIBUTE_BIT(givenName) |
+               ATTRIBUTE_BIT(sn) | ATTRIBUTE_BIT(mail) | ATTRIBUTE_BIT(memberOf);
+    case DN_GROUP: return OF_STORED_ENTRY | MEMBER_ATTRIBUTES;
+    default: return OF_EVERY_ENTRY | ATTRIBUTE_BIT(ou);
+    }
+}
+
+// Receives the values of one attribute, until `take` returns false.
+struct value_sink {
+    struct view *view;
+    enum attribute attribute;
+    bool (*take)(struct value_sink *sink, struct str value);
+    bool done;
+};
+
+// LDAP has no empty values.
+static void emit(struct value_sink *sink, struct str value) {
+    if (!sink->done && value.len > 0) sink->done = !sink->take(sink, value);
+}
+
+// Emits the value that was built in view->value with the result `rc`, and empties that buffer.
+static void emit_built(struct value_sink *sink, int rc) {
+    if (view_allocated(sink->view, rc)) emit(sink, buf_str(&sink->view->value));
+    buf_truncate(&sink->view->value, 0);
+}
+
+static void emit_lines(struct value_sink *sink, struct str lines) {
+    for (struct str line; text_line(&lines, &line);) emit(sink, line);
+}
+
+static void emit_dn(struct value_sink *sink, enum dn_kind kind, struct str name) {
+    emit_built(sink, dn_write(sink->view->base, kind, name, &sink->view->value));
+}
+
+static void emit_classes(struct value_sink *sink, enum dn_kind kind) {
+    enum attribute naming = kind == DN_BASE ? sink->view->base->attribute : ATTRIBUTE_ou;
+    emit(sink, STR("top"));
+    if (kind == DN_USER)
+        emit_lines(sink, STR("person\norganizationalPerson\ninetOrgPerson"));
+    else if (kind == DN_GROUP)
+        emit_lines(sink, STR("groupOfNames\ngroupOfUniqueNames"));
+    else if (kind == DN_SUBSCHEMA)
+        emit_lines(sink, STR("subentry\nsubschema"));
+    else if (naming != ATTRIBUTE_ou)
+        emit(sink, naming == ATTRIBUTE_dc ? STR("domain") : STR("organization"));
+    else if (kind != DN_ROOT)
+        emit(sink, STR("organizationalUnit"));
+}
+
+static void emit_operational(struct value_sink *sink, const struct uuid *uuid, int64_t created_ms,
+                             int64_t modified_ms) {
+    char text[UUID_TEXT_SIZE];
+    if (sink->attribute == ATTRIBUTE_entryUUID)
+        uuid_format(uuid, text);
+    else if (!timestamp_format(
+                 (sink->attribute == ATTRIBUTE_createTimestamp ? created_ms : modified_ms) / 1000, text))
+        return;
+    emit(sink, str_of(text));
+}
+
+static struct str trimmed(struct str text) {
+    while (text.len > 0 && text.ptr[text.len - 1] == ' ') text.len--;
+    while (text.len > 0 && text.ptr[0] == ' ') text = (struct str){text.ptr + 1, text.len - 1};
+    return text;
+}
+
+// The last word of the full name is the surname, and the words before it are the given name.
+static void emit_name(struct value_sink *sink, const struct account *account) {
+    struct str name = trimmed(str_of(account->name));
+    if (name.len == 0) name = str_of(account->login);
+    size_t last_word = name.len;
+    while (last_word > 0 && name.ptr[last_word - 1] != ' ') last_word--;
+    if (sink->attribute == ATTRIBUTE_givenName) name = trimmed((struct str){name.ptr, last_word});
+    if (sink->attribute == ATTRIBUTE_sn) name = (struct str){name.ptr + last_word, name.len - last_word};
+    emit(sink, name);
+}
+
+static bool on_group_of_user(const struct group *group, const struct membership *membership, void *context) {
+    (void)membership;
+    struct value_sink *sink = context;
+    emit_dn(sink, DN_GROUP, str_of(group->name));
+    return !sink->done;
+}
+
+static void emit_of_user(struct value_sink *sink, const struct account *account) {
+    struct view *view = sink->view;
+    switch (sink->attribute) {
+    case ATTRIBUTE_uid:
+    case ATTRIBUTE_cn: emit_built(sink, append_folded(account->login, &view->value)); break;
+    case ATTRIBUTE_displayName:
+    case ATTRIBUTE_givenName:
+    case ATTRIBUTE_sn: emit_name(sink, account); break;
+    case ATTRIBUTE_mail: // Applications link accounts by address, so an unverified one must stay hidden.
+        if (account->verified) emit(sink, str_of(account->email));
+        break;
+    case ATTRIBUTE_memberOf:
+        (void)view_found(view, store_groups_of(view->store, &account->uuid, 0, ACCOUNT_GROUPS_MOST,
+                                               on_group_of_user, sink, &view->err));
+        break;
+    default: emit_operational(sink, &account->uuid, account->created_ms, account->modified_ms); break;
+    }
+}
+
+static void emit_of_group(struct value_sink *sink, const struct entry *entry) {
+    const struct group *group = &entry->group;
+    if (sink->attribute == ATTRIBUTE_cn) {
+        emit(sink, str_of(group->name));
+    } else if (attribute_syntax(sink->attribute) == SYNTAX_DN) {
+        struct str logins = buf_str(&entry->members->logins), login;
+        while (!sink->done && text_line(&logins, &login)) emit_dn(sink, DN_USER, login);
+    } else {
+        emit_operational(sink, &group->uuid, group->created_ms, group->modified_ms);
+    }
+}
+
+static void emit_of_server(struct value_sink *sink, enum dn_kind kind) {
+    struct view *view = sink->view;
+    switch (sink->attribute) {
+    case ATTRIBUTE_namingContexts: emit(sink, str_of(view->base->text)); break;
+    case ATTRIBUTE_supportedLDAPVersion: emit(sink, STR("3")); break;
+    case ATTRIBUTE_supportedControl: emit(sink, STR(OID_PAGED_RESULTS)); break;
+    case ATTRIBUTE_supportedExtension: emit(sink, STR(OID_WHO_AM_I)); break;
+    case ATTRIBUTE_supportedFeatures:
+        emit_lines(sink, STR(OID_ALL_OPERATIONAL "\n" OID_ABSOLUTE_FILTERS));
+        break;
+    case ATTRIBUTE_cn: emit(sink, STR("subschema")); break;
+    case ATTRIBUTE_attributeTypes:
+        for (enum attribute each = 0; each < ATTRIBUTE_UNKNOWN; each++)
+            emit_built(sink, attribute_describe(each, &view->value));
+        break;
+    case ATTRIBUTE_objectClasses:
+        for (unsigned i = 0; i < object_class_count(); i++)
+            emit_built(sink, object_class_describe(i, &view->value));
+        break;
+    default:
+        if (kind != DN_BASE)
+            emit(sink, kind == DN_PEOPLE ? STR("people") : STR("groups"));
+        else if (sink->attribute == view->base->attribute)
+            emit(sink, view->base->value);
+        break;
+    }
+}
+
+static void emit_values(struct value_sink *sink, const struct entry *entry) {
+    if ((entry_attributes(entry->kind) & UINT32_C(1) << sink->attribute) == 0) return;
+    if (sink->attribute == ATTRIBUTE_objectClass)
+        emit_classes(sink, entry->kind);
+    else if (sink->attribute == ATTRIBUTE_subschemaSubentry)
+        emit(sink, STR(DN_SCHEMA));
+    else if (entry->kind == DN_USER)
+        emit_of_user(sink, &entry->account);
+    else if (entry->kind == DN_GROUP)
+        emit_of_group(sink, entry);
+    else
+        emit_of_server(sink, entry->kind);
+}
+
+// --- matching ---------------------------------------------------------------------------------------------
+
+struct matcher {
+    struct value_sink sink; // It is done when a value has matched.
+    const struct filter *filter;
+    const struct filter_node *term;
+};
+
+static bool is_mismatch(struct value_sink *sink, struct str value) {
+    struct matcher *matcher = (struct matcher *)sink;
+    struct buf *normal = &sink->view->normal;
+    if (matcher->term->type == FILTER_PRESENT) return false;
+    buf_truncate(normal, 0);
+    enum normalized result = attribute_normalize(sink->attribute, value, normal);
+    (void)view_allocated(sink->view, result == NORMALIZED_NO_MEMORY);
+    return result != NORMALIZED || !filter_term_accepts(matcher->filter, matcher->term, buf_str(normal));
+}
+
+// Tests `memberOf` of a user or `member` of a group with a lookup, however many values the attribute has.
+static bool is_linked(struct view *view, const struct entry *entry, struct str dn) {
+    struct dn_target target = dn_locate(view->base, dn);
+    struct membership membership;
+    struct entry other;
+    if (target.kind != (entry->kind == DN_USER ? DN_GROUP : DN_USER) || !entry_find(view, &target, &other))
+        return false;
+    const struct entry *user = entry->kind == DN_USER ? entry : &other;
+    const struct entry *group = entry->kind == DN_USER ? &other : entry;
+    if (user == &other && !entry_is_visible(view, user)) return false;
+    return view_found(view, store_membership(view->store, &group->group.uuid, &user->account.uuid,
+                                             &membership, &view->err));
+}
+
+bool entry_satisfies(struct view *view, const struct entry *entry, const struct filter *filter,
+                     const struct filter_node *term) {
+    uint32_t links = entry_attributes(entry->kind) & (MEMBER_ATTRIBUTES | ATTRIBUTE_BIT(memberOf));
+    if (term->type == FILTER_EQUAL && (links & UINT32_C(1) << term->attribute) != 0)
+        return is_linked(view, entry, filter_value(filter, term));
+    struct matcher matcher = {
+        {.view = view, .attribute = term->attribute, .take = is_mismatch}, filter, term};
+    emit_values(&matcher.sink, entry);
+    return matcher.sink.done;
+}
+
+bool entry_has(struct view *view, const struct entry *entry, enum attribute attribute) {
+    const struct filter_node presence = {.type = FILTER_PRESENT, .attribute = attribute, .size = 1};
+    return entry_satisfies(view, entry, &(struct filter){0}, &presence);
+}
+
+// --- writing ----------------------------------------------------------------------------------------------
+
+void entry_write_dn(struct view *view, const struct entry *entry, struct buf *out) {
+    buf_truncate(&view->normal, 0);
+    if (entry->kind == DN_USER)
+        (void)view_allocated(view, append_folded(entry->account.login, &view->normal));
+    struct str name = entry->kind == DN_GROUP ? str_of(entry->group.name) : buf_str(&view->normal);
+    (void)view_allocated(view, dn_write(view->base, entry->kind, name, out));
+}
+
+struct attribute_writer {
+    struct value_sink sink;
+    struct codec *codec;
+    bool types_only, begun;
+};
+
+static bool write_value(struct value_sink *sink, struct str value) {
+    struct attribute_writer *writer = (struct attribute_writer *)sink;
+    if (!writer->begun) {
+        codec_begin(writer->codec, TAG_SEQUENCE);
+        codec_put(writer->codec, TAG_STRING, attribute_name(sink->attribute));
+        codec_begin(writer->codec, TAG_SET);
+        writer->begun = true;
+    }
+    if (!writer->types_only) codec_put(writer->codec, TAG_STRING, value);
+    return !writer->types_only;
+}
+
+void entry_write(struct view *view, const struct entry *entry, struct codec *codec, int id, uint32_t selected,
+                 bool types_only, struct buf *out) {
+    codec_begin(codec, TAG_SEQUENCE);
+    codec_put_int(codec, TAG_INTEGER, id);
+    codec_begin(codec, TAG_SEARCH_ENTRY);
+    entry_write_dn(view, entry, &view->value);
+    codec_put(codec, TAG_STRING, buf_str(&view->value));
+    buf_truncate(&view->value, 0);
+    codec_begin(codec, TAG_SEQUENCE);
+    for (enum attribute each = 0; each < ATTRIBUTE_UNKNOWN; each++) {
+        if ((selected & UINT32_C(1) << each) == 0) continue;
+        struct attribute_writer writer = {.sink = {.view = view, .attribute = each, .take = write_value},
+                                          .codec = codec,
+                                          .types_only = types_only};
+        emit_values(&writer.sink, entry);
+        for (int open = writer.begun ? 2 : 0; open > 0; open--) codec_end(codec);
+    }
+    for (int open = 3; open > 0; open--) codec_end(codec);
+    if (view->failed)
+        codec_discard(codec);
+    else
+        (void)view_allocated(view, codec_flush(codec, out));
+}

@@ -1,0 +1,67 @@
+// Presents accounts and groups as directory entries, and decides which of them a client may see.
+//
+//   anonymous     the root DSE
+//   a user        also the schema, the base, ou=people, ou=groups, and the user's own entry
+//   application   also all groups, and the users that it admits; `member` lists only those users
+#pragma once
+
+#include "ldap/dn.h"
+#include "ldap/filter.h"
+#include "store/apps.h"
+#include "store/directory.h"
+
+// The directory as one client sees it. A database error or a lack of memory sets `failed`, and the functions
+// below then return false. The caller must check `failed` before it trusts any result.
+struct view {
+    struct store *store;
+    const struct dn_base *base;
+    const struct app *app;      // the application that is bound, or NULL
+    const struct account *user; // the user who is bound, or NULL
+    bool failed;
+    struct err err;
+    struct buf value, normal; // scratch space
+};
+
+void view_free(struct view *view);
+bool view_is_anonymous(const struct view *view);
+// Records the failure of a store function, and returns whether its result is positive.
+bool view_found(struct view *view, int result);
+// Records a lack of memory unless `rc` is 0, and returns whether it is 0.
+bool view_allocated(struct view *view, int rc);
+
+// The visible members of one group. Reading a large group takes several steps.
+struct member_list {
+    uint64_t group; // its `created` revision, or 0 for none
+    uint64_t after; // the cursor of store_members
+    bool complete;
+    struct buf logins; // case-folded, each followed by a newline
+};
+
+struct entry {
+    enum dn_kind kind;
+    union {
+        struct account account; // DN_USER
+        struct group group;     // DN_GROUP
+    };
+    // DN_GROUP: needed only to write `member` and `uniqueMember`, and to test their presence.
+    const struct member_list *members;
+};
+
+#define MEMBER_ATTRIBUTES (ATTRIBUTE_BIT(member) | ATTRIBUTE_BIT(uniqueMember))
+
+// Loads the entry that a DN names, whether or not it is visible. Returns false if there is none.
+bool entry_find(struct view *view, const struct dn_target *target, struct entry *entry);
+bool entry_is_visible(struct view *view, const struct entry *entry);
+// Reads some more members of a group into `list`, which restarts if it holds another group.
+void entry_read_members(struct view *view, const struct entry *group, struct member_list *list);
+
+uint32_t entry_attributes(enum dn_kind kind); // Returns the attributes that such an entry can have.
+// Returns whether the entry satisfies a term of the filter.
+bool entry_satisfies(struct view *view, const struct entry *entry, const struct filter *filter,
+                     const struct filter_node *term);
+bool entry_has(struct view *view, const struct entry *entry, enum attribute attribute);
+
+void entry_write_dn(struct view *view, const struct entry *entry, struct buf *out);
+// Appends the search result for the request `id`, with those of the `selected` attributes that have values.
+void entry_write(struct view *view, const struct entry *entry, struct codec *codec, int id, uint32_t selected,
+                 bool types_only, struct buf *out);

@@ -1,0 +1,275 @@
+// Search filters. See filter.h. FILTER_DEPTH_MAX bounds the recursion of every function here.
+#include "ldap/filter.h"
+
+enum {
+    TAG_AND = 0xa0,
+    TAG_OR = 0xa1,
+    TAG_NOT = 0xa2,
+    TAG_EQUAL = 0xa3,
+    TAG_SUBSTRINGS = 0xa4,
+    TAG_AT_LEAST = 0xa5,
+    TAG_AT_MOST = 0xa6,
+    TAG_PRESENT = 0x87,
+    TAG_APPROXIMATE = 0xa8,
+    TAG_INITIAL = 0x80,
+    TAG_ANY = 0x81,
+    TAG_FINAL = 0x82,
+};
+
+#define FOR_CHILDREN(child, parent)                                                                          \
+    for (const struct filter_node *(child) = (parent) + 1; (child) < (parent) + (parent)->size;              \
+         (child) += (child)->size)
+
+void filter_free(struct filter *filter) {
+    buf_free(&filter->nodes);
+    buf_free(&filter->values);
+}
+
+const struct filter_node *filter_root(const struct filter *filter) {
+    return (const void *)filter->nodes.data;
+}
+
+struct str filter_value(const struct filter *filter, const struct filter_node *node) {
+    return (struct str){node->value_len > 0 ? filter->values.data + node->value_at : "", node->value_len};
+}
+
+// --- parsing ----------------------------------------------------------------------------------------------
+
+static uint32_t node_count(const struct filter *filter) {
+    return (uint32_t)(filter->nodes.len / sizeof(struct filter_node));
+}
+
+static struct filter_node *node_at(struct filter *filter, uint32_t index) {
+    return (struct filter_node *)(void *)filter->nodes.data + index;
+}
+
+// The node's value is what was appended to filter->values since `value_at`.
+static enum filter_parsed add_node(struct filter *filter, enum filter_type type, enum attribute attribute,
+                                   size_t value_at) {
+    struct filter_node node = {.type = type,
+                               .attribute = attribute,
+                               .size = 1,
+                               .value_at = (uint32_t)value_at,
+                               .value_len = (uint32_t)(filter->values.len - value_at)};
+    return buf_append(&filter->nodes, &node, sizeof node) == 0 ? FILTER_PARSED : FILTER_NO_MEMORY;
+}
+
+static enum filter_parsed add_comparison(struct filter *filter, enum filter_type type, struct str description,
+                                         struct str value) {
+    enum attribute attribute = attribute_find(description);
+    size_t value_at = filter->values.len;
+    enum normalized result = NORMALIZED_INVALID;
+    if (attribute_supports(attribute, type == FILTER_EQUAL ? MATCH_EQUALITY : MATCH_ORDERING))
+        result = attribute_normalize(attribute, value, &filter->values);
+    if (result == NORMALIZED_NO_MEMORY) return FILTER_NO_MEMORY;
+    return add_node(filter, result == NORMALIZED ? type : FILTER_UNDEFINED, attribute, value_at);
+}
+
+static enum filter_parsed parse_comparison(struct filter *filter, struct codec *codec, enum filter_type type,
+                                           struct str body) {
+    struct str description, value;
+    if (!codec_get(codec, &body, TAG_STRING, &description) || !codec_get(codec, &body, TAG_STRING, &value))
+        return FILTER_MALFORMED;
+    return add_comparison(filter, type, description, value);
+}
+
+static enum filter_parsed parse_presence(struct filter *filter, struct str description) {
+    enum attribute attribute = attribute_find(description);
+    if (attribute == ATTRIBUTE_UNKNOWN)
+        return add_node(filter, FILTER_UNDEFINED, attribute, filter->values.len);
+    filter->present |= UINT32_C(1) << attribute;
+    return add_node(filter, FILTER_PRESENT, attribute, filter->values.len);
+}
+
+static enum filter_parsed parse_substrings(struct filter *filter, struct codec *codec, struct str body) {
+    struct str description, pieces, piece;
+    if (!codec_get(codec, &body, TAG_STRING, &description) ||
+        !codec_get(codec, &body, TAG_SEQUENCE, &pieces) || pieces.len == 0)
+        return FILTER_MALFORMED;
+    enum attribute attribute = attribute_find(description);
+    bool defined = attribute_supports(attribute, MATCH_SUBSTRINGS);
+    uint32_t parent = node_count(filter);
+    enum filter_parsed parsed = add_node(filter, FILTER_SUBSTRINGS, attribute, filter->values.len);
+    for (bool first = true; parsed == FILTER_PARSED && pieces.len > 0; first = false) {
+        unsigned long tag;
+        if (!codec_next(codec, &pieces, &tag, &piece)) return FILTER_MALFORMED;
+        bool initial = tag == TAG_INITIAL && first, final = tag == TAG_FINAL && pieces.len == 0;
+        if (!initial && !final && tag != TAG_ANY) return FILTER_MALFORMED;
+        size_t value_at = filter->values.len;
+        enum normalized result =
+            string_normalize(piece, (initial ? TRIM_START : 0) | (final ? TRIM_END : 0), &filter->values);
+        if (result == NORMALIZED_NO_MEMORY) return FILTER_NO_MEMORY;
+        defined = defined && result == NORMALIZED;
+        enum filter_type type = final ? FILTER_FINAL : FILTER_ANY;
+        parsed = add_node(filter, initial ? FILTER_INITIAL : type, attribute, value_at);
+    }
+    if (parsed != FILTER_PARSED) return parsed;
+    node_at(filter, parent)->size = node_count(filter) - parent;
+    if (!defined) node_at(filter, parent)->type = FILTER_UNDEFINED;
+    return FILTER_PARSED;
+}
+
+// NOLINTBEGIN(misc-no-recursion)
+static enum filter_parsed parse_next(struct filter *filter, struct codec *codec, struct str *input,
+                                     unsigned depth);
+
+// An empty AND is TRUE and an empty OR is FALSE (RFC 4526).
+static enum filter_parsed parse_operator(struct filter *filter, struct codec *codec, enum filter_type type,
+                                         struct str body, unsigned depth) {
+    uint32_t parent = node_count(filter), children = 0;
+    enum filter_parsed parsed = add_node(filter, type, ATTRIBUTE_UNKNOWN, filter->values.len);
+    for (; parsed == FILTER_PARSED && body.len > 0; children++)
+        parsed = parse_next(filter, codec, &body, depth + 1);
+    if (parsed != FILTER_PARSED) return parsed;
+    node_at(filter, parent)->size = node_count(filter) - parent;
+    return type == FILTER_NOT && children != 1 ? FILTER_MALFORMED : FILTER_PARSED;
+}
+
+static enum filter_parsed parse_next(struct filter *filter, struct codec *codec, struct str *input,
+                                     unsigned depth) {
+    struct str body;
+    unsigned long tag;
+    if (depth > FILTER_DEPTH_MAX) return FILTER_TOO_DEEP;
+    if (!codec_next(codec, input, &tag, &body)) return FILTER_MALFORMED;
+    switch (tag) {
+    case TAG_AND: return parse_operator(filter, codec, FILTER_AND, body, depth);
+    case TAG_OR: return parse_operator(filter, codec, FILTER_OR, body, depth);
+    case TAG_NOT: return parse_operator(filter, codec, FILTER_NOT, body, depth);
+    case TAG_EQUAL:
+    case TAG_APPROXIMATE: return parse_comparison(filter, codec, FILTER_EQUAL, body);
+    case TAG_AT_LEAST: return parse_comparison(filter, codec, FILTER_AT_LEAST, body);
+    case TAG_AT_MOST: return parse_comparison(filter, codec, FILTER_AT_MOST, body);
+    case TAG_SUBSTRINGS: return parse_substrings(filter, codec, body);
+    case TAG_PRESENT: return parse_presence(filter, body);
+    default: // Extensible matches and future kinds of filter are not implemented.
+        return add_node(filter, FILTER_UNDEFINED, ATTRIBUTE_UNKNOWN, filter->values.len);
+    }
+}
+// NOLINTEND(misc-no-recursion)
+
+static void clear(struct filter *filter) {
+    buf_truncate(&filter->nodes, 0);
+    buf_truncate(&filter->values, 0);
+    filter->present = 0;
+}
+
+enum filter_parsed filter_parse(struct filter *filter, struct codec *codec, struct str element) {
+    clear(filter);
+    return parse_next(filter, codec, &element, 1);
+}
+
+enum filter_parsed filter_equality(struct filter *filter, struct str attribute, struct str value) {
+    clear(filter);
+    return add_comparison(filter, FILTER_EQUAL, attribute, value);
+}
+
+// --- evaluation -------------------------------------------------------------------------------------------
+
+static int compare(struct str a, struct str b) {
+    size_t common = a.len < b.len ? a.len : b.len;
+    int order = common > 0 ? memcmp(a.ptr, b.ptr, common) : 0;
+    return order != 0 ? order : (a.len > b.len) - (a.len < b.len);
+}
+
+static bool has_substrings(const struct filter *filter, const struct filter_node *term, struct str value) {
+    FOR_CHILDREN(child, term) {
+        struct str piece = filter_value(filter, child);
+        if (piece.len == 0) continue;
+        if (piece.len > value.len) return false;
+        struct str range = value;
+        if (child->type == FILTER_FINAL) range.ptr += value.len - piece.len;
+        if (child->type != FILTER_ANY) range.len = piece.len;
+        const char *found = memmem(range.ptr, range.len, piece.ptr, piece.len);
+        if (found == NULL) return false;
+        size_t used = (size_t)(found - value.ptr) + piece.len;
+        value = (struct str){value.ptr + used, value.len - used};
+    }
+    return true;
+}
+
+bool filter_term_accepts(const struct filter *filter, const struct filter_node *term, struct str value) {
+    switch (term->type) {
+    case FILTER_PRESENT: return true;
+    case FILTER_EQUAL: return compare(value, filter_value(filter, term)) == 0;
+    case FILTER_AT_LEAST: return compare(value, filter_value(filter, term)) >= 0;
+    case FILTER_AT_MOST: return compare(value, filter_value(filter, term)) <= 0;
+    case FILTER_SUBSTRINGS: return has_substrings(filter, term, value);
+    default: return false;
+    }
+}
+
+enum truth { IS_FALSE, IS_TRUE, IS_UNDEFINED };
+
+// NOLINTBEGIN(misc-no-recursion)
+static enum truth evaluate(const struct filter_node *node,
+                           bool (*holds)(const struct filter_node *term, void *context), void *context) {
+    if (node->type == FILTER_UNDEFINED) return IS_UNDEFINED;
+    if (node->type == FILTER_NOT) {
+        enum truth inner = evaluate(node + 1, holds, context);
+        if (inner == IS_UNDEFINED) return inner;
+        return inner == IS_TRUE ? IS_FALSE : IS_TRUE;
+    }
+    if (node->type != FILTER_AND && node->type != FILTER_OR) return holds(node, context) ? IS_TRUE : IS_FALSE;
+    enum truth decisive = node->type == FILTER_AND ? IS_FALSE : IS_TRUE;
+    enum truth result = node->type == FILTER_AND ? IS_TRUE : IS_FALSE;
+    FOR_CHILDREN(child, node) {
+        enum truth each = evaluate(child, holds, context);
+        if (each == decisive) return each;
+        if (each == IS_UNDEFINED) result = each;
+    }
+    return result;
+}
+
+bool filter_matches(const struct filter *filter, bool (*holds)(const struct filter_node *term, void *context),
+                    void *context) {
+    return evaluate(filter_root(filter), holds, context) == IS_TRUE;
+}
+
+// --- choosing indexes -------------------------------------------------------------------------------------
+
+struct planner {
+    const struct filter_node *root;
+    uint32_t (*cost)(const struct filter_node *term, void *context);
+    void *context;
+    struct buf *terms;
+    bool failed;
+};
+
+// Appends the terms that cover `node` and returns their cost. An OR needs the terms of all its children, and an
+// AND only those of its cheapest child.
+static uint64_t cover(struct planner *planner, const struct filter_node *node) {
+    struct buf *terms = planner->terms;
+    size_t start = terms->len;
+    uint64_t total = FILTER_COST_NOTHING;
+    switch (node->type) {
+    case FILTER_UNDEFINED: return FILTER_COST_NOTHING;
+    case FILTER_NOT: return FILTER_COST_SCAN;
+    case FILTER_OR: FOR_CHILDREN(child, node) total += cover(planner, child); return total;
+    case FILTER_AND:
+        total = FILTER_COST_SCAN;
+        FOR_CHILDREN(child, node) {
+            size_t end = terms->len;
+            uint64_t cost = cover(planner, child);
+            size_t added = terms->len - end;
+            if (cost < total && added > 0) memmove(terms->data + start, terms->data + end, added);
+            buf_truncate(terms, cost < total ? start + added : end);
+            if (cost < total) total = cost;
+        }
+        return total;
+    default: break;
+    }
+    uint32_t offset = (uint32_t)(node - planner->root);
+    total = planner->cost(node, planner->context);
+    if (total != FILTER_COST_NOTHING && total < FILTER_COST_SCAN &&
+        buf_append(terms, &offset, sizeof offset) != 0)
+        planner->failed = true;
+    return total;
+}
+// NOLINTEND(misc-no-recursion)
+
+int filter_plan(const struct filter *filter, uint32_t (*cost)(const struct filter_node *term, void *context),
+                void *context, struct buf *terms) {
+    struct planner planner = {.root = filter_root(filter), .cost = cost, .context = context, .terms = terms};
+    uint64_t total = cover(&planner, planner.root);
+    return planner.failed ? -1 : total < FILTER_COST_SCAN;
+}

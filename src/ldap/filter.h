@@ -1,0 +1,64 @@
+// Search filters (RFC 4511, section 4.5.1.7): parsing, three-valued evaluation, and the choice of indexes. There
+// is no I/O here. A parsed filter is an array of nodes in prefix order, with the root first.
+#pragma once
+
+#include "ldap/attributes.h"
+#include "ldap/codec.h"
+
+#define FILTER_DEPTH_MAX 32 // levels of nesting, including the innermost term
+
+enum filter_type {
+    FILTER_AND,
+    FILTER_OR,
+    FILTER_NOT,
+    FILTER_UNDEFINED, // an unknown attribute, an invalid value, or a kind of match that the attribute lacks
+    FILTER_PRESENT,
+    FILTER_EQUAL,
+    FILTER_AT_LEAST,
+    FILTER_AT_MOST,
+    FILTER_SUBSTRINGS, // Its children have the next three types.
+    FILTER_INITIAL,
+    FILTER_ANY,
+    FILTER_FINAL,
+};
+
+struct filter_node {
+    enum filter_type type;
+    enum attribute attribute;
+    uint32_t size;                // the number of nodes in its subtree, including itself
+    uint32_t value_at, value_len; // the normalized value, in filter.values
+};
+
+// A zeroed filter is valid. Parsing reuses its memory.
+struct filter {
+    struct buf nodes, values;
+    uint32_t present; // the attributes that FILTER_PRESENT nodes name
+};
+void filter_free(struct filter *filter);
+
+enum filter_parsed { FILTER_PARSED, FILTER_MALFORMED, FILTER_TOO_DEEP, FILTER_NO_MEMORY };
+enum filter_parsed filter_parse(struct filter *filter, struct codec *codec, struct str element);
+// Builds a filter that is a single equality term.
+enum filter_parsed filter_equality(struct filter *filter, struct str attribute, struct str value);
+
+const struct filter_node *filter_root(const struct filter *filter);
+struct str filter_value(const struct filter *filter, const struct filter_node *node);
+
+// A term is a node that tests an attribute. Returns whether a normalized value satisfies it.
+bool filter_term_accepts(const struct filter *filter, const struct filter_node *term, struct str value);
+// Returns whether the filter is TRUE, and neither FALSE nor Undefined. `holds` decides each term for the entry.
+bool filter_matches(const struct filter *filter, bool (*holds)(const struct filter_node *term, void *context),
+                    void *context);
+
+// The cost of finding the entries that satisfy a term.
+enum {
+    FILTER_COST_NOTHING = 0, // No entry can satisfy it.
+    FILTER_COST_LOOKUP = 1,
+    FILTER_COST_LIST = 1000,
+    FILTER_COST_SCAN = INT32_MAX, // There is no index.
+};
+// Chooses indexed terms such that every match of the filter satisfies at least one of them, and appends their
+// offsets from the root to `terms` as uint32_t. Returns 1 on success, 0 if all entries must be scanned, and -1
+// when out of memory.
+int filter_plan(const struct filter *filter, uint32_t (*cost)(const struct filter_node *term, void *context),
+                void *context, struct buf *terms);

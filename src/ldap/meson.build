@@ -1,0 +1,17 @@
+lber = dependency('lber')
+ldap_lib = static_library('herald-ldap',
+  files(
+    'attributes.c',
+    'bind.c',
+    'codec.c',
+    'dn.c',
+    'entries.c',
+    'filter.c',
+    'ldap_conn.c',
+    'protocol.c',
+    'searches.c',
+    'server.c',
+  ),
+  include_directories: src,
+  dependencies: [auth, lber])
+ldap = declare_dependency(link_with: ldap_lib, include_directories: src, dependencies: [auth, lber])

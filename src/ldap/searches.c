@@ -1,0 +1,444 @@
+// Searches and compares. See searches.h. A search visits the stages that are in its scope in a fixed order:
+//
+//   the base of the search ──► ou=people ──► ou=groups ──► users ──► groups
+//
+// For users and groups, filter_plan chooses indexed terms, and the search visits the candidates of one term after
+// another. An entry that also satisfies an earlier term is skipped, so no set of sent entries is needed. Without
+// an index, the search scans in the order of creation.
+#include "ldap/searches.h"
+
+#include "base/log.h"
+#include "base/timing.h"
+
+#include <endian.h>
+#include <stdlib.h>
+
+#define BATCH       32 // candidates that are read from the database at a time
+#define COOKIE_SIZE 32
+#define KEPT_BYTES  ((size_t)64 * 1024) // A larger list of members is freed when its search ends.
+
+enum stage { STAGE_BASE, STAGE_PEOPLE, STAGE_GROUPS, STAGE_EACH_USER, STAGE_EACH_GROUP, STAGE_END };
+
+struct search_cursor {
+    uint64_t stage;
+    uint64_t term;  // an index into ldap_search.terms
+    uint64_t after; // the cursor of the store's list
+    uint64_t sent;  // entries on all pages so far
+};
+
+struct ldap_search {
+    int id;
+    struct buf name;         // the normalized base of the search
+    struct dn_target target; // points into `name`
+    enum ldap_scope scope;
+    struct filter filter;
+    uint32_t selected; // attributes
+    bool types_only, paged;
+    uint64_t size_limit, page_end; // values of cursor.sent at which to stop, or 0
+    uint64_t deadline_ms;          // or 0
+    struct search_cursor cursor;
+    struct buf terms; // of the current stage, from filter_plan
+    bool planned, scans;
+    struct member_list members;
+    bool finished;
+    struct ldap_response response;
+    struct buf matched;
+    char cookie_bytes[COOKIE_SIZE];
+    struct str cookie;
+};
+
+struct ldap_search *ldap_search_open(void) {
+    return calloc(1, sizeof(struct ldap_search));
+}
+
+void ldap_search_close(struct ldap_search *search) {
+    if (search == NULL) return;
+    buf_free(&search->name);
+    filter_free(&search->filter);
+    buf_free(&search->terms);
+    buf_free(&search->members.logins);
+    buf_free(&search->matched);
+    free(search);
+}
+
+int ldap_search_id(const struct ldap_search *search) {
+    return search->id;
+}
+
+// --- outcomes ---------------------------------------------------------------------------------------------
+
+// Returns false, for the convenience of callers that stop.
+static bool finish(struct ldap_search *search, enum ldap_code code, const char *text) {
+    search->finished = true;
+    search->response = (struct ldap_response){.code = code, .text = text};
+    search->cookie = (struct str){0};
+    if (search->paged) search->response.cookie = &search->cookie;
+    return false;
+}
+
+static bool finish_page(struct ldap_search *search) {
+    const struct search_cursor *cursor = &search->cursor;
+    const uint64_t fields[] = {htobe64(cursor->stage), htobe64(cursor->term), htobe64(cursor->after),
+                               htobe64(cursor->sent)};
+    memcpy(search->cookie_bytes, fields, COOKIE_SIZE);
+    (void)finish(search, CODE_SUCCESS, NULL);
+    search->cookie = (struct str){search->cookie_bytes, COOKIE_SIZE};
+    return false;
+}
+
+// A forged cookie can only skip entries, because every entry is checked before it is sent.
+static bool read_cookie(struct str cookie, struct search_cursor *cursor) {
+    uint64_t fields[COOKIE_SIZE / sizeof(uint64_t)];
+    if (cookie.len != COOKIE_SIZE) return false;
+    memcpy(fields, cookie.ptr, COOKIE_SIZE);
+    *cursor = (struct search_cursor){be64toh(fields[0]), be64toh(fields[1]), be64toh(fields[2]),
+                                     be64toh(fields[3])};
+    return cursor->stage < STAGE_END && cursor->after <= INT64_MAX && cursor->sent <= INT32_MAX;
+}
+
+static const struct ldap_response *outcome(struct ldap_search *search, struct view *view) {
+    if (view->failed) {
+        log_error(L_MSG("cannot serve an LDAP request"), L_STR("why", view->err.text));
+        (void)finish(search, CODE_UNAVAILABLE,
+                     "the server cannot read its account database; try again later");
+    }
+    if (!search->finished) return NULL;
+    if (search->members.logins.cap > KEPT_BYTES) buf_free(&search->members.logins);
+    return &search->response;
+}
+
+// --- starting ---------------------------------------------------------------------------------------------
+
+static bool begin(struct ldap_search *search, struct view *view, const struct ldap_request *request) {
+    search->id = request->id;
+    search->paged = request->operation == OPERATION_SEARCH && request->search.paged;
+    search->scope = SCOPE_BASE;
+    search->cursor = (struct search_cursor){0};
+    search->members.group = 0;
+    search->finished = search->planned = false;
+    buf_truncate(&search->name, 0);
+    enum normalized result = dn_normalize(request->name, &search->name);
+    (void)view_allocated(view, result == NORMALIZED_NO_MEMORY);
+    if (result != NORMALIZED)
+        return finish(search, CODE_INVALID_DN_SYNTAX,
+                      "the DN is not valid; escape special characters as in RFC 4514");
+    search->target = dn_locate(view->base, buf_str(&search->name));
+    return true;
+}
+
+static bool take_filter(struct ldap_search *search, struct view *view, enum filter_parsed parsed) {
+    (void)view_allocated(view, parsed == FILTER_NO_MEMORY);
+    if (parsed == FILTER_PARSED) return true;
+    return finish(search, CODE_PROTOCOL_ERROR,
+                  parsed == FILTER_TOO_DEEP ? "the filter is nested more than 32 levels deep"
+                                            : "the filter is malformed");
+}
+
+static void start_page(struct ldap_search *search, const struct ldap_request *request) {
+    if (request->search.page_size == 0) // The client gives up the search.
+        (void)finish(search, CODE_SUCCESS, NULL);
+    else if (request->search.cookie.len > 0 && !read_cookie(request->search.cookie, &search->cursor))
+        (void)finish(search, CODE_UNWILLING_TO_PERFORM,
+                     "the paging cookie is not valid; start the search again");
+    search->page_end = search->cursor.sent + (uint64_t)request->search.page_size;
+}
+
+void ldap_search_start(struct ldap_search *search, struct view *view, struct codec *codec,
+                       const struct ldap_request *request, uint64_t now_ms) {
+    if (!begin(search, view, request) ||
+        !take_filter(search, view, filter_parse(&search->filter, codec, request->search.filter)))
+        return;
+    if (request->search.scope < SCOPE_BASE || request->search.scope > SCOPE_CHILDREN ||
+        request->search.size_limit < 0 || request->search.time_limit_s < 0 || request->search.page_size < 0) {
+        (void)finish(search, CODE_PROTOCOL_ERROR, "the scope is unknown, or a limit is negative");
+        return;
+    }
+    search->scope = (enum ldap_scope)request->search.scope;
+    search->types_only = request->search.types_only;
+    search->size_limit = (uint64_t)request->search.size_limit;
+    search->deadline_ms =
+        request->search.time_limit_s > 0 ? now_ms + (uint64_t)request->search.time_limit_s * 1000 : 0;
+    search->selected = request->search.attributes.len == 0 ? attribute_selection(STR("*")) : 0;
+    for (struct str rest = request->search.attributes, item; codec_get(codec, &rest, TAG_STRING, &item);)
+        search->selected |= attribute_selection(item);
+    search->page_end = 0;
+    if (search->paged) start_page(search, request);
+}
+
+// --- the base of the search -------------------------------------------------------------------------------
+
+// This runs before every step, because a bind can be revoked during a search.
+static bool check_access(struct ldap_search *search, const struct view *view) {
+    if (!view_is_anonymous(view) || (search->target.kind == DN_ROOT && search->scope == SCOPE_BASE))
+        return true;
+    return finish(search, CODE_INSUFFICIENT_ACCESS_RIGHTS,
+                  "the connection is anonymous, or its bind was revoked; bind as an application or a user");
+}
+
+// An entry that the client may not see gets the same response as one that does not exist.
+static bool find_base(struct ldap_search *search, struct view *view, struct entry *entry) {
+    bool below_root = search->target.kind == DN_ROOT && search->scope != SCOPE_BASE;
+    if (!below_root && entry_find(view, &search->target, entry) && entry_is_visible(view, entry)) return true;
+    buf_truncate(&search->matched, 0);
+    (void)view_allocated(view, dn_write(view->base, search->target.container, STR(""), &search->matched));
+    (void)finish(search, CODE_NO_SUCH_OBJECT,
+                 search->target.container == DN_ROOT
+                     ? "the DN is outside the directory; use the server's ldap_base"
+                     : NULL);
+    search->response.matched = buf_str(&search->matched);
+    return false;
+}
+
+static bool is_in_scope(const struct ldap_search *search, enum stage stage) {
+    enum dn_kind base = search->target.kind;
+    if (stage == STAGE_BASE) return search->scope == SCOPE_BASE || search->scope == SCOPE_SUBTREE;
+    if (search->scope == SCOPE_BASE) return false;
+    if (base == DN_BASE) return stage <= STAGE_GROUPS || search->scope != SCOPE_ONE_LEVEL;
+    return (base == DN_PEOPLE && stage == STAGE_EACH_USER) ||
+           (base == DN_GROUPS && stage == STAGE_EACH_GROUP);
+}
+
+// --- one candidate ----------------------------------------------------------------------------------------
+
+struct candidate {
+    const struct ldap_search *search;
+    struct view *view;
+    const struct entry *entry;
+};
+
+static bool holds(const struct filter_node *term, void *context) {
+    const struct candidate *candidate = context;
+    return entry_satisfies(candidate->view, candidate->entry, &candidate->search->filter, term);
+}
+
+static const struct filter_node *term_at(const struct ldap_search *search, uint64_t index) {
+    uint32_t offset;
+    memcpy(&offset, search->terms.data + index * sizeof offset, sizeof offset);
+    return filter_root(&search->filter) + offset;
+}
+
+static bool is_duplicate(struct candidate *candidate) {
+    const struct ldap_search *search = candidate->search;
+    for (uint64_t i = 0; search->planned && i < search->cursor.term; i++)
+        if (holds(term_at(search, i), candidate)) return true;
+    return false;
+}
+
+static bool is_spent(const struct search_step *step) {
+    return step->view->failed || step->out->len > step->out_most || timing_now_us() >= step->until_us;
+}
+
+// Reads a group's members if `attributes` needs them. Returns false if the step ends first.
+static bool read_members(struct ldap_search *search, struct search_step *step, struct entry *entry,
+                         uint32_t attributes) {
+    if (entry->kind != DN_GROUP || (attributes & MEMBER_ATTRIBUTES) == 0) return true;
+    entry->members = &search->members;
+    do entry_read_members(step->view, entry, &search->members);
+    while (!search->members.complete && !is_spent(step));
+    return search->members.complete;
+}
+
+// Sends the entry if it matches. Returns false if the search has finished or must offer the entry again.
+static bool offer(struct ldap_search *search, struct search_step *step, struct entry *entry) {
+    struct candidate candidate = {search, step->view, entry};
+    if (!read_members(search, step, entry, search->filter.present)) return false;
+    if (!filter_matches(&search->filter, holds, &candidate) || !entry_is_visible(step->view, entry) ||
+        is_duplicate(&candidate))
+        return true;
+    if (search->size_limit > 0 && search->cursor.sent >= search->size_limit)
+        return finish(search, CODE_SIZE_LIMIT_EXCEEDED, NULL);
+    if (search->page_end > 0 && search->cursor.sent >= search->page_end) return finish_page(search);
+    if (!read_members(search, step, entry, search->selected)) return false;
+    entry_write(step->view, entry, step->codec, search->id, search->selected, search->types_only, step->out);
+    search->cursor.sent++;
+    step->entries++;
+    return true;
+}
+
+// --- finding candidates -----------------------------------------------------------------------------------
+
+static uint32_t cost_of(const struct filter_node *term, void *context) {
+    const struct candidate *sample = context;
+    uint32_t bit = UINT32_C(1) << term->attribute;
+    if ((entry_attributes(sample->entry->kind) & bit) == 0) return FILTER_COST_NOTHING;
+    if (term->type != FILTER_EQUAL) return FILTER_COST_SCAN;
+    if (bit == ATTRIBUTE_BIT(objectClass))
+        return holds(term, context) ? FILTER_COST_SCAN : FILTER_COST_NOTHING;
+    if (bit & (ATTRIBUTE_BIT(uid) | ATTRIBUTE_BIT(cn) | ATTRIBUTE_BIT(mail) | ATTRIBUTE_BIT(entryUUID)))
+        return FILTER_COST_LOOKUP;
+    return bit & (MEMBER_ATTRIBUTES | ATTRIBUTE_BIT(memberOf)) ? FILTER_COST_LIST : FILTER_COST_SCAN;
+}
+
+static void plan(struct ldap_search *search, struct view *view, enum dn_kind kind) {
+    const struct entry any = {.kind = kind}; // All entries of one kind have the same object classes.
+    struct candidate sample = {search, view, &any};
+    buf_truncate(&search->terms, 0);
+    int indexed = filter_plan(&search->filter, cost_of, &sample, &search->terms);
+    (void)view_allocated(view, indexed < 0);
+    search->scans = indexed != 1;
+    search->planned = true;
+}
+
+// Candidates are copied out of the store's list, because testing them runs other queries.
+struct candidates {
+    unsigned count;
+    struct entry entries[BATCH];
+    uint64_t cursors[BATCH];
+};
+
+static bool add_account(const struct account *account, void *context) {
+    struct candidates *batch = context;
+    batch->entries[batch->count] = (struct entry){.kind = DN_USER, .account = *account};
+    batch->cursors[batch->count++] = account->created;
+    return true;
+}
+
+static bool add_member(const struct account *account, const struct membership *membership, void *context) {
+    struct candidates *batch = context;
+    (void)add_account(account, batch);
+    batch->cursors[batch->count - 1] = membership->joined;
+    return true;
+}
+
+static bool add_group(const struct group *group, void *context) {
+    struct candidates *batch = context;
+    batch->entries[batch->count] = (struct entry){.kind = DN_GROUP, .group = *group};
+    batch->cursors[batch->count++] = group->created;
+    return true;
+}
+
+static bool add_group_of(const struct group *group, const struct membership *membership, void *context) {
+    (void)membership;
+    return add_group(group, context);
+}
+
+// Finds the only entry that can have this value of a unique attribute.
+static bool look_up(struct view *view, enum dn_kind kind, enum attribute attribute, struct str value,
+                    struct entry *entry) {
+    char fold[CHANGE_EMAIL_MAX + 1];
+    struct uuid uuid;
+    if (memchr(value.ptr, '\0', value.len) != NULL) return false;
+    if (attribute == ATTRIBUTE_uid || attribute == ATTRIBUTE_cn)
+        return entry_find(view, &(struct dn_target){.kind = kind, .name = value}, entry);
+    *entry = (struct entry){.kind = kind};
+    if (attribute == ATTRIBUTE_mail)
+        return str_copy(value, fold, sizeof fold) &&
+               view_found(view, store_find_verified(view->store, fold, &entry->account, &view->err));
+    return uuid_parse(value, &uuid) &&
+           view_found(view, kind == DN_USER
+                                ? store_find_uuid(view->store, &uuid, &entry->account, NULL, &view->err)
+                                : store_group(view->store, &uuid, &entry->group, &view->err));
+}
+
+// Lists the members of the group that `dn` names, or the groups of the user.
+static void list_linked(struct view *view, enum dn_kind kind, struct str dn, uint64_t after,
+                        struct candidates *batch) {
+    struct dn_target target = dn_locate(view->base, dn);
+    struct entry other;
+    if (target.kind != (kind == DN_USER ? DN_GROUP : DN_USER) || !entry_find(view, &target, &other) ||
+        !entry_is_visible(view, &other))
+        return;
+    (void)view_found(view, kind == DN_USER ? store_members(view->store, &other.group.uuid, after, BATCH,
+                                                           add_member, batch, &view->err)
+                                           : store_groups_of(view->store, &other.account.uuid, after, BATCH,
+                                                             add_group_of, batch, &view->err));
+}
+
+static void fetch(const struct ldap_search *search, struct view *view, enum dn_kind kind,
+                  struct candidates *batch) {
+    uint64_t after = search->cursor.after;
+    batch->count = 0;
+    if (search->scans) {
+        (void)view_found(view, kind == DN_USER
+                                   ? store_accounts(view->store, after, BATCH, add_account, batch, &view->err)
+                                   : store_groups(view->store, after, BATCH, add_group, batch, &view->err));
+        return;
+    }
+    const struct filter_node *term = term_at(search, search->cursor.term);
+    struct str value = filter_value(&search->filter, term);
+    if (attribute_syntax(term->attribute) == SYNTAX_DN) {
+        list_linked(view, kind, value, after, batch);
+    } else if (after == 0 && look_up(view, kind, term->attribute, value, &batch->entries[0])) {
+        batch->cursors[0] = 1;
+        batch->count = 1;
+    }
+}
+
+// --- stages -----------------------------------------------------------------------------------------------
+
+// The functions that visit a stage return true once it is complete.
+static bool visit_stored(struct ldap_search *search, struct search_step *step, enum dn_kind kind) {
+    struct search_cursor *cursor = &search->cursor;
+    struct candidates batch;
+    if (!search->planned) plan(search, step->view, kind);
+    uint64_t sources = search->scans ? 1 : search->terms.len / sizeof(uint32_t);
+    while (cursor->term < sources) {
+        fetch(search, step->view, kind, &batch);
+        for (unsigned i = 0; i < batch.count; i++) {
+            if (!offer(search, step, &batch.entries[i])) return false;
+            cursor->after = batch.cursors[i];
+            if (i + 1 < batch.count && is_spent(step)) return false;
+        }
+        if (batch.count < BATCH) {
+            cursor->term++;
+            cursor->after = 0;
+        }
+        if (cursor->term < sources && is_spent(step)) return false;
+    }
+    return true;
+}
+
+static bool visit(struct ldap_search *search, struct search_step *step, enum stage stage) {
+    struct view *view = step->view;
+    struct entry entry;
+    if (stage == STAGE_BASE && !find_base(search, view, &entry)) return false;
+    if (!is_in_scope(search, stage)) return true;
+    switch (stage) {
+    case STAGE_BASE: return offer(search, step, &entry);
+    case STAGE_PEOPLE: return offer(search, step, &(struct entry){.kind = DN_PEOPLE});
+    case STAGE_GROUPS: return offer(search, step, &(struct entry){.kind = DN_GROUPS});
+    case STAGE_EACH_USER:
+        if (view->user != NULL)
+            return offer(search, step, &(struct entry){.kind = DN_USER, .account = *view->user});
+        return visit_stored(search, step, DN_USER);
+    default: return view->app == NULL || visit_stored(search, step, DN_GROUP);
+    }
+}
+
+const struct ldap_response *ldap_search_step(struct ldap_search *search, struct search_step *step) {
+    struct search_cursor *cursor = &search->cursor;
+    if (!search->finished && check_access(search, step->view) && search->deadline_ms > 0 &&
+        step->now_ms > search->deadline_ms)
+        (void)finish(search, CODE_TIME_LIMIT_EXCEEDED, NULL);
+    while (!search->finished && !step->view->failed && visit(search, step, (enum stage)cursor->stage)) {
+        *cursor = (struct search_cursor){.stage = cursor->stage + 1, .sent = cursor->sent};
+        search->planned = false;
+        if (cursor->stage == STAGE_END) (void)finish(search, CODE_SUCCESS, NULL);
+    }
+    return outcome(search, step->view);
+}
+
+// --- compare ----------------------------------------------------------------------------------------------
+
+static enum ldap_code compare(const struct ldap_search *search, struct view *view,
+                              const struct entry *entry) {
+    const struct filter_node *term = filter_root(&search->filter);
+    if (term->attribute == ATTRIBUTE_UNKNOWN) return CODE_UNDEFINED_ATTRIBUTE_TYPE;
+    if (!attribute_supports(term->attribute, MATCH_EQUALITY)) return CODE_INAPPROPRIATE_MATCHING;
+    if (term->type == FILTER_UNDEFINED) return CODE_INVALID_ATTRIBUTE_SYNTAX;
+    if (entry_satisfies(view, entry, &search->filter, term)) return CODE_COMPARE_TRUE;
+    // Every group counts as having members, because finding a visible one could take a scan.
+    if (entry->kind == DN_GROUP && (MEMBER_ATTRIBUTES & UINT32_C(1) << term->attribute) != 0)
+        return CODE_COMPARE_FALSE;
+    return entry_has(view, entry, term->attribute) ? CODE_COMPARE_FALSE : CODE_NO_SUCH_ATTRIBUTE;
+}
+
+const struct ldap_response *ldap_search_compare(struct ldap_search *search, struct view *view,
+                                                const struct ldap_request *request) {
+    struct entry entry;
+    if (begin(search, view, request) && check_access(search, view) && find_base(search, view, &entry) &&
+        take_filter(search, view,
+                    filter_equality(&search->filter, request->compare.attribute, request->compare.value)))
+        (void)finish(search, compare(search, view, &entry), NULL);
+    return outcome(search, view);
+}
