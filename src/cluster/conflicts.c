@@ -78,7 +78,8 @@ static int member_is_there(struct look *look, const struct logged *logged) {
     if (had < 0 || has < 0) return -1;
     if (logged->kind == CHANGE_MEMBER_REMOVE) return had || !has;
     if (!had) return 1;
-    return has ? before.muted == now.muted : merge_has_ended(&look->ends, logged);
+    return has ? before.muted == now.muted && before.moderator == now.moderator
+               : merge_has_ended(&look->ends, logged);
 }
 
 static int token_is_there(struct look *look, const struct logged *logged) {

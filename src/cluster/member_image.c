@@ -5,6 +5,7 @@
 
 #include "base/clock.h"
 #include "cluster/conflicts.h"
+#include "cluster/merge_messages.h"
 #include "cluster/recover_compare.h"
 #include "etcd/member_client.h"
 #include "store/image.h"
@@ -127,6 +128,16 @@ static void drop(const struct member *member) {
     (void)unlink(path);
 }
 
+static void tell_missing_messages(const struct member *member, const char *path) {
+    struct err err;
+    uint64_t count;
+    if (message_merge_count(path, member->data, &count, &err) == 0 && count > 0)
+        log_warn(
+            L_MSG("room messages that this node accepted are missing from the cluster's database: to read "
+                  "them, start a separate server on the saved database"),
+            L_UINT("messages", count), L_STR("before", path));
+}
+
 // Logs the changes that only one saved old database has. Returns true if there may be another saved database.
 static bool tell_conflicts(const struct member *member) {
     char path[CONFLICTS_PATH];
@@ -143,6 +154,7 @@ static bool tell_conflicts(const struct member *member) {
         log_warn(L_MSG("changes that this node accepted are missing from the "
                        "cluster's database: run herald cluster conflicts"),
                  L_UINT("changes", count), L_STR("before", path));
+    if (rc == 0 && path[0] && !member->merging.wanted) tell_missing_messages(member, path);
     return rc == 0 && path[0];
 }
 

@@ -13,9 +13,9 @@
 #include "cluster/order_batch.h"
 #include "cluster/propose_space.h"
 #include "cluster/recover_compare.h"
+#include "net/thread.h"
 
 #include <inttypes.h>
-#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -463,16 +463,6 @@ static void *member_thread(void *context) {
 
 // --- for the other threads --------------------------------------------------------------------------------
 
-static int start_thread(struct member *member) {
-    sigset_t all, before;
-    sigfillset(&all);
-    pthread_sigmask(SIG_SETMASK, &all, &before);
-    int errnum = pthread_create(&member->thread, NULL, member_thread, member);
-    pthread_sigmask(SIG_SETMASK, &before, NULL);
-    if (errnum == 0) (void)pthread_setname_np(member->thread, "member");
-    return errnum;
-}
-
 static void free_member(struct member *member) {
     member_end_roll(member);
     member_merge_end(member);
@@ -508,7 +498,7 @@ struct member *member_open(const struct member_settings *settings, struct err *e
     pthread_condattr_setclock(&monotonic, CLOCK_MONOTONIC);
     pthread_cond_init(&member->changed, &monotonic);
     pthread_condattr_destroy(&monotonic);
-    int errnum = start_thread(member);
+    int errnum = thread_start(&member->thread, "member", member_thread, member);
     if (errnum != 0) {
         (void)err_system(err, errnum, "cannot start the cluster thread");
         free_member(member);

@@ -1,12 +1,10 @@
 // Merges a node's saved old ("abandoned") database into the cluster's. Rule numbers refer to merge.h.
 #include "cluster/merge.h"
 
-#include "cluster/conflicts.h"
 #include "store/directory.h"
 
 #include <stdlib.h>
 #include <string.h>
-#include <utlist.h>
 
 // --- deleted objects ---------------------------------------------------------------------------------------
 
@@ -212,6 +210,13 @@ static int advise_account(const struct merge *merge, const struct logged *logged
 
 // --- groups -------------------------------------------------------------------------------------------------
 
+// Returns the ROOM_SETS_... bits of the options that differ.
+static unsigned differing_options(const struct room_options *had, const struct room_options *has) {
+    return (had->live_only != has->live_only ? ROOM_SETS_HISTORY : 0u) |
+           (had->past_all != has->past_all ? ROOM_SETS_PAST : 0u) |
+           (had->max_age_ms != has->max_age_ms ? ROOM_SETS_MAX_AGE : 0u);
+}
+
 static int advise_group(const struct merge *merge, const struct logged *logged, struct change *change,
                         struct err *err) {
     struct group had = {0}, has = {0};
@@ -220,17 +225,19 @@ static int advise_group(const struct merge *merge, const struct logged *logged, 
     if (before < 0 || now < 0) return -1;
     bool speaks = memcmp(&had.speakers, &has.speakers, sizeof had.speakers) == 0;
     bool named = strcmp(had.name, has.name) == 0;
+    unsigned options = before ? differing_options(&had.room, &has.room) : 0;
     struct stand stand = {.had = before,
                           .has = now,
                           .made = !now && merge_has_ended(&merge->ends, logged) ? 0 : had.created,
                           .changed = had.version,
                           .version = has.version,
-                          .same = speaks && named};
+                          .same = speaks && named && options == 0};
     int advice = judge(merge, logged, &stand, change);
     change->kind = !before ? CHANGE_GROUP_DELETE : now ? CHANGE_GROUP_MODIFY : CHANGE_GROUP_ADD;
     change->uuid = logged->group;
     change->sets = (speaks ? 0u : CHANGE_SETS_SPEAKERS) | (named ? 0u : CHANGE_SETS_NAME);
     change->speakers = had.speakers;
+    change->room = (struct room_change){.sets = options, .options = had.room};
     if (before) (void)group_name_parse(str_of(had.name), &change->login, NULL);
     return advice;
 }
@@ -243,17 +250,21 @@ static int advise_member(const struct merge *merge, const struct logged *logged,
     int before = store_membership(merge->had, &logged->group, &logged->member, &had, err);
     int now = store_membership(merge->has, &logged->group, &logged->member, &has, err);
     if (before < 0 || now < 0) return -1;
-    bool adds = logged->kind == CHANGE_MEMBER_ADD;
-    if (adds != before || (!before && !now) || (before && now && had.muted == has.muted))
-        return MERGE_NOTHING;
-    // Rule 5: a merge never unmutes a user or re-adds a removed group member.
-    if (before && (now ? has.muted : merge_has_ended(&merge->ends, logged))) return MERGE_CONFLICT;
-    change->kind = logged->kind;
+    // Nobody leaves General. A removal there clears the account's flags.
+    bool adds = logged->kind == CHANGE_MEMBER_ADD || room_is_general(&logged->group);
+    if (adds != before || (!before && !now)) return MERGE_NOTHING;
+    // Rule 5: a merge never re-adds a removed group member, unmutes a user or appoints a moderator.
+    if (before && !now && merge_has_ended(&merge->ends, logged)) return MERGE_CONFLICT;
+    bool lifts = before && ((has.muted && !had.muted) || (had.moderator && !has.moderator));
+    bool demotes = before && has.moderator && !had.moderator;
+    if (before && now && !demotes && (has.muted || !had.muted)) return lifts ? MERGE_CONFLICT : MERGE_NOTHING;
+    change->kind = adds ? CHANGE_MEMBER_ADD : CHANGE_MEMBER_REMOVE;
     change->at_ms = logged->at_ms;
     change->uuid = logged->group;
     change->member = logged->member;
-    change->muted = had.muted;
-    return MERGE_PROPOSE;
+    change->muted = before && (had.muted || has.muted);
+    change->room.sets = demotes ? ROOM_SETS_MODERATOR : 0;
+    return lifts ? MERGE_PARTLY : MERGE_PROPOSE;
 }
 
 // --- settings -----------------------------------------------------------------------------------------------
@@ -319,179 +330,4 @@ int merge_advise(const struct merge *merge, const struct logged *logged, struct 
     case CHANGE_MEMBER_REMOVE: return advise_member(merge, logged, change, err);
     default: return MERGE_NOTHING;
     }
-}
-
-// --- incremental merging -----------------------------------------------------------------------------------
-
-#define PAGE 256u
-
-struct attempt { // a proposal in progress
-    struct proposal proposal;
-    struct buf value;
-    uint64_t clock; // revision of the original change
-    bool partly;    // only part of the change is merged; the rest is a conflict
-};
-
-struct merger {
-    struct merging merging;
-    struct merge rolls;
-    struct attempt *attempts; // array of PAGE entries
-    size_t asked, open;
-    struct proposal *wanted;
-    uint64_t done, round; // changes merged in total, and in this pass over the changes
-    uint64_t *again;      // revisions to retry in this pass; NULL in the first pass, which reads all
-    size_t again_count, again_at;
-    bool unsure; // a write had an unknown outcome, so another pass is needed
-};
-
-void merger_take(struct merger *merger, struct proposal *answered) {
-    struct attempt *attempt = (struct attempt *)answered;
-    enum outcome outcome = answered->answer.outcome;
-    bool done = outcome == OUTCOME_DONE || outcome == OUTCOME_REPEATED;
-    merger->open--;
-    merger->unsure |= outcome == OUTCOME_FAILED || outcome == OUTCOME_UNKNOWN;
-    if (done) {
-        merger->done++;
-        merger->round++;
-    }
-    if ((!done || attempt->partly) && merging_leave(&merger->merging, attempt->clock) != 0)
-        merger->unsure = true;
-}
-
-bool merger_waits(const struct merger *merger) {
-    return merger->open > 0;
-}
-
-static void want(struct merger *merger, struct attempt *attempt) {
-    merger->asked++;
-    merger->open++;
-    LL_APPEND(merger->wanted, &attempt->proposal);
-}
-
-static void clear(struct merger *merger) {
-    for (size_t i = 0; i < merger->asked; i++) {
-        buf_wipe(&merger->attempts[i].value);
-        secret_wipe(&merger->attempts[i], sizeof merger->attempts[i]);
-    }
-    merger->asked = 0;
-}
-
-static bool look(const struct logged *logged, void *context) {
-    struct merger *merger = context;
-    struct attempt *attempt = &merger->attempts[merger->asked];
-    struct err err = {0};
-    memset(attempt, 0, sizeof *attempt);
-    attempt->clock = logged->clock;
-    int advice = merge_advise(&merger->rolls, logged, &attempt->proposal.change, &attempt->value, &err);
-    if (logged->clock > merger->merging.at) merger->merging.at = logged->clock;
-    attempt->partly = advice == MERGE_PARTLY;
-    if (advice == MERGE_PROPOSE || advice == MERGE_PARTLY) {
-        want(merger, attempt);
-        return merger->asked < PAGE;
-    }
-    buf_wipe(&attempt->value);
-    if (advice != MERGE_NOTHING && merging_leave(&merger->merging, logged->clock) != 0) merger->unsure = true;
-    merger->unsure |= advice < 0;
-    return true;
-}
-
-// Processes one page of changes. Returns 1 if there may be more, 0 at the end, and -1 if a database cannot be
-// read.
-static int take_page(struct merger *merger, struct err *err) {
-    if (!merger->again) {
-        int given = store_history(merger->rolls.had, merger->merging.at, PAGE, look, merger, err);
-        return given < 0 ? -1 : given > 0;
-    }
-    while (merger->again_at < merger->again_count && merger->asked < PAGE)
-        if (store_history(merger->rolls.had, merger->again[merger->again_at++] - 1, 1, look, merger, err) < 0)
-            return -1;
-    return merger->again_at < merger->again_count;
-}
-
-// Starts another pass over the changes that the cluster rejected: a username may be free by now, or a failed
-// write may succeed. Returns false if there is nothing to retry or nothing has changed.
-static bool begin_again(struct merger *merger) {
-    if (merger->merging.left_count == 0 || (merger->round == 0 && !merger->unsure)) return false;
-    free(merger->again);
-    merger->again = merger->merging.left;
-    merger->again_count = merger->merging.left_count;
-    merger->again_at = 0;
-    merger->merging.left = NULL;
-    merger->merging.left_count = 0;
-    merger->round = 0;
-    merger->unsure = false;
-    return true;
-}
-
-// Saves the merge's progress and processes the next page of changes. Retry passes save only at their end,
-// because the saved list is the only durable record of the changes that are still to be retried.
-static int go_on(struct merger *merger, struct err *err) {
-    clear(merger);
-    if (!merger->again && merging_keep(&merger->merging, false, err) != 0) return -1;
-    int more = take_page(merger, err);
-    if (more < 0 && merger->open > 0) merger->unsure = true; // wait for the open proposals first
-    if (more < 0 && merger->open == 0) return -1;
-    if (more != 0 || merger->open > 0 || begin_again(merger)) return 1;
-    return merging_keep(&merger->merging, true, err);
-}
-
-int merger_step(struct merger *merger, struct proposal **wanted, struct err *err) {
-    int rc = merger->open > 0 ? 1 : go_on(merger, err);
-    *wanted = merger->wanted;
-    merger->wanted = NULL;
-    return rc;
-}
-
-struct merger_sum merger_sum(const struct merger *merger) {
-    return (struct merger_sum){
-        .before = merger->merging.path, .done = merger->done, .left = merger->merging.left_count};
-}
-
-// --- opening and closing -----------------------------------------------------------------------------------
-
-void merger_close(struct merger *merger) {
-    if (!merger) return;
-    if (merger->attempts) clear(merger);
-    free(merger->attempts);
-    free(merger->again);
-    store_close(merger->rolls.had);
-    store_close(merger->rolls.has);
-    merge_ends_free(&merger->rolls.ends);
-    merging_free(&merger->merging);
-    free(merger);
-}
-
-// Opens the abandoned database without keeping it locked, because its conflicts may be listed during the
-// merge.
-static struct store *open_abandoned(const char *path, struct err *err) {
-    struct store *writer = store_open_writer(path, err); // migrates an older schema
-    if (!writer) return NULL;
-    struct store *reader = store_open_reader(path, err);
-    store_close(writer);
-    return reader;
-}
-
-static int prepare(struct merger *merger, const char *data, struct err *err) {
-    merger->attempts = calloc(PAGE, sizeof *merger->attempts);
-    if (!merger->attempts) return err_set(err, ERR_MEMORY, "out of memory");
-    merger->rolls.had = open_abandoned(merger->merging.path, err);
-    if (merger->rolls.had) merger->rolls.has = store_open_reader(data, err);
-    merger->rolls.shared = merger->merging.shared;
-    return merger->rolls.has &&
-                   merge_ends_read(&merger->rolls.ends, merger->rolls.has, merger->rolls.shared, err) == 0
-               ? 1
-               : -1;
-}
-
-int merger_open(struct merger **merger, const char *home, const char *data, struct err *err) {
-    struct merger *made = calloc(1, sizeof *made);
-    int found = made ? merging_find(home, &made->merging) : -1;
-    if (found < 0) (void)err_set(err, ERR_MEMORY, "out of memory");
-    if (found > 0) found = prepare(made, data, err);
-    if (found <= 0) {
-        merger_close(made);
-        made = NULL;
-    }
-    *merger = made;
-    return found;
 }

@@ -8,12 +8,15 @@
 //  3. An object that the cluster has changed or deleted since the split is left alone. Only rule 4 overwrites
 //     it.
 //  4. A restriction applies if either side made it: disabling an account, revoking admin rights, removing a
-//     user from a group, or muting a user.
+//     user from a group, muting a user, or dismissing a moderator.
 //  5. Lifting a restriction is left to an operator. A merge never enables an account, grants admin rights,
-//     re-adds a removed group member or unmutes a user. The rest of the same change is applied.
+//     re-adds a removed group member, unmutes a user or appoints a moderator. The rest of the same change is
+//     applied.
 //
 // Sessions are not in the change log, so the cluster's sessions stay as they are. An email address is merged
 // together with its verified flag.
+//
+// Room messages are merged last (merge_messages.h).
 //
 // A change that rule 3 rejects, or that no longer applies (such as a login that is now taken), is a conflict
 // (conflicts.h).
@@ -70,5 +73,6 @@ bool merger_waits(const struct merger *merger); // true while proposals are outs
 struct merger_sum {
     const char *before; // path of the abandoned database
     uint64_t done, left;
+    uint64_t messages, messages_left; // room messages that were merged, and those whose room no longer exists
 };
 struct merger_sum merger_sum(const struct merger *merger); // call when the merge is finished

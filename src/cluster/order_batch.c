@@ -19,13 +19,9 @@ bool proposal_is_mark(const struct proposal *proposal) {
     return proposal->change.kind == 0;
 }
 
-bool batch_is_message(enum change_kind kind) {
-    return kind > CHANGE_SESSION_END && kind < 30;
-}
-
 size_t batch_room(const struct proposal *proposal) {
     if (proposal_is_mark(proposal)) return 0;
-    if (batch_is_message(proposal->change.kind)) return MESSAGE + proposal->change.value.len;
+    if (change_is_of_messages(proposal->change.kind)) return MESSAGE + proposal->change.value.len;
     return (change_is_later(&proposal->change) ? LATER : FIXED) + proposal->change.value.len;
 }
 

@@ -37,8 +37,6 @@ struct batch {
 // Returns true if the proposal (write request) carries no change. Such a proposal is a barrier ("mark"),
 // which completes once everything submitted before it has been applied.
 bool proposal_is_mark(const struct proposal *proposal);
-// Returns true for the kinds of changes that concern room messages, including read markers.
-bool batch_is_message(enum change_kind kind);
 // Returns an upper bound on the proposal's encoded size.
 size_t batch_room(const struct proposal *proposal);
 // Returns true if the list has a barrier (a proposal without a change) that waits for other nodes to sync.

@@ -5,6 +5,7 @@
 #include "cluster/order_watch.h"
 #include "store/disk.h"
 #include "store/image.h"
+#include "store/messages.h"
 #include "store/reserved.h"
 
 #include <assert.h>
@@ -18,10 +19,20 @@
 
 // --- opening and closing -----------------------------------------------------------------------------------
 
-// Returns how often elapsed time must be written to the log, so that keys, sessions and names expire.
-static uint64_t tick_of(const struct store_meta *meta) {
-    if (meta->reserved > 0) return REPLICA_TOCK_MS;
-    return meta->requests > 0 || meta->sessions > 0 ? REPLICA_TICK_MS : UINT64_MAX;
+// Plans the batches that advance time. `message_ms` is the current time if a message was just stored, or else 0.
+// If that message needs earlier ticks, the idle time before it is dropped, so that it does not age at once.
+static void plan_ticks(struct replica *replica, const struct store_meta *meta, uint64_t message_ms) {
+    uint64_t tick_ms = tick_interval(replica->store, meta, replica->order->encodes);
+    if (message_ms > 0 && tick_ms < replica->tick_ms && replica->order->encodes)
+        replica->ticked_ms = message_ms;
+    replica->tick_ms = tick_ms;
+}
+
+// Reads herald.history.rate, which applies only in a cluster. After a read error the previous rate stays.
+static void read_message_rate(struct replica *replica) {
+    struct room_settings settings;
+    if (replica->order->encodes && store_room_settings(replica->store, &settings, NULL) == 0)
+        replica->message_rate = settings.rate;
 }
 
 // Drops the name reservations that a single server's previous process left. If this fails, they expire later.
@@ -56,7 +67,8 @@ int replica_init(struct replica *replica, struct store *store, struct order *ord
     replica->order = order;
     replica->clock = meta.clock;
     replica->epoch = meta.epoch;
-    replica->tick_ms = tick_of(&meta);
+    plan_ticks(replica, &meta, 0);
+    read_message_rate(replica);
     replica->revision = replica->synced = replica->copies.own = journal.revision;
     replica->ticked_ms = now_ms;
     replica->kept_time = replica->current = replica->greeted = !order->encodes;
@@ -136,7 +148,7 @@ static int apply_change(struct replica *replica, const struct change *change, st
                         struct step *step, struct err *err) {
     enum outcome outcome = store_apply(replica->store, change, answer, err);
     if (outcome == OUTCOME_FAILED) return -1;
-    if (outcome == OUTCOME_DONE && batch_is_message(change->kind))
+    if (outcome == OUTCOME_DONE && change_is_of_messages(change->kind))
         step->messages = true;
     else if (outcome == OUTCOME_DONE)
         step->last = answer->clock;
@@ -295,8 +307,15 @@ static int apply_all(struct replica *replica, struct step *step, struct proposal
     }
     if (step->taken == 0) return 0;
     struct store_meta meta;
-    if (store_meta(replica->store, &meta, err) != 0 || store_commit(replica->store, err) != 0) return -1;
-    replica->tick_ms = tick_of(&meta);
+    struct history_state history;
+    if (store_meta(replica->store, &meta, err) != 0 ||
+        store_history_state(replica->store, &history, err) != 0 || store_commit(replica->store, err) != 0)
+        return -1;
+    // A tick can continue a bulk deletion, which subscribers must learn of.
+    step->messages |= history.last_id != replica->last_message;
+    replica->last_message = history.last_id;
+    plan_ticks(replica, &meta, step->messages ? step->now_ms : 0);
+    if (step->last != replica->clock) read_message_rate(replica);
     atomic_store(&replica->epoch, meta.epoch);
     return 1;
 }
@@ -383,7 +402,7 @@ static void say_something(struct replica *replica, uint64_t now_ms) {
     bool ticks = replica->kept_time && now_ms - replica->ticked_ms >= replica->tick_ms;
     bool owes = replica->copies.asked > replica->copies.said && replica->synced >= replica->copies.asked;
     bool says = !replica->greeted || ticks || owes || atomic_load(&replica->compares);
-    if (!replica->order->encodes || !says || !replica_ready(replica)) return;
+    if (!says || !replica_ready(replica)) return;
     if (replica_take(replica, NULL, now_ms) != 0) return;
     replica->waiting->prev->greets = !replica->greeted;
     replica->greeted = true;
@@ -391,7 +410,7 @@ static void say_something(struct replica *replica, uint64_t now_ms) {
 
 // Schedules the next batch that advances cluster time, with a delay if it is overdue and could not be sent.
 static void note_tick(const struct replica *replica, uint64_t now_ms, uint64_t *again_ms) {
-    if (!replica->order->encodes || !replica->kept_time || replica->tick_ms == UINT64_MAX) return;
+    if (!replica->kept_time || replica->tick_ms == UINT64_MAX) return;
     uint64_t due_ms = replica->ticked_ms + replica->tick_ms;
     if (due_ms <= now_ms) due_ms = now_ms + REPLICA_TOCK_MS;
     if (due_ms < *again_ms) *again_ms = due_ms;
@@ -472,7 +491,8 @@ static void stand_at(struct replica *replica, const struct store_meta *meta, uin
     replica->needs_image = replica->renounced = replica->failing = false;
     replica->again_ms = 0;
     replica->why[0] = '\0';
-    replica->tick_ms = tick_of(meta);
+    plan_ticks(replica, meta, 0);
+    read_message_rate(replica);
     atomic_store(&replica->epoch, meta->epoch);
     atomic_store(&replica->clock, meta->clock);
     atomic_store(&replica->revision, revision);

@@ -20,6 +20,7 @@
 
 #include "cluster/order.h"
 #include "cluster/order_copies.h"
+#include "cluster/order_ticks.h"
 #include "cluster/propose.h"
 #include "store/journal.h"
 
@@ -30,13 +31,8 @@
 
 #define REPLICA_FATE_MS  5000u
 #define REPLICA_AGAIN_MS 100u
-// Expiry depends on the elapsed time that one node writes to the log. When idle, that node sends empty
-// batches for this purpose: every REPLICA_TICK_MS while idempotency keys or sessions can expire, and every
-// REPLICA_TOCK_MS while names are reserved.
-#define REPLICA_TICK_MS  60000u
 #define REPLICA_SYNC_MS  1000u // in a cluster, the maximum delay between a change and its fsync
-#define REPLICA_TOCK_MS  1000u
-#define REPLICA_TOGETHER 64 // maximum batches in one commit
+#define REPLICA_TOGETHER 64    // maximum batches in one commit
 
 struct watches;
 
@@ -55,9 +51,11 @@ struct replica {
     atomic_bool compares;   // the next batch must start a comparison of the nodes' databases
     atomic_bool keeps_time; // this replica's batches carry elapsed time: single server or coordinator
     // Fields of the thread that steps the replica:
-    uint64_t ticked_ms; // elapsed time has been written to the log up to this time
-    bool kept_time;     // `keeps_time` at the last check
-    uint64_t tick_ms;   // interval between batches that advance time; UINT64_MAX if nothing can expire
+    uint64_t ticked_ms;    // elapsed time has been written to the log up to this time
+    bool kept_time;        // `keeps_time` at the last check
+    uint64_t tick_ms;      // interval between batches that advance time; UINT64_MAX if nothing can expire
+    uint64_t last_message; // the highest message ID at the last commit
+    uint64_t message_rate; // bytes of room messages per second that this node accepts; 0 if unlimited
     uint8_t process[BATCH_PROCESS];
     uint64_t number;       // number of the last batch
     struct batch *waiting; // own batches with unanswered proposals, oldest first

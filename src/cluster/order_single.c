@@ -53,8 +53,8 @@ static bool withdraw(struct order *order, struct batch *batch) {
 }
 
 static uint64_t step(struct order *order, uint64_t now_ms) {
-    (void)order, (void)now_ms;
-    return UINT64_MAX;
+    const struct alone *alone = (const struct alone *)order;
+    return alone->batch && !alone->given ? now_ms : UINT64_MAX; // no event announces a batch
 }
 
 static void close_alone(struct order *order) {

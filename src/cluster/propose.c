@@ -14,12 +14,12 @@
 #include "cluster/order_watch.h"
 #include "cluster/propose_private.h"
 #include "cluster/propose_space.h"
+#include "net/thread.h"
 #include "store/cache.h"
 #include "store/directory.h"
 
 #include <assert.h>
 #include <pthread.h>
-#include <signal.h>
 #include <stdatomic.h>
 #include <stdbool.h>
 #include <stddef.h>
@@ -174,7 +174,7 @@ static struct turn await_turn(struct proposer *proposer, uint64_t again_us) {
         wait_for(proposer, queue_length(queue) > 0 ? UINT64_MAX : 1,
                  earlier(again_us, queue_next_expiry(queue, REPLICA_FATE_MS * 1000)));
     struct turn turn = {.closing = proposer->closing};
-    if (turn.closing) queue->rate = 0;
+    queue->rate = turn.closing ? 0 : proposer->replica.message_rate;
     if (ready) {
         turn.batch = gather(proposer) ? take_batch(proposer) : NULL;
         queue->ready_us = now_us();
@@ -305,17 +305,6 @@ static void *storage_thread(void *context) {
     return NULL;
 }
 
-// Signals are for the thread that watches them; this one must not be interrupted.
-static int start_thread(struct proposer *proposer) {
-    sigset_t all, before;
-    sigfillset(&all);
-    pthread_sigmask(SIG_SETMASK, &all, &before);
-    int errnum = pthread_create(&proposer->thread, NULL, storage_thread, proposer);
-    pthread_sigmask(SIG_SETMASK, &before, NULL);
-    if (errnum == 0) (void)pthread_setname_np(proposer->thread, "storage");
-    return errnum;
-}
-
 // --- for the other threads --------------------------------------------------------------------------------
 
 static void free_proposer(struct proposer *proposer) {
@@ -367,7 +356,7 @@ struct proposer *proposer_open_ordered(const char *directory, struct cache *cach
     proposer->replica.keeps_time = !order->encodes;
     proposer->level = order->encodes ? 1 : BATCH_LEVEL;
     store_use(store, cache);
-    int errnum = start_thread(proposer);
+    int errnum = thread_start(&proposer->thread, "storage", storage_thread, proposer);
     if (errnum == 0) return proposer;
     (void)err_system(err, errnum, "cannot start the storage thread");
 fail:

@@ -2,6 +2,7 @@
 #include "cluster/propose_queue.h"
 
 #include "cluster/order_batch.h"
+#include "store/messages.h"
 
 // --- lists ------------------------------------------------------------------------------------------------
 
@@ -23,7 +24,7 @@ static void move_first(struct proposal_list *from, struct proposal_list *to) {
 }
 
 static uint64_t message_cost(const struct proposal *proposal) {
-    return proposal->change.value.len + QUEUE_MESSAGE_OVERHEAD;
+    return proposal->change.value.len + MESSAGE_OVERHEAD;
 }
 
 static void move_first_message(struct propose_queue *queue, struct proposal_list *to) {
@@ -32,7 +33,7 @@ static void move_first_message(struct propose_queue *queue, struct proposal_list
 }
 
 void queue_add(struct propose_queue *queue, struct proposal *proposal) {
-    bool is_message = batch_is_message(proposal->change.kind);
+    bool is_message = change_is_of_messages(proposal->change.kind);
     if (is_message) queue->message_bytes += message_cost(proposal);
     list_append(is_message ? &queue->messages : &queue->accounts, proposal);
 }

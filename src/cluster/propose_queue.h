@@ -14,9 +14,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#define QUEUE_MESSAGE_BYTES    (64u * 1024) // of messages in one batch
-#define QUEUE_MESSAGE_OVERHEAD 150u         // bytes that each message counts in addition to its body
-#define QUEUE_BURST_US         1000000u     // the rate limit saves up unused time for this long
+#define QUEUE_MESSAGE_BYTES (64u * 1024) // of messages in one batch, each with MESSAGE_OVERHEAD
+#define QUEUE_BURST_US      1000000u     // the rate limit saves up unused time for this long
 
 struct proposal_list {
     struct proposal *first, *last;

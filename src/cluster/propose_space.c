@@ -1,11 +1,12 @@
 // Refuses room messages while storage is short of space. See propose_space.h.
 #include "cluster/propose_space.h"
 
-#include "cluster/order_batch.h"
 #include "store/image.h"
 
 static bool stores_body(const struct proposal *proposal) {
-    return batch_is_message(proposal->change.kind) && proposal->change.value.len > 0;
+    enum change_kind kind = proposal->change.kind;
+    return (kind == CHANGE_MESSAGE || kind == CHANGE_EDIT || kind == CHANGE_IMPORT) &&
+           proposal->change.value.len > 0;
 }
 
 static const char *find_shortage(struct store *store, uint64_t log_bytes, uint64_t new_bytes) {

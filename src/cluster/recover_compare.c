@@ -103,7 +103,7 @@ static void *digest_moment(void *context) {
     struct roster_roll *found = &comparer->found;
     int rc = store_moment_digest(comparer->moment, &comparer->stop, &digest, &err);
     // The digest does not read the search index or most other indexes, so their pages are checked separately.
-    if (rc == 0) rc = store_check_pages(comparer->moment, &comparer->stop, &err);
+    if (rc == 0) rc = store_moment_check(comparer->moment, &comparer->stop, &err);
     if (rc == 0) hex_write(digest.bytes, ROLLS_DIGEST_BYTES, found->digest);
     if (rc != 0 && err.code == ERR_STORAGE)
         (void)snprintf(found->digest, sizeof found->digest, ROLLS_UNREADABLE);

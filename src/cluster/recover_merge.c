@@ -49,7 +49,11 @@ static int begin(struct member *member, struct err *err) {
 static void tell(const struct merger *merger) {
     struct merger_sum sum = merger_sum(merger);
     log_info(L_MSG("merged the changes that only this node accepted into the cluster's database"),
-             L_UINT("changes", sum.done));
+             L_UINT("changes", sum.done), L_UINT("messages", sum.messages));
+    if (sum.messages_left > 0)
+        log_warn(L_MSG("some room messages that only this node accepted were dropped, because their room no "
+                       "longer exists"),
+                 L_UINT("messages", sum.messages_left));
     if (sum.left > 0)
         log_warn(L_MSG("some changes that only this node accepted could not "
                        "be merged: run herald cluster conflicts"),

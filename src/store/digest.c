@@ -112,15 +112,29 @@ static int interrupt_if_stopped(void *digesting) {
     return is_stopped(digesting);
 }
 
-int store_check_pages(struct store *store, const atomic_bool *stop, struct err *err) {
+// `sql` counts the faults that it finds.
+static int check_pages(struct store *store, const char *sql, const atomic_bool *stop, struct err *err) {
     struct digesting digesting = {.store = store, .stop = stop};
     int64_t faults;
     sqlite3_progress_handler(store->db, 1000, interrupt_if_stopped, &digesting);
-    int rc =
-        store_ask(store, "SELECT count(*) FROM pragma_quick_check WHERE quick_check <> 'ok'", &faults, err);
+    int rc = store_ask(store, sql, &faults, err);
     sqlite3_progress_handler(store->db, 0, NULL, NULL);
     if (is_stopped(&digesting)) return err_set(err, ERR_BUSY, "the database check was stopped");
     return rc == 0 && faults > 0 ? store_refused(store, SQLITE_CORRUPT, err) : rc;
+}
+
+int store_check_pages(struct store *store, const atomic_bool *stop, struct err *err) {
+    return check_pages(store, "SELECT count(*) FROM pragma_quick_check WHERE quick_check <> 'ok'", stop, err);
+}
+
+int store_moment_check(struct store *moment, const atomic_bool *stop, struct err *err) {
+    struct history_state history;
+    if (store_history_state(moment, &history, err) != 0) return -1;
+    if (history.bytes <= SAMPLE_BYTES) return store_check_pages(moment, stop, err);
+    return check_pages(moment,
+                       "SELECT count(*) FROM sqlite_schema s, pragma_quick_check(s.name) "
+                       "WHERE s.type = 'table' AND s.name <> 'messages' AND quick_check <> 'ok'",
+                       stop, err);
 }
 
 static int digest_state(const struct digesting *digesting, const char *messages, struct err *err) {

@@ -48,6 +48,10 @@ int store_moment_digest(struct store *moment, const atomic_bool *stop, struct se
 // or with ERR_BUSY soon after *stop (which may be NULL) becomes true.
 int store_check_pages(struct store *store, const atomic_bool *stop, struct err *err);
 
+// Like store_check_pages, for a connection opened by store_moment. It leaves out the table of messages if that
+// is large, so that the connection is not pinned for long.
+int store_moment_check(struct store *moment, const atomic_bool *stop, struct err *err);
+
 // Atomically replaces the database's contents with the snapshot at `path`, and clears the account cache. The
 // snapshot must have passed store_image_check, and its file is kept. The thread that writes the database calls this outside a transaction.
 int store_image_take(struct store *store, const char *path, struct err *err);

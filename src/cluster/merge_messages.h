@@ -1,0 +1,31 @@
+// Finds the room messages, edits and deletions that only an abandoned database has (conflicts.h), and turns them
+// into changes for the cluster's database. Messages bypass the change log, so this module compares the tables:
+//
+//   find the newest message that both databases have ──► repeat the later bulk deletions ──► import the later rows
+//
+// Rules:
+//  1. The changes are idempotent, so an interrupted merge starts over.
+//  2. A deletion wins over the message and its edits, and a later edit wins over an earlier one.
+//  3. Nobody can read a merged message who could not read it on the side that accepted it.
+//  4. A message that is older than its room's age limit is left out, because the cluster may have expired it.
+#pragma once
+
+#include "store/store.h"
+
+struct message_merge;
+// `had` and `has` are readers of the abandoned database and of the cluster's, and are borrowed. `shared` is the
+// last database revision that they have in common. Merge the groups and their members first. Returns NULL if
+// out of memory.
+struct message_merge *message_merge_open(struct store *had, struct store *has, uint64_t shared,
+                                         int64_t now_us);
+void message_merge_close(struct message_merge *merge); // accepts NULL
+
+// Receives a change, whose value is valid only during the call. Returning false ends the step after it.
+typedef bool merge_emit(const struct change *change, void *context);
+// Examines a bounded number of rows, and passes the resulting changes to `emit`. Returns 1 if there is more to
+// do, 0 at the end, and -1 on error.
+int message_merge_step(struct message_merge *merge, merge_emit *emit, void *context, struct err *err);
+
+// Counts the messages that only the database in the directory `abandoned` has, as far as a short search finds
+// them. `data` is the directory of the cluster's database. Returns 0 or -1.
+int message_merge_count(const char *abandoned, const char *data, uint64_t *count, struct err *err);

@@ -1,0 +1,314 @@
+// Merging the room messages of an abandoned database into the cluster's.
+#include "cluster/merge_messages.h"
+
+#include "base/atomic_file.h"
+#include "base/clock.h"
+#include "cluster/merge.h"
+#include "sides.h"
+#include "store/directory.h"
+#include "store/messages.h"
+
+#include <inttypes.h>
+
+enum { ANN = 1, BOB = 2, CAT = 4, DAN = 5, EVE = 6, TEAM = 10, CLUB = 11 };
+
+static struct sides sides;
+static struct store *alone, *cluster; // the writers of the abandoned database and of the cluster's
+static uint64_t shared;
+static int64_t now_us;
+
+static struct uuid uuid_of(unsigned number) {
+    return change_of(CHANGE_CREATE, number).uuid;
+}
+
+static struct change group_change(enum change_kind kind, unsigned group, unsigned sets,
+                                  struct room_options options) {
+    struct change change = change_of(kind, group);
+    if (kind == CHANGE_GROUP_ADD)
+        change.login = change_creating(group == TEAM ? "team" : "club", group).login;
+    change.room = (struct room_change){.sets = sets, .options = options};
+    return change;
+}
+
+static struct change joining(unsigned group, unsigned account) {
+    struct change change = change_of(CHANGE_MEMBER_ADD, group);
+    change.member = uuid_of(account);
+    return change;
+}
+
+static struct change message_change(enum change_kind kind, unsigned author, const char *text) {
+    struct change change;
+    message_change_init(&change, (int)kind, now_us += 1500);
+    change.message.author = uuid_of(author);
+    change.value = str_of(text);
+    return change;
+}
+
+// Returns the ID of the message.
+static uint64_t post(struct store *store, unsigned group, unsigned author, const char *text) {
+    struct change change = message_change(CHANGE_MESSAGE, author, text);
+    change.message.room.uuid = uuid_of(group);
+    apply(store, change);
+    return (uint64_t)now_us;
+}
+
+static void alter(struct store *store, enum change_kind kind, uint64_t id, const char *text) {
+    struct change change = message_change(kind, ANN, text);
+    change.message.id = id;
+    apply(store, change);
+}
+
+static bool append_body(const struct stored_message *message, void *text) {
+    return buf_printf(text, "%.*s ", (int)message->body.len, message->body.ptr) == 0;
+}
+
+// Compares what the account reads in the cluster's database with `expected`.
+static void assert_reads(unsigned account, unsigned group, const char *expected) {
+    struct message_query query = {.kinds = MESSAGES_HISTORY, .scan_max = 10000};
+    struct room_ref room = {.uuid = uuid_of(group)};
+    struct uuid reader = uuid_of(account);
+    struct room_view view;
+    struct buf text = {0};
+    assert_int_equal(store_room_view(cluster, &reader, &room, &view, NULL), 1);
+    assert_true(store_messages_in(cluster, &view, &query, append_body, &text, NULL) >= 0);
+    assert_int_equal(buf_append(&text, "", 1), 0);
+    assert_string_equal(text.data, expected);
+    buf_free(&text);
+}
+
+// Creates a group with ann and bob. The tests then call `split`.
+static int setup(void **state) {
+    (void)state;
+    now_us = clock_wall_us() - INT64_C(3600) * 1000000;
+    begin(&sides);
+    cluster = sides.now;
+    apply(cluster, change_creating("cat", CAT));
+    apply(cluster, change_creating("dan", DAN));
+    apply(cluster, change_creating("eve", EVE));
+    apply(cluster, group_change(CHANGE_GROUP_ADD, TEAM, 0, (struct room_options){0}));
+    apply(cluster, joining(TEAM, ANN));
+    apply(cluster, joining(TEAM, BOB));
+    return 0;
+}
+
+static int teardown(void **state) {
+    (void)state;
+    store_close(alone);
+    alone = NULL;
+    end(&sides);
+    return 0;
+}
+
+// Copies the cluster's database. The copy continues in a generation of its own.
+static void split(void) {
+    char path[140];
+    (void)snprintf(path, sizeof path, "%s/" STORE_FILE, sides.before);
+    assert_int_equal(unlink(path), 0);
+    assert_int_equal(store_image_make(sides.scratch.directory, path, NULL, NULL), 0);
+    assert_int_equal(store_clock(cluster, &shared, NULL), 0);
+    alone = store_open_writer(sides.before, NULL);
+    assert_non_null(alone);
+    found_next(alone);
+}
+
+static void write_number(const char *name, uint64_t number) {
+    char path[140], text[32];
+    (void)snprintf(path, sizeof path, "%s/%s", sides.before, name);
+    (void)snprintf(text, sizeof text, "%" PRIu64 "\n", number);
+    assert_int_equal(atomic_file_write(path, 0600, str_of(text), NULL), 0);
+}
+
+// Runs one attempt at the merge, in which the cluster refuses every message after the first `accepted`. Returns
+// the result of the last step.
+static int attempt_merge(unsigned accepted, struct merger_sum *sum) {
+    struct merger *merger;
+    struct proposal *wanted;
+    struct err err = {0};
+    int more;
+    assert_int_equal(merger_open(&merger, sides.home, sides.scratch.directory, &err), 1);
+    while ((more = merger_step(merger, &wanted, &err)) > 0) {
+        assert_int_equal(store_begin(cluster, NULL), 0);
+        for (; wanted; wanted = wanted->next) {
+            bool is_message = change_is_of_messages(wanted->change.kind);
+            if (is_message && accepted == 0) {
+                wanted->answer.outcome = OUTCOME_FAILED;
+                (void)err_set(&wanted->err, ERR_BUSY, "no quorum");
+            } else {
+                accepted -= is_message;
+                wanted->answer.outcome = store_apply(cluster, &wanted->change, &wanted->answer, NULL);
+            }
+            merger_take(merger, wanted);
+        }
+        assert_int_equal(store_commit(cluster, NULL), 0);
+    }
+    *sum = merger_sum(merger);
+    merger_close(merger);
+    return more;
+}
+
+static void rejoin(void) {
+    store_close(alone);
+    alone = NULL;
+    write_number("shared", shared);
+    write_number("merging", 0);
+}
+
+static struct merger_sum merge(void) {
+    struct merger_sum sum;
+    rejoin();
+    assert_int_equal(attempt_merge(UINT32_MAX, &sum), 0);
+    return sum;
+}
+
+static void the_messages_of_both_sides_are_ordered_by_time(void **state) {
+    uint64_t count;
+    (void)state;
+    post(cluster, TEAM, ANN, "shared");
+    split();
+    post(alone, TEAM, ANN, "a1");
+    post(cluster, TEAM, BOB, "c1");
+    post(alone, TEAM, BOB, "a2");
+    post(cluster, TEAM, BOB, "c2");
+    assert_int_equal(message_merge_count(sides.before, sides.scratch.directory, &count, NULL), 0);
+    assert_int_equal(count, 2);
+    assert_int_equal(merge().messages, 2);
+    assert_reads(ANN, TEAM, "shared a1 c1 a2 c2 ");
+    assert_int_equal(access(sides.before, F_OK), -1);
+}
+
+static void a_deletion_on_either_side_wins_and_so_does_the_later_edit(void **state) {
+    uint64_t ids[4];
+    (void)state;
+    for (size_t i = 0; i < 4; i++) ids[i] = post(cluster, TEAM, ANN, "original");
+    split();
+    alter(alone, CHANGE_ERASE, ids[0], "ann");
+    alter(cluster, CHANGE_EDIT, ids[0], "deleted-elsewhere");
+    alter(cluster, CHANGE_ERASE, ids[1], "ann");
+    alter(alone, CHANGE_EDIT, ids[1], "deleted-elsewhere");
+    alter(alone, CHANGE_EDIT, ids[2], "earlier");
+    alter(cluster, CHANGE_EDIT, ids[2], "later2");
+    alter(cluster, CHANGE_EDIT, ids[3], "earlier");
+    alter(alone, CHANGE_EDIT, ids[3], "later3");
+    alter(alone, CHANGE_ERASE, post(alone, TEAM, ANN, "regretted"), "ann");
+    alter(alone, CHANGE_EDIT, post(alone, TEAM, ANN, "typo"), "fixed");
+    merge();
+    assert_reads(BOB, TEAM, "later2 later3 fixed ");
+}
+
+static void erase_author(struct store *store, unsigned author) {
+    struct change change = message_change(CHANGE_ERASE, author, "");
+    change.machine = true;
+    change.message.scope = ERASE_AUTHOR;
+    apply(store, change);
+}
+
+static void bulk_deletions_of_both_sides_apply(void **state) {
+    (void)state;
+    post(cluster, TEAM, ANN, "ann-before");
+    post(cluster, TEAM, BOB, "bob-before");
+    split();
+    erase_author(alone, ANN);
+    erase_author(cluster, BOB);
+    post(alone, TEAM, BOB, "bob-after");
+    post(cluster, TEAM, ANN, "ann-after");
+    merge();
+    assert_reads(ANN, TEAM, "bob-after ann-after ");
+}
+
+static void members_read_only_what_they_could_read_on_the_side_that_accepted_it(void **state) {
+    (void)state;
+    split();
+    apply(alone, group_change(CHANGE_GROUP_ADD, CLUB, 0, (struct room_options){0}));
+    apply(alone, joining(CLUB, ANN));
+    post(alone, CLUB, ANN, "founded");
+    apply(alone, joining(CLUB, CAT));
+    post(alone, CLUB, CAT, "joined");
+    post(alone, TEAM, ANN, "private");
+    apply(cluster, joining(TEAM, DAN));
+    merge();
+    apply(cluster, joining(CLUB, EVE));
+    assert_reads(ANN, CLUB, "founded joined ");
+    assert_reads(CAT, CLUB, "joined ");
+    assert_reads(EVE, CLUB, "");
+    assert_reads(BOB, TEAM, "private ");
+    assert_reads(DAN, TEAM, "");
+}
+
+static void messages_that_the_cluster_has_expired_do_not_come_back(void **state) {
+    (void)state;
+    apply(cluster, group_change(CHANGE_GROUP_MODIFY, TEAM, ROOM_SETS_MAX_AGE,
+                                (struct room_options){.max_age_ms = 600000}));
+    post(cluster, TEAM, ANN, "old");
+    split();
+    assert_int_equal(store_begin(cluster, NULL), 0);
+    assert_int_equal(store_tick(cluster, 3600000, NULL), 0);
+    assert_int_equal(store_commit(cluster, NULL), 0);
+    now_us = clock_wall_us();
+    post(alone, TEAM, ANN, "recent");
+    merge();
+    assert_reads(ANN, TEAM, "recent ");
+}
+
+static void an_interrupted_merge_continues_without_duplicates(void **state) {
+    struct merger_sum sum;
+    struct history_state history;
+    (void)state;
+    post(cluster, TEAM, ANN, "shared");
+    split();
+    assert_int_equal(store_begin(alone, NULL), 0);
+    for (unsigned i = 0; i < 2500; i++) {
+        struct answer answer;
+        struct change change = message_change(CHANGE_MESSAGE, ANN, "the same text");
+        change.message.room.uuid = uuid_of(TEAM);
+        assert_int_equal(store_apply(alone, &change, &answer, NULL), OUTCOME_DONE);
+    }
+    assert_int_equal(store_commit(alone, NULL), 0);
+    rejoin();
+    assert_int_equal(attempt_merge(300, &sum), -1);
+    assert_int_equal(attempt_merge(UINT32_MAX, &sum), 0);
+    assert_int_equal(sum.messages, 2200);
+    assert_int_equal(store_history_state(cluster, &history, NULL), 0);
+    assert_int_equal(history.rows, 2501);
+}
+
+static void set_moderator(struct store *store, unsigned account, bool moderator) {
+    struct change change = joining(TEAM, account);
+    change.room = (struct room_change){.sets = ROOM_SETS_MODERATOR, .moderator = moderator};
+    apply(store, change);
+}
+
+static void room_options_and_dismissals_are_merged_but_appointments_are_conflicts(void **state) {
+    const struct uuid team = uuid_of(TEAM), accounts[] = {uuid_of(ANN), uuid_of(BOB)};
+    struct membership membership;
+    struct group group;
+    (void)state;
+    set_moderator(cluster, ANN, true);
+    split();
+    set_moderator(alone, ANN, false);
+    set_moderator(alone, BOB, true);
+    apply(alone, group_change(CHANGE_GROUP_MODIFY, TEAM, ROOM_SETS_HISTORY,
+                              (struct room_options){.live_only = true}));
+    assert_int_equal(merge().left, 1);
+    for (size_t i = 0; i < 2; i++) {
+        assert_int_equal(store_membership(cluster, &team, &accounts[i], &membership, NULL), 1);
+        assert_false(membership.moderator);
+    }
+    assert_int_equal(store_group(cluster, &team, &group, NULL), 1);
+    assert_true(group.room.live_only);
+}
+
+#define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
+
+int main(void) {
+    const struct CMUnitTest tests[] = {
+        TEST(the_messages_of_both_sides_are_ordered_by_time),
+        TEST(a_deletion_on_either_side_wins_and_so_does_the_later_edit),
+        TEST(bulk_deletions_of_both_sides_apply),
+        TEST(members_read_only_what_they_could_read_on_the_side_that_accepted_it),
+        TEST(messages_that_the_cluster_has_expired_do_not_come_back),
+        TEST(an_interrupted_merge_continues_without_duplicates),
+        TEST(room_options_and_dismissals_are_merged_but_appointments_are_conflicts),
+    };
+    assert_int_equal(secret_init(NULL), 0);
+    return cmocka_run_group_tests_name("merging room messages", tests, NULL, NULL);
+}
