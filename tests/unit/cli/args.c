@@ -128,11 +128,12 @@ static void a_mistake_names_what_was_meant(void **state) {
     parse("herald follow --since 2h");
     assert_string_equal(args.since, "2h");
     parse("herald chat --since AQ1zL0aJ");
-    static const char *const since[] = {"yesterday", "5", "0s", "07:15"};
+    parse("herald follow --since 2026-01-31");
+    static const char *const since[] = {"yesterday", "5", "0s", "07:15", "2026-02-30"};
     for (size_t i = 0; i < sizeof since / sizeof *since; i++) {
         char line[60];
         (void)snprintf(line, sizeof line, "herald follow --since %s", since[i]);
-        assert_wrong(line, "--since: needs a duration, such as 30s, 5m or 2h, or a cursor");
+        assert_wrong(line, "--since: needs a duration, such as 30s, 5m or 2h, a date or a cursor");
     }
     assert_wrong("herald -rp 0", "-rp: needs a port number from 1 to 65535");
     assert_wrong("herald --server ,", "--server: needs a server address, such as 127.0.0.1:3780");
