@@ -80,7 +80,7 @@ paths:
       summary: List or search users
       description: >-
         Returns a page of users in order of creation, optionally filtered by `begins` or `email`. With `login`, returns that one user instead of a page.
-      security: [{}, {account: []}, {session: []}, {admin: []}]
+      security: [{}, {account: []}, {session: []}, {admin: []}, {accessToken: []}]
       parameters:
         - name: begins
           in: query
@@ -248,7 +248,7 @@ paths:
       summary: Get a user
       description: >-
         Returns one user account.
-      security: [{}, {account: []}, {session: []}, {admin: []}]
+      security: [{}, {account: []}, {session: []}, {admin: []}, {accessToken: []}]
       parameters:
         - name: uuid
           in: path
@@ -435,7 +435,7 @@ paths:
       summary: List a user's groups
       description: >-
         Returns a page of the groups that the user belongs to, in order of group creation.
-      security: [{account: []}, {session: []}, {admin: []}]
+      security: [{account: []}, {session: []}, {admin: []}, {accessToken: []}]
       parameters:
         - name: uuid
           in: path
@@ -860,7 +860,7 @@ paths:
       summary: List groups
       description: >-
         Returns a page of groups. Admins see all groups, and other users see the groups that they belong to. With `name`, returns that one group instead of a page.
-      security: [{account: []}, {session: []}, {admin: []}]
+      security: [{account: []}, {session: []}, {admin: []}, {accessToken: []}]
       parameters:
         - name: name
           in: query
@@ -908,7 +908,7 @@ paths:
       summary: Get a group
       description: >-
         Returns one group. Only its members and admins can read it.
-      security: [{account: []}, {session: []}, {admin: []}]
+      security: [{account: []}, {session: []}, {admin: []}, {accessToken: []}]
       parameters:
         - name: uuid
           in: path
@@ -1081,7 +1081,7 @@ paths:
       summary: List group members
       description: >-
         Returns a page of members in the order in which they joined. Only members and admins can read the list.
-      security: [{account: []}, {session: []}, {admin: []}]
+      security: [{account: []}, {session: []}, {admin: []}, {accessToken: []}]
       parameters:
         - name: uuid
           in: path
@@ -1255,7 +1255,7 @@ paths:
       summary: Publish a message
       description: >-
         Publishes a message (an activity) to the public stream or, with `to`, to the room of a group that the user belongs to. The server sets `authenticated_user` to the sender's login.
-      security: [{account: []}, {session: []}]
+      security: [{account: []}, {session: []}, {accessToken: []}]
       parameters:
         - name: to
           in: query
@@ -1312,7 +1312,7 @@ paths:
       summary: Subscribe to messages (SSE)
       description: >-
         Streams messages as Server-Sent Events. To resume, reconnect to any server of the federation tree with the `id` of the last event. The server then sends the missed messages and reports those that it no longer has. `since` also accepts a duration, such as `5m`. An idle stream gets a comment line every 15 seconds.
-      security: [{}, {account: []}, {session: []}, {admin: []}]
+      security: [{}, {account: []}, {session: []}, {admin: []}, {accessToken: []}]
       parameters:
         - name: since
           in: query
@@ -1370,7 +1370,7 @@ paths:
       summary: Delete a message
       description: >-
         Deletes a message by its ID, which subscribers receive as `name`. The sender or an admin can delete it, on the server where it was published or on any node of that server's cluster. Subscribers that received the message are notified, and later subscribers do not receive it.
-      security: [{account: []}, {session: []}, {admin: []}]
+      security: [{account: []}, {session: []}, {admin: []}, {accessToken: []}]
       parameters:
         - name: origin
           in: path
@@ -1412,7 +1412,7 @@ paths:
       summary: Open a WebSocket
       description: >-
         Opens a WebSocket on which each text message is one line of the client protocol. The client receives messages with cursors for resuming, and can publish with `ACTIVITY_MESSAGE` without a `secret` field.
-      security: [{}, {account: []}, {session: []}, {admin: []}]
+      security: [{}, {account: []}, {session: []}, {admin: []}, {accessToken: []}]
       parameters:
         - name: since
           in: query
@@ -2058,6 +2058,285 @@ paths:
           $ref: '#/components/responses/Problem'
         "503":
           $ref: '#/components/responses/Problem'
+  /v1/authorizations:
+    post:
+      operationId: continueAuthorization
+      tags: [applications]
+      summary: Continue a sign-in or sign-out
+      description: >-
+        Used by the login page. Returns what the user must do next for the pending `request` or, once nothing is left to do, the address at which the browser returns to the application.
+      security: [{}, {session: []}]
+      parameters:
+        - name: Herald-Clock
+          in: header
+          schema: {type: string}
+          description: "A database revision (EPOCH.CLOCK) from an earlier response. The server waits until it has reached this revision."
+        - name: Herald-Consistency
+          in: header
+          schema: {enum: [local, causal, linearizable]}
+          description: "The consistency level for reads."
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: '#/components/schemas/AuthorizationRequest'}
+            example: {request: hT3kQ0v1cX9sLw, confirm: true}
+      responses:
+        "200":
+          description: OK.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Authorization'}
+              example: {step: confirm, app: wiki, login: alice, scopes: [openid, profile]}
+        "422":
+          $ref: '#/components/responses/Problem'
+        "400":
+          $ref: '#/components/responses/Problem'
+        "401":
+          $ref: '#/components/responses/Problem'
+        "403":
+          $ref: '#/components/responses/Problem'
+        "429":
+          $ref: '#/components/responses/Problem'
+        "503":
+          $ref: '#/components/responses/Problem'
+        "411":
+          $ref: '#/components/responses/Problem'
+        "413":
+          $ref: '#/components/responses/Problem'
+        "415":
+          $ref: '#/components/responses/Problem'
+  /v1/identities/{uuid}/grants:
+    get:
+      operationId: listGrants
+      tags: [applications]
+      summary: List a user's grants
+      description: >-
+        Returns the user's sign-ins to applications, oldest first. A user has at most 20 grants for each application.
+      security: [{account: []}, {session: []}, {admin: []}]
+      parameters:
+        - name: uuid
+          in: path
+          required: true
+          schema: {$ref: '#/components/schemas/Uuid'}
+          description: "The UUID of the user or group."
+        - name: Herald-Clock
+          in: header
+          schema: {type: string}
+          description: "A database revision (EPOCH.CLOCK) from an earlier response. The server waits until it has reached this revision."
+        - name: Herald-Consistency
+          in: header
+          schema: {enum: [local, causal, linearizable]}
+          description: "The consistency level for reads."
+      responses:
+        "200":
+          description: OK.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Grants'}
+              example: {grants: [{id: 5d0c8a52-3f0e-4b7a-9c55-0e6f1d2b7a90, app: wiki, scopes: [openid, email], address: 192.0.2.7, since: '2026-03-02T09:00:00.000Z', refreshed_at: '2026-03-04T09:00:00.000Z', until: '2026-04-03T09:00:00.000Z'}]}
+        "404":
+          $ref: '#/components/responses/Problem'
+        "400":
+          $ref: '#/components/responses/Problem'
+        "401":
+          $ref: '#/components/responses/Problem'
+        "403":
+          $ref: '#/components/responses/Problem'
+        "429":
+          $ref: '#/components/responses/Problem'
+        "503":
+          $ref: '#/components/responses/Problem'
+  /v1/identities/{uuid}/grants/{grant}:
+    delete:
+      operationId: endGrant
+      tags: [applications]
+      summary: End a grant
+      description: >-
+        Ends one sign-in to an application. Its access tokens and its refresh token stop working.
+      security: [{account: []}, {session: []}, {admin: []}]
+      parameters:
+        - name: uuid
+          in: path
+          required: true
+          schema: {$ref: '#/components/schemas/Uuid'}
+          description: "The UUID of the user or group."
+        - name: grant
+          in: path
+          required: true
+          schema: {$ref: '#/components/schemas/Uuid'}
+          description: "The `id` of the grant."
+        - name: Herald-Clock
+          in: header
+          schema: {type: string}
+          description: "A database revision (EPOCH.CLOCK) from an earlier response. The server waits until it has reached this revision."
+        - name: Herald-Consistency
+          in: header
+          schema: {enum: [local, causal, linearizable]}
+          description: "The consistency level for reads."
+        - name: Herald-Write-Concern
+          in: header
+          schema: {type: string, default: majority}
+          description: "How many nodes must have the write on disk before the response: `majority`, `all` (every online node) or a number."
+      responses:
+        "204":
+          description: No Content.
+          headers:
+            Idempotency-Replayed: {$ref: '#/components/headers/Replayed'}
+            Herald-Copies: {$ref: '#/components/headers/Copies'}
+            Herald-Away: {$ref: '#/components/headers/Away'}
+        "404":
+          $ref: '#/components/responses/Problem'
+        "400":
+          $ref: '#/components/responses/Problem'
+        "401":
+          $ref: '#/components/responses/Problem'
+        "403":
+          $ref: '#/components/responses/Problem'
+        "429":
+          $ref: '#/components/responses/Problem'
+        "503":
+          $ref: '#/components/responses/Problem'
+        "422":
+          $ref: '#/components/responses/Problem'
+  /v1/identities/{uuid}/tokens:
+    post:
+      operationId: createAccessToken
+      tags: [applications]
+      summary: Create an access token for a user
+      description: >-
+        Returns an access token with which a web page can use messaging as this user, except for direct messages. The request needs an admin token that was created with `--act-for`.
+      security: [{account: []}, {session: []}, {admin: []}]
+      parameters:
+        - name: uuid
+          in: path
+          required: true
+          schema: {$ref: '#/components/schemas/Uuid'}
+          description: "The UUID of the user or group."
+        - name: Herald-Clock
+          in: header
+          schema: {type: string}
+          description: "A database revision (EPOCH.CLOCK) from an earlier response. The server waits until it has reached this revision."
+        - name: Herald-Consistency
+          in: header
+          schema: {enum: [local, causal, linearizable]}
+          description: "The consistency level for reads."
+      requestBody:
+        required: false
+        content:
+          application/json:
+            schema: {$ref: '#/components/schemas/NewAccessToken'}
+            example: {ttl: 900}
+      responses:
+        "201":
+          description: Created.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/AccessToken'}
+              example: {access_token: herald_at_q8Zr0mYw, token_type: Bearer, expires_in: 900, scope: stream, uuid: 0b9f6c1e-7a43-4d1c-8f27-5c3e9a1d4b60, login: alice}
+        "404":
+          $ref: '#/components/responses/Problem'
+        "422":
+          $ref: '#/components/responses/Problem'
+        "400":
+          $ref: '#/components/responses/Problem'
+        "401":
+          $ref: '#/components/responses/Problem'
+        "403":
+          $ref: '#/components/responses/Problem'
+        "429":
+          $ref: '#/components/responses/Problem'
+        "503":
+          $ref: '#/components/responses/Problem'
+        "411":
+          $ref: '#/components/responses/Problem'
+        "413":
+          $ref: '#/components/responses/Problem'
+        "415":
+          $ref: '#/components/responses/Problem'
+  /v1/keys:
+    get:
+      operationId: listKeys
+      tags: [applications]
+      summary: List signing keys
+      description: >-
+        Returns the keys that sign ID tokens and are not withdrawn, newest first.
+      security: [{account: []}, {session: []}, {admin: []}]
+      parameters:
+        - name: Herald-Clock
+          in: header
+          schema: {type: string}
+          description: "A database revision (EPOCH.CLOCK) from an earlier response. The server waits until it has reached this revision."
+        - name: Herald-Consistency
+          in: header
+          schema: {enum: [local, causal, linearizable]}
+          description: "The consistency level for reads."
+      responses:
+        "200":
+          description: OK.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Keys'}
+              example: {keys: [{kid: 9a7e41d3-62c8-4f05-b1aa-3d8c7e0f5b12, signs_from: '2026-03-02T09:00:00.000Z', withdrawn_at: null, current: true}]}
+        "400":
+          $ref: '#/components/responses/Problem'
+        "401":
+          $ref: '#/components/responses/Problem'
+        "403":
+          $ref: '#/components/responses/Problem'
+        "429":
+          $ref: '#/components/responses/Problem'
+        "503":
+          $ref: '#/components/responses/Problem'
+    post:
+      operationId: rotateKeys
+      tags: [applications]
+      summary: Rotate the keys
+      description: >-
+        Creates new signing and encryption keys, which are used after two days. The old keys are withdrawn 30 days after that. With `now`, both happen at once, and all tokens become invalid. An admin token cannot do this.
+      security: [{account: []}, {session: []}, {admin: []}]
+      parameters:
+        - name: Herald-Clock
+          in: header
+          schema: {type: string}
+          description: "A database revision (EPOCH.CLOCK) from an earlier response. The server waits until it has reached this revision."
+        - name: Herald-Consistency
+          in: header
+          schema: {enum: [local, causal, linearizable]}
+          description: "The consistency level for reads."
+      requestBody:
+        required: false
+        content:
+          application/json:
+            schema: {$ref: '#/components/schemas/KeyRotation'}
+            example: {now: false}
+      responses:
+        "201":
+          description: Created.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Keys'}
+              example: {keys: [{kid: 9a7e41d3-62c8-4f05-b1aa-3d8c7e0f5b12, signs_from: '2026-03-02T09:00:00.000Z', withdrawn_at: null, current: true}]}
+        "409":
+          $ref: '#/components/responses/Problem'
+        "422":
+          $ref: '#/components/responses/Problem'
+        "400":
+          $ref: '#/components/responses/Problem'
+        "401":
+          $ref: '#/components/responses/Problem'
+        "403":
+          $ref: '#/components/responses/Problem'
+        "429":
+          $ref: '#/components/responses/Problem'
+        "503":
+          $ref: '#/components/responses/Problem'
+        "411":
+          $ref: '#/components/responses/Problem'
+        "413":
+          $ref: '#/components/responses/Problem'
+        "415":
+          $ref: '#/components/responses/Problem'
   /v1/links/check:
     post:
       operationId: checkLink
@@ -2112,6 +2391,7 @@ components:
   securitySchemes:
     account: {type: http, scheme: basic, description: "A user's login and password."}
     admin: {type: http, scheme: bearer, description: "An admin token. An admin's login and password are also accepted."}
+    accessToken: {type: http, scheme: bearer, description: "An access token with the scope `stream`."}
     session: {type: apiKey, in: cookie, name: herald_3781, description: "The cookie that `signIn` sets. Its name ends with the port of the request."}
   schemas:
     Uuid: {type: string, pattern: '^[0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12}$'}
@@ -2486,6 +2766,84 @@ components:
         group: {$ref: '#/components/schemas/Uuid'}
         member: {$ref: '#/components/schemas/Uuid'}
         sets: {type: array, items: {enum: [login, name, password, email, disabled, admin]}}
+    AuthorizationRequest:
+      type: object
+      required: [request]
+      additionalProperties: false
+      properties:
+        request: {type: string, description: The fragment of the login page's URL.}
+        confirm: {type: boolean, description: The user has agreed to continue.}
+        cancel: {type: boolean, description: The user returns to the application without signing in.}
+    Authorization:
+      type: object
+      required: [step]
+      additionalProperties: false
+      properties:
+        step: {enum: [sign_in, confirm, not_admitted, second_factor, sign_out, done]}
+        app: {type: string, description: The name of the application.}
+        login: {type: string, description: The user who is signed in.}
+        login_hint: {type: string, description: The username that the application suggests.}
+        scopes: {type: array, items: {type: string}}
+        location: {type: string, description: The address to open when the step is `done`.}
+    Grants:
+      type: object
+      required: [grants]
+      additionalProperties: false
+      properties:
+        grants:
+          type: array
+          items:
+            type: object
+            required: [id, app, scopes, address, since, refreshed_at, until]
+            additionalProperties: false
+            properties:
+              id: {$ref: '#/components/schemas/Uuid'}
+              app: {type: string, description: The name of the application.}
+              scopes: {type: array, items: {type: string}}
+              address: {type: string, description: The IP address that redeemed the code.}
+              since: {type: string, format: date-time}
+              refreshed_at: {type: string, format: date-time, description: It may be a day behind.}
+              until: {type: string, format: date-time, description: A refresh postpones it.}
+    NewAccessToken:
+      type: object
+      additionalProperties: false
+      properties:
+        ttl:
+          type: [integer, string]
+          default: 3600
+          description: The lifetime in seconds, or a duration such as `15m`. The limit is one day.
+    AccessToken:
+      type: object
+      required: [access_token, token_type, expires_in, scope, uuid, login]
+      additionalProperties: false
+      properties:
+        access_token: {type: string}
+        token_type: {const: Bearer}
+        expires_in: {type: integer, description: The lifetime in seconds.}
+        scope: {const: stream}
+        uuid: {$ref: '#/components/schemas/Uuid'}
+        login: {type: string}
+    KeyRotation:
+      type: object
+      additionalProperties: false
+      properties:
+        now: {type: boolean, default: false, description: Withdraw the old keys at once.}
+    Keys:
+      type: object
+      required: [keys]
+      additionalProperties: false
+      properties:
+        keys:
+          type: array
+          items:
+            type: object
+            required: [kid, signs_from, withdrawn_at, current]
+            additionalProperties: false
+            properties:
+              kid: {$ref: '#/components/schemas/Uuid'}
+              signs_from: {type: string, format: date-time}
+              withdrawn_at: {type: [string, 'null'], format: date-time}
+              current: {type: boolean, description: New ID tokens are signed with this key.}
     LinkCheck:
       type: object
       additionalProperties: false

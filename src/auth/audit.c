@@ -131,6 +131,12 @@ void audit_change(const struct change *change, const struct answer *answer, stru
         if (change->kind == CHANGE_TOKEN_ADD) add_detail(&what, L_STR("label", change->label));
         audit(change->kind == CHANGE_TOKEN_ADD ? AUDIT_token_made : AUDIT_token_revoked, &what);
         break;
+    case CHANGE_KEYS_ADD:
+        add_detail(&what, uuid_field("kid", &change->uuid, id));
+        if (!change->signin.unless_present)
+            add_detail(&what, flag_field("now", change->signin.withdraw_ms <= change->at_ms));
+        audit(change->signin.unless_present ? AUDIT_keys_made : AUDIT_keys_rotated, &what);
+        break;
     case CHANGE_SESSION_ADD:
         what.uuid = &change->member;
         if (change->session == SESSION_LINK) audit(AUDIT_link_made, &what);

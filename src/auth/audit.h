@@ -24,6 +24,12 @@
     X(account_deleted, "account deleted")                                                                    \
     X(link_made, "password reset link created")                                                              \
     X(sessions_ended, "sessions ended")                                                                      \
+    X(client_refused, "application's credentials refused")                                                   \
+    X(grant_made, "user signed in to an application")                                                        \
+    X(grant_ended, "grant ended")                                                                            \
+    X(access_token_made, "access token created for a user")                                                  \
+    X(keys_made, "keys created")                                                                             \
+    X(keys_rotated, "keys rotated")                                                                          \
     X(group_made, "group created")                                                                           \
     X(group_changed, "group changed")                                                                        \
     X(group_deleted, "group deleted")                                                                        \

@@ -3,6 +3,9 @@
 
 #include "auth/signed_in.h"
 #include "cluster/propose.h"
+#include "store/apps.h"
+#include "store/grants.h"
+#include "store/keys.h"
 
 struct principal principal_of_account(enum principal_method method, const struct account *account,
                                       uint64_t as_of) {
@@ -12,14 +15,77 @@ struct principal principal_of_account(enum principal_method method, const struct
                               .as_of = as_of};
 }
 
+static bool account_holds(const struct principal *principal, const struct account *account) {
+    // Enabling an account again does not revive what was issued before it was disabled.
+    return uuid_equal(&account->uuid, &principal->id) && !account->disabled &&
+           account->enabled <= principal->as_of &&
+           account->credential_version == principal->credential_version;
+}
+
 static int check_account(const struct principal *principal, struct store *store, struct account *account,
                          struct err *err) {
     int found = store_find_uuid(store, &principal->id, account, NULL, err);
-    if (found != 1) return found;
-    // Enabling an account again does not revive what was issued before it was disabled.
-    return !account->disabled && account->enabled <= principal->as_of &&
-           account->credential_version == principal->credential_version;
+    return found == 1 ? account_holds(principal, account) : found;
 }
+
+// --- access tokens ----------------------------------------------------------------------------------------
+
+struct key_search {
+    const struct uuid *id;
+    bool found;
+};
+
+static bool match_key(const struct stored_key *key, void *context) {
+    struct key_search *search = context;
+    search->found = key->kind == KEY_ENCRYPTION && uuid_equal(&key->id, search->id);
+    return !search->found;
+}
+
+// Whoever has a leaked key can forge tokens, so withdrawing the key must also close their connections.
+static int check_key(const struct principal *principal, struct store *store, int64_t now_ms,
+                     struct err *err) {
+    struct key_search search = {.id = &principal->key};
+    return store_keys(store, now_ms, match_key, &search, err) < 0 ? -1 : search.found;
+}
+
+// Loads the token's application, and checks that it may still have the token's scopes.
+static int check_app(const struct principal *principal, struct store *store, struct app *app,
+                     struct err *err) {
+    int found = store_app(store, &principal->app, app, err);
+    if (found != 1) return found;
+    return (principal->scopes & SCOPE_STREAM) == 0 || (app->settings.flags & APP_STREAM) != 0;
+}
+
+static int check_grant_token(const struct principal *principal, struct store *store, int64_t now_ms,
+                             struct account *account, struct err *err) {
+    struct grant grant;
+    struct app app;
+    int valid = store_grant(store, &principal->source, &grant, account, err);
+    if (valid == 1) valid = check_app(principal, store, &app, err);
+    if (valid != 1) return valid;
+    if (!account_holds(principal, account) || now_ms >= grant.refreshed_ms + grant.lasts_ms ||
+        ((app.settings.flags & APP_SECOND_FACTOR) != 0 && grant.factors == 0))
+        return 0;
+    return store_app_admits(store, &app, account, err);
+}
+
+static int check_client_token(const struct principal *principal, struct store *store, struct account *account,
+                              struct err *err) {
+    struct app app;
+    int valid = check_account(principal, store, account, err);
+    if (valid == 1) valid = check_app(principal, store, &app, err);
+    if (valid != 1) return valid;
+    return !account->admin && app.secret_version == principal->secret_version &&
+           (app.settings.flags & APP_PUBLIC) == 0 && uuid_equal(&app.settings.account, &account->uuid);
+}
+
+static int check_backend_token(const struct principal *principal, struct store *store,
+                               struct account *account, struct err *err) {
+    int valid = check_account(principal, store, account, err);
+    return valid == 1 ? store_token_acts_for(store, &principal->source, account, err) : valid;
+}
+
+// --- all methods ------------------------------------------------------------------------------------------
 
 static int check_proof(const struct principal *principal, struct store *store, struct signed_in *sessions,
                        int64_t now_ms, struct account *account, struct err *err) {
@@ -30,24 +96,34 @@ static int check_proof(const struct principal *principal, struct store *store, s
     case PRINCIPAL_SESSION:
         return signed_in_find(sessions, store, &principal->session, now_ms, &session, account, err);
     case PRINCIPAL_ADMIN_TOKEN: return store_knows_token(store, &principal->id, err);
+    case PRINCIPAL_GRANT_TOKEN: return check_grant_token(principal, store, now_ms, account, err);
+    case PRINCIPAL_CLIENT_TOKEN: return check_client_token(principal, store, account, err);
+    case PRINCIPAL_BACKEND_TOKEN: return check_backend_token(principal, store, account, err);
     }
     return 0;
 }
 
 int principal_check(const struct principal *principal, struct store *store, struct signed_in *sessions,
                     int64_t now_ms, struct account *account, struct err *err) {
-    if (principal->expires_ms != 0 && now_ms >= principal->expires_ms) return 0;
+    if (principal_has_expired(principal, now_ms)) return 0;
     int valid = check_proof(principal, store, sessions, now_ms, account, err);
+    if (valid == 1 && !uuid_is_nil(&principal->key)) valid = check_key(principal, store, now_ms, err);
     if (valid == 1 && (principal->limits & PRINCIPAL_MESSAGING_ONLY) != 0) account->admin = false;
     return valid;
 }
 
 bool principal_needs_polling(const struct principal *principal) {
-    return principal->method == PRINCIPAL_SESSION || principal->expires_ms != 0;
+    return principal->method == PRINCIPAL_SESSION || !uuid_is_nil(&principal->key);
+}
+
+bool principal_has_expired(const struct principal *principal, int64_t now_ms) {
+    return principal->expires_ms != 0 && now_ms >= principal->expires_ms;
 }
 
 bool principal_is_ended(const struct principal *principal, const struct ended *ended) {
     for (; ended != NULL; ended = ended->next)
-        if (principal->as_of < ended->clock && ended_is(&ended->uuid, &principal->id)) return true;
+        if (principal->as_of < ended->clock &&
+            (ended_is(&ended->uuid, &principal->id) || ended_is(&ended->uuid, &principal->source)))
+            return true;
     return false;
 }

@@ -23,6 +23,9 @@ enum principal_method {
     PRINCIPAL_PASSWORD,
     PRINCIPAL_SESSION, // a session cookie, or a password reset link
     PRINCIPAL_ADMIN_TOKEN,
+    PRINCIPAL_GRANT_TOKEN,   // an access token from a user's sign-in to an application
+    PRINCIPAL_CLIENT_TOKEN,  // an access token from client_credentials
+    PRINCIPAL_BACKEND_TOKEN, // an access token that an admin token requested for a user
 };
 
 enum principal_limit {
@@ -40,6 +43,13 @@ struct principal {
     uint64_t as_of;               // the database revision at which the principal was last known to be valid
     int64_t expires_ms;           // wall clock time, or 0 if the principal does not expire
     struct secret_digest session; // PRINCIPAL_SESSION: the digest of the session's token
+    struct uuid source;           // the grant or admin token that an access token ends with, or nil
+
+    // The remaining fields are only for access tokens.
+    struct uuid key;         // the key that encrypted the token
+    struct uuid app;         // nil for PRINCIPAL_BACKEND_TOKEN
+    uint64_t secret_version; // PRINCIPAL_CLIENT_TOKEN: the version of the application's secret
+    unsigned scopes;
 };
 
 // Returns the principal of a user who was authenticated at database revision `as_of`.
@@ -53,6 +63,7 @@ struct principal principal_of_account(enum principal_method method, const struct
 int principal_check(const struct principal *principal, struct store *store, struct signed_in *sessions,
                     int64_t now_ms, struct account *account, struct err *err);
 bool principal_needs_polling(const struct principal *principal);
+bool principal_has_expired(const struct principal *principal, int64_t now_ms); // Part of principal_check.
 
 // Returns whether one of the changes in the list `ended` revokes the principal.
 bool principal_is_ended(const struct principal *principal, const struct ended *ended);

@@ -85,6 +85,11 @@ void secret_digest2(const struct secret_key *key, struct str first, struct str s
     end(&state, digest);
 }
 
+void secret_sha256(struct str text, struct secret_digest *digest) {
+    static_assert(SECRET_DIGEST_SIZE == crypto_hash_sha256_BYTES, "digest");
+    (void)crypto_hash_sha256(digest->bytes, (const unsigned char *)text.ptr, text.len);
+}
+
 uint64_t secret_table_hash(const struct secret_table_key *key, struct str text) {
     uint64_t hash;
     static_assert(sizeof hash == crypto_shorthash_BYTES && sizeof key->bytes == crypto_shorthash_KEYBYTES,

@@ -41,6 +41,9 @@ void token_digest(struct str text, struct secret_digest *digest);
 void secret_digest2(const struct secret_key *key, struct str first, struct str second,
                     struct secret_digest *digest);
 
+// SHA-256, for protocols that prescribe it.
+void secret_sha256(struct str text, struct secret_digest *digest);
+
 // SipHash-2-4: for tables whose keys strangers choose, who must not be able to make them meet.
 struct secret_table_key {
     uint8_t bytes[16];

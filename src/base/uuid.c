@@ -23,6 +23,10 @@ static bool hyphen_before(int byte) {
     return byte == 4 || byte == 6 || byte == 8 || byte == 10;
 }
 
+bool uuid_equal(const struct uuid *a, const struct uuid *b) {
+    return memcmp(a->bytes, b->bytes, sizeof a->bytes) == 0;
+}
+
 bool uuid_is_nil(const struct uuid *uuid) {
     static const struct uuid nil;
     return memcmp(uuid, &nil, sizeof nil) == 0;

@@ -19,12 +19,13 @@ struct credentials { // as they were sent; wiped
         CREDENTIALS_NONE,
         CREDENTIALS_BASIC,
         CREDENTIALS_BEARER,
+        CREDENTIALS_ACCESS_TOKEN,
         CREDENTIALS_COOKIE,
         CREDENTIALS_LINK
     } kind;
     struct buf text;
-    struct str login, secret;   // BASIC; in `text`
-    struct secret_digest token; // BEARER, COOKIE, LINK
+    struct str login, secret;   // BASIC: in `text`. ACCESS_TOKEN: `secret` is the token, in the request.
+    struct secret_digest token; // BEARER (an admin token), ACCESS_TOKEN, COOKIE, LINK
 };
 
 // A change on its way.

@@ -93,12 +93,19 @@ static void refuse(struct call *call, enum problem problem, const char *detail, 
         (void)buf_append_text(call->aside, detail);
         return;
     }
+    if (call->route->refuse != NULL) {
+        call->route->refuse(call, problem_status(problem), detail);
+        return;
+    }
     buf_truncate(header, 0);
     if (wait_s > 0) (void)buf_printf(header, "Retry-After: %" PRIu64 "\r\n", wait_s);
     if (problem == PROBLEM_UPGRADE)
         (void)buf_append_text(header,
                               "Connection: Upgrade\r\nUpgrade: websocket\r\nSec-WebSocket-Version: 13\r\n");
-    if (problem_status(problem) == 401)
+    if (problem_status(problem) == 401 && call->credentials.kind == CREDENTIALS_ACCESS_TOKEN)
+        (void)buf_append_text(header,
+                              "WWW-Authenticate: Bearer realm=\"herald\", error=\"invalid_token\"\r\n");
+    else if (problem_status(problem) == 401)
         (void)buf_printf(header, "%sWWW-Authenticate: Bearer realm=\"herald\"\r\n",
                          is_script(call) ? ""
                                          : "WWW-Authenticate: Basic realm=\"herald\", charset=\"UTF-8\"\r\n");

@@ -20,6 +20,11 @@ bool call_header(struct call *call, const char *name, bool *found, struct str *v
     return false;
 }
 
+struct str call_header_text(const struct call *call, const char *name) {
+    struct str value;
+    return http_header(call->request, name, &value) == 1 ? value : STR("");
+}
+
 bool call_parameter(struct call *call, const char *name, bool *found, struct str *value) {
     struct str query = call->request->query, at, encoded;
     struct err err;
@@ -312,7 +317,7 @@ static struct field *find(struct field *fields, size_t count, struct str name) {
 
 static const char *fault_of(const struct field *field, const struct value *value) {
     if (field->value != NULL) return "the field appears twice; send it once";
-    if (value_kind(value) == VALUE_NULL && field->nullable) return NULL;
+    if (field->any_kind || (value_kind(value) == VALUE_NULL && field->nullable)) return NULL;
     if (field->is_bool) return value_kind(value) == VALUE_BOOL ? NULL : "the field must be true or false";
     return value_kind(value) == VALUE_TEXT ? NULL : "the field must be a string";
 }

@@ -9,6 +9,7 @@ struct field {
     bool required;
     bool nullable;
     bool is_bool;              // else it is a text
+    bool any_kind;             // The caller checks the kind of the value.
     const struct value *value; // the outcome; NULL: it is not there
 };
 

@@ -107,7 +107,8 @@ static int put_content(struct buf *out, const char *indent, const struct route *
 
 static int put_request_body(struct buf *out, const struct route *route) {
     if (route->body == NULL) return 0;
-    int rc = buf_append_text(out, "      requestBody:\n        required: true\n");
+    int rc = buf_printf(out, "      requestBody:\n        required: %s\n",
+                        route->optional_body ? "false" : "true");
     rc |= put_content(out, "        ", route, str_of(route->body));
     for (unsigned i = 1; route_media(route->takes, i) != NULL; i++) // besides the usual one
         rc |= buf_printf(out, "          %s:\n            schema: {$ref: '#/components/schemas/%s'}\n",
@@ -155,9 +156,10 @@ static int put_answers(struct buf *out, const struct route *route) {
     return rc;
 }
 
-static int put_security(struct buf *out, enum who who) {
+static int put_security(struct buf *out, const struct route *route) {
     static const char *const lines[] = {
         [WHO_ANYONE] = "[]",
+        [WHO_VISITOR] = "[{}, {session: []}]",
         [WHO_READER] = "[{}, {account: []}, {session: []}, {admin: []}]",
         [WHO_LISTENER] = "[{}, {account: []}, {session: []}, {admin: []}]",
         [WHO_MONITOR] = "[{}, {account: []}, {session: []}, {admin: []}]",
@@ -169,7 +171,9 @@ static int put_security(struct buf *out, enum who who) {
         [WHO_SESSION] = "[{session: []}]",
         [WHO_ADMIN] = "[{account: []}, {session: []}, {admin: []}]",
     };
-    return buf_printf(out, "      security: %s\n", lines[who]);
+    const char *line = lines[route->who];
+    return buf_printf(out, "      security: %.*s%s]\n", (int)strlen(line) - 1, line,
+                      route->limited ? ", {accessToken: []}" : "");
 }
 
 static int put_route(struct buf *out, const struct route *route) {
@@ -182,7 +186,7 @@ static int put_route(struct buf *out, const struct route *route) {
                         "    %s:\n      operationId: %s\n      tags: [%s]\n      summary: %s\n"
                         "      description: >-\n        %s\n",
                         methods[route->method], route->operation, route->tag, route->summary, route->about);
-    rc |= put_security(out, route->who) | put_all_parameters(out, route) | put_request_body(out, route);
+    rc |= put_security(out, route) | put_all_parameters(out, route) | put_request_body(out, route);
     return rc | put_answers(out, route);
 }
 
@@ -191,6 +195,8 @@ static const char *const security_schemes[] = {
     "    account: {type: http, scheme: basic, description: \"A user's login and password.\"}",
     ("    admin: {type: http, scheme: bearer, description: \"An admin token. An admin's login and password "
      "are also accepted.\"}"),
+    ("    accessToken: {type: http, scheme: bearer, description: \"An access token with the scope "
+     "`stream`.\"}"),
     ("    session: {type: apiKey, in: cookie, name: herald_3781, description: \"The cookie that `signIn` "
      "sets. Its name ends with the port of the request.\"}"),
     "  schemas:",

@@ -13,6 +13,7 @@ struct step;
 
 enum who {
     WHO_ANYONE,   // public; credentials are ignored
+    WHO_VISITOR,  // public, but the session cookie is read
     WHO_READER,   // depends on the option `directory`
     WHO_LISTENER, // depends on the option `anonymous`
     WHO_CREATOR,  // depends on the option `registration`
@@ -30,6 +31,7 @@ enum takes {
     TAKES_JSON,
     TAKES_PATCH,    // JSON or JSON Merge Patch
     TAKES_ACTIVITY, // JSON, including the Activity Streams media types
+    TAKES_FORM,     // an HTML form, which may be absent; the route's steps check the media type
     TAKES_BYTES,    // any media type
 };
 
@@ -44,8 +46,11 @@ struct route {
     bool (*prepare)(struct call *call);
     const struct step *steps; // The route's own list of steps (steps.h), or NULL for a standard list.
     bool limited;             // Access tokens and other limited credentials may use the route.
-    const char *query;        // accepted query parameters, separated by spaces
-    const char *headers;      // route-specific request headers, separated by spaces
+    bool optional_body;       // A request without a body needs neither a length nor a media type.
+    // Sends an error response in a format other than problem+json, if the route's protocol has its own.
+    void (*refuse)(struct call *call, unsigned status, const char *detail);
+    const char *query;   // accepted query parameters, separated by spaces
+    const char *headers; // route-specific request headers, separated by spaces
     // The OpenAPI operation ID, tag and description. A route without a tag is left out of the document.
     const char *operation, *tag, *about;
     const char *summary; // title of the operation in the OpenAPI document

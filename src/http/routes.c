@@ -3,6 +3,7 @@
 
 #include "http/api_section.h"
 #include "http/handlers.h"
+#include "http/oauth/oauth_routes.h"
 #include "http/signin/link_check.h"
 
 #include <assert.h>
@@ -251,6 +252,7 @@ static const struct api_section core_api = {routes, sizeof routes / sizeof *rout
 
 static const struct api_section *const sections[] = {
     &core_api,
+    &oauth_api,
     &link_check_api,
 };
 #define SECTIONS (sizeof sections / sizeof sections[0])
@@ -341,6 +343,7 @@ const char *route_media(enum takes takes, unsigned index) {
         [TAKES_JSON] = {"application/json"},
         [TAKES_PATCH] = {"application/json", "application/merge-patch+json"},
         [TAKES_ACTIVITY] = {"application/json", "application/activity+json", "application/ld+json"},
+        [TAKES_FORM] = {"application/x-www-form-urlencoded"},
         [TAKES_BYTES] = {"application/octet-stream"}, // as one says that it may be any
     };
     return types[takes][index];
@@ -374,7 +377,7 @@ static void refuse_method(struct conn *conn, unsigned allowed) {
 }
 
 // "application/json; charset=utf-8": the type without its parameters.
-static bool is_taken(struct str value, enum takes takes) {
+bool route_takes_media(enum takes takes, struct str value) {
     for (unsigned i = 0; route_media(takes, i) != NULL; i++) {
         const char *type = route_media(takes, i);
         size_t len = strlen(type);
@@ -389,14 +392,15 @@ static bool check_body(struct conn *conn) {
     const struct http_request *request = &conn->http.request;
     enum takes takes = conn->route->takes;
     struct str type;
-    if (takes == TAKES_NOTHING) return true;
+    if (takes == TAKES_NOTHING || takes == TAKES_FORM) return true;
+    if (conn->route->optional_body && !http_has_body(&conn->http)) return true;
     if (!request->has_length) {
         conn_problem(conn, PROBLEM_LENGTH, "send Content-Length, or Transfer-Encoding: chunked", NULL,
                      (struct str){0});
         return false;
     }
     if (takes == TAKES_BYTES) return true;
-    if (http_header(request, "content-type", &type) == 1 && is_taken(type, takes)) return true;
+    if (http_header(request, "content-type", &type) == 1 && route_takes_media(takes, type)) return true;
     conn_problem(conn, PROBLEM_MEDIA, "send JSON with the header Content-Type: application/json", NULL,
                  (struct str){0});
     return false;

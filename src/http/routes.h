@@ -13,6 +13,8 @@ const struct route *route_find(enum http_method method, struct str path, struct 
                                unsigned *allowed);
 // The media types that a body may have; NULL: there are no more.
 const char *route_media(enum takes takes, unsigned index);
+// Returns whether `value`, from Content-Type, names one of these media types.
+bool route_takes_media(enum takes takes, struct str value);
 // "Allow: GET, HEAD\r\n"
 int route_allow(unsigned allowed, struct buf *out);
 

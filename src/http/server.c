@@ -115,9 +115,23 @@ void http_server_add_metrics(struct http_server *server, int (*write)(void *cont
     server->metrics_context = context;
 }
 
+static void name_listener(struct http_server *server) {
+    char host[ADDRESS_TEXT_SIZE];
+    struct address at;
+    listener_address(server->listener, &at);
+    address_format(&at, host);
+    if (address_is_wildcard(&at))
+        (void)snprintf(server->listener_url, sizeof server->listener_url, "http://127.0.0.1:%u",
+                       address_port(&at));
+    else // Loopback clients do not need TLS.
+        (void)snprintf(server->listener_url, sizeof server->listener_url, "%s://%s",
+                       server->settings.tls && !address_is_loopback(&at) ? "https" : "http", host);
+}
+
 int http_server_listen(struct http_server *server, struct err *err) {
     server->listener = listener_open(server->on.loop, &server->settings.listen, on_accepted, server, err);
     if (server->listener == NULL) return -1;
+    name_listener(server);
     return listener_trust(server->listener, &server->settings.proxy_from, server->settings.request_timeout_ms,
                           err);
 }
@@ -135,16 +149,8 @@ void http_server_address(const struct http_server *server, struct address *addre
 }
 
 void http_server_home(const struct http_server *server, char text[HTTP_HOME_SIZE]) {
-    char host[ADDRESS_TEXT_SIZE];
-    struct address at;
-    if (str_copy(str_of(server->settings.address), text, HTTP_HOME_SIZE) && text[0]) return;
-    listener_address(server->listener, &at);
-    address_format(&at, host);
-    if (address_is_wildcard(&at))
-        (void)snprintf(text, HTTP_HOME_SIZE, "http://127.0.0.1:%u", address_port(&at));
-    else // Loopback clients do not need TLS.
-        (void)snprintf(text, HTTP_HOME_SIZE, "%s://%s",
-                       server->settings.tls && !address_is_loopback(&at) ? "https" : "http", host);
+    str_copy(str_of(server->settings.address[0] ? server->settings.address : server->listener_url), text,
+             HTTP_HOME_SIZE);
 }
 
 void http_server_reload(struct http_server *server, const struct http_settings *settings) {

@@ -15,6 +15,8 @@ struct http_server {
     struct stream *stream;
     struct mailbox *mailbox; // receives closed connections from the workers
     struct listener *listener;
+    char listener_url[ADDRESS_TEXT_SIZE +
+                      8];       // It is set before the first connection, and any thread may read it.
     struct member *member;      // this cluster node, or NULL for a single server
     struct listener *members;   // the port for other nodes, or NULL
     struct tls_context *mutual; // the mutual TLS context of that port; not owned

@@ -14,6 +14,7 @@
 #include "http/call_read.h"
 #include "http/directory/edit.h"
 #include "http/handlers.h"
+#include "http/oauth/access_tokens.h"
 #include "http/routes.h"
 #include "http/server_private.h"
 #include "http/signin/credentials.h"
@@ -198,7 +199,9 @@ static enum step_result be_certain(struct call *call) {
 // credentials therefore waits until the node has caught up with the replicated log, for at most
 // REPLICA_FATE_MS.
 enum step_result step_started(struct call *call) {
-    bool authenticates = call->credentials.kind != CREDENTIALS_NONE || call->route->who == WHO_SIGNS_IN;
+    // A public route has this step only if it reads credentials in its own way.
+    bool authenticates = call->credentials.kind != CREDENTIALS_NONE || call->route->who == WHO_SIGNS_IN ||
+                         call->route->who == WHO_ANYONE;
     bool waited = call->mark != NULL;
     if (waited && end_mark(call)) return STEP_DONE;
     if (!authenticates || !member_is_starting(call->worker->server->member)) return STEP_DONE;
@@ -258,15 +261,22 @@ static void on_caught_up(struct proposal *proposal, void *context) {
     steps_resume(call);
 }
 
-bool steps_may_be_stale(const struct call *call) {
+static bool may_be_stale(const struct call *call) {
     return call->worker->server->member != NULL && !call->certain;
 }
 
 bool steps_catch_up(struct call *call) {
-    if (call->waited || !steps_may_be_stale(call) || call->worker->draining || steps_lack_quorum(call))
+    if (call->waited || !may_be_stale(call) || call->worker->draining || steps_lack_quorum(call))
         return false;
     call->waited = true;
     return submit_barrier(call, 0, on_caught_up);
+}
+
+enum step_result steps_confirm_absence(struct call *call) {
+    if (steps_catch_up(call)) return STEP_WAITING;
+    if (!may_be_stale(call)) return STEP_DONE;
+    call_problem(call, PROBLEM_STORAGE, STEPS_NO_QUORUM, NULL);
+    return STEP_OVER;
 }
 
 // Authenticates by session cookie. If the other nodes are unreachable, a user whose session has not been
@@ -377,6 +387,7 @@ static enum step_result step_password(struct call *call) {
 enum step_result step_who(struct call *call) {
     if (call->credentials.kind == CREDENTIALS_BASIC) return step_password(call);
     if (call->credentials.kind == CREDENTIALS_BEARER) return step_admin(call);
+    if (call->credentials.kind == CREDENTIALS_ACCESS_TOKEN) return step_access_token(call);
     return STEP_DONE;
 }
 

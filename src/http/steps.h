@@ -58,10 +58,13 @@ extern const struct step write_result_steps[]; // Applies Herald-Write-Concern, 
 // request is suspended until this node has applied the replicated log, and the step then runs again. It
 // returns false on a single server, without quorum, and if the request has waited before.
 bool steps_catch_up(struct call *call);
-// After steps_catch_up has returned false: returns true if this node may still lack acknowledged writes.
-bool steps_may_be_stale(const struct call *call);
+// Like steps_catch_up, for a request that must not be refused on stale data. Returns STEP_DONE if the thing
+// certainly does not exist, STEP_WAITING, or STEP_OVER after it has responded with 503.
+enum step_result steps_confirm_absence(struct call *call);
 // Returns whether this node is known to be unable to write to the cluster.
 bool steps_lack_quorum(const struct call *call);
+#define STEPS_NO_QUORUM                                                                                      \
+    "this node cannot reach a majority of the cluster; try again later, or use another node"
 // Continues a request whose step returned STEP_WAITING, by running that step again.
 void steps_resume(struct call *call);
 

@@ -5,6 +5,7 @@
 #include "cluster/propose.h"
 #include "http/messaging/follow.h"
 #include "http/messaging/websocket.h"
+#include "http/oauth/provider.h"
 #include "http/routes.h"
 #include "http/server_private.h"
 #include "http/steps.h"
@@ -18,7 +19,9 @@
 int worker_init(struct http_worker *worker, const char *directory, struct err *err) {
     worker->date_s = -1;
     worker->parser = parser_open(WORKER_INPUT, WORKER_DEPTH);
-    if (connection_set_init(&worker->connections, worker->loop) != 0 || worker->parser == NULL)
+    worker->provider = provider_open();
+    if (connection_set_init(&worker->connections, worker->loop) != 0 || worker->parser == NULL ||
+        worker->provider == NULL)
         return err_set(err, ERR_MEMORY, "out of memory");
     worker->store = store_open_reader(directory, err);
     if (worker->store == NULL) return -1;
@@ -34,6 +37,8 @@ void worker_fini(struct http_worker *worker) {
     buf_free(&worker->body);
     buf_free(&worker->header);
     buf_free(&worker->text);
+    provider_close(worker->provider);
+    worker->provider = NULL;
     worker->store = NULL;
     worker->parser = NULL;
 }
@@ -128,6 +133,7 @@ static void conn_gone(struct conn *conn) {
 static const struct conn_ops conn_ops = {.head = head_take,
                                          .request = steps_request,
                                          .answered = steps_answered,
+                                         .origins = provider_origins,
                                          .pump = follow_pump,
                                          .unfollow = follow_end,
                                          .talk = websocket_talk,

@@ -23,6 +23,7 @@ struct call;
 struct conn;
 struct conn_ops;
 struct follow;
+struct provider;
 
 struct http_worker {
     struct http_server *server;
@@ -50,6 +51,7 @@ struct http_worker {
     int64_t date_s;      // the Unix time that `date` represents
     struct call *parked; // requests that wait for a database revision
     struct follow *followers;
+    struct provider *provider; // the caches of the OpenID Connect provider
     bool draining;
     uint64_t drain_until_ms;
     struct mail *drained;

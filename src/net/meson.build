@@ -21,6 +21,7 @@ net_lib = static_library('herald-net',
 openssl = dependency('openssl', version: '>=3.0')
 net_tls_lib = static_library('herald-net-tls',
   files(
+    'rsa.c',
     'tls.c',
     'tls_authority.c',
     'tls_certificate.c',

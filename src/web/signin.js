@@ -8,15 +8,16 @@ const NEW_PASSWORD = { ...PASSWORD, autocomplete: "new-password", hint: "At leas
 const KEEP = { name: "keep", label: "Keep me signed in on this device", type: "checkbox" };
 
 /** @param {string} text @param {() => void} onclick */
-const link = (text, onclick) => make("button", { className: "link", onclick }, text);
+export const link = (text, onclick) => make("button", { className: "link", onclick }, text);
 
 /**
  * Shows the sign-in screen. Resolves when the user has signed in or continues as a guest.
  * @param {Page} page @param {string} secret The token of a password reset link, or empty.
  * @param {string} [owner] The username of the link's owner.
+ * @param {{name: string, login?: string}} [app] The application that the user signs in to, and the username to suggest.
  * @returns {Promise<void>}
  */
-export function gate(page, secret, owner) {
+export function gate(page, secret, owner, app) {
   const { herald, about } = page;
   return new Promise((done) => {
     /** @param {string} title @param {string} words @param {HTMLFormElement} content */
@@ -24,7 +25,7 @@ export function gate(page, secret, owner) {
       const flag = icon("flag");
       flag.classList.add("flag");
       content.prepend(flag, make("div", {}, make("h1", {}, title), make("p", "soft", words)));
-      if (!about.has_admin && !secret) {
+      if (!about.has_admin && !secret && !app) {
         content.append(make("p", "soft small", "This server has no admin yet. To become one, run ", make("code", {}, "herald admin link"),
           " on the server and open the link that it prints."));
       }
@@ -33,9 +34,9 @@ export function gate(page, secret, owner) {
     };
     const ways = () => [
       ...(about.registration === "open" ? [link("Create account", create)] : []), make("span", "grow"),
-      ...(about.anonymous === "accept" ? [link("Continue as guest", done)] : [])];
-    const signIn = () => show(siteName(about), "Sign in to read and send messages.",
-      form([LOGIN, PASSWORD, KEEP], "Sign in", async ({ login, password, keep }) => {
+      ...(about.anonymous === "accept" && !app ? [link("Continue as guest", done)] : [])];
+    const signIn = () => show(siteName(about), app ? `Sign in to continue to ${app.name}.` : "Sign in to read and send messages.",
+      form([{ ...LOGIN, value: app?.login }, PASSWORD, KEEP], "Sign in", async ({ login, password, keep }) => {
         await herald.signIn(login, password, keep);
         done();
       }, ...ways()));

@@ -18,7 +18,7 @@ import closed_pipe
 from sources import CODE, NAMED, ROOT, files, includes, is_named, lines
 
 # The layer of each folder. A folder may include only its own headers and those of lower layers.
-FLOORS = {"base": 0, "wire": 1, "net": 1, "store": 2, "tree": 2, "etcd": 2, "lists": 2, "serve": 2, "cluster": 3,
+FLOORS = {"base": 0, "wire": 1, "net": 1, "store": 2, "tree": 2, "etcd": 2, "lists": 2, "serve": 2, "oauth": 2, "cluster": 3,
           "auth": 4, "stream": 5, "http": 6, "ldap": 6, "daemon": 7}
 SIDES = {"client": {"base", "wire", "net"}, "ask": {"base", "net"},
          "cli": {"base", "wire", "net", "store", "lists", "client", "ask"}}
@@ -26,8 +26,8 @@ SIDES = {"client": {"base", "wire", "net"}, "ask": {"base", "net"},
 DRAWERS = {"": 0, "local": 1, "manage": 2, "import": 3, "live": 3, "mirror": 3}
 
 # Folders that must be free of I/O, with the folders that they may include.
-PURE = {"tree": {"base", "wire"}}
-PURE_SYSTEM = set("assert inttypes limits stdbool stddef stdint stdio stdlib string uthash utlist".split())
+PURE = {"tree": {"base", "wire"}, "oauth": {"base", "wire"}}
+PURE_SYSTEM = set("assert inttypes limits stdarg stdbool stddef stdint stdio stdlib string uthash utlist".split())
 CLOCKS = {"base/clock.h", "base/timing.h"}
 SYSTEM_CALLS = re.compile(r"(?<![\w.>])(?:socket|bind|listen|accept4?|connect|shutdown|send(?:to|m?msg)?|recv(?:from|m?msg)?|"
                           r"p?select|p?poll|time|clock\w*|gettimeofday|secret_random\w*|pthread_\w+)\(")

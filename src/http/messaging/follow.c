@@ -1,6 +1,7 @@
 // Followers of a worker, whatever they follow. See follow.h.
 #include "http/messaging/follow.h"
 
+#include "base/clock.h"
 #include "http/call_answer.h"
 #include "http/call_read.h"
 #include "http/handlers.h"
@@ -118,6 +119,7 @@ static bool send_heartbeat(struct follow *follow, uint64_t now) {
 // Polls the database for credentials that end without a notification. A database error does not end them.
 static bool is_revoked(struct follow *follow, uint64_t now) {
     struct account account;
+    if (principal_has_expired(&follow->principal, clock_wall_ms())) return true;
     if (!principal_needs_polling(&follow->principal) || now - follow->looked_ms < PRINCIPAL_POLL_MS)
         return false;
     follow->looked_ms = now;
@@ -130,7 +132,9 @@ void follow_tick(struct http_worker *worker) {
     DL_FOREACH_SAFE(worker->followers, follow, next) {
         struct conn *conn = follow->conn;
         if (is_revoked(follow, now)) {
-            dismiss(conn, "your session has ended; sign in again");
+            dismiss(conn, follow->principal.method == PRINCIPAL_SESSION
+                              ? "your session has ended; sign in again"
+                              : "your credentials have expired or were revoked; reconnect with new ones");
             continue;
         }
         bool changed = send_heartbeat(follow, now) || conn->rests;

@@ -11,7 +11,8 @@
 #include "base/imported_hash.h"
 #include "http/call_answer.h"
 #include "http/handlers.h"
-#include "http/signin/sessions.h"
+#include "http/signin/cookie.h"
+#include "http/signin/credentials.h"
 
 #include <assert.h>
 #include <stdio.h>
@@ -380,6 +381,13 @@ static int put_accept(struct buf *header, struct str key) {
            buf_append_text(header, "\r\n");
 }
 
+// A browser that offers subprotocols, as it must to send a token, fails unless the server selects one.
+static int put_subprotocol(const struct call *call, struct buf *header) {
+    struct str rest;
+    if (!credentials_find_subprotocol(call, "herald", &rest) || rest.len > 0) return 0;
+    return buf_append_text(header, "Sec-WebSocket-Protocol: herald\r\n");
+}
+
 void websocket_open(struct call *call) {
     struct conn *conn = call->conn;
     struct buf *header = &call->worker->header;
@@ -398,6 +406,7 @@ void websocket_open(struct call *call) {
     if (follow == NULL) return;
     follow->socket = websocket_new(call);
     call_fresh(call);
-    if (follow->socket == NULL || put_accept(header, key) != 0) conn->doomed = true;
+    if (follow->socket == NULL || put_accept(header, key) != 0 || put_subprotocol(call, header) != 0)
+        conn->doomed = true;
     conn_reply_upgrade(conn, buf_str(header));
 }

@@ -77,6 +77,27 @@ static int write_requests(const struct http_server *server, struct buf *out) {
     return rc;
 }
 
+void metrics_token(struct metrics *metrics, enum metrics_token grant) {
+    atomic_fetch_add_explicit(&metrics->tokens[grant], 1, memory_order_relaxed);
+}
+
+static int write_tokens(const struct http_server *server, struct buf *out) {
+    static const char *const grants[METRICS_TOKEN_COUNT] = {
+#define TOKEN_NAME(name) #name,
+        METRICS_TOKENS(TOKEN_NAME)
+#undef TOKEN_NAME
+    };
+    const char *name = "herald_access_tokens_total";
+    int rc = head(out, name, "counter", "Access tokens issued, by grant type");
+    for (unsigned grant = 0; grant < METRICS_TOKEN_COUNT; grant++) {
+        uint64_t count = 0;
+        for (unsigned i = 0; i < server->worker_count; i++)
+            count += read_counter(&server->workers[i].metrics.tokens[grant]);
+        rc |= buf_printf(out, "%s{grant=\"%s\"} %" PRIu64 "\n", name, grants[grant], count);
+    }
+    return rc;
+}
+
 static int write_visitors(const struct http_server *server, struct buf *out) {
     struct desk_gauges gauges;
     desk_gauges(server->on.desk, &gauges);
@@ -89,6 +110,7 @@ static int write_visitors(const struct http_server *server, struct buf *out) {
               gauges.failed);
     rc |= one(out, "herald_logins_delayed_total", "counter",
               "Logins delayed or rate limited after earlier failures from the same address", gauges.delayed);
+    rc |= write_tokens(server, out);
     rc |= one(out, "herald_hash_waiting", "gauge", "Passwords waiting to be hashed or verified",
               gauges.hash_waiting);
     return rc;

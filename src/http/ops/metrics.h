@@ -21,17 +21,29 @@ enum metrics_histogram {
         METRICS_HISTOGRAM_COUNT
 };
 
+// The ways in which an access token is issued, which are the values of the label `grant`.
+#define METRICS_TOKENS(X) X(authorization_code) X(refresh_token) X(client_credentials) X(backend)
+
+enum metrics_token {
+#define METRICS_TOKEN_ENUM(name) METRICS_TOKEN_##name,
+    METRICS_TOKENS(METRICS_TOKEN_ENUM)
+#undef METRICS_TOKEN_ENUM
+        METRICS_TOKEN_COUNT
+};
+
 #define METRICS_ROUTES   128
 #define METRICS_STATUSES 32
 
 struct metrics {
     struct timing histograms[METRICS_HISTOGRAM_COUNT];
     _Atomic uint64_t requests[METRICS_ROUTES + 1][METRICS_STATUSES]; // the last row: what met no route
-    _Atomic uint64_t followers;                                      // of the change log
+    _Atomic uint64_t tokens[METRICS_TOKEN_COUNT];
+    _Atomic uint64_t followers; // of the change log
 };
 
 void metrics_time(struct metrics *metrics, enum metrics_histogram histogram, uint64_t us);
 void metrics_request(struct metrics *metrics, unsigned route, unsigned status);
+void metrics_token(struct metrics *metrics, enum metrics_token grant);
 
 struct http_server;
 struct http_worker;

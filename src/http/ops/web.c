@@ -1,9 +1,10 @@
-// Serves the web UI: GET / and its static files, which come from src/web.
+// Serves the web UI: GET /, the login page for applications, and their static files, which come from src/web.
 #include "http/ops/web.h"
 
 #include "http/call_answer.h"
 #include "http/handlers.h"
 #include "http/server_private.h"
+#include "store/apps.h"
 
 #include <string.h>
 
@@ -16,6 +17,12 @@
     "X-Content-Type-Options: nosniff\r\n"                                                                    \
     "Referrer-Policy: no-referrer\r\n"
 
+// The login page and everything that it loads.
+#define LOGIN_PAGE "authorize.html"
+#define LOGIN_FILES                                                                                          \
+    LOGIN_PAGE " authorize.css authorize.js signin.js dom.js herald.js theme.js herald.css dark.css "        \
+               "icon.svg"
+
 static const struct web_file *find(struct str name) {
     if (name.len == 0) return web_files; // The first entry is the HTML page.
     for (const struct web_file *file = web_files; file->name != NULL; file++)
@@ -23,13 +30,18 @@ static const struct web_file *find(struct str name) {
     return NULL;
 }
 
-void web_get(struct call *call) {
+// Users sign in to applications even if the web UI is disabled.
+static bool is_served(struct call *call, const struct web_file *file) {
+    return call->worker->settings.web == WEB_YES || (text_has(LOGIN_FILES, str_of(file->name)) &&
+                                                     store_has_apps(worker_store(call->worker), NULL) == 1);
+}
+
+static void send_file(struct call *call, const struct web_file *file) {
     struct conn *conn = call->conn;
     struct buf *header = &call->worker->header;
-    const struct web_file *file = find(conn->params[0]);
     struct str known;
     call_fresh(call);
-    if (file == NULL || call->worker->settings.web == WEB_NO) {
+    if (file == NULL || !is_served(call, file)) {
         conn_problem(conn, PROBLEM_NO_ROUTE,
                      file == NULL ? "no such file; the web UI is at /"
                                   : "the web UI is disabled on this server (web = no)",
@@ -44,4 +56,12 @@ void web_get(struct call *call) {
         memmem(known.ptr, known.len, file->tag, strlen(file->tag)) != NULL)
         reply = (struct http_reply){.status = 304, .headers = buf_str(header)};
     conn_reply(conn, &reply);
+}
+
+void web_get(struct call *call) {
+    send_file(call, find(call->conn->params[0]));
+}
+
+void web_get_login_page(struct call *call) {
+    send_file(call, find(STR(LOGIN_PAGE)));
 }

@@ -71,9 +71,11 @@ void conn_reply(struct conn *conn, const struct http_reply *reply) {
     const struct http_request *request = &conn->http.request;
     struct http_reply last = *reply;
     last.close = last.close || worker->draining || !http_is_whole(&conn->http);
-    if (worker->settings.allow_origin[0] != '\0') {
+    const char *origins =
+        conn->ops->origins != NULL ? conn->ops->origins(conn) : worker->settings.allow_origin;
+    if (origins[0] != '\0') {
         buf_truncate(&worker->text, 0);
-        if (cors_write(worker->settings.allow_origin, request, &worker->text) != 0) conn->doomed = true;
+        if (cors_write(origins, request, &worker->text) != 0) conn->doomed = true;
         last.common = buf_str(&worker->text);
     }
     if (http_write(conn_out(conn), request, &last, worker_date(worker)) != 0) conn->doomed = true;

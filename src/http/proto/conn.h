@@ -44,6 +44,8 @@ struct conn_ops {
     void (*request)(struct conn *conn); // a whole one: answers it, now or later
     // By conn_reply: conn->call and conn->route are to be forgotten. Also when there was no request.
     void (*answered)(struct conn *conn, unsigned status);
+    // Returns the origins that may read the response (cors.h). If it is NULL, the option allow_origin decides.
+    const char *(*origins)(struct conn *conn);
     bool (*pump)(struct conn *conn);     // conn->follow: says more by conn_stream; false: there is nothing
     void (*unfollow)(struct conn *conn); // forgets conn->follow; fine when there is none
     // conn->talks: takes what has come, all of it or until conn->rests.

@@ -8,8 +8,10 @@
 #include "http/call_answer.h"
 #include "http/call_read.h"
 #include "http/handlers.h"
+#include "http/oauth/access_tokens.h"
+#include "http/oauth/oauth_routes.h"
 #include "http/server_private.h"
-#include "http/signin/sessions.h"
+#include "http/signin/cookie.h"
 #include "http/signin/token.h"
 
 #include <stdio.h>
@@ -18,7 +20,7 @@
 
 // --- reading --------------------------------------------------------------------------------------------
 
-static bool take_scheme(struct str *value, const char *scheme) {
+bool credentials_take_scheme(struct str *value, const char *scheme) {
     size_t len = strlen(scheme);
     if (value->len <= len || strncasecmp(value->ptr, scheme, len) != 0 || value->ptr[len] != ' ')
         return false;
@@ -49,24 +51,58 @@ static bool read_cookie(struct call *call) {
     return true;
 }
 
+static bool read_bearer(struct credentials *credentials, struct str token) {
+    credentials->kind = token_has_kind(token, TOKEN_ACCESS) ? CREDENTIALS_ACCESS_TOKEN : CREDENTIALS_BEARER;
+    if (credentials->kind == CREDENTIALS_ACCESS_TOKEN) credentials->secret = token;
+    token_digest(token, &credentials->token);
+    return true;
+}
+
+// Takes the next entry of a comma-separated list of tokens. Returns false at the end.
+static bool next_entry(struct str *list, struct str *entry) {
+    size_t start = 0, end;
+    while (start < list->len && strchr(", \t", list->ptr[start]) != NULL) start++;
+    for (end = start; end < list->len && strchr(", \t", list->ptr[end]) == NULL;) end++;
+    if (end == start) return false;
+    *entry = (struct str){list->ptr + start, end - start};
+    *list = (struct str){list->ptr + end, list->len - end};
+    return true;
+}
+
+bool credentials_find_subprotocol(const struct call *call, const char *prefix, struct str *rest) {
+    static const char header[] = "Sec-WebSocket-Protocol";
+    size_t len = strlen(prefix);
+    struct str name, list, entry;
+    for (size_t i = 0; http_header_at(call->request, i, &name, &list); i++) {
+        if (name.len != strlen(header) || strncasecmp(name.ptr, header, name.len) != 0) continue;
+        while (next_entry(&list, &entry)) {
+            if (entry.len < len || memcmp(entry.ptr, prefix, len) != 0) continue;
+            *rest = (struct str){entry.ptr + len, entry.len - len};
+            return true;
+        }
+    }
+    return false;
+}
+
 bool credentials_read(struct call *call) {
     struct credentials *credentials = &call->credentials;
     struct str value;
     bool found;
     if (call->route->who == WHO_SIGNS_IN) return guard_cookie(call); // they come in the body
     if (!call_header(call, "Authorization", &found, &value)) return false;
+    // A script cannot set Authorization on a WebSocket, and a token in the URL would end up in logs.
+    if (!found && call->route->handle == websocket_open &&
+        credentials_find_subprotocol(call, "bearer.", &value))
+        return read_bearer(credentials, value);
     if (!found) return read_cookie(call);
     if (buf_reserve(&credentials->text, value.len) !=
         0) { // so that what is wrong from here on is what they sent
         call_problem(call, PROBLEM_BUSY, "the server is out of memory; try again later", NULL);
         return false;
     }
-    if (take_scheme(&value, "Basic") && read_basic(credentials, value)) return true;
-    if (credentials->kind == CREDENTIALS_NONE && take_scheme(&value, "Bearer")) {
-        credentials->kind = CREDENTIALS_BEARER;
-        token_digest(value, &credentials->token);
-        return true;
-    }
+    if (credentials_take_scheme(&value, "Basic") && read_basic(credentials, value)) return true;
+    if (credentials->kind == CREDENTIALS_NONE && credentials_take_scheme(&value, "Bearer"))
+        return read_bearer(credentials, value);
     call_problem(call, PROBLEM_CREDENTIALS_WRONG,
                  "Authorization must be Basic with base64 of LOGIN:PASSWORD, or Bearer with an admin token",
                  "Authorization");
@@ -90,6 +126,7 @@ void credentials_scope(const struct call *call, struct secret_digest *scope) {
         secret_digest2(&key, STR("login"), str_of(login.fold), scope);
         break;
     case CREDENTIALS_BEARER:
+    case CREDENTIALS_ACCESS_TOKEN:
         secret_digest2(&key, STR("token"),
                        (struct str){(const char *)credentials->token.bytes, sizeof credentials->token.bytes},
                        scope);
@@ -190,7 +227,9 @@ static bool is_account(const struct call *call, const struct uuid *uuid) {
 }
 
 bool permit_private(const struct call *call, const struct uuid *account) {
-    return call_is_admins(call) || is_account(call, account);
+    // An application gets the e-mail address only through the scope `email`.
+    return call_is_admins(call) ||
+           (is_account(call, account) && (call->principal.limits & PRINCIPAL_MESSAGING_ONLY) == 0);
 }
 
 bool permit_address(const struct call *call, const struct account *account) {
@@ -231,7 +270,8 @@ static bool may(const struct call *call) {
     const struct http_settings *settings = &call->worker->settings;
     bool admin = call_is_admins(call);
     switch (call->route->who) {
-    case WHO_ANYONE: return true;
+    case WHO_ANYONE:
+    case WHO_VISITOR: return true;
     case WHO_READER: return permit_readers(settings, call->asker, admin) || asks_for_itself(call);
     case WHO_LISTENER: return permit_listeners(settings, call->asker);
     case WHO_CREATOR: return admin || settings->registration == REGISTRATION_OPEN;
@@ -249,6 +289,7 @@ static bool may(const struct call *call) {
 static const char *cure(const struct call *call) {
     static const char *const cures[] = {
         [WHO_ANYONE] = "",
+        [WHO_VISITOR] = "",
         [WHO_READER] = "log in with an account's login and password (Basic), or an admin token (Bearer)",
         [WHO_LISTENER] = "log in with an account's login and password (Basic), or an admin token (Bearer)",
         [WHO_CREATOR] = "only admins can create accounts on this server; send an admin token (Bearer)",
@@ -277,7 +318,7 @@ static bool targets_admin(struct call *call) {
 
 // A token has no power over admins, and that includes their sessions.
 static bool permit_token(struct call *call) {
-    bool of_sessions = call->route->handle == sessions_list ||
+    bool of_sessions = call->route->handle == sessions_list || call->route->handle == grants_list ||
                        (call->edit != NULL && call->edit->proposal.change.kind == CHANGE_SESSION_END);
     if (call->asker != ASKER_ADMIN || !of_sessions || !targets_admin(call)) return true;
     call_problem(call, PROBLEM_FORBIDDEN,

@@ -6,7 +6,11 @@
 // --- authentication ---------------------------------------------------------------------------------------
 // Unless stated otherwise, these functions return false after they have sent an error response.
 bool credentials_read(struct call *call);
-// Verifies a Bearer token and records it in the call.
+// If the value of Authorization has this scheme, removes the scheme and returns true. Never sends a response.
+bool credentials_take_scheme(struct str *value, const char *scheme);
+// Returns whether a WebSocket handshake offers a subprotocol that starts with `prefix`, and sets the rest of it.
+bool credentials_find_subprotocol(const struct call *call, const char *prefix, struct str *rest);
+// Verifies an admin token and records it in the call.
 bool credentials_admin(struct call *call);
 // Returns false if the Bearer token is not in this node's database. Never sends a response.
 bool credentials_is_admin(struct call *call);

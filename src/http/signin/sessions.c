@@ -1,11 +1,7 @@
-// Browser sign-in, session cookies and password reset links.
+// Browser sign-in, sessions and password reset links.
 //
 //   POST /v1/sessions ──► verify password ──► SESSION_ADD ──► Set-Cookie: herald_3781=SECRET; HttpOnly; SameSite=Lax
 //   later request with the cookie ──► guard_cookie ──► signed_in_find ──► authenticated as that user
-//
-// Browsers attach a cookie no matter which page made the request. To prevent CSRF, the cookie is accepted only
-// if the browser's headers show that the page belongs to this server. Browsers also send a cookie to every port
-// of a host, so the cookie name includes the port.
 #include "http/signin/sessions.h"
 #include "auth/signed_in.h"
 #include "base/clock.h"
@@ -16,134 +12,13 @@
 #include "http/fields.h"
 #include "http/handlers.h"
 #include "http/json_entries.h"
-#include "http/proto/cors.h"
-#include "http/proto/reverse_proxy.h"
 #include "http/server_private.h"
+#include "http/signin/cookie.h"
 #include "http/signin/token.h"
+#include "store/grants.h"
 
 #include <stdio.h>
 #include <string.h>
-#include <strings.h>
-
-#define COOKIE_NAME_SIZE 16
-
-// --- the cookie -----------------------------------------------------------------------------------------
-
-static struct str header_of(const struct call *call, const char *name) {
-    struct str value;
-    return http_header(call->request, name, &value) == 1 ? value : STR("");
-}
-
-static void name_cookie(const struct call *call, char name[COOKIE_NAME_SIZE]) {
-    struct str host = header_of(call, "host");
-    size_t at = host.len;
-    while (at > 0 && host.ptr[at - 1] >= '0' && host.ptr[at - 1] <= '9') at--;
-    int digits = (int)(host.len - at);
-    bool port = at > 0 && host.ptr[at - 1] == ':' && digits > 0 && digits <= 5;
-    (void)snprintf(name, COOKIE_NAME_SIZE, "herald%s%.*s", port ? "_" : "", port ? digits : 0,
-                   port ? host.ptr + at : "");
-}
-
-bool call_cookie(struct call *call, struct str *value) {
-    char name[COOKIE_NAME_SIZE];
-    struct str left;
-    bool found;
-    if (!call_header(call, "Cookie", &found, &left)) return false;
-    *value = (struct str){0};
-    if (!found) return true;
-    name_cookie(call, name);
-    size_t len = strlen(name);
-    while (left.len > 0 && value->len == 0) {
-        const char *end = memchr(left.ptr, ';', left.len);
-        struct str one = {left.ptr, end != NULL ? (size_t)(end - left.ptr) : left.len};
-        size_t taken = one.len + (end != NULL);
-        left = (struct str){left.ptr + taken, left.len - taken};
-        while (one.len > 0 && one.ptr[0] == ' ') one = (struct str){one.ptr + 1, one.len - 1};
-        if (one.len > len && memcmp(one.ptr, name, len) == 0 && one.ptr[len] == '=')
-            *value = (struct str){one.ptr + len + 1, one.len - len - 1};
-    }
-    return true;
-}
-
-// Returns whether the client uses HTTPS. Behind a TLS proxy, this is inferred from the Origin header.
-static bool is_under_tls(const struct call *call) {
-    struct str origin = header_of(call, "origin");
-    return call->conn->transport.tls != NULL || (origin.len > 8 && memcmp(origin.ptr, "https://", 8) == 0);
-}
-
-// Appends Set-Cookie. A NULL `secret` deletes the cookie.
-static void set_cookie(struct call *call, const char *secret, uint32_t keep_ms) {
-    char name[COOKIE_NAME_SIZE];
-    name_cookie(call, name);
-    struct buf *header = &call->worker->header;
-    int rc = buf_printf(header, "Set-Cookie: %s=%s; HttpOnly; SameSite=Lax; Path=%s/", name,
-                        secret != NULL ? secret : "",
-                        reverse_proxy_prefix(call->worker->settings.address, call->request));
-    if (secret == NULL || keep_ms > 0) rc |= buf_printf(header, "; Max-Age=%u", keep_ms / 1000);
-    if ((rc | buf_append_text(header, is_under_tls(call) ? "; Secure\r\n" : "\r\n")) != 0)
-        call->conn->doomed = true;
-}
-
-// --- origin checks ----------------------------------------------------------------------------------------
-
-static bool is_of_host(const struct call *call, struct str origin) {
-    struct str host = header_of(call, "host");
-    const char *address = call->worker->settings.address; // A reverse proxy may have rewritten Host.
-    if (reverse_proxy_is_origin(address, origin)) return true;
-    const char *scheme = memmem(origin.ptr, origin.len, "://", 3);
-    if (scheme == NULL || host.len == 0) return false;
-    return (size_t)(origin.ptr + origin.len - (scheme + 3)) == host.len &&
-           strncasecmp(scheme + 3, host.ptr, host.len) == 0;
-}
-
-// Over plain HTTP to a remote host, browsers omit Sec-Fetch-Site. They still send Origin, except with a GET.
-bool guard_cookie(struct call *call) {
-    struct str site = header_of(call, "sec-fetch-site"), origin = header_of(call, "origin");
-    bool reads = call->route->method == METHOD_GET, signs_in = call->route->who == WHO_SIGNS_IN, ours;
-    if (reads)
-        ours = !str_equal_text(site, "cross-site");
-    else if (site.len > 0)
-        ours = str_equal_text(site, "same-origin") || str_equal_text(site, "none");
-    else
-        // A sign-in request without an Origin header does not come from a browser, so it needs no CSRF check.
-        ours = is_of_host(call, origin) || (signs_in && origin.len == 0);
-    if (ours) return true;
-    call_problem(
-        call, PROBLEM_FORBIDDEN,
-        "the session cookie is accepted only from this server's own origin; send Authorization instead",
-        site.len > 0 ? "Sec-Fetch-Site" : "Origin");
-    return false;
-}
-
-// Browsers also attach the session cookie to requests from pages on other ports and subdomains, and a page
-// cannot open a WebSocket without it. The cookie is ignored in such requests.
-bool cookie_is_foreign(const struct call *call) {
-    struct str site = header_of(call, "sec-fetch-site"), mode = header_of(call, "sec-fetch-mode");
-    struct str origin = header_of(call, "origin");
-    if (call->route->method != METHOD_GET) return false; // guard_cookie checks other methods.
-    if (str_equal_text(site, "same-origin") || str_equal_text(site, "none")) return false;
-    if (site.len == 0 && mode.len > 0) return false; // Node.js fetch; browsers send both headers or neither.
-    if (origin.len == 0) // Ignore the cookie for embedded images and scripts, but not for followed links.
-        return str_equal_text(site, "same-site") && mode.len > 0 && !str_equal_text(mode, "navigate");
-    if (str_equal_text(site, "cross-site")) // guard_cookie refuses origins that are not allowed.
-        return cors_allows(call->worker->settings.allow_origin, origin);
-    return site.len > 0 || !is_of_host(call, origin);
-}
-
-// Browsers do not apply CORS to WebSockets, so the server must check the origin itself. A request without
-// Origin does not come from a browser.
-bool guard_page(struct call *call) {
-    struct str site = header_of(call, "sec-fetch-site"), origin = header_of(call, "origin");
-    bool ours = origin.len == 0 || str_equal_text(site, "same-origin") || is_of_host(call, origin);
-    if (ours || (call->credentials.kind != CREDENTIALS_COOKIE &&
-                 cors_allows(call->worker->settings.allow_origin, origin)))
-        return true;
-    call_problem(call, PROBLEM_FORBIDDEN,
-                 "a WebSocket may be opened only from this server's own origin or, without the session "
-                 "cookie, from an origin in allow_origin",
-                 "Origin");
-    return false;
-}
 
 // --- looking up a session ---------------------------------------------------------------------------------
 
@@ -203,6 +78,35 @@ static bool take_login(struct call *call, struct str login, struct str password)
     return true;
 }
 
+struct predecessor {
+    struct stored_session session;
+    bool has_grants;
+};
+
+static bool find_grant(const struct grant *grant, void *context) {
+    struct predecessor *predecessor = context;
+    predecessor->has_grants = uuid_equal(&grant->session, &predecessor->session.id);
+    return !predecessor->has_grants;
+}
+
+// The new cookie overwrites the browser's current one. If that session has grants of the same user, the new
+// session takes them over, so that signing out still ends them.
+static enum step_result step_inherit_grants(struct call *call) {
+    struct predecessor predecessor = {0};
+    struct secret_digest token;
+    struct account owner;
+    struct str cookie;
+    if (!call_cookie(call, &cookie)) return STEP_OVER;
+    if (cookie.len == 0) return STEP_DONE;
+    token_digest(cookie, &token);
+    worker_let_go(call->worker); // Reopen the snapshot: session writes do not refresh it.
+    struct store *store = worker_store(call->worker);
+    if (store_find_session(store, &token, &predecessor.session, &owner, NULL) == 1)
+        (void)store_grants(store, &call->account.uuid, find_grant, &predecessor, NULL);
+    if (predecessor.has_grants) call->edit->proposal.change.signin.session = predecessor.session.id;
+    return STEP_DONE;
+}
+
 // Prepares the database write that creates a browser session for the authenticated user.
 static enum step_result step_new_session(struct call *call) {
     struct edit *edit = call->edit;
@@ -214,7 +118,7 @@ static enum step_result step_new_session(struct call *call) {
     uuid_random(&change->uuid);
     token_make(edit->secret);
     token_digest(str_of(edit->secret), &change->token);
-    name_client(header_of(call, "user-agent"), change->label);
+    name_client(call_header_text(call, "user-agent"), change->label);
     address_format_host(&call->conn->from, from);
     str_copy(str_of(from), change->created_from, sizeof change->created_from);
     return STEP_DONE;
@@ -287,6 +191,7 @@ static enum step_result step_password_set(struct call *call) {
 
 static const struct step new_session_steps[] = {
     STEP(step_new_session),
+    STEP(step_inherit_grants),
     STEP(step_propose),
     STEP_GOTO(write_result_steps),
 };
@@ -377,9 +282,9 @@ static void give_link(struct call *call) {
     const struct http_settings *settings = &call->worker->settings;
     const struct change *change = &call->edit->proposal.change;
     struct buf *out = &call->worker->body;
-    struct str host = header_of(call, "host");
+    struct str host = call_header_text(call, "host");
     char asked[300];
-    (void)snprintf(asked, sizeof asked, "%s://%.*s", is_under_tls(call) ? "https" : "http", (int)host.len,
+    (void)snprintf(asked, sizeof asked, "%s://%.*s", call_is_https(call) ? "https" : "http", (int)host.len,
                    host.ptr);
     call_fresh(call);
     if ((buf_append_text(out, "{\"address\":") |
@@ -527,6 +432,13 @@ static bool has_ended(struct call *call, enum outcome outcome) {
     return held || outcome == OUTCOME_DONE;
 }
 
+bool sessions_ended(struct call *call, enum outcome outcome) {
+    if (!has_ended(call, outcome)) return false;
+    call_fresh(call);
+    if (is_own(call, &call->edit->proposal.change.uuid)) cookie_set(call, NULL, 0);
+    return true;
+}
+
 // Admins need the web UI most when the database is not writable. In that case, sign-ins and sign-outs are
 // recorded only on this server.
 bool sessions_changed(struct call *call, enum outcome outcome) {
@@ -551,13 +463,11 @@ bool sessions_changed(struct call *call, enum outcome outcome) {
         if (outcome != OUTCOME_DONE && (!is_unwritten(outcome) || signed_in_hold(signed_in, change) != 0))
             return false;
         call_fresh(call);
-        set_cookie(call, edit->secret, edit->keeps ? change->lasts_ms : 0);
+        cookie_set(call, edit->secret, edit->keeps ? change->lasts_ms : 0);
         give(call, 201, change->at_ms + (int64_t)change->lasts_ms);
         return true;
     }
-    if (change->kind != CHANGE_SESSION_END || !has_ended(call, outcome)) return false;
-    call_fresh(call);
-    if (is_own(call, &change->uuid)) set_cookie(call, NULL, 0);
+    if (change->kind != CHANGE_SESSION_END || !sessions_ended(call, outcome)) return false;
     call_reply(call, 204, NULL);
     return true;
 }

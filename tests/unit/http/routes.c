@@ -73,7 +73,7 @@ static void every_row_is_whole(void **state) {
     unsigned count = 0;
     for (; (route = route_at(count)) != NULL; count++) {
         assert_int_equal(route_index(route), count);
-        assert_true((route->handle == NULL) != (route->prepare == NULL));
+        assert_true(route->steps != NULL || (route->handle == NULL) != (route->prepare == NULL));
         assert_true((route->takes == TAKES_NOTHING) == (route->body == NULL));
         assert_non_null(route->operation);
         assert_non_null(route->about);

@@ -1,0 +1,329 @@
+// The authorization endpoint, and the route through which the login page finishes a request.
+//
+//   application ──► GET /oauth/authorize ──signed in──────────────────────────────► redirect URI?code=...
+//                            └──otherwise──► /signin#REQUEST ──► POST /v1/authorizations ──┘
+#include "base/clock.h"
+#include "base/seal.h"
+#include "http/call_answer.h"
+#include "http/fields.h"
+#include "http/oauth/endpoint.h"
+#include "http/oauth/keyring.h"
+#include "http/oauth/oauth_routes.h"
+#include "http/oauth/provider.h"
+#include "oauth/scope.h"
+
+#include <string.h>
+
+// --- returning to the application -------------------------------------------------------------------------
+
+static int write_code(struct call *call, struct buf *out) {
+    const struct oauth_request *request = &oauth_call_of(call)->request;
+    struct oauth_code code = {.token = token_for(OAUTH_FROM_GRANT, &call->account, request->scopes),
+                              .session = call->session.id,
+                              .challenge = request->challenge};
+    int64_t session_end_ms = call->session.made_ms + (int64_t)call->session.lasts_ms;
+    struct buf plain = {0};
+    code.token.app = request->app;
+    uuid_random(&code.token.source);
+    code.token.expires_ms = code.token.issued_ms + OAUTH_CODE_MS;
+    if (code.token.expires_ms > session_end_ms) code.token.expires_ms = session_end_ms;
+    secret_sha256(str_of(request->redirect_uri), &code.redirect_uri);
+    memcpy(code.nonce, request->nonce, sizeof code.nonce);
+    int rc = oauth_code_encode(&code, &plain);
+    rc |= keyring_seal(call->worker->provider->keys, OAUTH_PURPOSE_CODE, buf_str(&plain),
+                       code.token.issued_ms, out);
+    buf_free(&plain);
+    return rc;
+}
+
+// Builds the redirect URI with the error or, if there is none, with a new code.
+static int write_location(struct call *call, const struct oauth_error *error, struct buf *location) {
+    const struct oauth_request *request = &oauth_call_of(call)->request;
+    struct buf code = {0};
+    int rc = error->code == NULL ? write_code(call, &code) : 0;
+    rc |= buf_append_text(location, request->redirect_uri);
+    rc |= oauth_uri_add(location, "code", buf_str(&code));
+    rc |= oauth_uri_add(location, "error", str_of(error->code));
+    rc |= oauth_uri_add(location, "error_description", str_of(error->description));
+    rc |= oauth_uri_add(location, "state", str_of(request->state));
+    // A client of several providers can thus tell which one has responded (RFC 9207).
+    rc |= oauth_uri_add(location, "iss", str_of(provider_issuer(call->worker)));
+    buf_wipe(&code);
+    return rc;
+}
+
+static enum step_result redirect(struct call *call, struct oauth_error error) {
+    struct buf location = {0};
+    int rc = write_location(call, &error, &location);
+    call_fresh(call);
+    return oauth_send_redirect(call, rc, &location);
+}
+
+void oauth_refuse_authorization(struct call *call, unsigned status, const char *detail) {
+    const struct oauth_call *state = oauth_call_of(call);
+    if (state == NULL || !state->may_redirect)
+        oauth_refuse_browser(call, status, detail);
+    else
+        (void)redirect(
+            call, oauth_error(status == 503 ? "temporarily_unavailable" : "invalid_request", "%s", detail));
+}
+
+// --- deciding ---------------------------------------------------------------------------------------------
+
+// Describes the session that step_session has found. A session that this node holds only in memory does not
+// count, because the other nodes could not end it. The caller passes on any result other than STEP_DONE.
+static enum step_result describe_session(struct call *call, struct oauth_session *session) {
+    struct store *store = worker_store(call->worker);
+    struct err err;
+    int found = 0, admitted = 0;
+    if (call->credentials.kind == CREDENTIALS_COOKIE)
+        found = store_find_session(store, &call->credentials.token, &call->session, &call->account, &err);
+    if (found == 1) admitted = store_app_admits(store, &oauth_call_of(call)->app, &call->account, &err);
+    if (found < 0 || admitted < 0) {
+        call_broken(call, &err);
+        return STEP_OVER;
+    }
+    if (found == 1 && admitted == 0 && steps_catch_up(call)) return STEP_WAITING;
+    *session = (struct oauth_session){.present = found == 1,
+                                      .id = call->session.id,
+                                      .account = call->account.uuid,
+                                      .made_ms = call->session.made_ms,
+                                      .has_second_factor = call->session.factors != 0,
+                                      .admitted = admitted == 1};
+    return STEP_DONE;
+}
+
+// A node without quorum might admit a user who has been disabled, and nobody could redeem its codes.
+static enum step_result step_quorum(struct call *call) {
+    if (!steps_lack_quorum(call)) return STEP_DONE;
+    call_problem(call, PROBLEM_STORAGE, STEPS_NO_QUORUM, NULL);
+    return STEP_OVER;
+}
+
+// --- GET /oauth/authorize ---------------------------------------------------------------------------------
+
+// Appends one argument of a shell command. An admin may paste the command, and anybody can choose the text.
+static int append_argument(struct buf *out, struct str text) {
+    bool is_plain = text.len > 0;
+    for (size_t i = 0; i < text.len; i++)
+        is_plain &= strchr("abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-._/:%=",
+                           text.ptr[i]) != NULL;
+    int rc = buf_append_text(out, is_plain ? " " : " '");
+    for (size_t i = 0; i < text.len; i++)
+        rc |= text.ptr[i] == '\'' ? buf_append_text(out, "'\\''") : buf_append(out, &text.ptr[i], 1);
+    return is_plain ? rc : rc | buf_append_text(out, "'");
+}
+
+// Writes the command that registers what the request has sent. `app` is NULL for an unknown client.
+static int write_remedy(const struct oauth_form *form, const struct app *app, struct buf *out) {
+    struct str registered = str_of(app != NULL ? app->settings.redirects : ""), uri;
+    int rc = buf_printf(out, "herald app %s", app != NULL ? "modify" : "add");
+    rc |= append_argument(out, app_name_valid(form->client_id) ? form->client_id : STR("NAME"));
+    while (text_line(&registered, &uri)) { // The command replaces the whole list.
+        rc |= buf_append_text(out, " --redirect");
+        rc |= append_argument(out, uri);
+    }
+    rc |= buf_append_text(out, " --redirect");
+    rc |= append_argument(out, form->redirect_uri);
+    return app != NULL ? rc : rc | buf_append_text(out, " --group GROUP");
+}
+
+// Redirecting to an unregistered URI would make this server an open redirector, so it shows a page instead.
+static enum step_result refuse_unregistered(struct call *call, const struct app *app) {
+    const struct oauth_form *form = &oauth_call_of(call)->form;
+    struct buf text = {0}, command = {0};
+    int rc = buf_printf(
+        &text,
+        "The application sent the client ID \"%.*s\" and the redirect URI \"%.*s\", but this %s is not "
+        "registered. If you are an admin and you have just set up this application, register it with "
+        "this command. Never register an address that you do not know.",
+        (int)form->client_id.len, form->client_id.ptr, (int)form->redirect_uri.len, form->redirect_uri.ptr,
+        app != NULL ? "redirect URI" : "client ID");
+    if ((rc | write_remedy(form, app, &command)) != 0) call->conn->doomed = true;
+    call_fresh(call);
+    (void)oauth_send_page(call, 400, app != NULL ? "Unknown redirect URI" : "Unknown application",
+                          buf_str(&text), buf_str(&command));
+    buf_free(&text);
+    buf_free(&command);
+    return STEP_OVER;
+}
+
+static enum step_result step_find_client(struct call *call) {
+    struct oauth_call *state = oauth_call_of(call);
+    const struct oauth_form *form = &state->form;
+    struct err err;
+    if (form->client_id.len == 0 || form->redirect_uri.len == 0) {
+        call_problem(
+            call, PROBLEM_PARAMETER,
+            "The application must send the parameters client_id and redirect_uri, each exactly once.", NULL);
+        return STEP_OVER;
+    }
+    int found = store_app_named(worker_store(call->worker), form->client_id, &state->app, &err);
+    if (found < 0) {
+        call_broken(call, &err);
+        return STEP_OVER;
+    }
+    if (found == 0 || !oauth_redirect_allowed(&state->app.settings, form->redirect_uri)) {
+        enum step_result result = steps_confirm_absence(call);
+        return result == STEP_DONE ? refuse_unregistered(call, found == 1 ? &state->app : NULL) : result;
+    }
+    oauth_request_init(&state->request, &state->app.uuid, form->redirect_uri, form->state, clock_wall_ms());
+    state->may_redirect = true;
+    return STEP_DONE;
+}
+
+static enum step_result step_validate(struct call *call) {
+    struct oauth_call *state = oauth_call_of(call);
+    struct oauth_error error =
+        oauth_authorization_read(&state->form, &state->app.settings, clock_wall_ms(), &state->request);
+    return error.code == NULL ? STEP_DONE : redirect(call, error);
+}
+
+static enum step_result step_hint(struct call *call) {
+    struct oauth_call *state = oauth_call_of(call);
+    struct oauth_hint hint;
+    bool valid;
+    enum step_result result = oauth_read_hint(call, &hint, &valid);
+    if (result != STEP_DONE || state->form.id_token_hint.len == 0) return result;
+    if (!valid)
+        return redirect(call,
+                        oauth_error("invalid_request", "id_token_hint is not an ID token of this server"));
+    state->request.subject = hint.subject;
+    return STEP_DONE;
+}
+
+static enum step_result step_authorize(struct call *call) {
+    struct oauth_call *state = oauth_call_of(call);
+    struct oauth_session session;
+    enum step_result result = describe_session(call, &session);
+    if (result != STEP_DONE) return result;
+    if (!provider_load_keys(call)) return STEP_OVER;
+    oauth_authorization_begin(&state->request, &session, clock_wall_ms());
+    enum oauth_decision decision =
+        oauth_authorization_decide(&state->request, &state->app.settings, &session, false);
+    if (decision == OAUTH_ISSUE_CODE || state->request.silent)
+        return redirect(call, oauth_decision_error(decision));
+    return oauth_send_to_login_page(call);
+}
+
+const struct step authorize_steps[] = {
+    STEP(step_oauth_form), STEP(step_find_client), STEP(step_validate), STEP(step_started),
+    STEP(step_quorum),     STEP(step_all_keys),    STEP(step_hint),     STEP(step_oauth_cookie),
+    STEP(step_session),    STEP(step_authorize),
+};
+
+// --- POST /v1/authorizations ------------------------------------------------------------------------------
+
+enum { FIELD_REQUEST, FIELD_CONFIRM, FIELD_CANCEL, FIELD_COUNT };
+
+static bool read_body(struct call *call, struct field fields[FIELD_COUNT]) {
+    fields[FIELD_REQUEST] = (struct field){.name = "request", .required = true};
+    fields[FIELD_CONFIRM] = (struct field){.name = "confirm", .is_bool = true};
+    fields[FIELD_CANCEL] = (struct field){.name = "cancel", .is_bool = true};
+    return fields_read(call, fields, FIELD_COUNT);
+}
+
+// Looks up the request's application, which an admin may have changed while the user was on the login page.
+static int find_app(struct call *call, struct err *err) {
+    struct oauth_call *state = oauth_call_of(call);
+    struct str uri = str_of(state->request.redirect_uri);
+    if (uuid_is_nil(&state->request.app)) return state->request.logout;
+    int found = store_app(worker_store(call->worker), &state->request.app, &state->app, err);
+    if (found != 1) return found;
+    return state->request.logout ? uri.len == 0 || oauth_logout_redirect_allowed(&state->app.settings, uri)
+                                 : oauth_redirect_allowed(&state->app.settings, uri);
+}
+
+// Decrypts the pending request. Jumps if it is a request to sign out.
+static enum step_result step_open_request(struct call *call) {
+    struct oauth_call *state = oauth_call_of(call);
+    struct field fields[FIELD_COUNT];
+    char plain[SEAL_PLAIN_MAX];
+    int64_t now_ms = clock_wall_ms();
+    struct err err;
+    size_t len;
+    if (!read_body(call, fields) || !provider_load_keys(call)) return STEP_OVER;
+    state->confirmed = value_is_true(fields[FIELD_CONFIRM].value);
+    state->cancelled = value_is_true(fields[FIELD_CANCEL].value);
+    bool opened =
+        keyring_unseal(call->worker->provider->keys, OAUTH_PURPOSE_REQUEST,
+                       value_text(fields[FIELD_REQUEST].value), now_ms, plain, sizeof plain, &len) != NULL &&
+        oauth_request_decode((struct str){plain, len}, &state->request);
+    int found = opened && now_ms < state->request.expires_ms ? find_app(call, &err) : 0;
+    if (found == 1) return state->request.logout ? STEP_JUMP : STEP_DONE;
+    if (found < 0)
+        call_broken(call, &err);
+    else if (steps_catch_up(call))
+        return STEP_WAITING;
+    else
+        call_problem(
+            call, PROBLEM_FIELD,
+            "this request is invalid or more than 15 minutes old; return to the application and try again",
+            "request");
+    return STEP_OVER;
+}
+
+static struct json_writer begin_response(struct call *call, const char *step) {
+    const struct oauth_call *state = oauth_call_of(call);
+    struct json_writer json = oauth_begin_json(call);
+    json_put_text(&json, "step", step);
+    if (state->app.name[0] != '\0') json_put_text(&json, "app", state->app.name);
+    if (call->credentials.kind == CREDENTIALS_COOKIE) json_put_text(&json, "login", call->account.login);
+    return json;
+}
+
+static enum step_result send_location(struct call *call, int rc, struct buf *location) {
+    struct json_writer json = begin_response(call, "done");
+    if (location->len > 0) json_put_str(&json, "location", buf_str(location));
+    json.failed |= rc != 0;
+    buf_wipe(location);
+    return oauth_send_json(call, 200, &json);
+}
+
+static enum step_result finish(struct call *call, struct oauth_error error) {
+    struct buf location = {0};
+    int rc = write_location(call, &error, &location);
+    return send_location(call, rc, &location);
+}
+
+static enum step_result step_continue(struct call *call) {
+    static const char *const page_steps[] = {[OAUTH_NEEDS_SIGN_IN] = "sign_in",
+                                             [OAUTH_NEEDS_CONFIRMATION] = "confirm",
+                                             [OAUTH_NOT_ADMITTED] = "not_admitted",
+                                             [OAUTH_NEEDS_SECOND_FACTOR] = "second_factor"};
+    struct oauth_call *state = oauth_call_of(call);
+    struct oauth_session session;
+    char scope[OAUTH_SCOPE_TEXT_SIZE];
+    if (state->cancelled) return finish(call, oauth_error("access_denied", "the user cancelled the sign-in"));
+    enum step_result result = describe_session(call, &session);
+    if (result != STEP_DONE) return result;
+    if (!provider_load_keys(call)) return STEP_OVER;
+    enum oauth_decision decision =
+        oauth_authorization_decide(&state->request, &state->app.settings, &session, state->confirmed);
+    if (decision == OAUTH_ISSUE_CODE || decision == OAUTH_OTHER_USER)
+        return finish(call, oauth_decision_error(decision));
+    struct json_writer json = begin_response(call, page_steps[decision]);
+    oauth_scope_format(state->request.scopes, scope);
+    json_put_words(&json, "scopes", scope);
+    if (state->request.login_hint[0] != '\0') json_put_text(&json, "login_hint", state->request.login_hint);
+    return oauth_send_json(call, 200, &json);
+}
+
+// The page signs out with DELETE /v1/sessions/self, and then asks again for the address to return to.
+static enum step_result step_continue_logout(struct call *call) {
+    struct buf location = {0};
+    if (call->credentials.kind == CREDENTIALS_COOKIE) {
+        struct json_writer json = begin_response(call, "sign_out");
+        return oauth_send_json(call, 200, &json);
+    }
+    int rc = oauth_logout_location(&oauth_call_of(call)->request, &location);
+    return send_location(call, rc, &location);
+}
+
+static const struct step continue_logout_steps[] = {STEP(step_continue_logout)};
+
+const struct step authorization_steps[] = {
+    STEP(step_request), STEP(step_oauth_begin), STEP(step_started),
+    STEP(step_clock),   STEP(step_session),     STEP_OR(step_open_request, continue_logout_steps),
+    STEP(step_quorum),  STEP(step_continue),
+};

@@ -1,0 +1,309 @@
+// The steps and responses that the OAuth endpoints share. See endpoint.h.
+#include "http/oauth/endpoint.h"
+
+#include "base/base64.h"
+#include "base/clock.h"
+#include "http/call_answer.h"
+#include "http/call_audit.h"
+#include "http/call_read.h"
+#include "http/directory/edit.h"
+#include "http/oauth/keyring.h"
+#include "http/oauth/oauth_routes.h"
+#include "http/oauth/provider.h"
+#include "http/routes.h"
+#include "http/signin/cookie.h"
+#include "http/signin/credentials.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#define NO_STORE "Cache-Control: no-store\r\nPragma: no-cache\r\n"
+
+// --- responses --------------------------------------------------------------------------------------------
+
+static void add_header(struct call *call, const char *lines) {
+    if (buf_append_text(&call->worker->header, lines) != 0) call->conn->doomed = true;
+}
+
+struct json_writer oauth_begin_json(struct call *call) {
+    call_fresh(call);
+    add_header(call, NO_STORE);
+    return json_begin(&call->worker->body);
+}
+
+enum step_result oauth_send_json(struct call *call, unsigned status, struct json_writer *json) {
+    if (json_end(json) != 0) call->conn->doomed = true;
+    call_json(call, status);
+    return STEP_OVER;
+}
+
+enum step_result oauth_send_error(struct call *call, unsigned status, struct oauth_error error) {
+    struct json_writer json = oauth_begin_json(call);
+    json_put_text(&json, "error", error.code);
+    json_put_text(&json, "error_description", error.description);
+    if (status == 503) add_header(call, "Retry-After: 1\r\n");
+    if (strcmp(error.code, "invalid_client") == 0)
+        add_header(call, "WWW-Authenticate: Basic realm=\"herald\"\r\n");
+    else if (status == 401)
+        add_header(call, "WWW-Authenticate: Bearer error=\"invalid_token\"\r\n");
+    return oauth_send_json(call, status, &json);
+}
+
+void oauth_refuse_client(struct call *call, unsigned status, const char *detail) {
+    const char *code = status == 503   ? "temporarily_unavailable"
+                       : status >= 500 ? "server_error"
+                                       : "invalid_request";
+    (void)oauth_send_error(call, status, oauth_error(code, "%s", detail));
+}
+
+enum step_result oauth_send_redirect(struct call *call, int rc, struct buf *location) {
+    if (rc != 0 ||
+        buf_printf(&call->worker->header, "Location: %.*s\r\n", (int)location->len, location->data) != 0)
+        call->conn->doomed = true;
+    add_header(call, NO_STORE "Referrer-Policy: no-referrer\r\n");
+    buf_wipe(location);
+    call_reply(call, 303, NULL);
+    return STEP_OVER;
+}
+
+// The request travels in the fragment, which browsers send neither to servers nor in Referer.
+enum step_result oauth_send_to_login_page(struct call *call) {
+    struct buf plain = {0}, location = {0};
+    int rc = oauth_request_encode(&oauth_call_of(call)->request, &plain);
+    rc |= buf_printf(&location, "%s/signin#", provider_issuer(call->worker));
+    rc |= keyring_seal(call->worker->provider->keys, OAUTH_PURPOSE_REQUEST, buf_str(&plain), clock_wall_ms(),
+                       &location);
+    buf_free(&plain);
+    call_fresh(call);
+    return oauth_send_redirect(call, rc, &location);
+}
+
+static int append_element(struct buf *out, const char *start, struct str text, const char *end) {
+    int rc = buf_append_text(out, start);
+    for (size_t i = 0; i < text.len; i++) {
+        char c = text.ptr[i];
+        rc |= c == '<' || c == '>' || c == '&' ? buf_printf(out, "&#%d;", c) : buf_append(out, &c, 1);
+    }
+    return rc | buf_append_text(out, end);
+}
+
+enum step_result oauth_send_page(struct call *call, unsigned status, const char *title, struct str text,
+                                 struct str command) {
+    struct buf *out = &call->worker->body;
+    int rc = buf_append_text(out, "<!doctype html>\n<html lang=\"en\">\n<meta charset=\"utf-8\">\n"
+                                  "<meta name=\"viewport\" content=\"width=device-width\">\n"
+                                  "<link rel=\"stylesheet\" href=\"../web/herald.css\">\n"
+                                  "<link rel=\"stylesheet\" href=\"../web/authorize.css\">\n");
+    rc |= append_element(out, "<title>", str_of(title), "</title>\n");
+    rc |=
+        append_element(out, "<main class=\"gate\"><div class=\"form notice\"><h1>", str_of(title), "</h1>\n");
+    rc |= append_element(out, "<p>", text, "</p>\n");
+    if (command.len > 0) rc |= append_element(out, "<pre>", command, "</pre>\n");
+    if ((rc | buf_append_text(out, "</div></main>\n</html>\n")) != 0) call->conn->doomed = true;
+    add_header(call,
+               NO_STORE "Content-Security-Policy: default-src 'none'; style-src 'self'; frame-ancestors "
+                        "'none'\r\nX-Content-Type-Options: nosniff\r\nReferrer-Policy: no-referrer\r\n");
+    call_reply(call, status, "text/html; charset=utf-8");
+    return STEP_OVER;
+}
+
+void oauth_refuse_browser(struct call *call, unsigned status, const char *detail) {
+    call_fresh(call);
+    (void)oauth_send_page(call, status, status >= 500 ? "Sign-in is unavailable" : "Invalid request",
+                          str_of(detail), (struct str){0});
+}
+
+// --- reading the request ----------------------------------------------------------------------------------
+
+static void free_state(void *kept) {
+    struct oauth_call *state = kept;
+    oauth_form_fini(&state->form);
+    free(state);
+}
+
+static enum step_result out_of_memory(struct call *call) {
+    call_problem(call, PROBLEM_BUSY, "the server is out of memory; try again later", NULL);
+    return STEP_OVER;
+}
+
+enum step_result step_oauth_begin(struct call *call) {
+    const char *issuer = provider_issuer(call->worker);
+    if (strncmp(issuer, "https://", strlen("https://")) != 0 && !oauth_uri_is_loopback(str_of(issuer))) {
+        call_problem(
+            call, PROBLEM_STORAGE,
+            "OpenID Connect needs HTTPS; set the option `address` to this server's public https:// URL",
+            NULL);
+        return STEP_OVER;
+    }
+    call->kept = calloc(1, sizeof(struct oauth_call));
+    call->forget = free_state;
+    return call->kept != NULL ? STEP_DONE : out_of_memory(call);
+}
+
+// Returns false after it has sent an error response.
+static bool check_form_type(struct call *call) {
+    struct str type;
+    if (call->request->body.len == 0 ||
+        (http_header(call->request, "content-type", &type) == 1 && route_takes_media(TAKES_FORM, type)))
+        return true;
+    call_problem(call, PROBLEM_BAD_REQUEST,
+                 "send the parameters with Content-Type: application/x-www-form-urlencoded", NULL);
+    return false;
+}
+
+enum step_result step_oauth_form(struct call *call) {
+    bool posts = call->route->method == METHOD_POST;
+    if (step_oauth_begin(call) != STEP_DONE || (posts && !check_form_type(call))) return STEP_OVER;
+    if (oauth_form_parse(posts ? call->request->body : call->request->query, &oauth_call_of(call)->form) != 0)
+        return out_of_memory(call);
+    return STEP_DONE;
+}
+
+// A POST from another site lacks the session cookie (SameSite=Lax), but the GET that follows a 303 has it.
+void oauth_post_to_get(struct call *call) {
+    struct buf location = {0};
+    if (step_oauth_begin(call) != STEP_DONE || !check_form_type(call)) return;
+    int rc = buf_printf(&location, "%s%s?", provider_issuer(call->worker), call->route->path);
+    rc |= oauth_form_encode(call->request->body, "%&=+", &location);
+    call_fresh(call);
+    (void)oauth_send_redirect(call, rc, &location);
+}
+
+enum step_result step_oauth_cookie(struct call *call) {
+    struct str value;
+    if (!call_cookie(call, &value)) return STEP_OVER;
+    if (value.len == 0) return STEP_DONE;
+    call->credentials.kind = CREDENTIALS_COOKIE;
+    token_digest(value, &call->credentials.token);
+    return STEP_DONE;
+}
+
+enum step_result oauth_read_hint(struct call *call, struct oauth_hint *hint, bool *valid) {
+    struct http_worker *worker = call->worker;
+    struct str token = oauth_call_of(call)->form.id_token_hint, signed_part;
+    *valid = false;
+    if (token.len == 0) return STEP_DONE;
+    if (!provider_load_keys(call)) return STEP_OVER;
+    if (!keyring_verify(worker->provider->keys, token, clock_wall_ms(), &signed_part))
+        return steps_catch_up(call) ? STEP_WAITING : STEP_DONE;
+    *valid = oauth_hint_read(worker->parser, signed_part, provider_issuer(worker), hint);
+    return STEP_DONE;
+}
+
+// --- authenticating the client ----------------------------------------------------------------------------
+
+// Reads the client's ID and secret from the value of Authorization. OAuth form-encodes both before it joins them.
+static bool read_basic(struct credentials *credentials, struct str value, struct str *id,
+                       struct str *secret) {
+    buf_truncate(&credentials->text, 0);
+    if (!credentials_take_scheme(&value, "Basic") || base64_decode(value, &credentials->text) != 0)
+        return false;
+    char *text = credentials->text.data, *colon = memchr(text, ':', credentials->text.len);
+    if (colon == NULL) return false;
+    size_t len = (size_t)(colon - text);
+    return oauth_form_decode((struct str){text, len}, text, id) &&
+           oauth_form_decode((struct str){colon + 1, credentials->text.len - len - 1}, colon + 1, secret);
+}
+
+static enum step_result refuse_client(struct call *call, struct str id) {
+    if (id.len > APP_NAME_MAX) id.len = APP_NAME_MAX;
+    call_audit(call, AUDIT_client_refused, (struct audit){.details = {L_STRN("app", id)}});
+    return oauth_send_error(
+        call, 401, oauth_error("invalid_client", "the client ID is unknown or the client secret is wrong"));
+}
+
+// Client secrets are random and long, so a fast digest is enough, and guessing needs no rate limit.
+static bool has_secret(const struct app *app, struct str secret) {
+    struct secret_digest digest;
+    token_digest(secret, &digest);
+    return secret_equal(&digest, &app->secret, sizeof digest);
+}
+
+enum step_result step_oauth_client(struct call *call) {
+    struct oauth_call *state = oauth_call_of(call);
+    struct str header, id = state->form.client_id, secret = state->form.client_secret;
+    struct oauth_error error = oauth_form_error(&state->form);
+    struct err err;
+    bool has_header;
+    if (error.code != NULL) return oauth_send_error(call, 400, error);
+    if (!call_header(call, "Authorization", &has_header, &header)) return STEP_OVER;
+    if (has_header && !read_basic(&call->credentials, header, &id, &secret))
+        return refuse_client(call, STR(""));
+    if (has_header && (state->form.client_secret.len > 0 ||
+                       (state->form.client_id.len > 0 && !str_equal(state->form.client_id, id))))
+        return oauth_send_error(call, 400,
+                                oauth_error("invalid_request", "send the client's credentials either in "
+                                                               "Authorization or in the body, not in both"));
+    if (!app_name_valid(id)) return refuse_client(call, id.len > 0 ? id : STR(""));
+    int found = store_app_named(worker_store(call->worker), id, &state->app, &err);
+    if (found < 0) {
+        call_broken(call, &err);
+        return STEP_OVER;
+    }
+    if (found == 1 && ((state->app.settings.flags & APP_PUBLIC) != 0 || has_secret(&state->app, secret)))
+        return STEP_DONE;
+    enum step_result result = steps_confirm_absence(call);
+    return result == STEP_DONE ? refuse_client(call, id) : result;
+}
+
+// --- writes -----------------------------------------------------------------------------------------------
+
+struct change *oauth_new_change(struct call *call, enum change_kind kind) {
+    if (call->edit != NULL) edit_free(call->edit);
+    call->edit = NULL;
+    if (steps_lack_quorum(call)) {
+        call_problem(call, PROBLEM_STORAGE, STEPS_NO_QUORUM, NULL);
+        return NULL;
+    }
+    if (!edit_new(call, kind)) return NULL;
+    call->edit->proposal.change.request.key[0] = '\0'; // OAuth has no idempotency keys.
+    return &call->edit->proposal.change;
+}
+
+bool oauth_write_decided(struct call *call) {
+    enum outcome outcome = call->edit->proposal.answer.outcome;
+    if (outcome != OUTCOME_FAILED && outcome != OUTCOME_UNKNOWN) return true;
+    call_problem(call, PROBLEM_STORAGE, "the server cannot write to its database; try again later", NULL);
+    return false;
+}
+
+enum step_result step_oauth_end_grant(struct call *call) {
+    struct change *change = oauth_new_change(call, CHANGE_SESSION_END);
+    if (change != NULL) change->uuid = oauth_call_of(call)->token.contents.source;
+    return step_done_if(change != NULL);
+}
+
+bool oauth_grant_ended(struct call *call) {
+    const struct oauth_call *state = oauth_call_of(call);
+    if (!oauth_write_decided(call)) return false;
+    if (call->edit->proposal.answer.outcome == OUTCOME_DONE)
+        call_audit(
+            call, AUDIT_grant_ended,
+            (struct audit){.uuid = &state->token.contents.account,
+                           .details = {L_STR("app", state->app.name), L_STR("reason", state->end_reason)}});
+    return true;
+}
+
+// --- claims -----------------------------------------------------------------------------------------------
+
+static bool add_group(const struct group *group, const struct membership *membership, void *context) {
+    (void)membership;
+    json_put_text(context, NULL, group->name);
+    return true;
+}
+
+int oauth_load_user(struct call *call, const struct account *account, unsigned scopes, struct buf *groups,
+                    struct oauth_user *user) {
+    struct json_writer json = {.out = groups};
+    *user = (struct oauth_user){.uuid = account->uuid,
+                                .login = account->login,
+                                .name = account->name,
+                                .verified_email = account->verified ? account->email : NULL};
+    if ((scopes & SCOPE_GROUPS) == 0) return 0;
+    json_begin_array(&json, NULL);
+    int count = store_groups_of(worker_store(call->worker), &account->uuid, 0, ACCOUNT_GROUPS_MOST, add_group,
+                                &json, NULL);
+    json_end_array(&json);
+    user->groups = buf_str(groups);
+    return count < 0 || json.failed ? -1 : 0;
+}

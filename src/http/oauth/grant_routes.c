@@ -1,0 +1,66 @@
+// Lets users see which applications they are signed in to, and end those grants.
+#include "base/clock.h"
+#include "http/call_answer.h"
+#include "http/directory/edit.h"
+#include "http/oauth/oauth_routes.h"
+#include "oauth/scope.h"
+#include "store/apps.h"
+#include "store/grants.h"
+#include "wire/json_writer.h"
+
+struct listing {
+    struct json_writer json;
+    struct store *store;
+    int64_t now_ms;
+};
+
+static bool put_grant(const struct grant *grant, void *context) {
+    struct listing *listing = context;
+    struct json_writer *json = &listing->json;
+    int64_t until_ms = grant->refreshed_ms + grant->lasts_ms;
+    char scope[OAUTH_SCOPE_TEXT_SIZE];
+    struct app app;
+    if (listing->now_ms >= until_ms || store_app(listing->store, &grant->app, &app, NULL) != 1) return true;
+    oauth_scope_format(grant->scopes, scope);
+    json_begin_object(json, NULL);
+    json_put_uuid(json, "id", &grant->id);
+    json_put_text(json, "app", app.name);
+    json_put_words(json, "scopes", scope);
+    json_put_text(json, "address", grant->address);
+    json_put_time(json, "since", grant->made_ms);
+    json_put_time(json, "refreshed_at", grant->refreshed_ms);
+    json_put_time(json, "until", until_ms);
+    json_end_object(json);
+    return true;
+}
+
+void grants_list(struct call *call) {
+    struct err err;
+    call_fresh(call);
+    worker_let_go(call->worker); // Writes of grants do not refresh the snapshot.
+    struct listing listing = {json_begin(&call->worker->body), worker_store(call->worker), clock_wall_ms()};
+    json_begin_array(&listing.json, "grants");
+    if (store_grants(listing.store, &call->target, put_grant, &listing, &err) < 0) {
+        call_broken(call, &err);
+        return;
+    }
+    json_end_array(&listing.json);
+    if (json_end(&listing.json) != 0) call->conn->doomed = true;
+    call->secret = true;
+    call_json(call, 200);
+}
+
+// Unless the grant belongs to the user in the path, the write names no grant, and its outcome is ABSENT.
+bool grants_end(struct call *call) {
+    struct grant grant;
+    struct account owner;
+    if (!edit_new(call, CHANGE_SESSION_END)) return false;
+    struct change *change = &call->edit->proposal.change;
+    change->request.key[0] = '\0'; // Ending a grant is already idempotent.
+    worker_let_go(call->worker);
+    if (uuid_parse(call->conn->params[1], &call->member) &&
+        store_grant(worker_store(call->worker), &call->member, &grant, &owner, NULL) == 1 &&
+        uuid_equal(&owner.uuid, &call->target))
+        change->uuid = grant.id;
+    return true;
+}

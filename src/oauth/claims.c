@@ -1,0 +1,96 @@
+// Writes and reads ID tokens. See claims.h.
+#include "oauth/claims.h"
+
+#include "base/base64.h"
+#include "oauth/sealed.h"
+#include "wire/signin_change.h"
+#include "wire/value.h"
+
+#include <string.h>
+
+// Applications reject a token that was issued in their future, so `iat` allows for a clock that is late.
+#define ISSUED_EARLY_S 5
+
+void oauth_put_user_claims(struct json_writer *json, const struct oauth_user *user, unsigned scopes) {
+    struct login login;
+    json_put_uuid(json, "sub", &user->uuid);
+    if ((scopes & SCOPE_PROFILE) != 0) {
+        json_put_text(json, "name", user->name[0] != '\0' ? user->name : user->login);
+        // Applications compare names exactly, so changing the case of a login must not create a second account.
+        json_put_text(json, "preferred_username",
+                      login_parse(str_of(user->login), &login, NULL) == 0 ? login.fold : user->login);
+    }
+    // Many applications link accounts by address without reading email_verified.
+    if ((scopes & SCOPE_EMAIL) != 0 && user->verified_email != NULL) {
+        json_put_text(json, "email", user->verified_email);
+        json_put_bool(json, "email_verified", true);
+    }
+    if ((scopes & SCOPE_GROUPS) != 0) json_put_raw(json, "groups", user->groups);
+}
+
+// Returns the authentication method references for `amr`, as IANA has registered them.
+static const char *methods_of(unsigned factors) {
+    if ((factors & FACTOR_PASSKEY) != 0) return "pop mfa";
+    return factors != 0 ? "pwd otp mfa" : "pwd";
+}
+
+static int write_claims(const struct oauth_id_token *token, struct buf *out) {
+    struct secret_digest digest;
+    struct buf access_hash = {0};
+    secret_sha256(token->access_token, &digest);
+    if (base64url_encode((struct str){(const char *)digest.bytes, sizeof digest.bytes / 2}, &access_hash) !=
+        0)
+        return -1;
+    struct json_writer json = json_begin(out);
+    json_put_text(&json, "iss", token->issuer);
+    json_put_text(&json, "aud", token->client_id);
+    json_put_int(&json, "iat", token->now_ms / 1000 - ISSUED_EARLY_S);
+    json_put_int(&json, "exp", (token->now_ms + OAUTH_ACCESS_MS) / 1000);
+    json_put_int(&json, "auth_time", token->auth_ms / 1000);
+    json_put_uuid(&json, "sid", &token->session);
+    json_put_words(&json, "amr", methods_of(token->factors));
+    if (token->nonce[0] != '\0') json_put_text(&json, "nonce", token->nonce);
+    json_put_str(&json, "at_hash", buf_str(&access_hash));
+    oauth_put_user_claims(&json, token->user, token->scopes);
+    buf_free(&access_hash);
+    return json_end(&json);
+}
+
+int oauth_id_token_write(const struct oauth_id_token *token, struct buf *out) {
+    struct buf header = {0}, claims = {0};
+    struct json_writer json = json_begin(&header);
+    json_put_text(&json, "alg", "RS256");
+    json_put_text(&json, "typ", "JWT");
+    json_put_uuid(&json, "kid", &token->key);
+    bool failed = json_end(&json) != 0 || write_claims(token, &claims) != 0 ||
+                  base64url_encode(buf_str(&header), out) != 0 || buf_append_text(out, ".") != 0 ||
+                  base64url_encode(buf_str(&claims), out) != 0;
+    buf_free(&header);
+    buf_free(&claims);
+    return failed ? -1 : 0;
+}
+
+bool oauth_id_token_split(struct str token, struct str *signed_part, struct str *signature) {
+    const char *dot = token.len > 0 ? memrchr(token.ptr, '.', token.len) : NULL;
+    if (dot == NULL) return false;
+    *signed_part = (struct str){token.ptr, (size_t)(dot - token.ptr)};
+    *signature = (struct str){dot + 1, token.len - signed_part->len - 1};
+    return true;
+}
+
+bool oauth_hint_read(struct parser *parser, struct str signed_part, const char *issuer,
+                     struct oauth_hint *hint) {
+    struct str header, encoded;
+    struct buf text = {0};
+    struct err err;
+    const struct value *claims = NULL;
+    if (oauth_id_token_split(signed_part, &header, &encoded) && encoded.len > 0 &&
+        base64url_decode(encoded, &text) == 0)
+        claims = value_read(parser, buf_str(&text), &err);
+    bool valid = claims != NULL && str_equal_text(value_member_text(claims, "iss"), issuer) &&
+                 uuid_parse(value_member_text(claims, "sub"), &hint->subject) &&
+                 uuid_parse(value_member_text(claims, "sid"), &hint->session) &&
+                 str_copy(value_member_text(claims, "aud"), hint->client_id, sizeof hint->client_id);
+    buf_free(&text);
+    return valid;
+}

@@ -1,0 +1,54 @@
+// ID tokens and the claims about a user. An ID token is a JSON Web Token, signed with RS256:
+//
+//   base64url(header) . base64url(claims) . base64url(signature over the first two parts)
+//
+// The caller computes and verifies the signature.
+#pragma once
+
+#include "base/buf.h"
+#include "base/uuid.h"
+#include "wire/app.h"
+#include "wire/json_writer.h"
+
+#define OAUTH_CLAIMS                                                                                         \
+    "iss sub aud exp iat auth_time sid amr nonce at_hash name preferred_username email email_verified "      \
+    "groups"
+
+struct parser;
+
+struct oauth_user {
+    struct uuid uuid;
+    const char *login, *name;
+    const char *verified_email; // NULL if the user has no verified address
+    struct str groups;          // a JSON array of names; needed only with SCOPE_GROUPS
+};
+
+// Writes `sub` and the claims that the scopes cover.
+void oauth_put_user_claims(struct json_writer *json, const struct oauth_user *user, unsigned scopes);
+
+struct oauth_id_token {
+    struct uuid key, session;
+    const char *issuer, *client_id;
+    const char *nonce; // It is left out if it is empty.
+    struct str access_token;
+    const struct oauth_user *user;
+    unsigned scopes, factors;
+    int64_t now_ms, auth_ms;
+};
+
+// Appends the first two parts of an ID token, without the second dot. Returns -1 if out of memory.
+int oauth_id_token_write(const struct oauth_id_token *token, struct buf *out);
+
+// Splits a token at its last dot. Returns false if it has no dot.
+bool oauth_id_token_split(struct str token, struct str *signed_part, struct str *signature);
+
+// What the server needs from an ID token that an application presents as id_token_hint.
+struct oauth_hint {
+    struct uuid subject, session;
+    char client_id[APP_NAME_MAX + 1];
+};
+
+// Reads the signed part of an ID token whose signature has been verified. An expired token is accepted.
+// Returns false if it is malformed or comes from another issuer.
+bool oauth_hint_read(struct parser *parser, struct str signed_part, const char *issuer,
+                     struct oauth_hint *hint);

@@ -1,0 +1,13 @@
+oauth_lib = static_library('herald-oauth',
+  files(
+    'authorization.c',
+    'claims.c',
+    'form.c',
+    'redirect.c',
+    'rotation.c',
+    'scope.c',
+    'sealed.c',
+  ),
+  include_directories: src,
+  dependencies: [wire])
+oauth = declare_dependency(link_with: oauth_lib, include_directories: src, dependencies: [wire])
