@@ -1254,13 +1254,25 @@ paths:
       tags: [activities]
       summary: Publish a message
       description: >-
-        Publishes a message (an activity) to the public stream or, with `to`, to the room of a group that the user belongs to. The server sets `authenticated_user` to the sender's login.
-      security: [{account: []}, {session: []}, {accessToken: []}]
+        Publishes a message (an activity) to the public stream, with `to` to a room, or with `with` to one user. The server sets `authenticated_user` to the sender's login. The response to a room message follows its commit. Without an `Idempotency-Key`, status 500 means that the message may have been stored. An admin token can publish only with `as`.
+      security: [{account: []}, {session: []}, {admin: []}, {accessToken: []}]
       parameters:
         - name: to
           in: query
           schema: {type: string}
-          description: "The name or UUID of a group. Only its members receive the message."
+          description: "A room: the name or UUID of a group, or `@general`."
+        - name: with
+          in: query
+          schema: {type: string}
+          description: "The login or UUID of the other user of a direct conversation."
+        - name: as
+          in: query
+          schema: {type: string}
+          description: "The login or UUID of the user for whom an admin token publishes."
+        - name: Idempotency-Key
+          in: header
+          schema: {type: string, minLength: 1, maxLength: 255}
+          description: "Makes retries safe. For one day, repeating the request with the same key returns the original response and does not apply the change again."
         - name: Herald-Clock
           in: header
           schema: {type: string}
@@ -1289,6 +1301,12 @@ paths:
         "403":
           $ref: '#/components/responses/Problem'
         "404":
+          $ref: '#/components/responses/Problem'
+        "409":
+          $ref: '#/components/responses/Problem'
+        "422":
+          $ref: '#/components/responses/Problem'
+        "500":
           $ref: '#/components/responses/Problem'
         "400":
           $ref: '#/components/responses/Problem'
@@ -1324,8 +1342,16 @@ paths:
           description: "Start with this many of the most recent messages. Applies only without `since`."
         - name: rooms
           in: query
-          schema: {type: boolean, default: false}
-          description: "Also receive the messages of all rooms that the authenticated user belongs to."
+          schema: {enum: [true, false, all], default: false}
+          description: "With `true`, also receive the messages of the user's groups. `all` adds General and direct messages."
+        - name: to
+          in: query
+          schema: {type: string}
+          description: "A room: the name or UUID of a group, or `@general`."
+        - name: with
+          in: query
+          schema: {type: string}
+          description: "The login or UUID of the other user of a direct conversation."
         - name: heartbeat
           in: query
           schema: {type: integer, minimum: 1, maximum: 60}
@@ -1364,12 +1390,71 @@ paths:
         "503":
           $ref: '#/components/responses/Problem'
   /v1/activities/{origin}/{number}:
+    put:
+      operationId: editActivity
+      tags: [activities]
+      summary: Edit a room message
+      description: >-
+        Replaces the activity of a stored room message. Only its author can edit it. The room's subscribers receive the new activity.
+      security: [{account: []}, {session: []}, {accessToken: []}]
+      parameters:
+        - name: origin
+          in: path
+          required: true
+          schema: {type: string}
+          description: "The first part of the message ID (`name`), which identifies the server."
+        - name: number
+          in: path
+          required: true
+          schema: {type: integer, minimum: 1}
+          description: "The second part of the message ID (`name`), a sequence number."
+        - name: Herald-Clock
+          in: header
+          schema: {type: string}
+          description: "A database revision (EPOCH.CLOCK) from an earlier response. The server waits until it has reached this revision."
+        - name: Herald-Consistency
+          in: header
+          schema: {enum: [local, causal, linearizable]}
+          description: "The consistency level for reads."
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: '#/components/schemas/Activity'}
+            example: {type: Note, content: Hello}
+          application/activity+json:
+            schema: {$ref: '#/components/schemas/Activity'}
+          application/ld+json:
+            schema: {$ref: '#/components/schemas/Activity'}
+      responses:
+        "204":
+          description: No Content.
+        "403":
+          $ref: '#/components/responses/Problem'
+        "404":
+          $ref: '#/components/responses/Problem'
+        "400":
+          $ref: '#/components/responses/Problem'
+        "401":
+          $ref: '#/components/responses/Problem'
+        "403":
+          $ref: '#/components/responses/Problem'
+        "429":
+          $ref: '#/components/responses/Problem'
+        "503":
+          $ref: '#/components/responses/Problem'
+        "411":
+          $ref: '#/components/responses/Problem'
+        "413":
+          $ref: '#/components/responses/Problem'
+        "415":
+          $ref: '#/components/responses/Problem'
     delete:
       operationId: deleteActivity
       tags: [activities]
       summary: Delete a message
       description: >-
-        Deletes a message by its ID, which subscribers receive as `name`. The sender or an admin can delete it, on the server where it was published or on any node of that server's cluster. Subscribers that received the message are notified, and later subscribers do not receive it.
+        Deletes a message by its ID, which subscribers receive as `name`. The sender, an admin or a moderator of its room can delete it, on the server where it was published or on any node of that server's cluster. Subscribers that received the message are notified, and later subscribers do not receive it.
       security: [{account: []}, {session: []}, {admin: []}, {accessToken: []}]
       parameters:
         - name: origin
@@ -1424,8 +1509,16 @@ paths:
           description: "Start with this many of the most recent messages. Applies only without `since`."
         - name: rooms
           in: query
-          schema: {type: boolean, default: false}
-          description: "Also receive the messages of all rooms that the authenticated user belongs to."
+          schema: {enum: [true, false, all], default: false}
+          description: "With `true`, also receive the messages of the user's groups. `all` adds General and direct messages."
+        - name: to
+          in: query
+          schema: {type: string}
+          description: "A room: the name or UUID of a group, or `@general`."
+        - name: with
+          in: query
+          schema: {type: string}
+          description: "The login or UUID of the other user of a direct conversation."
         - name: heartbeat
           in: query
           schema: {type: integer, minimum: 1, maximum: 60}
@@ -1751,8 +1844,8 @@ paths:
       parameters:
         - name: with
           in: query
-          schema: {enum: [key]}
-          description: "`key` includes the TLS key and certificate that the server generated."
+          schema: {type: string}
+          description: "The login or UUID of the other user of a direct conversation."
         - name: Herald-Clock
           in: header
           schema: {type: string}
@@ -2649,7 +2742,11 @@ components:
       type: object
       additionalProperties: false
       required: [authenticated_user]
-      properties: {authenticated_user: {$ref: '#/components/schemas/Login'}}
+      properties:
+        authenticated_user: {$ref: '#/components/schemas/Login'}
+        id: {type: integer, description: The ID of a stored room message.}
+        name: {type: array, minItems: 2, maxItems: 2, description: The message's origin and number.}
+        stored: {const: false, description: The room message is delivered live and not stored.}
     Health:
       type: object
       additionalProperties: false

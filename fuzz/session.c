@@ -117,6 +117,11 @@ static bool on_entered(void *context, bool again) {
     return away;
 }
 
+// A request about rooms that names no user comes from the logged-in user.
+static bool is_unnamed(const struct message *message) {
+    return message->command != COMMAND_ACTIVITY_MESSAGE && message->username.ptr == NULL;
+}
+
 static bool on_publish(void *context, const struct message *message, struct str user) {
     struct world *world = context;
     struct buf frame = {0};
@@ -125,7 +130,8 @@ static bool on_publish(void *context, const struct message *message, struct str 
     // The rule, once more and independent of the model's verdict.
     if (!str_equal_text(user, LOGIN_ANONYMOUS)) {
         check(!world->anonymous && str_equal(user, buf_str(&world->name)));
-        check(message->secret.ptr != NULL && str_equal(message->secret, buf_str(&world->secret)));
+        check(is_unnamed(message) ||
+              (message->secret.ptr != NULL && str_equal(message->secret, buf_str(&world->secret))));
     }
     world->outcome = BUSY;
     if (world->busy > 0) {
@@ -133,6 +139,7 @@ static bool on_publish(void *context, const struct message *message, struct str 
         return false;
     }
     world->outcome = PUBLISHED;
+    if (message->command == COMMAND_ROOM_READ) return true;
     check(activity_encode(world->parser, message, user, &frame) == 0);
     check_line(world->reader, buf_str(&frame), &heard);
     check(str_equal(activity_user(&heard), user));
@@ -190,7 +197,7 @@ static struct verdict refused(enum command reply) {
 static struct verdict verdict_of_activity(const struct world *world, const struct message *message) {
     struct verdict publish = {world->busy > 0 ? BUSY : PUBLISHED, 0};
     if (!world->in) return refused(COMMAND_AUTHENTICATION_FAIL);
-    if (is_anonymous(message->username)) return publish;
+    if (is_unnamed(message) || is_anonymous(message->username)) return publish;
     bool proven = is_own_name(world, message->username) && message->secret.ptr != NULL &&
                   str_equal(message->secret, buf_str(&world->secret));
     return proven ? publish : refused(COMMAND_AUTHENTICATION_FAIL);
@@ -209,6 +216,8 @@ static struct verdict verdict_of(const struct world *world, const struct message
         if (is_anonymous(message->username)) return refused(COMMAND_REGISTER_FAILED);
         return message->secret.ptr ? (struct verdict){ASKED_REGISTER, 0} : refused(COMMAND_INVALID_MESSAGE);
     case COMMAND_ROOM_MESSAGE:
+    case COMMAND_ROOM_READ:
+    case COMMAND_ACTIVITY_EDIT:
     case COMMAND_ACTIVITY_MESSAGE: return verdict_of_activity(world, message);
     case COMMAND_ACTIVITY_DELETE:
         if (!world->in || world->anonymous) return refused(COMMAND_AUTHENTICATION_FAIL);

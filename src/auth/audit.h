@@ -38,6 +38,7 @@
     X(setting_changed, "setting changed")                                                                    \
     X(setting_deleted, "setting deleted")                                                                    \
     X(message_deleted, "message deleted by an admin")                                                        \
+    X(message_on_behalf, "message published on behalf of a user")                                            \
     X(backup_made, "backup created")                                                                         \
     X(hashes_exported, "password hashes exported")                                                           \
     X(join_token_made, "join token created")                                                                 \

@@ -91,6 +91,7 @@ int config_settings(const struct config *config, const struct machine *machine, 
                                   .stream = config->stream};
     struct stream_settings *stream = &settings->stream;
     stream->plaintext = config->plaintext == PLAINTEXT_YES;
+    stream->private_directory = config->http.directory == DIRECTORY_ADMIN;
     decide_advertise(config, stream);
     if (settings->workers == 0) settings->workers = between(machine->cores - 1, 1, 256);
     if (settings->desk.hash_threads == 0) settings->desk.hash_threads = between(machine->cores / 2, 1, 256);

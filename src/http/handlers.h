@@ -51,6 +51,10 @@ void backup_get(struct call *call);
 void changes_follow(struct call *call);
 void activities_hear(struct call *call);
 void activities_post(struct call *call);
+void activities_edit(struct call *call);
+// Reads the parameters `to` and `with`, of which at most one may be present, and decodes it into `text`. An absent
+// one gets a NULL pointer. Returns false after it has sent an error response.
+bool activities_room(struct call *call, struct buf *text, struct str *to, struct str *with);
 void activities_delete(struct call *call);
 void websocket_open(struct call *call);
 

@@ -273,6 +273,7 @@ int http_server_openapi(struct buf *out) {
     for (unsigned i = 0; api_section_at(i) != NULL; i++) rc |= put_lines(out, api_section_at(i)->schemas);
     rc |= put_lines(out, problem_schema);
     for (size_t i = 0; i < sizeof codes / sizeof *codes; i++)
-        rc |= buf_printf(out, "            - %s\n", codes[i]);
+        if (i == 0 || strcmp(codes[i], codes[i - 1]) != 0)
+            rc |= buf_printf(out, "            - %s\n", codes[i]);
     return rc;
 }

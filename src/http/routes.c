@@ -134,15 +134,18 @@ static const struct route routes[] = {
      .headers = "Idempotency-Key", .operation = "deleteMember", .tag = "groups",
      .summary = "Remove a group member", .about = "Removes a user from the group.", .gives = "204,404"},
 
-    {METHOD_POST, "/v1/activities", WHO_ACCOUNT, TAKES_ACTIVITY, 0, .handle = activities_post,
-     .limited = true, .query = "to", .operation = "postActivity", .tag = "activities",
+    {METHOD_POST, "/v1/activities", WHO_KNOWN, TAKES_ACTIVITY, 0, .handle = activities_post, .limited = true,
+     .query = "to with as", .headers = "Idempotency-Key", .operation = "postActivity", .tag = "activities",
      .summary = "Publish a message",
-     .about = "Publishes a message (an activity) to the public stream or, with `to`, to the room of a group "
-              "that the user belongs to. The server sets `authenticated_user` to the sender's login.",
-     .body = "Activity", .gives = "202 Accepted,403,404"},
+     .about =
+         "Publishes a message (an activity) to the public stream, with `to` to a room, or with `with` to "
+         "one user. The server sets `authenticated_user` to the sender's login. The response to a room "
+         "message follows its commit. Without an `Idempotency-Key`, status 500 means that the message may "
+         "have been stored. An admin token can publish only with `as`.",
+     .body = "Activity", .gives = "202 Accepted,403,404,409,422,500"},
 
     {METHOD_GET, "/v1/activities", WHO_LISTENER, TAKES_NOTHING, JSON_MAX, .handle = activities_hear,
-     .limited = true, .query = "since last rooms heartbeat lastEventId", .headers = "Last-Event-ID",
+     .limited = true, .query = "since last rooms to with heartbeat lastEventId", .headers = "Last-Event-ID",
      .operation = "hearActivities", .tag = "activities", .summary = "Subscribe to messages (SSE)",
      .about = "Streams messages as Server-Sent Events. To resume, reconnect to any server of the federation "
               "tree with the `id` of the last event. The server then sends the missed messages and reports "
@@ -150,16 +153,24 @@ static const struct route routes[] = {
               "gets a comment line every 15 seconds.",
      .gives = "200 Events"},
 
+    {METHOD_PUT, "/v1/activities/{origin}/{number}", WHO_ACCOUNT, TAKES_ACTIVITY, 0,
+     .handle = activities_edit, .limited = true, .operation = "editActivity", .tag = "activities",
+     .summary = "Edit a room message",
+     .about = "Replaces the activity of a stored room message. Only its author can edit it. The room's "
+              "subscribers receive the new activity.",
+     .body = "Activity", .gives = "204,403,404"},
+
     {METHOD_DELETE, "/v1/activities/{origin}/{number}", WHO_KNOWN, TAKES_NOTHING, JSON_MAX,
      .handle = activities_delete, .limited = true, .operation = "deleteActivity", .tag = "activities",
      .summary = "Delete a message",
-     .about = "Deletes a message by its ID, which subscribers receive as `name`. The sender or an admin can "
-              "delete it, on the server where it was published or on any node of that server's cluster. "
+     .about = "Deletes a message by its ID, which subscribers receive as `name`. The sender, an admin or a "
+              "moderator of its room can delete it, on the server where it was published or on any node of "
+              "that server's cluster. "
               "Subscribers that received the message are notified, and later subscribers do not receive it.",
      .gives = "204,404"},
 
     {METHOD_GET, "/v1/stream", WHO_LISTENER, TAKES_NOTHING, JSON_MAX, .handle = websocket_open,
-     .limited = true, .query = "since last rooms heartbeat lastEventId", .headers = "Last-Event-ID",
+     .limited = true, .query = "since last rooms to with heartbeat lastEventId", .headers = "Last-Event-ID",
      .operation = "openStream", .tag = "activities", .summary = "Open a WebSocket",
      .about = "Opens a WebSocket on which each text message is one line of the client protocol. The client "
               "receives messages with cursors for resuming, and can publish with `ACTIVITY_MESSAGE` without "

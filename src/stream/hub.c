@@ -33,6 +33,8 @@ void hub_count_closed(struct hub *hub, enum close_reason reason) {
 
 int hub_say_place(struct hub *hub, struct buf *out, uint64_t next, struct str cursor, bool rooms) {
     char others[CLUSTER_NODES_SIZE], roll[HUB_ROLL_SIZE] = "";
+    // While a cluster is being upgraded, rooms work only on the old nodes. Without `roll`, libherald tries those.
+    rooms = rooms && proposer_may(hub->proposer, CHANGE_MESSAGE);
     pthread_mutex_lock(&hub->company_lock);
     memcpy(others, hub->company, sizeof others);
     if (rooms) memcpy(roll, hub->roll, sizeof roll);
@@ -42,16 +44,14 @@ int hub_say_place(struct hub *hub, struct buf *out, uint64_t next, struct str cu
 
 int hub_say(struct hub *hub, struct buf *out, const struct subscriber_thing *thing) {
     struct message_run name = {thing->origin, thing->number};
+    if (thing->room_event != NULL) return room_write_line(out, thing->room_event, thing->cursor);
     switch (thing->kind) {
     case SUBSCRIBER_PLACE:
         return hub_say_place(hub, out, reel_count(hub->reel) + 1, thing->cursor, thing->rooms);
     case SUBSCRIBER_ACTIVITY:
-        if (thing->rooms)
-            return room_write_heard(out, thing->to, thing->cursor, thing->at_ms, &name, thing->activity);
         return message_write_heard(out, thing->cursor, thing->at_ms, &name, thing->activity);
     case SUBSCRIBER_GONE: return message_write_gone(out, thing->cursor, &name);
     case SUBSCRIBER_MISSED: break;
     }
-    if (thing->rooms) return room_write_missed(out, thing->cursor);
     return message_write_missed(out, thing->cursor, thing->missed, thing->missed_count);
 }

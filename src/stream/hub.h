@@ -13,8 +13,10 @@
 #include "stream/clients/subscriber.h"
 #include "stream/links/cluster_nodes.h"
 #include "stream/ring/known.h"
+#include "stream/ring/recent_keys.h"
 #include "stream/ring/reel.h"
-#include "stream/rooms/rooms.h"
+#include "stream/rooms/catch_up.h"
+#include "stream/rooms/live_ring.h"
 #include "stream/settings.h"
 #include "tree/balance.h"
 
@@ -44,7 +46,10 @@ struct hub {
     struct reel *reel;
     struct known known;              // what was heard, for those who go on by cursors
     char reel_id[SECRET_TOKEN_SIZE]; // whose count of frames it is: another one at each start
-    struct rooms rooms;
+    struct str server_id;            // the origin in the names of this server's public messages
+    struct recent_keys *recent_keys; // the idempotency keys of public messages
+    struct live_ring live;           // room messages that are not stored
+    struct catch_up_reader catch_up; // reads stored room messages for subscribers that are behind
     char roll
         [HUB_ROLL_SIZE]; // which one this is, for who asks for rooms: the cluster's name, or the server's; under company_lock
     const char *directory; // where it is

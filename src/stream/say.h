@@ -1,56 +1,22 @@
-// What others take of the stream: saying something, its figures, and a member's link that has come to their port.
+// What others take of the stream: subscribing, its figures, and a member's link that has come to their port.
 #pragma once
 
 #include "base/timing.h"
 #include "base/uuid.h"
 #include "stream/clients/closing.h"
 #include "stream/clients/subscriber.h"
+#include "stream/rooms/subscription.h"
 #include "stream/stream.h"
 #include "tree/peers.h"
-
-enum said {
-    SAID_HEARD,   // it is in the reel
-    SAID_BUSY,    // not now; nothing happened: again after *wait_ms
-    SAID_INVALID, // not an activity: err says why
-    SAID_LONG,    // longer than max_message, with what stands around it
-    SAID_ENDED,   // the account has changed since it was verified: verify again
-    SAID_MEMORY,
-    // Refusals that end nothing:
-    SAID_NO_ROOM,    // there is no such group, or the speaker is not in it
-    SAID_NO_SPEAKER, // muted, or only others speak there
-    SAID_BEHIND,     // the roll is not as far here as the speaker has seen it elsewhere
-    // A client that asked for rooms sent ACTIVITY_MESSAGE with a `to` field.
-    SAID_MISADDRESSED,
-};
-// Of such a refusal: why, for a person; and its line for who has asked for rooms (room_write_refused). NULL: it is none.
-const char *said_why(enum said said);
-int said_write_refused(struct buf *out, enum said said, uint64_t number);
-
-struct speaker {
-    struct uuid uuid;
-    uint64_t as_of; // request.as_of of its verification
-    struct str user;
-    uint64_t *paid_us;               // what the speaker has said is paid by then (publish_limit); 0 at first
-    const struct subscriber *listen; // by which it hears; NULL: none
-};
-// On the thread of that worker: stamps `activity`, one JSON object, with the user and appends it to the reel. to: a group; NULL: everybody.
-enum said stream_say(struct stream *stream, unsigned worker, const struct speaker *speaker,
-                     const struct str *to, struct str activity, uint64_t *wait_ms, struct err *err);
-// Likewise: what the speaker, or, for an admin, anybody has said here is taken back. SAID_INVALID: there is no such activity.
-enum said stream_take_back(struct stream *stream, unsigned worker, const struct speaker *speaker, bool admin,
-                           struct str origin, uint64_t number, uint64_t *wait_ms);
-
-// Likewise a line of a client that was let in elsewhere: ACTIVITY_MESSAGE or ROOM_MESSAGE, whose secret counts for nothing.
-enum said stream_say_line(struct stream *stream, unsigned worker, const struct speaker *speaker,
-                          struct str line, uint64_t *wait_ms, struct err *err);
 
 // What is said to who listens, as lines of the stream (subscriber_write); `stream` only counts for a PLACE.
 int stream_write_line(struct stream *stream, struct buf *out, const struct subscriber_thing *thing);
 
-// To hear it with a cursor, on the thread of that worker: subscriber_more begins, and goes on. rooms: whose it hears, too, by `uuid` and
-// `as_of`; NULL: none. NULL: memory is out.
-struct subscriber *stream_listen(struct stream *stream, unsigned worker, const struct subscriber_ask *ask,
-                                 const struct speaker *rooms);
+// Subscribes a client of the HTTP server, on that worker's thread, and sets *subscriber. `rooms` is NULL for the
+// public stream alone. `account` is nil for an anonymous client, and was authenticated at revision `as_of`.
+enum subscribe_result stream_subscribe(struct stream *stream, unsigned worker, struct subscriber_ask ask,
+                                       const struct room_selection *rooms, const struct uuid *account,
+                                       uint64_t as_of, struct subscriber **subscriber);
 
 // A member's server has connected to the members' port: its first words there, AUTHENTICATE and perhaps more, are no HTTP.
 // Takes `far`. False: nothing was taken. On the worker's thread.

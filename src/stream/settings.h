@@ -28,6 +28,7 @@ struct stream_settings {
     struct tree_settings tree;            // its secret: wipe
     enum anonymous anonymous;             // who has no account
     enum stream_registration registration;
+    bool private_directory;             // Only admins may look up users.
     char speakers[LOGIN_MAX_BYTES + 1]; // the group whose members alone speak to everybody; empty: all do
 
     size_t max_message;                // bytes of a line

@@ -223,11 +223,16 @@ static int hub_open(struct stream *stream, struct workers *workers, struct err *
     hub->reel =
         reel_open(settings->reel_segments, settings->reel_segment_size, workers_count(workers) + 1, err);
     if (hub->reel == NULL) return -1;
+    if (live_ring_open(&hub->live, settings->reel_segments, settings->reel_segment_size,
+                       workers_count(workers) + 1, err) != 0 ||
+        catch_up_open(&hub->catch_up, stream->directory, err) != 0)
+        return -1;
+    hub->recent_keys = recent_keys_open();
     secret_token(hub->reel_id);
     hub->balance = balance_open(secret_random_u64());
     stream->shards = calloc(workers_count(workers), sizeof *stream->shards);
     hub->shards = calloc(workers_count(workers), sizeof(struct hub_shard *));
-    if (hub->balance == NULL || stream->shards == NULL || hub->shards == NULL)
+    if (hub->balance == NULL || hub->recent_keys == NULL || stream->shards == NULL || hub->shards == NULL)
         return err_set(err, ERR_MEMORY, "out of memory");
     hub->shard_count = workers_count(workers);
     for (unsigned i = 0; i < hub->shard_count; i++) hub->shards[i] = &stream->shards[i].seen;
@@ -274,25 +279,6 @@ static void node_open(struct stream *stream, const struct server_id *ident) {
     stream->node_ready = true;
 }
 
-static int open_rooms(struct stream *stream, const struct server_id *ident, struct err *err) {
-    struct hub *hub = &stream->hub;
-    struct generation generation;
-    struct store *roll = store_open_reader(stream->directory, err);
-    int rc = roll != NULL ? generation_of(roll, &generation, err) : -1;
-    store_close(roll);
-    if (rc != 0) return -1;
-    (void)str_copy(str_of(stream->id), hub->roll, sizeof hub->roll);
-    struct rooms_start start = {.segments = stream->settings.reel_segments,
-                                .participants = hub->shard_count + 1,
-                                .segment_size = stream->settings.reel_segment_size,
-                                .directory = stream->directory,
-                                .id = stream->id,
-                                .first = ident->first,
-                                .crashed = ident->ended == 0 && !reel_is_whole(hub->reel),
-                                .random = secret_random_u64()};
-    return rooms_open(&hub->rooms, &start, &generation, err);
-}
-
 static int stream_start(struct stream *stream, struct workers *workers, struct err *err) {
     stream->mailbox = mailbox_open(stream->loop, stream, err);
     stream->wake = wake_open(stream->loop, stream_nothing, stream, err);
@@ -305,7 +291,8 @@ static int stream_start(struct stream *stream, struct workers *workers, struct e
     reel_keep(stream->hub.reel, stream->directory, REEL_FILE, stream->id);
     reel_go_on(stream->hub.reel, ident.first);
     if (known_open(&stream->hub.known, stream->id) != 0) return err_set(err, ERR_MEMORY, "out of memory");
-    if (open_rooms(stream, &ident, err) != 0) return -1;
+    stream->hub.server_id = str_of(stream->id);
+    (void)str_copy(stream->hub.server_id, stream->hub.roll, sizeof stream->hub.roll);
     balance_go_on(stream->hub.balance, ident.first);
     peer_cache_take(stream->directory, proposer_clock(stream->proposer), &stream->hub.acquaint);
     stream->trunk = trunk_open(stream, err);
@@ -359,18 +346,6 @@ const char *stream_id(const struct stream *stream) {
 
 // --- changing ----------------------------------------------------------------------------------------------
 
-// Until this has seen it, shards that find another generation in the roll give no word, and take none. What fails is tried at the next look.
-static void follow_roll(struct stream *stream) {
-    struct generation generation;
-    struct err err;
-    if (stream->roll == NULL) stream->roll = store_open_reader(stream->directory, &err);
-    if (stream->roll == NULL || store_hold(stream->roll, 0, &err) != 0) return;
-    int rc = generation_of(stream->roll, &generation, &err);
-    store_release(stream->roll);
-    if (rc == 0 && rooms_follow(&stream->hub.rooms, &generation, secret_random_u64()))
-        hub_wake_readers(&stream->hub, REEL_CORE); // the links have their turn after this
-}
-
 void stream_accompany(struct stream *stream, const char *cluster, const struct member_view *view) {
     char others[CLUSTER_NODES_SIZE];
     struct hub *hub = &stream->hub;
@@ -379,7 +354,6 @@ void stream_accompany(struct stream *stream, const char *cluster, const struct m
     (void)str_copy(str_of(others), hub->company, sizeof hub->company);
     (void)str_copy(str_of(cluster), hub->roll, sizeof hub->roll);
     pthread_mutex_unlock(&hub->company_lock);
-    if (!stream->stopped) follow_roll(stream);
 }
 
 void stream_hold_logins(struct stream *stream, bool hold) {
@@ -449,8 +423,7 @@ void stream_stop(struct stream *stream) {
         trunk_note(stream->trunk);
     }
     stream->stopped = true;
-    store_close(stream->roll);
-    stream->roll = NULL;
+    catch_up_close(&stream->hub.catch_up);
     loop_on_turn(stream->loop, NULL, NULL);
     if (stream->door != NULL) door_shut(stream->door);
     for (unsigned i = 0; i < stream->shards_open; i++) shard_stop(&stream->shards[i]);
@@ -473,7 +446,8 @@ void stream_close(struct stream *stream) {
     wake_close(stream->wake);
     timer_close(stream->timer);
     if (stream->hub.balance != NULL) balance_close(stream->hub.balance);
-    rooms_close(&stream->hub.rooms);
+    live_ring_close(&stream->hub.live);
+    recent_keys_close(stream->hub.recent_keys);
     known_close(&stream->hub.known);
     reel_close(stream->hub.reel);
     pthread_mutex_destroy(&stream->hub.balance_lock);

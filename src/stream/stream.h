@@ -21,7 +21,7 @@ struct cluster_peers;
 struct tls_context;
 void stream_meet(struct stream *stream, struct tls_context *visitor, const struct cluster_peers *cluster);
 
-// As often: the name of the cluster and the other members, as clients are told of them. Rooms follow the roll into another generation then.
+// As often: the name of the cluster and the other members, as clients are told of them.
 struct member_view;
 void stream_accompany(struct stream *stream, const char *cluster, const struct member_view *view);
 
@@ -31,7 +31,7 @@ void stream_hold_logins(struct stream *stream, bool hold);
 
 bool stream_hears(struct stream *stream, const char *id); // of that server: it is in our tree
 
-// Whether that server is in our tree behind a link between cluster nodes. Only such links carry room messages.
+// Whether that server is in our tree behind a link between cluster nodes. Only such links carry live-only room messages.
 bool stream_reaches_member(struct stream *stream, const char *id);
 
 // Takes over what can change while running: everything but listen, advertise, max_message, max_depth and the

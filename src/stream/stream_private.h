@@ -32,7 +32,6 @@ struct stream {
     bool linked;       // to another Herald since the start
     struct node node;
     const char *directory; // of the roll
-    struct store *roll;    // in a cluster: to see whether it has another generation
     bool stopped;          // nothing is proposed any more
     struct trunk *trunk;
     struct tls_context *visitor; // for links with members; NULL: there are none yet. Not owned

@@ -105,6 +105,14 @@ static int put_anew(struct parser *parser, yyjson_val *activity, struct str user
            json_write_unsigned(parser, activity, out) || put_user(user, out) || buf_append_text(out, "}}\n");
 }
 
+int activity_parse(struct parser *parser, struct str text, struct message *message, struct err *err) {
+    parser_forget(parser);
+    message->activity = json_read(parser, text, parser->max_depth - 1, err);
+    if (message->activity == NULL) return -1;
+    if (yyjson_is_obj(message->activity)) return 0;
+    return err_set(err, ERR_INVALID, "a message (activity) must be a JSON object");
+}
+
 int activity_encode(struct parser *parser, const struct message *message, struct str user, struct buf *out) {
     struct str body;
     size_t start = out->len;

@@ -14,6 +14,9 @@
 // split the federation tree.
 #define ACTIVITY_FRAME_SLACK 2048
 
+// Parses a JSON object into message->activity, with the depth limit that it has inside a protocol message.
+int activity_parse(struct parser *parser, struct str text, struct message *message, struct err *err);
+
 // Appends a message to `out` in its stored form (a frame): ACTIVITY_FRAME_PREFIX "activity":{...}}
 // . All values are preserved, including the spelling of numbers. Every top-level `authenticated_user` is
 // removed, and `user` is added under that name as the last field. If another Herald server already encoded

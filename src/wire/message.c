@@ -6,6 +6,7 @@
 #include "wire/message.h"
 
 #include "wire/json.h"
+#include "wire/message_change.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -29,6 +30,11 @@ const char *command_name(enum command command) {
 
 unsigned command_from(enum command command) {
     return ROWS[command].from;
+}
+
+bool command_needs_rooms(enum command command) {
+    return command == COMMAND_ROOM_MESSAGE || command == COMMAND_ACTIVITY_EDIT ||
+           command == COMMAND_ROOM_READ;
 }
 
 // COMMAND_COUNT when there is no such command.
@@ -296,9 +302,16 @@ static const struct field {
                                     {"gone", AT(gone), NAME, OPTIONAL},
                                     {"by", AT(by), SEQUENCE, OPTIONAL}},
     [COMMAND_ACTIVITY_DELETE] = {{"name", AT(name), NAME, REQUIRED}, {"info", AT(info), TEXT, OPTIONAL}},
-    [COMMAND_ROOM_MESSAGE] = {{"username", AT(username), TEXT, REQUIRED},
+    [COMMAND_ACTIVITY_EDIT] = {{"name", AT(name), NAME, REQUIRED},
+                               {"activity", AT(activity), OBJECT, REQUIRED}},
+    [COMMAND_ROOM_READ] = {{"to", AT(to), TEXT, OPTIONAL},
+                           {"with", AT(with), TEXT, OPTIONAL},
+                           {"id", AT(message_id), SEQUENCE, REQUIRED}},
+    [COMMAND_ROOM_MESSAGE] = {{"username", AT(username), TEXT, OPTIONAL},
                               {"secret", AT(secret), TEXT, OPTIONAL},
-                              {"to", AT(to), TEXT, REQUIRED},
+                              {"to", AT(to), TEXT, OPTIONAL},
+                              {"with", AT(with), TEXT, OPTIONAL},
+                              {"key", AT(key), TEXT, OPTIONAL},
                               {"activity", AT(activity), OBJECT, REQUIRED}},
     [COMMAND_ROOM_BROADCAST] = {{"to", AT(to), TEXT, OPTIONAL},
                                 {"with", AT(with), TEXT, OPTIONAL},
@@ -308,14 +321,11 @@ static const struct field {
                                 {"generation", AT(generation), SEQUENCE, OPTIONAL},
                                 {"activity", AT(activity), OBJECT, REQUIRED},
                                 {"clock", AT(clock), SEQUENCE, OPTIONAL},
-                                {"of", AT(of), SEQUENCE, OPTIONAL},
-                                {"origin", AT(origin), ORIGIN, OPTIONAL},
+                                {"run", AT(by), SEQUENCE, OPTIONAL},
                                 {"sequence", AT(sequence), SEQUENCE, OPTIONAL},
                                 {"at", AT(at_ms), SEQUENCE, OPTIONAL},
                                 {"cursor", AT(cursor), ORIGIN, OPTIONAL},
-                                {"name", AT(name), NAME, OPTIONAL},
-                                {"gone", AT(gone), NAME, OPTIONAL},
-                                {"by", AT(by), SEQUENCE, OPTIONAL}},
+                                {"name", AT(name), NAME, OPTIONAL}},
     [COMMAND_SERVER_ANNOUNCE] = {{"id", AT(id), TEXT, REQUIRED},
                                  {"load", AT(load), LOAD, REQUIRED},
                                  {"hostname", AT(hostname), TEXT, REQUIRED},
@@ -387,6 +397,18 @@ static bool is_anonymous(struct str username) {
     return login_parse(username, &login, NULL) == 0 && login_is_anonymous(&login);
 }
 
+static int settle_room(const struct message *message, struct err *err) {
+    if (!message->to.ptr && !message->with.ptr) return err_set(err, ERR_INVALID, "the field to is missing");
+    if (message->to.ptr && message->with.ptr)
+        return err_set(err, ERR_INVALID, "the fields to and with exclude each other");
+    if (message->key.ptr && (message->key.len == 0 || message->key.len > MESSAGE_KEY_MAX))
+        return err_set(err, ERR_INVALID, "the field key must have 1 to %d bytes", MESSAGE_KEY_MAX);
+    if (message->command == COMMAND_ROOM_READ &&
+        (message->message_id == 0 || message->message_id >= MESSAGE_ID_MAX))
+        return err_set(err, ERR_INVALID, "the field id must be the ID of a message");
+    return 0;
+}
+
 // The rules that span fields.
 static int settle(struct message *message, struct err *err) {
     switch (message->command) {
@@ -400,9 +422,10 @@ static int settle(struct message *message, struct err *err) {
             message->sequence = 0;
         }
         return 0;
-    case COMMAND_ROOM_BROADCAST:
-        return message->to.ptr || message->with.ptr ? 0
-                                                    : err_set(err, ERR_INVALID, "the field to is missing");
+    case COMMAND_ROOM_MESSAGE:
+    case COMMAND_ROOM_READ:
+    case COMMAND_ROOM_BROADCAST: return settle_room(message, err);
+    case COMMAND_ACTIVITY_EDIT:
     case COMMAND_ACTIVITY_DELETE:
         if (message->name.id.len > 0 && message->name.last > 0) return 0;
         return err_set(err, ERR_INVALID, "the field \"name\" must be a message ID: [SERVER_ID, NUMBER]");
@@ -448,6 +471,11 @@ static int refuse_duplicates(struct parser *parser, yyjson_val *object, struct e
 
 // --- decoding -------------------------------------------------------------------------------------------
 
+static bool has_field(yyjson_val *object, const char *name) {
+    yyjson_val *value = yyjson_obj_get(object, name);
+    return value && !yyjson_is_null(value);
+}
+
 static int decode(struct parser *parser, struct str line, struct message *message, struct err *err) {
     if (line.len > parser->max_line)
         return err_set(err, ERR_INVALID, "the message is longer than %zu bytes", parser->max_line);
@@ -463,8 +491,8 @@ static int decode(struct parser *parser, struct str line, struct message *messag
     if (!yyjson_is_str(command)) return err_set(err, ERR_INVALID, "the field command must be a string");
     message->command = command_of(json_text(command));
     if (message->command == COMMAND_COUNT) return err_set(err, ERR_INVALID, "unknown command");
-    yyjson_val *to = message->command == COMMAND_ACTIVITY_MESSAGE ? yyjson_obj_get(root, "to") : NULL;
-    message->has_to = to && !yyjson_is_null(to);
+    message->has_to =
+        message->command == COMMAND_ACTIVITY_MESSAGE && (has_field(root, "to") || has_field(root, "with"));
     return take_fields(parser, root, message, err) || settle(message, err) ? -1 : 0;
 }
 

@@ -28,6 +28,8 @@
     X(ACTIVITY_MESSAGE, FROM_CLIENT)                                                                         \
     X(ACTIVITY_BROADCAST, FROM_SERVER)                                                                       \
     X(ACTIVITY_DELETE, FROM_CLIENT)                                                                          \
+    X(ACTIVITY_EDIT, FROM_CLIENT)                                                                            \
+    X(ROOM_READ, FROM_CLIENT)                                                                                \
     X(ROOM_MESSAGE, FROM_CLIENT)                                                                             \
     X(ROOM_BROADCAST, FROM_SERVER)                                                                           \
     X(SERVER_ANNOUNCE, FROM_SERVER)                                                                          \
@@ -48,6 +50,7 @@ enum command {
 
 const char *command_name(enum command command);
 unsigned command_from(enum command command);
+bool command_needs_rooms(enum command command); // Only a client that has asked for rooms may send it.
 
 #define MESSAGE_MAX_HINTS 32
 
@@ -80,8 +83,10 @@ struct message_runs {
 //   ACTIVITY_BROADCAST  activity; origin, sequence when the peer sent them well-formed (both or none); at_ms; to clients that
 //                       asked for cursors also cursor and name
 //   ACTIVITY_DELETE     name; info when it comes back
-//   ROOM_MESSAGE        as ACTIVITY_MESSAGE; to
-//   ROOM_BROADCAST      as ACTIVITY_BROADCAST; to; between members also clock, of
+//   ACTIVITY_EDIT       name, activity
+//   ROOM_MESSAGE        activity; to or with; key, username and secret may be absent
+//   ROOM_READ           to or with; message_id
+//   ROOM_BROADCAST      as ACTIVITY_BROADCAST; to or with; author; between nodes also generation, clock and by (the run)
 //   SERVER_ANNOUNCE     id, load, hostname, port; resumes
 //   LOCK_REQUEST        username (may be null: a peer sends such); secret (may be absent: a peer leaves it out)
 //   LOCK_DENIED         the same
@@ -92,7 +97,7 @@ struct message_runs {
 //                       sequence (the round); or id (a server that is gone); or, to clients, herald_id and
 //                       herald_version with sequence (the place of what comes next), and others; to those that asked for cursors
 //                       also cursor, with that or with missed or gone; to those that asked for rooms also roll with the place, or
-//                       refused, code and number; between members heard or lost with rooms, the latter with clock
+//                       refused, code and number, or stored and key, or edited
 struct message {
     enum command command;
     struct str line; // as it was given; as long as the giver keeps it
@@ -118,21 +123,21 @@ struct message {
     struct message_runs missed; // `last`: how many; 0: that is not known
     bool missed_rooms;          // it is of rooms, and then empty
     struct str to;              // a group: its name, or its uuid
-    bool has_to;                // An ACTIVITY_MESSAGE has a `to` field of any type but null.
-    uint64_t clock, of;         // of the roll, as struct room_word (room.h) has them
-    struct str rooms;           // the generation of the roll that a list or a loss of rooms belongs to
-    struct str roll;            // which one the server has
-    struct str refused, code;   // why: for a person, for a program
-    uint64_t number;            // of what is refused, among all that the connection has said
-    struct str with;            // the other user of a direct message, in place of `to`
-    struct str subscription;    // the field `rooms` of a LOGIN
-    struct str key;             // the idempotency key of a room message
-    struct str author;          // the UUID of a room message's author
-    uint64_t message_id;        // the ID of a stored room message, or 0
-    uint64_t stored;            // the ID that acknowledges the message with `key`, or 0
-    bool not_stored;            // The message was only delivered live.
-    struct message_run edited;  // the name of the message whose new content is `activity`
-    uint64_t generation;        // between nodes: the database generation of a live-only message
+    bool has_to;                // An ACTIVITY_MESSAGE has a `to` or `with` field of any type but null.
+    uint64_t clock;             // a database revision, as in struct live_header (room.h)
+    struct str rooms;          // It marks a HERALD about the rooms of an earlier release, which nodes ignore.
+    struct str roll;           // which one the server has
+    struct str refused, code;  // why: for a person, for a program
+    uint64_t number;           // of what is refused, among all that the connection has said
+    struct str with;           // the other user of a direct message, in place of `to`
+    struct str subscription;   // the field `rooms` of a LOGIN
+    struct str key;            // the idempotency key of a room message
+    struct str author;         // the UUID of a room message's author
+    uint64_t message_id;       // the ID of a stored room message, or 0
+    uint64_t stored;           // the ID that acknowledges the message with `key`, or 0
+    bool not_stored;           // The message was only delivered live.
+    struct message_run edited; // the name of the message whose new content is `activity`
+    uint64_t generation;       // between nodes: the database generation of a live-only message
     struct message_hint hints[MESSAGE_MAX_HINTS];
     size_t hint_count;
 };

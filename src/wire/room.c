@@ -3,58 +3,132 @@
 
 #include "wire/json.h"
 
-static int end_with(struct json_line *line, struct str activity) {
-    json_line_name(line, "activity");
-    if (line->status == 0) line->status = buf_append_str(line->out, activity);
-    return json_line_end(line);
+#include <inttypes.h>
+
+static void put_uuid(struct json_line *line, const char *field, const struct uuid *uuid) {
+    char text[UUID_TEXT_SIZE];
+    uuid_format(uuid, text);
+    json_line_text(line, field, (struct str){text, UUID_TEXT_SIZE - 1});
 }
 
-int room_write_word(struct buf *out, const struct room_envelope *envelope, struct str activity) {
-    const struct room_word *word = &envelope->word;
-    struct json_line line = json_line_begin(out, command_name(COMMAND_ROOM_BROADCAST));
-    char group[UUID_TEXT_SIZE];
-    uuid_format(&word->group, group);
-    json_line_text(&line, "to", str_of(group));
-    json_line_number(&line, "clock", word->clock);
-    if (word->of != word->clock) json_line_number(&line, "of", word->of);
-    json_line_text(&line, "origin", envelope->name.id);
-    json_line_number(&line, "sequence", envelope->name.last);
-    json_line_number(&line, "at", envelope->at_ms);
-    if (envelope->gone.id.len > 0) json_line_run(&line, "gone", &envelope->gone);
-    if (envelope->by != 0) json_line_number(&line, "by", envelope->by);
-    return end_with(&line, activity);
+static void put_json(struct json_line *line, const char *field, struct str json) {
+    json_line_name(line, field);
+    if (line->status == 0) line->status = buf_append_str(line->out, json);
 }
 
-int room_write_runs(struct buf *out, struct str generation, bool heard, uint64_t clock,
-                    const struct message_run *runs, size_t count, size_t *taken) {
-    struct json_line line = json_line_begin(out, command_name(COMMAND_HERALD));
-    json_line_text(&line, "rooms", generation);
-    json_line_runs(&line, heard, runs, count, taken);
-    if (!heard) json_line_number(&line, "clock", clock);
+// --- to clients --------------------------------------------------------------------------------------------
+
+static void put_room(struct json_line *line, const struct room_event *event) {
+    json_line_text(line, event->direct ? "with" : "to", event->room_name);
+    put_uuid(line, event->direct ? "peer" : "group", &event->room);
+}
+
+static void put_id(struct json_line *line, const char *field, uint64_t id) {
+    if (id != 0)
+        json_line_number(line, field, id);
+    else
+        put_json(line, "stored", STR("false"));
+}
+
+static void put_message(struct json_line *line, const struct room_event *event, const char *id_field,
+                        const char *name_field) {
+    put_room(line, event);
+    put_id(line, id_field, event->id);
+    put_uuid(line, "author", &event->author);
+    json_line_number(line, "at", event->at_ms);
+    json_line_run(line, name_field, &event->name);
+    put_json(line, "activity", event->activity);
+}
+
+// In a HERALD line, the field `id` is a string that identifies a server, so a message's ID is in `message`.
+int room_write_line(struct buf *out, const struct room_event *event, struct str cursor) {
+    enum command command = event->kind == ROOM_EVENT_MESSAGE ? COMMAND_ROOM_BROADCAST : COMMAND_HERALD;
+    struct json_line line = json_line_begin(out, command_name(command));
+    switch (event->kind) {
+    case ROOM_EVENT_MESSAGE: put_message(&line, event, "id", "name"); break;
+    case ROOM_EVENT_EDITED: put_message(&line, event, "message", "edited"); break;
+    case ROOM_EVENT_DELETED:
+        json_line_run(&line, "gone", &event->name);
+        put_room(&line, event);
+        json_line_number(&line, "message", event->id);
+        break;
+    case ROOM_EVENT_READ:
+        json_line_number(&line, "read", event->id);
+        put_room(&line, event);
+        break;
+    case ROOM_EVENT_STORED:
+        put_id(&line, "stored", event->id);
+        json_line_text(&line, "key", event->key);
+        break;
+    case ROOM_EVENT_MISSED: json_line_text(&line, "missed", STR("rooms")); break;
+    case ROOM_EVENT_CHANGED: json_line_text(&line, "changed", STR("rooms")); break;
+    case ROOM_EVENT_HEARTBEAT: put_json(&line, "heartbeat", STR("true")); break;
+    }
+    json_line_text(&line, "cursor", cursor);
     return json_line_end(&line);
 }
 
-int room_write_heard(struct buf *out, struct str to, struct str cursor, uint64_t at_ms,
-                     const struct message_run *name, struct str activity) {
+int room_write_sse(struct buf *out, const struct room_event *event) {
+    struct json_line line = {.out = out, .start = out->len};
+    switch (event->kind) {
+    case ROOM_EVENT_MESSAGE:
+    case ROOM_EVENT_EDITED:
+        json_line_raw(&line,
+                      event->kind == ROOM_EVENT_EDITED ? "event: edited\ndata: {" : "event: room\ndata: {");
+        put_message(&line, event, "id", "name");
+        json_line_raw(&line, "}\n");
+        break;
+    case ROOM_EVENT_DELETED:
+        json_line_raw(&line, "event: gone\ndata: [");
+        if (line.status == 0) line.status = json_write_text(out, event->name.id);
+        if (line.status == 0) line.status = buf_printf(out, ",%" PRIu64 "]\n", event->name.last);
+        break;
+    case ROOM_EVENT_READ:
+        json_line_raw(&line, "event: read\ndata: {");
+        put_room(&line, event);
+        json_line_number(&line, "read", event->id);
+        json_line_raw(&line, "}\n");
+        break;
+    case ROOM_EVENT_MISSED: json_line_raw(&line, "event: missed\ndata: \"rooms\"\n"); break;
+    case ROOM_EVENT_CHANGED: json_line_raw(&line, "event: changed\ndata: \"rooms\"\n"); break;
+    case ROOM_EVENT_STORED:
+    case ROOM_EVENT_HEARTBEAT: break; // An event without data still updates the browser's Last-Event-ID.
+    }
+    json_line_raw(&line, "\n");
+    return line.status;
+}
+
+int room_write_refused(struct buf *out, const struct room_refusal *refusal) {
+    struct json_line line = json_line_begin(out, command_name(COMMAND_HERALD));
+    json_line_text(&line, "refused", str_of(refusal->reason));
+    json_line_text(&line, "code", str_of(refusal->code));
+    if (refusal->number != 0) json_line_number(&line, "number", refusal->number);
+    if (refusal->key.len > 0) json_line_text(&line, "key", refusal->key);
+    if (refusal->name.id.len > 0) json_line_run(&line, "name", &refusal->name);
+    return json_line_end(&line);
+}
+
+// --- between nodes -----------------------------------------------------------------------------------------
+
+int room_write_live(struct buf *out, const struct live_header *header, uint64_t sequence, uint64_t at_ms,
+                    struct str activity) {
     struct json_line line = json_line_begin(out, command_name(COMMAND_ROOM_BROADCAST));
-    json_line_text(&line, "to", to);
-    json_line_text(&line, "cursor", cursor);
+    put_uuid(&line, header->direct ? "with" : "to", &header->room);
+    put_uuid(&line, "author", &header->author);
+    json_line_number(&line, "generation", header->generation);
+    json_line_number(&line, "clock", header->clock);
+    json_line_number(&line, "run", header->run);
+    json_line_number(&line, "sequence", sequence);
     json_line_number(&line, "at", at_ms);
-    json_line_run(&line, "name", name);
-    return end_with(&line, activity);
-}
-
-int room_write_missed(struct buf *out, struct str cursor) {
-    struct json_line line = json_line_begin(out, command_name(COMMAND_HERALD));
-    json_line_text(&line, "missed", STR("rooms"));
-    json_line_text(&line, "cursor", cursor);
+    put_json(&line, "activity", activity);
     return json_line_end(&line);
 }
 
-int room_write_refused(struct buf *out, const char *why, const char *code, uint64_t number) {
-    struct json_line line = json_line_begin(out, command_name(COMMAND_HERALD));
-    json_line_text(&line, "refused", str_of(why));
-    json_line_text(&line, "code", str_of(code));
-    json_line_number(&line, "number", number);
-    return json_line_end(&line);
+bool room_read_live(const struct message *message, struct live_header *header) {
+    *header = (struct live_header){.generation = message->generation,
+                                   .clock = message->clock,
+                                   .run = message->by,
+                                   .direct = message->with.ptr != NULL};
+    return message->sequence != 0 && uuid_parse(message->author, &header->author) &&
+           uuid_parse(header->direct ? message->with : message->to, &header->room);
 }

@@ -1,46 +1,66 @@
-// Encoders for the protocol messages of rooms (docs/client-protocol.md, "Rooms"). Each appends one line with
-// its newline. If out of memory, it returns -1 and leaves `out` unchanged.
+// Encodes what clients and nodes exchange about rooms (docs/client-protocol.md, "Rooms"). Every encoder appends
+// to `out`, and returns -1 if out of memory.
 #pragma once
 
 #include "base/uuid.h"
 #include "wire/message.h"
 
-// Chat room messages are numbered separately from public messages. In the message IDs that clients see, this
-// suffix follows the ID of the server where the message was published.
+// The name of every room message, whether stored, imported or live-only, has an origin with this suffix.
 #define ROOM_ORIGIN ".rooms"
-
-// Determines which users receive a chat room message.
-struct room_word {
-    // The user group that forms the chat room. It is nil for the placeholder of a deleted message, which
-    // nobody receives.
-    struct uuid group;
-    // The revision of the account database on the server where the message was published. A node delivers the
-    // message only after its own database has reached this revision.
-    uint64_t clock;
-    // Only users who had joined the chat room by this database revision receive the message. It equals
-    // `clock`, or for a deletion notice, the revision of the deleted message.
-    uint64_t of;
-};
-
-// --- between nodes -----------------------------------------------------------------------------------------
-
-struct room_envelope {
-    struct room_word word;
-    struct message_run name, gone; // this message's ID; the ID of the message it deletes, if any
-    uint64_t at_ms, by;            // timestamp and author; `by` is omitted if 0
-};
-int room_write_word(struct buf *out, const struct room_envelope *envelope, struct str activity);
-// Encodes a list of message ID ranges like message_write_runs, but for chat room messages. `generation`
-// identifies the account database as it exists between two recoveries. `clock` is the highest database
-// revision among the lost messages.
-int room_write_runs(struct buf *out, struct str generation, bool heard, uint64_t clock,
-                    const struct message_run *runs, size_t count, size_t *taken);
 
 // --- to clients --------------------------------------------------------------------------------------------
 
-int room_write_heard(struct buf *out, struct str to, struct str cursor, uint64_t at_ms,
-                     const struct message_run *name, struct str activity);
-int room_write_missed(struct buf *out, struct str cursor);
-// Tells a client that its chat room message was rejected. `number` is the message's position among those sent
-// on this connection, from 1.
-int room_write_refused(struct buf *out, const char *why, const char *code, uint64_t number);
+enum room_event_kind {
+    ROOM_EVENT_MESSAGE,
+    ROOM_EVENT_EDITED,
+    ROOM_EVENT_DELETED,
+    ROOM_EVENT_READ,      // The user's read marker moved to `id`.
+    ROOM_EVENT_STORED,    // The message with `key` was accepted.
+    ROOM_EVENT_MISSED,    // Some room messages will not be delivered.
+    ROOM_EVENT_CHANGED,   // The user's memberships changed.
+    ROOM_EVENT_HEARTBEAT, // The event carries only a cursor.
+};
+
+struct room_event {
+    enum room_event_kind kind;
+    bool direct;          // The next two fields describe the other user of a direct conversation.
+    struct uuid room;     // the group
+    struct str room_name; // the group's name
+    uint64_t id;          // the message's ID, or 0 if the message is not stored
+    struct message_run name;
+    struct uuid author;
+    uint64_t at_ms;
+    struct str activity; // a JSON object
+    struct str key;
+};
+
+// Appends the event as a line for TCP and WebSocket clients.
+int room_write_line(struct buf *out, const struct room_event *event, struct str cursor);
+// Appends the `event` and `data` fields of a Server-Sent Event, and the blank line that ends it.
+int room_write_sse(struct buf *out, const struct room_event *event);
+
+struct room_refusal {
+    const char *reason, *code;
+    // The message's position among those sent on its connection, from 1. Other requests have 0.
+    uint64_t number;
+    struct str key;          // omitted if empty
+    struct message_run name; // the message that could not be edited; omitted if its ID is empty
+};
+int room_write_refused(struct buf *out, const struct room_refusal *refusal);
+
+// --- between nodes -----------------------------------------------------------------------------------------
+
+// Describes a message that is delivered live and never stored.
+struct live_header {
+    struct uuid room; // the group, or the recipient if `direct` is set
+    struct uuid author;
+    // The database in which the author was allowed to publish, and its revision at that moment.
+    uint64_t generation, clock;
+    uint64_t run; // a random number that identifies the publishing server process
+    bool direct;
+};
+
+int room_write_live(struct buf *out, const struct live_header *header, uint64_t sequence, uint64_t at_ms,
+                    struct str activity);
+// Returns false if the ROOM_BROADCAST was not written by room_write_live.
+bool room_read_live(const struct message *message, struct live_header *header);

@@ -73,6 +73,10 @@ class School:
     def take_out(self, login: str, group: str) -> None:
         self.ask("DELETE", f"/v1/groups/{self.groups[group]}/members/{self[login].uuid}")
 
+    def set(self, key: str, value: str) -> None:
+        """Stores a replicated setting."""
+        self.ask("PUT", f"/v1/settings/{key}", value.encode())
+
     def change(self, login: str, **members: Any) -> None:
         self.ask("PATCH", f"/v1/identities/{self[login].uuid}", members)
 

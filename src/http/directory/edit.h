@@ -5,6 +5,8 @@
 
 // These functions are implemented in identities.c.
 
+// Reads the Idempotency-Key, which is empty if absent. Returns false after it has sent an error response.
+bool edit_key(struct call *call, struct str *key);
 // Allocates call->edit and reads the Idempotency-Key. Returns false after it has sent an error response.
 bool edit_new(struct call *call, enum change_kind kind);
 // Stores a digest of the request, without its password, to detect an idempotency key that is reused for a

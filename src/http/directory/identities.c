@@ -467,15 +467,19 @@ static bool is_key(struct str key) {
     return true;
 }
 
+bool edit_key(struct call *call, struct str *key) {
+    bool found;
+    if (!call_header(call, "Idempotency-Key", &found, key)) return false;
+    if (!found) *key = (struct str){0};
+    if (!found || is_key(*key)) return true;
+    call_problem(call, PROBLEM_HEADER, "Idempotency-Key must be 1 to 255 printable ASCII characters",
+                 "Idempotency-Key");
+    return false;
+}
+
 bool edit_new(struct call *call, enum change_kind kind) {
     struct str key;
-    bool found;
-    if (!call_header(call, "Idempotency-Key", &found, &key)) return false;
-    if (found && !is_key(key)) {
-        call_problem(call, PROBLEM_HEADER, "Idempotency-Key must be 1 to 255 printable ASCII characters",
-                     "Idempotency-Key");
-        return false;
-    }
+    if (!edit_key(call, &key)) return false;
     call->edit = calloc(1, sizeof *call->edit);
     if (call->edit == NULL) {
         call_problem(call, PROBLEM_BUSY, "the server is out of memory; try again later", NULL);
@@ -484,7 +488,7 @@ bool edit_new(struct call *call, enum change_kind kind) {
     struct change *change = &call->edit->proposal.change;
     call->edit->call = call;
     change->kind = kind;
-    if (found) str_copy(key, change->request.key, sizeof change->request.key);
+    if (key.len > 0) str_copy(key, change->request.key, sizeof change->request.key);
     return true;
 }
 

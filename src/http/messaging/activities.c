@@ -1,4 +1,4 @@
-// Activities over HTTP: those that are posted are stamped and heard like any other; they are heard as Server-Sent Events.
+// Subscriptions to messages over HTTP, as Server-Sent Events. wire/room.c encodes the events of rooms.
 //
 //   id: AQjTq1lYEhgv                                                                     where it begins
 //
@@ -9,133 +9,24 @@
 //   event: missed
 //   data: [{"id":"east","count":3}]                                                      [] when nobody knows
 //
-//   id: AQjTq1lYEhgx.AQ0x
-//   event: room                                                                          to who has asked for rooms; of
-//   data: {"to":"7b","group":"UUID","activity":{...},"at":...,"name":["east.rooms",2]}   these `missed` has "rooms"
-//
 //   id: AQjTq1lYEhgy
 //   event: gone
 //   data: ["east",5]                                                                     it was taken back
-#include "http/call_audit.h"
 #include "http/handlers.h"
 #include "http/messaging/websocket.h"
 
 #include "http/call_answer.h"
 #include "http/call_read.h"
 #include "http/signin/credentials.h"
+#include "stream/publish.h"
+#include "wire/room.h"
 #include "wire/value.h"
 
-#define TRIES_MAX       1000u        // turns of the loop in which the reel may be busy
 #define LISTEN_PIECE    (64u * 1024) // bytes that a listener is given at a time
 #define HEARTBEAT_MAX_S 60u          // The parameter `heartbeat` may ask for at most this interval.
 
-// --- saying something -----------------------------------------------------------------------------------
-
-static void answer_heard(struct call *call) {
-    struct buf *body = &call->worker->body;
-    call_fresh(call);
-    if (buf_append_text(body, "{\"authenticated_user\":") != 0 ||
-        value_write_text(body, str_of(call->account.login)) != 0 || buf_append_text(body, "}") != 0)
-        call->conn->doomed = true;
-    call_json(call, 202);
-}
-
-// What is the same for all that is said.
-static void answer_said(struct call *call, enum said said, uint64_t wait_ms) {
-    struct http_worker *worker = call->worker;
-    switch (said) {
-    case SAID_HEARD:
-    case SAID_INVALID:
-    case SAID_MISADDRESSED:
-    case SAID_LONG: break; // the caller's
-    case SAID_ENDED:
-        call_problem(call, PROBLEM_CREDENTIALS_WRONG,
-                     "the account was changed during the request; send its new credentials", "Authorization");
-        break;
-    case SAID_BUSY:
-        if (wait_ms > 1)
-            call_problem_wait(call, PROBLEM_WAIT,
-                              "rate limit exceeded (publish_limit); wait for the time in Retry-After",
-                              wait_ms);
-        else if (call->tries++ < TRIES_MAX && !worker->draining)
-            call_again(call);
-        else
-            call_problem(call, PROBLEM_BUSY, "the server is busy and did not publish the message; try again",
-                         NULL);
-        break;
-    case SAID_NO_ROOM: call_problem(call, PROBLEM_NO_GROUP, said_why(said), "to"); break;
-    case SAID_NO_SPEAKER: call_problem(call, PROBLEM_NO_SPEAKER, said_why(said), NULL); break;
-    case SAID_BEHIND: call_problem(call, PROBLEM_CLOCK, said_why(said), NULL); break;
-    case SAID_MEMORY:
-        call_problem(call, PROBLEM_BUSY, "the server is out of memory; try again later", NULL);
-        break;
-    }
-}
-
-void activities_post(struct call *call) {
-    struct http_worker *worker = call->worker;
-    const struct speaker speaker = {.uuid = call->account.uuid,
-                                    .as_of = call->principal.as_of,
-                                    .user = str_of(call->account.login),
-                                    .paid_us = &call->conn->paid_us};
-    uint64_t wait_ms = 0;
-    struct str key, to;
-    struct err err;
-    bool has_to;
-    if (!call_parameter(call, "to", &has_to, &to)) return;
-    if (http_header(call->request, "idempotency-key", &key) != 0) {
-        call_problem(call, PROBLEM_HEADER,
-                     "publishing does not support Idempotency-Key; send the request without this header",
-                     "Idempotency-Key");
-        return;
-    }
-    enum said said = stream_say(worker->stream, worker->index, &speaker, has_to ? &to : NULL,
-                                call->request->body, &wait_ms, &err);
-    switch (said) {
-    case SAID_HEARD: answer_heard(call); break;
-    case SAID_INVALID: call_problem(call, PROBLEM_JSON, err.text, NULL); break;
-    case SAID_LONG:
-        call_problem(call, PROBLEM_TOO_LARGE,
-                     "the message and its envelope exceed max_message; send a shorter message", NULL);
-        break;
-    default: answer_said(call, said, wait_ms);
-    }
-}
-
-void activities_delete(struct call *call) {
-    const struct http_worker *worker = call->worker;
-    bool person = call->asker == ASKER_ACCOUNT;
-    const struct speaker speaker = {.uuid = person ? call->account.uuid : (struct uuid){0},
-                                    .as_of = call->principal.as_of,
-                                    .user = person ? str_of(call->account.login) : STR(LOGIN_ANONYMOUS),
-                                    .paid_us = &call->conn->paid_us};
-    struct buf *origin = &call->worker->text;
-    uint64_t wait_ms = 0, number;
-    enum said said = SAID_INVALID;
-    if (http_decode(call->conn->params[0], origin, NULL) == 0 &&
-        text_parse_u64(call->conn->params[1], &number))
-        said = stream_take_back(worker->stream, worker->index, &speaker, call_is_admins(call),
-                                buf_str(origin), number, &wait_ms);
-    if (said == SAID_HEARD && call_is_admins(call))
-        call_audit(call, AUDIT_message_deleted,
-                   (struct audit){.details = {L_STRN("origin", buf_str(origin)), L_UINT("number", number)}});
-    call_fresh(call);
-    if (said == SAID_HEARD)
-        call_reply(call, 204, NULL);
-    else if (said == SAID_INVALID)
-        call_problem(
-            call, PROBLEM_NO_ACTIVITY,
-            "the message is not yours, was published on another server, was already deleted or is too old",
-            NULL);
-    else
-        answer_said(call, said, wait_ms);
-}
-
-// --- hearing --------------------------------------------------------------------------------------------
-
 static int write_missed(struct buf *out, const struct subscriber_thing *thing) {
     const char *before = "";
-    if (thing->rooms) return buf_append_text(out, "event: missed\ndata: \"rooms\"\n\n");
     int rc = buf_append_text(out, "event: missed\ndata: [");
     for (size_t i = 0; i < thing->missed_count; i++) {
         rc |= buf_append_text(out, before) | buf_append_text(out, "{\"id\":") |
@@ -146,16 +37,8 @@ static int write_missed(struct buf *out, const struct subscriber_thing *thing) {
     return rc | buf_append_text(out, "]\n\n");
 }
 
-static int write_room(struct buf *out, const struct subscriber_thing *thing) {
-    char group[UUID_TEXT_SIZE];
-    uuid_format(thing->group, group);
-    int rc = buf_append_text(out, "event: room\ndata: {\"to\":");
-    rc |= value_write_text(out, thing->to);
-    return rc | buf_printf(out, ",\"group\":\"%s\",", group);
-}
-
 static int write_heard(struct buf *out, const struct subscriber_thing *thing) {
-    int rc = thing->rooms ? write_room(out, thing) : buf_append_text(out, "data: {");
+    int rc = buf_append_text(out, "data: {");
     rc |= buf_append_text(out, "\"activity\":") | buf_append_str(out, thing->activity);
     if (thing->at_ms != 0) rc |= buf_append_text(out, ",\"at\":") | buf_append_u64(out, thing->at_ms);
     return rc | buf_append_text(out, ",\"name\":[") | value_write_text(out, thing->origin) |
@@ -170,6 +53,7 @@ static int write_gone(struct buf *out, const struct subscriber_thing *thing) {
 // subscriber_write
 static int write_event(struct buf *out, const struct subscriber_thing *thing) {
     int rc = buf_append_text(out, "id: ") | buf_append_str(out, thing->cursor) | buf_append_text(out, "\n");
+    if (thing->room_event != NULL) return rc | room_write_sse(out, thing->room_event);
     switch (thing->kind) {
     case SUBSCRIBER_PLACE: return rc | buf_append_text(out, "retry: 1000\n\n");
     case SUBSCRIBER_ACTIVITY: return rc | write_heard(out, thing);
@@ -205,8 +89,8 @@ bool activities_pump(struct conn *conn) {
 static void on_more(void *context) {
     struct conn *conn = context;
     struct buf *body = &conn->worker->body;
-    buf_truncate(body, 0);
     if (conn->rests) websocket_retry(conn);
+    buf_truncate(body, 0);
     if (conn->transport.out.len > 0 && conn->follow != NULL) hear_more(conn, 0);
     if (body->len > 0) (void)conn_stream(conn, buf_str(body)); // where it begins
     conn_settle(conn);
@@ -236,29 +120,83 @@ static bool take_heartbeat(struct call *call, uint64_t *seconds) {
     return false;
 }
 
-struct follow *activities_follow(struct call *call, subscriber_write *write) {
+bool activities_room(struct call *call, struct buf *text, struct str *to, struct str *with) {
+    struct str value;
+    bool has_to, has_with;
+    *to = *with = (struct str){0};
+    if (!call_parameter(call, "to", &has_to, &value) || !call_parameter(call, "with", &has_with, &value))
+        return false;
+    if (!has_to && !has_with) return true;
+    if (has_to && has_with) {
+        call_problem(call, PROBLEM_PARAMETER, "send either `to` for a room or `with` for a user, not both",
+                     "with");
+        return false;
+    }
+    if (!call_parameter(call, has_to ? "to" : "with", &has_to, &value)) return false;
+    buf_truncate(text, 0);
+    if (buf_append_str(text, value) != 0) {
+        call_problem(call, PROBLEM_BUSY, "the server is out of memory; try again later", NULL);
+        return false;
+    }
+    *(has_with ? with : to) = value.len > 0 ? buf_str(text) : STR("");
+    return true;
+}
+
+// Reads the parameters that select rooms, and sets *rooms if any does. Returns false after it has responded.
+static bool take_rooms(struct call *call, struct buf *text, struct room_selection *selection, bool *rooms) {
+    struct str value;
+    bool found;
+    *selection = (struct room_selection){.no_direct = (call->principal.limits & PRINCIPAL_NO_DIRECT) != 0};
+    if (!activities_room(call, text, &selection->to, &selection->with) ||
+        !call_parameter(call, "rooms", &found, &value))
+        return false;
+    selection->scope = found && str_equal_text(value, "all") ? ROOMS_ALL : ROOMS_GROUPS;
+    *rooms = found && (selection->scope == ROOMS_ALL || str_equal_text(value, "true"));
+    if (found && !*rooms && !str_equal_text(value, "false")) {
+        call_problem(call, PROBLEM_PARAMETER, "the value must be true, false or all", "rooms");
+        return false;
+    }
+    *rooms = *rooms || selection->to.ptr != NULL || selection->with.ptr != NULL;
+    if (!*rooms || !call->lapsed) return true;
+    // As a guest, the client would silently lose its room messages.
+    call_problem(call, PROBLEM_CREDENTIALS_MISSING,
+                 "your session has ended; sign in again to receive room messages", "Cookie");
+    return false;
+}
+
+// `rooms` is NULL for the public stream alone. Returns NULL after it has responded.
+static struct follow *subscribe(struct call *call, struct subscriber_ask ask,
+                                const struct room_selection *rooms) {
     struct http_worker *worker = call->worker;
+    struct uuid account = call->asker == ASKER_ACCOUNT ? call->principal.id : (struct uuid){0};
+    struct follow *follow = follow_begin(call);
+    if (follow == NULL) return NULL;
+    enum subscribe_result result = stream_subscribe(worker->stream, worker->index, ask, rooms, &account,
+                                                    call->principal.as_of, &follow->listen);
+    if (result == SUBSCRIBE_FAILED) call->conn->doomed = true;
+    if (result != SUBSCRIBE_NO_ROOM || rooms == NULL) return follow;
+    follow_end(call->conn);
+    if (rooms->to.ptr != NULL)
+        call_problem(call, PROBLEM_NO_GROUP, publish_reason(PUBLISH_NO_GROUP), "to");
+    else
+        call_problem(call, PROBLEM_NO_IDENTITY, publish_reason(PUBLISH_NO_USER), "with");
+    return NULL;
+}
+
+struct follow *activities_follow(struct call *call, subscriber_write *write) {
     struct subscriber_ask ask = {.write = write, .more = on_more, .context = call->conn};
+    struct room_selection selection;
+    struct buf room = {0};
+    struct follow *follow = NULL;
     const char *field;
     uint64_t heartbeat_s;
     bool rooms;
-    if (!take_last(call, &ask.last) || !take_heartbeat(call, &heartbeat_s) ||
-        !call_switch(call, "rooms", &rooms) || !follow_since(call, &ask.since, &field) ||
-        !credentials_hold(call))
-        return NULL;
-    if (rooms && call->lapsed) { // As a guest, the client would silently lose its room messages.
-        call_problem(call, PROBLEM_CREDENTIALS_MISSING,
-                     "your session has ended; sign in again to receive room messages", "Cookie");
-        return NULL;
-    }
-    struct follow *follow = follow_begin(call);
-    if (follow == NULL) return NULL;
-    struct speaker who = {.as_of = follow->principal.as_of};
-    if (follow->asker == ASKER_ACCOUNT) who.uuid = follow->principal.id;
-    follow->rooms = rooms;
-    follow->heartbeat_ms = heartbeat_s * 1000;
-    follow->listen = stream_listen(worker->stream, worker->index, &ask, rooms ? &who : NULL);
-    if (follow->listen == NULL) call->conn->doomed = true;
+    if (take_last(call, &ask.last) && take_heartbeat(call, &heartbeat_s) &&
+        take_rooms(call, &room, &selection, &rooms) && follow_since(call, &ask.since, &field) &&
+        credentials_hold(call))
+        follow = subscribe(call, ask, rooms ? &selection : NULL);
+    if (follow != NULL) follow->heartbeat_ms = heartbeat_s * 1000;
+    buf_free(&room);
     return follow;
 }
 

@@ -109,6 +109,7 @@ static bool send_heartbeat(struct follow *follow, uint64_t now) {
     if (now - follow->spoke_ms < (visible ? follow->heartbeat_ms : FOLLOW_HEARTBEAT_MS)) return false;
     follow->spoke_ms = now;
     if (conn->transport.out.len > 0) return false; // it does not even take what it is sent
+    room_subscription_heartbeat(room_subscription_of(follow->listen));
     if (!conn->talks)
         (void)conn_stream(conn, visible ? STR("event: heartbeat\ndata: true\n\n") : STR(": still here\n\n"));
     else if (visible)

@@ -16,7 +16,6 @@ struct follow {
     struct conn *conn;
     const struct route *route;
     struct subscriber *listen; // of activities
-    bool rooms;                // and of words for them
     struct websocket *socket;  // over which they go; NULL: it is an answer
     uint64_t clock;            // of the change log: all up to it has been sent
     uint64_t epoch;            // of it

@@ -1,7 +1,7 @@
 // GET /v1/stream: the client protocol over a WebSocket (RFC 6455), for clients that HTTP has authenticated.
 // This is the only file that uses libwslay.
 //
-//   incoming messages ──► wslay ──► `said` buffer ──► stream_say_line, per line ──► ring buffer
+//   incoming messages ──► wslay ──► `said` buffer ──► stream_publish_line, for each line
 //   outgoing frames   ◄── subscriber_more ◄── write_frame: built once for all subscribers at the same position
 //                     ◄── wslay: pings and pongs
 //                     ◄── send_close: the close frame, after all messages received before it are published
@@ -13,6 +13,7 @@
 #include "http/handlers.h"
 #include "http/signin/cookie.h"
 #include "http/signin/credentials.h"
+#include "stream/publish.h"
 
 #include <assert.h>
 #include <stdio.h>
@@ -22,17 +23,19 @@
 #include <sys/types.h>
 #include <wslay/wslay.h>
 
-#define HEAD_MOST   10u  // maximum size of a frame header
-#define KEY_LEN     24u  // length of Sec-WebSocket-Key: 16 bytes in base64
-#define CONTROL_MAX 125u // The payload of a control frame has at most this many bytes.
+#define CLOSING_PUMPS 16u  // A closing connection is sent at most this many pieces of pending events.
+#define HEAD_MOST     10u  // maximum size of a frame header
+#define KEY_LEN       24u  // length of Sec-WebSocket-Key: 16 bytes in base64
+#define CONTROL_MAX   125u // The payload of a control frame has at most this many bytes.
 
 struct websocket {
+    struct publisher publisher; // This must be the first field.
     struct conn *conn;
     wslay_event_context_ptr frames;
     struct str *input; // the received bytes that are being parsed
     struct buf said;   // `whole` bytes of complete lines, followed by the partly received message
     size_t whole;
-    uint64_t count;         // number of lines accepted or rejected so far
+    bool rejected;          // A result has ended the connection, so later lines are discarded.
     bool text;              // whether the current frame is a data frame, not a control frame
     uint16_t code;          // the close code that the server is sending, or 0 while open
     const char *reason;     // This static string goes into the close frame.
@@ -88,60 +91,57 @@ static void refuse(struct websocket *socket, enum command command, const char *i
                                            : "you may not publish; see the preceding AUTHENTICATION_FAIL");
 }
 
-// Rejects one message. A client that subscribed to rooms understands non-fatal refusals and stays connected.
-// Any other client is disconnected, and the function returns false.
-static bool decline(struct websocket *socket, enum said said) {
+static void on_report(struct publisher *publisher, const struct publish_result *result) {
+    struct websocket *socket = (struct websocket *)publisher;
     struct buf line = {0};
-    if (!socket->conn->follow->rooms) {
-        refuse(socket, COMMAND_AUTHENTICATION_FAIL, said_why(said));
-        return false;
-    }
-    if (said_write_refused(&line, said, ++socket->count) != 0 || put_in_frame(&line, 0) != 0)
+    int rc = publish_respond(publisher, socket->conn->follow->listen, result, &line);
+    if (rc < 0 || result->status == PUBLISH_NO_MEMORY || (line.len > 0 && put_in_frame(&line, 0) != 0))
         socket->conn->doomed = true;
-    (void)conn_stream(socket->conn, buf_str(&line));
+    else if (rc == 0)
+        (void)conn_stream(socket->conn, buf_str(&line));
+    else if (result->status == PUBLISH_REVOKED)
+        end(socket, WSLAY_CODE_POLICY_VIOLATION, FOLLOW_ACCOUNT_CHANGED);
+    else if (result->status == PUBLISH_IN_DOUBT)
+        end(socket, WSLAY_CODE_INTERNAL_SERVER_ERROR, publish_reason(PUBLISH_IN_DOUBT));
+    else if (result->status == PUBLISH_INVALID || result->status == PUBLISH_TOO_LONG)
+        refuse(socket, COMMAND_INVALID_MESSAGE, result->reason);
+    else
+        refuse(socket, COMMAND_AUTHENTICATION_FAIL, result->reason);
+    socket->rejected |= rc > 0;
     buf_free(&line);
-    return true;
 }
 
-// Publishes one line. Returns false if the line must be retried later or the connection is closing.
+static void on_resume(struct publisher *publisher) {
+    struct conn *conn = ((struct websocket *)publisher)->conn;
+    websocket_retry(conn);
+    conn_settle(conn);
+}
+
+// Publishes one line. Returns false if the line must be retried later.
 static bool say_line(struct websocket *socket, struct str line) {
     struct conn *conn = socket->conn;
     struct http_worker *worker = conn->worker;
     const struct follow *follow = conn->follow;
-    struct speaker speaker = {.as_of = worker->told, // Credentials were valid at this revision.
-                              .user = str_of(socket->user),
-                              .paid_us = &conn->paid_us,
-                              .listen = follow->listen};
-    uint64_t wait_ms = WORKER_TICK_MS;
-    struct err err;
-    enum said said = SAID_BUSY;
-    if (follow->asker == ASKER_ACCOUNT) speaker.uuid = follow->principal.id;
-    // Delay publishing if the client has received messages from another server that have not reached this
-    // server yet, because the client's message may be a reply to them.
-    if (!subscriber_is_ahead(follow->listen))
-        said = stream_say_line(worker->stream, worker->index, &speaker, line, &wait_ms, &err);
-    switch (said) {
-    case SAID_HEARD: socket->count++; return true;
-    case SAID_NO_ROOM:
-    case SAID_NO_SPEAKER:
-    case SAID_MISADDRESSED:
-    case SAID_BEHIND: return decline(socket, said);
-    case SAID_BUSY:
-        conn->rests = true;
-        if (wait_ms == 1) timer_start(worker->timer, 1, WORKER_TICK_MS);
-        break;
-    case SAID_INVALID: refuse(socket, COMMAND_INVALID_MESSAGE, err.text); break;
-    case SAID_LONG: refuse(socket, COMMAND_INVALID_MESSAGE, "the line is longer than max_message"); break;
-    case SAID_ENDED: end(socket, WSLAY_CODE_POLICY_VIOLATION, FOLLOW_ACCOUNT_CHANGED); break;
-    case SAID_MEMORY: conn->doomed = true; break;
-    }
-    return false;
+    struct sender sender = {.publisher = &socket->publisher,
+                            .credential = follow->principal.credential_version,
+                            .as_of = worker->told, // A revocation up to here has closed the connection.
+                            .user = str_of(socket->user),
+                            .no_direct = (follow->principal.limits & PRINCIPAL_NO_DIRECT) != 0,
+                            .paid_us = &conn->paid_us,
+                            .subscriber = follow->listen};
+    uint64_t wait_ms = 0;
+    if (follow->asker == ASKER_ACCOUNT) sender.account = follow->principal.id;
+    enum publish_progress progress =
+        stream_publish_line(worker->stream, worker->index, &sender, line, &wait_ms);
+    conn->rests = progress != PUBLISH_TAKEN;
+    if (progress == PUBLISH_RETRY && wait_ms == 1) timer_start(worker->timer, 1, WORKER_TICK_MS);
+    return progress == PUBLISH_TAKEN;
 }
 
 static void say_lines(struct websocket *socket) {
     size_t at = 0;
     socket->conn->rests = false;
-    while (at < socket->whole) {
+    while (at < socket->whole && !socket->rejected && !socket->conn->doomed) {
         const char *line = socket->said.data + at, *newline = memchr(line, '\n', socket->whole - at);
         size_t len = (size_t)(newline - line);
         if (!say_line(socket, (struct str){line, len})) break;
@@ -251,7 +251,12 @@ static void send_close(struct websocket *socket) {
 static void flush(struct websocket *socket) {
     struct conn *conn = socket->conn;
     wslay_event_context_ptr frames = socket->frames;
-    if (conn->rests && !wslay_event_get_read_enabled(frames)) return; // Waiting messages are published first.
+    if (!wslay_event_get_read_enabled(frames)) { // The results of all requests precede the close frame.
+        conn->rests = conn->rests || socket->publisher.outstanding > 0;
+        if (conn->rests) return;
+        struct room_subscription *rooms = room_subscription_of(conn->follow->listen);
+        for (unsigned i = 0; i < CLOSING_PUMPS && room_subscription_owes(rooms); i++) (void)follow_pump(conn);
+    }
     if (wslay_event_send(frames) != 0) conn->doomed = true;
     bool closed = wslay_event_get_close_sent(frames);
     if (closed && socket->code == 0 && !wslay_event_get_close_received(frames)) {
@@ -271,6 +276,8 @@ static void flush(struct websocket *socket) {
 // Closes the connection at once, and drops the client's messages that are not yet published.
 static void close_now(struct websocket *socket, uint16_t code, const char *reason) {
     socket->conn->rests = false;
+    publisher_fini(&socket->publisher);
+    room_subscription_stop(room_subscription_of(socket->conn->follow->listen));
     end(socket, code, reason);
     flush(socket);
 }
@@ -339,8 +346,10 @@ static struct websocket *websocket_new(struct call *call) {
                                                            .on_frame_recv_start_callback = on_frame,
                                                            .on_frame_recv_chunk_callback = on_piece,
                                                            .on_msg_recv_callback = on_message};
+    static const struct publisher_ops publisher_ops = {.report = on_report, .resume = on_resume};
     struct websocket *socket = calloc(1, sizeof *socket);
     if (socket == NULL) return NULL;
+    socket->publisher.ops = &publisher_ops;
     socket->conn = call->conn;
     note_alive(socket);
     str_copy(str_of(call->asker == ASKER_ACCOUNT ? call->account.login : LOGIN_ANONYMOUS), socket->user,
@@ -356,6 +365,7 @@ static struct websocket *websocket_new(struct call *call) {
 
 void websocket_free(struct websocket *socket) {
     if (socket == NULL) return;
+    publisher_fini(&socket->publisher);
     wslay_event_context_free(socket->frames);
     buf_free(&socket->said);
     buf_free(&socket->control);

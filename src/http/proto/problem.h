@@ -48,6 +48,7 @@
     X(BUSY, "busy", 503, "Service unavailable")                                                              \
     X(CLOCK, "clock_not_reached", 503, "This server has not reached the requested revision")                 \
     X(STORAGE, "storage_unavailable", 503, "Storage unavailable")                                            \
+    X(IN_DOUBT, "outcome_unknown", 500, "The message may have been stored")                                  \
     X(UNKNOWN, "outcome_unknown", 503, "The outcome of the write is unknown")                                \
     X(STOPPING, "stopping", 503, "The server is stopping")                                                   \
     X(HTTP_VERSION, "http_version", 505, "HTTP version not supported")

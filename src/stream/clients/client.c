@@ -5,12 +5,12 @@
 #include "base/log.h"
 #include "net/sock.h"
 #include "stream/links/handoff.h"
-#include "stream/ring/cursor.h"
 
 #include <assert.h>
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/socket.h>
 #include <unistd.h>
 #include <utlist.h>
 
@@ -26,6 +26,7 @@ struct client *client_new(int fd, const struct address *from, struct shard *shar
     client->fd = fd;
     client->from = *from;
     client->shard = shard;
+    client->publisher.ops = &client_publisher_ops;
     client->mail.deliver = client_arrived;
     return client;
 }
@@ -81,7 +82,8 @@ static void client_detach(struct client *client, enum close_reason reason) {
     }
     session_fini(&client->session);
     subscriber_end(client->listen);
-    free(client->since);
+    publisher_fini(&client->publisher);
+    free(client->wish);
     reader_fini(&client->reader);
     framer_fini(&client->framer);
     veil_close(client->veil);
@@ -96,6 +98,9 @@ void client_close(struct client *client, enum close_reason reason) {
         log_warn(L_MSG("client closed"), L_STR("why", close_words(reason)), L_STR("client", from),
                  L_STR("user", session_user(&client->session)));
     }
+    if ((client->resets || client->publisher.outstanding > 0) && client->sock != NULL)
+        (void)setsockopt(sock_fd(client->sock), SOL_SOCKET, SO_LINGER, &(struct linger){.l_onoff = 1},
+                         sizeof(struct linger));
     client_detach(client, reason);
     sock_close(client->sock);
     client->mail.deliver = shard->hub->client_gone;
@@ -129,7 +134,7 @@ void client_finish(struct client *client, enum close_reason reason) {
     client->phase = CLIENT_FINISHING;
     hub_count_closed(shard->hub, reason);
     reader_finish(&client->reader, reel_head(shard->hub->reel));
-    if (room_listener_of(client->listen) != NULL) room_listener_stop(room_listener_of(client->listen));
+    room_subscription_stop(room_subscription_of(client->listen));
     uint64_t now = loop_now(shard->loop),
              until = shard->drain_until_ms; // a stop gives it drain_ms to take its part
     shard_deadline(shard, client, &shard->finishing,
@@ -178,7 +183,7 @@ static void client_throw_away(struct client *client) {
 // read.
 static bool client_must_wait(const struct client *client) {
     return client->session.state == SESSION_ASKING || client->waits_for_reel || client->resting ||
-           client->departure != NULL || client->reader.lane.len > READER_LANE_MAX;
+           client->awaits_results || client->departure != NULL || client->reader.lane.len > READER_LANE_MAX;
 }
 
 static void client_invalid(struct client *client, const char *info) {
@@ -199,33 +204,29 @@ static const char *client_fault(const struct client *client, const struct messag
     return "this server requires TLS for remote clients; reconnect with TLS";
 }
 
-// To JSON white space means nothing: so Herald's own clients tell, by a tab at the end of LOGIN, that they know heartbeats,
-// by a second one that they know places, by a third cursors, by a fourth rooms, and servers of others see nothing new.
+static bool is_request(const struct message *message) {
+    return command_needs_rooms(message->command) || message->command == COMMAND_ACTIVITY_MESSAGE ||
+           message->command == COMMAND_ACTIVITY_DELETE;
+}
+
 static enum session_result client_message(struct client *client, const struct message *message,
                                           struct str line) {
+    // publish() keeps requests in order. Other commands wait, because a normal close acknowledges everything.
+    if (!is_request(message) && client_awaits_results(client, message->command == COMMAND_LOGOUT))
+        return SESSION_AGAIN;
     if (message->command == COMMAND_LOGIN && !atomic_load(&client->shard->hub->logins)) return SESSION_AGAIN;
-    if (message->command == COMMAND_LOGIN && line.ptr[line.len - 1] == '\t') {
-        client->beats = true;
-        client->tallies = line.ptr[line.len - 2] == '\t'; // a LOGIN is longer than that
-        client->goes_on = client->tallies && line.ptr[line.len - 3] == '\t';
-        if (!client->reader.listening) client->in_rooms = client->goes_on && line.ptr[line.len - 4] == '\t';
-    }
-    if (message->command == COMMAND_LOGIN && client->goes_on && message->since.len > 0) {
-        free(client->since);
-        struct str since = message->since.len <= CURSOR_MAX ? message->since : STR("too long");
-        client->since = strndup(since.ptr, since.len);
-        if (client->since == NULL) shard_doom(client->shard, client, CLOSE_MEMORY);
-    }
-    if (message->command == COMMAND_ROOM_MESSAGE && client->session.entered && !client->in_rooms) {
-        client_invalid(client, "ROOM_MESSAGE requires a LOGIN that subscribes to rooms");
+    if (message->command == COMMAND_LOGIN && client_note_subscription(client, message, line) != 0)
+        shard_doom(client->shard, client, CLOSE_MEMORY);
+    if (command_needs_rooms(message->command) && client->session.entered && !client->in_rooms) {
+        client_invalid(client, "this command requires a LOGIN that subscribes to rooms");
         return SESSION_TAKEN;
     }
     enum session_result result = session_message(&client->session, message);
-    if (client->silenced) session_ended(&client->session, said_why(SAID_NO_SPEAKER));
+    client_close_if_refused(client);
     return result;
 }
 
-// One line to the session. False: the reel is busy, and the line was kept.
+// One line to the session. False: it cannot be taken now, and was kept.
 static bool client_line(struct client *client, struct str line) {
     struct shard *shard = client->shard;
     struct message message;
@@ -233,17 +234,19 @@ static bool client_line(struct client *client, struct str line) {
     bool taken = true;
     const char *fault = NULL;
     if (message_parse(shard->parser, line, &message, &err) != 0) {
-        client_invalid(client, err.text);
+        taken = !client_awaits_results(client, false);
+        if (taken) client_invalid(client, err.text);
     } else if (!client->session.spoken && (fault = client_fault(client, &message)) != NULL) {
         client_invalid(client, fault);
-    } else if (client_message(client, &message, line) == SESSION_AGAIN) {
-        taken = false;
-        // A line that came out of `stalled` stays there; another is copied.
-        if (line.ptr != client->stalled.data && buf_append_str(&client->stalled, line) != 0)
-            shard_doom(shard, client, CLOSE_MEMORY);
-        else
-            shard_stall(shard, client);
+    } else {
+        taken = client_message(client, &message, line) != SESSION_AGAIN;
     }
+    // A line that came out of `stalled` stays there; another is copied.
+    if (!taken && line.ptr != client->stalled.data &&
+        (buf_append_str(&client->stalled, line.len > 0 ? line : STR(" ")) != 0))
+        shard_doom(shard, client, CLOSE_MEMORY);
+    else if (!taken && !client->awaits_results)
+        shard_stall(shard, client);
     parser_forget(shard->parser);
     return taken;
 }
@@ -266,7 +269,7 @@ static void client_take(struct client *client, struct str input) {
         }
         switch (framer_next(&client->framer, &input, &line)) {
         case FRAME_MORE:
-            if (client->eof) client_finish(client, CLOSE_GONE);
+            if (client->eof && !client_awaits_results(client, true)) client_finish(client, CLOSE_GONE);
             return;
         case FRAME_TOO_LONG: client_invalid(client, "the line is longer than max_message"); return;
         case FRAME_MEMORY: shard_doom(shard, client, CLOSE_MEMORY); return;
@@ -290,6 +293,9 @@ void client_resume(struct client *client) {
 }
 
 void client_retry(struct client *client) {
+    if (client->doomed) return;
+    if (client->shard->draining && client->request == NULL) client_stop(client);
+    if (client->awaits_results) return;
     if (client->stalled.len > 0 && client->phase == CLIENT_OPEN) {
         struct str line = buf_str(&client->stalled);
         if (!client_line(client, line)) return;
@@ -359,6 +365,9 @@ static void client_sent_all(struct client *client) {
     if (client->phase != CLIENT_OPEN) {
         // What is to be its last may lie beyond this pass's head: the next pass comes.
         if (!reader_pending(&client->reader, client->reader.end)) client_linger(client);
+    } else if (client->awaits_results) {
+        if (client->publisher.outstanding == 0 && !client_awaits_results(client, true))
+            shard_stall(client->shard, client);
     } else if (client->paused) {
         client_resume(client); // it waited for this
     }
@@ -372,7 +381,7 @@ void client_flush(struct client *client, reel_pos head, reel_pos tail) {
         client->veil == NULL ? reader_flush(&client->reader, shard->hub->reel, fd, head, tail, &delivered)
                              : veil_flush(client->veil, &shard->veil, &client->reader, shard->hub->reel, fd,
                                           head, tail, client->phase != CLIENT_OPEN, &delivered);
-    if (delivered > 0)
+    if (delivered > 0 && !client->rooms_only)
         atomic_fetch_add_explicit(&shard->hub->counters.deliveries, delivered, memory_order_relaxed);
     if (client->listen != NULL && subscriber_has_failed(client->listen))
         shard_doom(shard, client, CLOSE_MEMORY);
@@ -420,6 +429,7 @@ static void client_answered(struct client *client, const struct request *request
     bool ok = request->verdict == VERDICT_OK;
     client->request = NULL;
     client->account = request->account.uuid;
+    client->credential = request->account.credential_version;
     client->created = request->account.created;
     client->as_of = request->as_of;
     if (ok && shard_has_ended(client->shard, &client->account, client->as_of))
@@ -497,6 +507,7 @@ void client_depart(struct client *client) {
 void client_beat(struct client *client) {
     bool quiet = client->reader.lane.len == 0 && client->place != PLACE_BLOCKED;
     if (!client->beats || client->phase != CLIENT_OPEN || !client->reader.listening || !quiet) return;
+    room_subscription_heartbeat(room_subscription_of(client->listen));
     if (buf_append(client_lane(client), "\t\n", 2) != 0) shard_doom(client->shard, client, CLOSE_MEMORY);
 }
 
@@ -504,6 +515,7 @@ void client_stop(struct client *client) {
     struct shard *shard = client->shard;
     struct balance_target target;
     bool elsewhere = false;
+    if (client->phase == CLIENT_OPEN && client_awaits_results(client, true)) return;
     if (client->counted && client->phase == CLIENT_OPEN) {
         pthread_mutex_lock(&shard->hub->balance_lock);
         elsewhere =
@@ -515,57 +527,12 @@ void client_stop(struct client *client) {
     client_finish(client, CLOSE_STOPPING);
 }
 
-// subscriber_write
-static int client_say(struct buf *out, const struct subscriber_thing *thing) {
-    const struct client *client = thing->context;
-    return hub_say(client != NULL ? client->shard->hub : NULL, out, thing);
-}
-
-static void client_has_words(void *context) {
-    struct client *client = context;
-    shard_touch(client->shard, client);
-}
-
-// From here on it hears. Who tallies is told the place behind LOGIN_SUCCESS, which waits in the lane still, and so before
-// the first activity.
-static void client_listen(struct client *client) {
-    struct shard *shard = client->shard;
-    struct subscriber_ask ask = {
-        .since = str_of(client->since), .write = client_say, .more = client_has_words, .context = client};
-    uint64_t count, sequence;
-    reel_pos pos;
-    bool done = true;
-    if (client->reader.listening) { // as somebody else, perhaps
-        struct room_listener *rooms = room_listener_of(client->listen);
-        if (rooms != NULL && room_listener_as(rooms, &client->account, client->as_of) != 0)
-            shard_doom(shard, client, CLOSE_MEMORY);
-        return;
-    }
-    if (client->goes_on) {
-        if (!client->in_rooms ||
-            room_listener_open(&shard->rooms, &ask, &client->account, client->as_of) != NULL)
-            client->listen = subscriber_begin(&shard->listeners, &ask, &pos, client_lane(client));
-        client->reader.listen = client->listen;
-        free(client->since); // idle connections hold nothing
-        client->since = NULL;
-        done = client->listen != NULL;
-    } else {
-        pos = reel_here(shard->hub->reel, &count, &sequence);
-        if (client->tallies)
-            done = hub_say_place(shard->hub, client_lane(client), count + 1, (struct str){0}, false) == 0;
-    }
-    if (done)
-        reader_listen(&client->reader, pos);
-    else
-        shard_doom(shard, client, CLOSE_MEMORY);
-}
-
 static bool on_entered(void *context, bool again) {
     struct client *client = context;
     if (!again && client_sent_away(client)) return true;
     if (!again) client->counted = true;
     if (client->session.anonymous) client->account = (struct uuid){0};
-    client_listen(client);
+    if (!client_subscribe(client)) return true;
     if (client->place == PLACE_NONE) shard_place(client->shard, client, PLACE_READY);
     return false;
 }
@@ -580,5 +547,5 @@ static const struct session_ops session_ops = {.reply = on_reply,
                                                .ask_register = on_ask_register,
                                                .entered = on_entered,
                                                .publish = client_publish,
-                                               .take_back = client_take_back,
+                                               .take_back = client_publish,
                                                .adopt = on_adopt};

@@ -32,6 +32,18 @@ void client_flush(struct client *client, reel_pos head, reel_pos tail);
 void client_close(struct client *client, enum close_reason reason);
 struct buf *client_lane(struct client *client); // for a line to it alone, which goes out in this turn
 
-// In client_publish.c, as session_ops have them; `context` is the client.
+// --- in client_publish.c
+extern const struct publisher_ops client_publisher_ops;
+// Takes a request for publish(), as session_ops.publish and session_ops.take_back. `context` is the client.
 bool client_publish(void *context, const struct message *message, struct str user);
-bool client_take_back(void *context, const struct message *message, struct str user);
+// Closes the connection if a request got a result that the client cannot be told in another way.
+void client_close_if_refused(struct client *client);
+// Returns whether requests are outstanding or, with `until_sent`, their results are not sent yet. The client is
+// then not read, and client_retry is called when that may have changed.
+bool client_awaits_results(struct client *client, bool until_sent);
+
+// --- in client_subscribe.c
+// Notes what a LOGIN line asks to receive. Returns -1 if out of memory.
+int client_note_subscription(struct client *client, const struct message *login, struct str line);
+// Starts sending messages to a client that has logged in. Returns false if it has refused the subscription.
+bool client_subscribe(struct client *client);

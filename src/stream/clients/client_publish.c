@@ -1,50 +1,71 @@
-// Passes a TCP client's publish and delete requests to the worker thread that serves it (struct shard), and
-// sends the response. See client.h.
+// Passes a TCP client's requests to publish(), and sends the results. See client.h.
 #include "stream/clients/client.h"
 
-#define KEPT    "the message is not yours, was not published here, is already deleted, or is too old"
-#define KEPT_MS 20 // pause after a failed delete, which searches the whole ring buffer
+#include <stddef.h>
 
-static struct speaker speaker_of(struct client *client, struct str user) {
-    return (struct speaker){.uuid = client->account,
-                            .as_of = client->as_of,
-                            .user = user,
-                            .paid_us = &client->paid_us,
-                            .listen = client->listen};
+#define FAILED_DELETE_PAUSE_MS 20 // A failed delete may have searched the whole ring buffer.
+
+static struct client *client_of(struct publisher *publisher) {
+    return (struct client *)((char *)publisher - offsetof(struct client, publisher));
 }
 
-static bool client_said(struct client *client, enum said said) {
-    struct shard *shard = client->shard;
-    if (said == SAID_BUSY) return false;
-    if (said == SAID_MEMORY) shard_doom(shard, client, CLOSE_MEMORY);
-    uint64_t rest_ms = said == SAID_INVALID ? KEPT_MS : shard_rest_ms(shard, client->paid_us);
-    if (rest_ms > 0 && !client->resting) { // rate limit: stop reading for this long
-        client->resting = true;
-        shard_deadline(shard, client, &shard->resting, rest_ms);
+// Stops reading from the client for this long.
+static void pause_client(struct client *client, uint64_t pause_ms) {
+    if (pause_ms == 0 || client->resting || client->phase != CLIENT_OPEN) return;
+    client->resting = true;
+    shard_deadline(client->shard, client, &client->shard->resting, pause_ms);
+}
+
+static void on_report(struct publisher *publisher, const struct publish_result *result) {
+    struct client *client = client_of(publisher);
+    struct buf line = {0};
+    int rc = publish_respond(publisher, client->listen, result, &line);
+    if (result->status == PUBLISH_IN_DOUBT) {
+        client->resets = true;
+        shard_doom(client->shard, client, CLOSE_REFUSED);
+    } else if (rc < 0 || result->status == PUBLISH_NO_MEMORY) {
+        shard_doom(client->shard, client, CLOSE_MEMORY);
+    } else if (rc > 0) {
+        client->fatal_refusal = result->status;
+    } else if (line.len > 0 && client->phase == CLIENT_OPEN &&
+               buf_append_str(client_lane(client), buf_str(&line)) != 0) {
+        shard_doom(client->shard, client, CLOSE_MEMORY);
     }
-    return true;
+    buf_free(&line);
+    if (result->status == PUBLISH_NO_MESSAGE) pause_client(client, FAILED_DELETE_PAUSE_MS);
+}
+
+static void on_resume(struct publisher *publisher) {
+    struct client *client = client_of(publisher);
+    client_close_if_refused(client);
+    if (client->awaits_results) shard_stall(client->shard, client);
+}
+
+const struct publisher_ops client_publisher_ops = {.report = on_report, .resume = on_resume};
+
+void client_close_if_refused(struct client *client) {
+    if (client->fatal_refusal == PUBLISH_REVOKED)
+        client_ended(client);
+    else if (client->fatal_refusal != PUBLISH_DONE && client->phase == CLIENT_OPEN)
+        session_ended(&client->session, publish_reason(client->fatal_refusal));
 }
 
 bool client_publish(void *context, const struct message *message, struct str user) {
     struct client *client = context;
-    struct speaker speaker = speaker_of(client, user);
-    // Delay publishing the client's message, because it may reply to one that has not reached this server
-    // yet.
-    if (client->listen != NULL && subscriber_is_ahead(client->listen)) return false;
-    enum said said = shard_publish(client->shard, &speaker, message);
-    if (said != SAID_BUSY) client->said++;
-    if (said_why(said) != NULL && !client->in_rooms)
-        client->silenced = true;
-    else if (said_why(said) != NULL && said_write_refused(client_lane(client), said, client->said) != 0)
-        said = SAID_MEMORY;
-    return client_said(client, said);
+    struct sender sender = {.publisher = &client->publisher,
+                            .account = client->account,
+                            .credential = client->credential,
+                            .user = user,
+                            .paid_us = &client->paid_us,
+                            .subscriber = client->listen};
+    enum publish_progress progress = publish(client->shard, &sender, message);
+    client->awaits_results = progress == PUBLISH_WAIT;
+    if (progress == PUBLISH_TAKEN) pause_client(client, shard_rest_ms(client->shard, client->paid_us));
+    return progress == PUBLISH_TAKEN;
 }
 
-bool client_take_back(void *context, const struct message *message, struct str user) {
-    struct client *client = context;
-    struct speaker speaker = speaker_of(client, user);
-    enum said said = shard_take_back(client->shard, &speaker, false, &message->name);
-    if (said == SAID_INVALID && message_write_delete(client_lane(client), &message->name, KEPT) != 0)
-        said = SAID_MEMORY;
-    return client_said(client, said);
+bool client_awaits_results(struct client *client, bool until_sent) {
+    client->awaits_results = client->publisher.outstanding > 0 ||
+                             (until_sent && room_subscription_owes(room_subscription_of(client->listen)));
+    return client->awaits_results;
 }

@@ -114,9 +114,12 @@ static bool secret_matches(const struct session *session, struct str secret) {
 // The name to stamp (client-protocol.md, "Clients"), or an empty slice: this session may not say that.
 //   session alice, message alice with her secret   alice
 //   any session,   message anonymous               anonymous
+//   any session,   a request about rooms, unnamed  the session's user
 //   anything else                                  refused, the right secret of another user included
 static struct str author(const struct session *session, const struct message *message) {
     bool anonymous;
+    if (message->username.ptr == NULL && command_needs_rooms(message->command))
+        return str_of(session_user(session));
     if (!speaks_for(session, message->username, &anonymous)) return (struct str){0};
     if (anonymous) return STR(LOGIN_ANONYMOUS);
     return secret_matches(session, message->secret) ? str_of(session_user(session)) : (struct str){0};
@@ -252,6 +255,10 @@ static const struct row ROWS[COMMAND_COUNT] = {
                                   take_activity},
     [COMMAND_ROOM_MESSAGE] = {IN, COMMAND_AUTHENTICATION_FAIL, "ROOM_MESSAGE needs a LOGIN before it",
                               take_activity},
+    [COMMAND_ACTIVITY_EDIT] = {IN, COMMAND_AUTHENTICATION_FAIL, "ACTIVITY_EDIT needs a LOGIN before it",
+                               take_activity},
+    [COMMAND_ROOM_READ] = {IN, COMMAND_AUTHENTICATION_FAIL, "ROOM_READ needs a LOGIN before it",
+                           take_activity},
     [COMMAND_ACTIVITY_DELETE] = {IN, COMMAND_AUTHENTICATION_FAIL, "ACTIVITY_DELETE needs a LOGIN before it",
                                  take_delete},
     [COMMAND_LOGOUT] = TAKEN_ANY(take_farewell),

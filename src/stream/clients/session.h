@@ -37,7 +37,7 @@ struct session_ops {
     // The client is logged in as `user` (`again`: it was already). Listening begins here, at the latest; a
     // REDIRECT is the owner's to send: true when it was, and the session is then over (it says `finish`).
     bool (*entered)(void *context, bool again);
-    // Stamp and append the activity of `message`. False: not now (the reel is busy); nothing happened, the
+    // Publish or edit the activity of `message`, or move a read marker. False: not now (the reel is busy); nothing happened, the
     // same message is given again later.
     bool (*publish)(void *context, const struct message *message, struct str user);
     // Take back the activity message->name, or say why not. False as for `publish`.

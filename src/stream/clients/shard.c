@@ -13,7 +13,8 @@
 #include <string.h>
 #include <utlist.h>
 
-#define WEIGH_MS 250 // metrics are seldom read more often
+#define ROOM_ROUNDS 16u
+#define WEIGH_MS    250 // metrics are seldom read more often
 
 // --- lists -------------------------------------------------------------------------------------------------
 
@@ -121,6 +122,7 @@ static void deadlines_arm(struct shard *shard) {
     if (shard->look_ms != 0 && shard->look_ms < when) when = shard->look_ms;
     if (shard->beat_ms != 0 && shard->beat_ms < when) when = shard->beat_ms;
     if (shard->listeners.due_ms != 0 && shard->listeners.due_ms < when) when = shard->listeners.due_ms;
+    if (shard->rooms.due_ms != 0 && shard->rooms.due_ms < when) when = shard->rooms.due_ms;
     if (shard->unweighed && shard->weighed_ms + WEIGH_MS < when) when = shard->weighed_ms + WEIGH_MS;
     if (shard->stalled != NULL && atomic_load(&shard->hub->logins))
         when = now + 1; // another loop's pass is in the way: it takes a moment
@@ -150,7 +152,7 @@ static void shard_retry_stalled(struct shard *shard) {
     while (stalled != NULL) {
         struct client *client = stalled;
         stalled = client->stalled_next;
-        client->waits_for_reel = false;
+        client->waits_for_reel = client->awaits_results = false;
         client_retry(client);
     }
 }
@@ -243,6 +245,15 @@ static void shard_drain_turn(struct shard *shard) {
     shard->drained = NULL;
 }
 
+// Sends room events in a limited number of rounds, so that a flood does not keep the worker from reading.
+static void shard_deliver_rooms(struct shard *shard) {
+    unsigned rounds = 0;
+    do {
+        room_feed_deliver(&shard->rooms);
+        shard_flush(shard);
+    } while (room_feed_has_work(&shard->rooms) && ++rounds < ROOM_ROUNDS);
+}
+
 static void shard_turn(void *context) {
     struct shard *shard = context;
     shard->listeners.now_ms = loop_now(shard->loop);
@@ -255,10 +266,9 @@ static void shard_turn(void *context) {
     // What happens inside the pass (a client that goes on because its lane is empty) may append again.
     do {
         shard->appended = false;
-        room_listeners_note(&shard->rooms);
         shard_flush(shard);
         listeners_tell(&shard->listeners);
-        while (room_listeners_give(&shard->rooms)) shard_flush(shard);
+        shard_deliver_rooms(shard);
         if (shard->appended) hub_wake_readers(shard->hub, shard->seen.participant);
     } while (shard->appended);
     if (owes_us != 0) timing_note(&shard->fanout, timing_now_us() - owes_us);
@@ -271,6 +281,7 @@ static void shard_turn(void *context) {
     if (shard->core_news) wake_send(shard->hub->core_wake);
     shard->core_news = false;
     if (shard_may_let_go(shard)) wake_send(shard->seen.wake); // it began to depart within the pass
+    if (room_feed_has_work(&shard->rooms)) wake_send(shard->seen.wake);
     deadlines_arm(shard);
 }
 
@@ -280,6 +291,10 @@ static void shard_nothing(void *context) {
 
 // --- accounts that have changed ----------------------------------------------------------------------------
 
+bool shard_has_ended(const struct shard *shard, const struct uuid *account, uint64_t as_of) {
+    return former_since(&shard->former, account, as_of);
+}
+
 static bool ended_holds(const struct ended *ended, const struct client *client) {
     // An idle connection stores only these two fields of its principal, to save memory.
     return principal_is_ended(&(struct principal){.id = client->account, .as_of = client->as_of}, ended);
@@ -288,9 +303,8 @@ static bool ended_holds(const struct ended *ended, const struct client *client) 
 static void on_told(uint64_t clock, const struct ended *ended, void *context) {
     struct shard *shard = context;
     if (clock > shard->told) shard->told = clock;
-    shard->rooms.told = shard->told;
+    room_feed_told(&shard->rooms, shard->told, ended);
     if (ended == NULL) return;
-    room_listeners_ended(&shard->rooms, ended);
     struct client *client, *next;
     DL_FOREACH_SAFE2(shard->all, client, next, all_next) {
         if (client->session.entered && ended_holds(ended, client)) client_ended(client);
@@ -312,7 +326,7 @@ static void shard_free(struct shard *shard) {
     timer_close(shard->timer);
     if (shard->parser != NULL) parser_close(shard->parser);
     buf_free(&shard->frame);
-    room_listeners_fini(&shard->rooms);
+    room_feed_fini(&shard->rooms);
     listeners_close(&shard->listeners);
     veil_scratch_free(&shard->veil);
     if (shard->input != NULL) secret_wipe(shard->input, SHARD_INPUT);
@@ -342,10 +356,14 @@ static int shard_fill(struct shard *shard, struct err *err) {
     shard->watch = proposer_watch(shard->hub->proposer, shard->mailbox, on_told, shard);
     if (shard->watch == NULL) return err_set(err, ERR_MEMORY, "out of memory while starting a worker");
     shard->told = proposer_clock(shard->hub->proposer);
-    shard->rooms = (struct room_listeners){.listeners = &shard->listeners,
-                                           .rooms = &shard->hub->rooms,
-                                           .told = shard->told,
-                                           .seats.directory = shard->hub->directory};
+    shard->rooms = (struct room_feed){.listeners = &shard->listeners,
+                                      .proposer = shard->hub->proposer,
+                                      .live = &shard->hub->live,
+                                      .catch_up = &shard->hub->catch_up,
+                                      .mailbox = shard->mailbox,
+                                      .settings = settings,
+                                      .told = shard->told,
+                                      .seats.directory = shard->hub->directory};
     return 0;
 }
 
@@ -378,6 +396,7 @@ static void on_reload(struct mail *mail, void *context) {
     shard->settings.heartbeat_ms = reload->settings.heartbeat_ms;
     shard->beat_ms = 0;
     shard->settings.anonymous = reload->settings.anonymous;
+    shard->settings.private_directory = reload->settings.private_directory;
     shard->settings.registration = reload->settings.registration;
     memcpy(shard->settings.speakers, reload->settings.speakers, sizeof shard->settings.speakers);
     struct client *client;

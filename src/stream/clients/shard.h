@@ -9,8 +9,9 @@
 #include "stream/clients/subscriber.h"
 #include "stream/clients/veil.h"
 #include "stream/hub.h"
+#include "stream/publish.h"
 #include "stream/ring/reader.h"
-#include "stream/rooms/rooms_listen.h"
+#include "stream/rooms/feed.h"
 #include "stream/say.h"
 #include "wire/frame.h"
 
@@ -42,30 +43,34 @@ struct client {
     enum client_phase phase;
     struct uuid account; // logged in as; zero: as nobody in particular
     uint64_t as_of;      // of the login (request.h)
+    uint64_t credential; // the account's credential version at the login
     uint64_t created;    // event clock of that account
     enum client_place place;
-    enum close_reason doom;     // why it is in the shard's list of the doomed
-    bool in_clear;              // it does not speak TLS: its first bytes have told
-    bool paused;                // waits, and is not read meanwhile
-    bool refused;               // the last reply was a refusal
-    bool ended;                 // its account has changed
-    bool eof;                   // the client closed its side
-    bool counted;               // in the load
-    bool beats;                 // it wants to hear every heartbeat_ms that we are there
-    bool tallies;               // it wants to know where in the reel it begins to hear
-    bool goes_on;               // it wants cursors
-    bool in_rooms;              // and rooms
-    bool silenced;              // it may not say what it has said, and cannot be told so but by the end
-    uint32_t said;              // activities, to rooms and to all, that were taken or refused
-    char *since;                // where it goes on; NULL: from now on
-    struct subscriber *listen;  // it hears with cursors
-    bool touched, doomed;       // in the shard's lists of that name
-    bool waits_for_reel;        // in the shard's list of stalled clients
-    bool resting;               // has said more than its share: not read until that is paid
-    uint64_t paid_us;           // what it has said is paid by then, at publish_limit
-    size_t thrown;              // bytes, while FINISHING or LINGERING (net/sock.h)
-    uint64_t deadline_ms;       // in the shard's list of `phase`, or of the resting; 0: in none
-    struct client *prev, *next; // place
+    enum close_reason doom; // why it is in the shard's list of the doomed
+    bool in_clear;          // it does not speak TLS: its first bytes have told
+    bool paused;            // waits, and is not read meanwhile
+    bool refused;           // the last reply was a refusal
+    bool ended;             // its account has changed
+    bool eof;               // the client closed its side
+    bool counted;           // in the load
+    bool beats;             // it wants to hear every heartbeat_ms that we are there
+    bool tallies;           // it wants to know where in the reel it begins to hear
+    bool goes_on;           // it wants cursors
+    bool in_rooms;          // and rooms
+    bool rooms_only;        // It has subscribed to a single room.
+    bool awaits_results;    // Its next line, or its end, waits for the results of its requests.
+    bool resets;            // The connection must end with a reset, because a normal close means success.
+    enum publish_status fatal_refusal; // a result that closes the connection, or PUBLISH_DONE
+    struct publisher publisher;
+    struct subscribe_request *wish;     // what its LOGIN asked for, until it subscribes; NULL: the defaults
+    struct subscriber *listen;          // it hears with cursors
+    bool touched, doomed;               // in the shard's lists of that name
+    bool waits_for_reel;                // in the shard's list of stalled clients
+    bool resting;                       // has said more than its share: not read until that is paid
+    uint64_t paid_us;                   // what it has said is paid by then, at publish_limit
+    size_t thrown;                      // bytes, while FINISHING or LINGERING (net/sock.h)
+    uint64_t deadline_ms;               // in the shard's list of `phase`, or of the resting; 0: in none
+    struct client *prev, *next;         // place
     struct client *due_prev, *due_next; // deadlines
     struct client *all_prev, *all_next; // every client of the shard
     struct client *touched_next, *doomed_next, *stalled_next;
@@ -98,17 +103,17 @@ struct shard {
     struct departure *departing;
     atomic_uint departing_count;
     struct deadlines newcomers, resting,
-        finishing;               // first message; share of talking; finishing and lingering
-    struct listeners listeners;  // with cursors
-    struct room_listeners rooms; // of those
-    reel_pos flushed, tail;      // as of the last pass
-    uint64_t losses;             // likewise: known.lost
-    bool appended;               // something went into the reel in this turn
-    bool core_news;              // the load changed or somebody was redirected
-    uint64_t beat_ms;            // when it is said next that we are there; 0: to nobody
-    uint64_t look_ms;            // when who owes us an acknowledgement is looked at; 0: nobody may
-    uint64_t weighed_ms;         // when it was last looked at who is behind
-    bool unweighed;              // that may have changed since
+        finishing;              // first message; share of talking; finishing and lingering
+    struct listeners listeners; // with cursors
+    struct room_feed rooms;     // for those that asked for rooms
+    reel_pos flushed, tail;     // as of the last pass
+    uint64_t losses;            // likewise: known.lost
+    bool appended;              // something went into the reel in this turn
+    bool core_news;             // the load changed or somebody was redirected
+    uint64_t beat_ms;           // when it is said next that we are there; 0: to nobody
+    uint64_t look_ms;           // when who owes us an acknowledgement is looked at; 0: nobody may
+    uint64_t weighed_ms;        // when it was last looked at who is behind
+    bool unweighed;             // that may have changed since
     bool draining;
     uint64_t drain_until_ms;
     struct mail *drained; // to be posted to the core when the last client is gone
@@ -119,14 +124,6 @@ struct shard {
     struct hub_shard seen; // by the others, who write to it: apart from what only this thread needs
 };
 
-// In shard_publish.c. Stamps what is said with the user and appends it to the reel, or to that of rooms; the turn that we are in sends it. It
-// costs its length, and a little, for each who hears it: who says it has paid by *paid_us, at publish_limit. SAID_BUSY: in the next turn,
-// for the reel is busy, or an account has changed and its session is to end first, or it may answer what is not here yet.
-enum said shard_publish(struct shard *shard, const struct speaker *speaker, const struct message *message);
-// The activity of that name, which the speaker has said at our roll, or, for an admin, anybody of it, is taken back: who heard it is
-// told, who comes later is spared it. SAID_INVALID: it is not there, or somebody else's.
-enum said shard_take_back(struct shard *shard, const struct speaker *speaker, bool admin,
-                          const struct message_run *name);
 // How long who has paid by `paid_us` is to be silent: a flood from one takes no more of the server than a second's
 // share at once, and the others are heard. 0: not at all.
 uint64_t shard_rest_ms(const struct shard *shard, uint64_t paid_us);

@@ -134,7 +134,7 @@ static int write_cursor(struct subscriber *listen) {
     struct listeners *listeners = listen->listeners;
     struct subscriber_shared *shared = listeners->shared;
     cursor_begin(&shared->raw);
-    for (uint32_t origin = 0; origin < shared->origins; origin++) {
+    for (uint32_t origin = 0; origin < shared->origins && !listen->ask.rooms_only; origin++) {
         const struct watermarks *heard = &shared->heard.of[origin];
         struct watermarks both;
         if (listen->way.lists != NULL && origin < listen->theirs.count) {
@@ -284,6 +284,8 @@ struct str subscriber_next(struct subscriber *listen, reel_pos *cursor, reel_pos
     struct subscriber_shared *shared = listen->listeners->shared;
     if (listen->rest.len > 0) return buf_str(&listen->rest);
     listen->way.cursor = *cursor;
+    if (listen->ask.rooms_only)
+        link_output_go(&listen->way, head > *cursor ? head : *cursor, shared->losses.count);
     if (listen->unknown) {
         listen->failed = subscriber_find_out(listen) != 0;
         *cursor = listen->way.cursor;
@@ -497,7 +499,7 @@ enum subscriber_result subscriber_more(struct subscriber *listen, struct buf *ou
     reel_pos from = listen->cursor;
     if (result == SUBSCRIBER_DONE) result = more(listen, out, most);
     if (result == SUBSCRIBER_LAPPED) atomic_fetch_add_explicit(listeners->lapped, 1, memory_order_relaxed);
-    if (result != SUBSCRIBER_LAPPED && listen->cursor > from)
+    if (result != SUBSCRIBER_LAPPED && listen->cursor > from && !listen->ask.rooms_only)
         atomic_fetch_add_explicit(listeners->deliveries,
                                   reel_frames_between(listeners->reel, from, listen->cursor),
                                   memory_order_relaxed);

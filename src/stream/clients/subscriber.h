@@ -20,6 +20,8 @@
 
 // --- events ------------------------------------------------------------------------------------------------
 
+struct room_event;
+
 enum subscriber_kind { SUBSCRIBER_PLACE, SUBSCRIBER_ACTIVITY, SUBSCRIBER_MISSED, SUBSCRIBER_GONE };
 
 struct subscriber_thing {
@@ -31,11 +33,9 @@ struct subscriber_thing {
     uint64_t number;                  // for GONE: the number of the deleted message
     const struct message_run *missed; // for MISSED: per server, `last` counts the lost messages
     size_t missed_count;
-    // In the initial event (PLACE): the subscriber asked for chat room messages. In ACTIVITY and MISSED
-    // events: the event concerns a chat room.
-    bool rooms;
-    struct str to;            // for a room message: the group's name
-    const struct uuid *group; // for a room message: the group's UUID
+    bool rooms; // for PLACE: the subscriber asked for room messages
+    const struct room_event
+        *room_event; // If not NULL, the event concerns rooms, and only `cursor` also counts.
     // In the initial event (PLACE): the subscriber's own context. All other events are shared by the
     // subscribers at the same position.
     void *context;
@@ -44,7 +44,7 @@ struct subscriber_thing {
 // Appends an event to `out` in one protocol's encoding. Returns -1 if out of memory.
 typedef int subscriber_write(struct buf *out, const struct subscriber_thing *thing);
 
-// Callbacks for a subscriber that asked for chat room messages (rooms_listen.h). A cursor (resume token) has
+// Callbacks for a subscriber that asked for chat room messages (rooms/subscription.h). A cursor (resume token) has
 // the form PUBLIC.ROOMS. `half` provides the ROOMS part, and `more` delivers room messages. Both return -1 if
 // out of memory.
 struct subscriber;
@@ -64,9 +64,10 @@ struct subscriber_ask {
     void (*more)(void *context);
     void *context;
     struct subscriber_rooms *rooms; // NULL without chat rooms; the cursor's room position is then unchanged
+    bool rooms_only;                // The subscriber receives no public messages.
 };
 
-// --- for protocols other than TCP (start with stream_listen in say.h) --------------------------------------
+// --- for protocols other than TCP (start with stream_subscribe in say.h) --------------------------------------
 
 enum subscriber_result {
     SUBSCRIBER_DONE, // nothing more for now; ask->more signals new events
@@ -114,7 +115,7 @@ void listeners_tell(struct listeners *listeners);
 // timeout has expired.
 bool listeners_news(const struct listeners *listeners);
 
-// Creates a subscriber for a protocol other than TCP (stream_listen). Returns NULL if out of memory.
+// Creates a subscriber for a protocol other than TCP (stream_subscribe). Returns NULL if out of memory.
 struct subscriber *subscriber_other(struct listeners *listeners, const struct subscriber_ask *ask);
 // Creates a subscriber for a TCP client, and sets *cursor to its position in the ring buffer. `first`
 // receives the bytes that must be sent before anything else. Returns NULL if out of memory.

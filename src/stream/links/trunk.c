@@ -68,7 +68,6 @@ static void cable_close(struct cable *cable) {
     buf_wipe(&cable->lane);
     buf_wipe(&cable->stalled);
     buf_free(&cable->rest);
-    rooms_link_fini(&cable->rooms);
     free(cable);
 }
 
@@ -169,7 +168,7 @@ void trunk_wait(void *context, uint32_t link) {
     if (cable == NULL) return;
     cable->end = cable->way.cursor;
     cable->has_rooms = cable->way.member;
-    cable->rooms.way.link = link;
+    cable->live = (struct link_output){.link = link, .cursor = reel_head(stream->hub.live.reel)};
 }
 
 void trunk_resume(void *context, uint32_t link, const struct watermarks_list *theirs) {
@@ -279,18 +278,24 @@ bool trunk_publish(void *context, const struct message *message, struct str user
 static bool cable_rooms(struct cable *cable, const struct message *message, uint64_t now_ms) {
     struct trunk *trunk = cable->trunk;
     struct stream *stream = trunk->stream;
-    enum rooms_taken taken =
-        !cable->has_rooms ? ROOMS_WRONG
-                          : rooms_link_message(&cable->rooms, &stream->hub.rooms, trunk->parser, message,
-                                               &trunk->frame, stream->settings.reel_segment_size);
-    if (taken == ROOMS_WRONG)
+    if (!cable->has_rooms) {
         node_invalid(
             &stream->node, cable->id,
             "room messages are accepted only from nodes of the same cluster, after the resume handshake",
             now_ms);
-    cable->choked |= taken == ROOMS_MEMORY;
-    trunk->appended |= taken == ROOMS_TAKEN;
-    return taken != ROOMS_AGAIN;
+        return true;
+    }
+    if (message->command != COMMAND_ROOM_BROADCAST) return true; // a list from a node of an earlier release
+    enum live_result result =
+        live_ring_receive(&stream->hub.live, cable->id, trunk->parser, message, &trunk->frame);
+    cable->choked |= result == LIVE_NO_MEMORY;
+    trunk->appended |= result == LIVE_TAKEN;
+    return result != LIVE_BUSY;
+}
+
+static bool message_is_of_rooms(const struct message *message) {
+    return message->command == COMMAND_ROOM_BROADCAST ||
+           (message->command == COMMAND_HERALD && message->rooms.ptr != NULL);
 }
 
 // False: the reel is busy and the line was kept.
@@ -405,25 +410,20 @@ void trunk_adopt(struct mail *mail, void *context) {
 
 static void trunk_retry(struct trunk *trunk) {
     struct cable *cable, *next;
-    HASH_ITER(hh, trunk->cables, cable, next) {
-        cable_retry(cable);
-        if (cable->has_rooms && !cable->finishing &&
-            rooms_link_turn(&cable->rooms, &trunk->stream->hub.rooms, &cable->lane) != 0)
-            cable->choked = true;
-    }
+    HASH_ITER(hh, trunk->cables, cable, next) cable_retry(cable);
 }
 
 static void trunk_flush_all(struct trunk *trunk) {
-    struct reel *reel = trunk->stream->hub.reel, *rooms = trunk->stream->hub.rooms.reel;
+    struct reel *reel = trunk->stream->hub.reel, *live = trunk->stream->hub.live.reel;
     struct trunk_pass pass;
     struct cable *cable, *next;
-    pass.rooms_tail = reel_enter(rooms, REEL_CORE, 0);
-    pass.rooms_head = reel_head(rooms); // first: what was public before a word is then below the other head
+    pass.live_tail = reel_enter(live, REEL_CORE, 0);
+    pass.live_head = reel_head(live); // first: what was public before a word is then below the other head
     pass.tail = reel_enter(reel, REEL_CORE, 0);
     pass.head = reel_head(reel);
     HASH_ITER(hh, trunk->cables, cable, next) cable->result = cable_flush(cable, &pass);
     reel_leave(reel, REEL_CORE);
-    reel_leave(rooms, REEL_CORE);
+    reel_leave(live, REEL_CORE);
 }
 
 // All that was to be said on it is sent.
@@ -464,7 +464,6 @@ void trunk_turn(struct trunk *trunk) {
     trunk->appended = false;
     trunk->deadline_ms = UINT64_MAX;
     if (trunk->segment != reel_head(trunk->stream->hub.reel) >> 32) trunk_note(trunk);
-    rooms_turn(&trunk->stream->hub.rooms);
     if (trunk->cables == NULL) return;
     trunk_flush_all(trunk);
     struct cable *cable, *next;
@@ -507,7 +506,7 @@ void trunk_finish(struct trunk *trunk) {
         bool hears = cable->up && cable->end == UINT64_MAX;
         trunk_cut(stream, id, close_words(CLOSE_STOPPING));
         if (hears) cable->end = reel_head(stream->hub.reel); // what the clients said last is still sent
-        cable->parts = hears && cable->rooms.emptied == atomic_load(&stream->hub.rooms.emptied);
+        cable->parts = hears;
         cable->deadline_ms = stream->drain_until_ms;
         node_link_down(&stream->node, id, close_words(CLOSE_STOPPING), loop_now(stream->loop));
     }

@@ -50,26 +50,27 @@ static enum reader_result cable_flush_reel(struct cable *cable, reel_pos head) {
     return result;
 }
 
-static enum reader_result cable_flush_rooms(struct cable *cable, reel_pos head) {
-    struct rooms *rooms = &cable->trunk->stream->hub.rooms;
-    struct source from = {rooms->reel, &rooms->known.losses, rooms_link_words(rooms), &cable->trunk->words,
-                          head};
-    return way_flush(cable, &cable->rooms.way, &from);
+// Live-only messages arrive at most once, so a link skips those that were overwritten and reports no loss.
+static enum reader_result cable_flush_live(struct cable *cable, const struct trunk_pass *pass) {
+    static const struct losses no_losses;
+    const struct reel *reel = cable->trunk->stream->hub.live.reel;
+    struct source from = {
+        reel, &no_losses, {.frame = live_frame_forward}, &cable->trunk->words, pass->live_head};
+    if (reel_lapped(reel, &cable->live.cursor, pass->live_tail)) cable->live.cursor = pass->live_tail;
+    return way_flush(cable, &cable->live, &from);
 }
 
 enum reader_result cable_flush(struct cable *cable, const struct trunk_pass *pass) {
     const struct hub *hub = &cable->trunk->stream->hub;
     int fd = sock_fd(cable->sock);
     bool hears = cable->up && cable->way.cursor < cable->end;
-    bool rooms = cable->rooms.begun && (cable->end == UINT64_MAX || (cable->parts && !cable->shut));
+    bool rooms = cable->has_rooms && (cable->end == UINT64_MAX || (cable->parts && !cable->shut));
     if (hears && reel_lapped(hub->reel, &cable->way.cursor, pass->tail)) return READER_LAPPED;
-    if (rooms && reel_lapped(hub->rooms.reel, &cable->rooms.way.cursor, pass->rooms_tail))
-        return READER_LAPPED;
     if (cable->blocked) return READER_BLOCKED;
     enum sent sent = send_held(fd, &cable->rest, (struct str){0});
     if (sent == SENT_ALL && !cable->held) sent = send_held(fd, &cable->lane, (struct str){0});
     if (sent != SENT_ALL || cable->held) return (enum reader_result)sent;
     enum reader_result result =
         hears ? cable_flush_reel(cable, pass->head < cable->end ? pass->head : cable->end) : READER_DONE;
-    return result == READER_DONE && rooms ? cable_flush_rooms(cable, pass->rooms_head) : result;
+    return result == READER_DONE && rooms ? cable_flush_live(cable, pass) : result;
 }

@@ -2,7 +2,6 @@
 #pragma once
 
 #include "stream/links/link_output.h"
-#include "stream/rooms/rooms_link.h"
 #include "stream/stream_private.h"
 
 // One link's socket.
@@ -21,16 +20,16 @@ struct cable {
     bool shut;                 // our side is closed
     enum reader_result result; // of this turn's flush
     struct link_output way;
-    reel_pos end;   // hears the reel up to here; UINT64_MAX: for ever
-    bool has_rooms; // a member's that resumes
-    bool parts;     // we stop: what was said in rooms goes out to its end, too
-    struct rooms_link rooms;
-    struct buf rest;      // of a frame that was cut in two by a full socket
-    struct buf lane;      // lines of this link alone, between frames
-    struct buf stalled;   // a line that the reel had no room for
-    uint64_t deadline_ms; // finishing
-    size_t thrown;        // likewise: bytes (net/sock.h)
-    UT_hash_handle hh;    // by id
+    reel_pos end;            // hears the reel up to here; UINT64_MAX: for ever
+    bool has_rooms;          // a member's that resumes
+    bool parts;              // we stop: what was said in rooms goes out to its end, too
+    struct link_output live; // its position in the live ring buffer, if has_rooms
+    struct buf rest;         // of a frame that was cut in two by a full socket
+    struct buf lane;         // lines of this link alone, between frames
+    struct buf stalled;      // a line that the reel had no room for
+    uint64_t deadline_ms;    // finishing
+    size_t thrown;           // likewise: bytes (net/sock.h)
+    UT_hash_handle hh;       // by id
 };
 
 struct trunk {
@@ -51,6 +50,6 @@ struct trunk {
 
 // A link's part of a pass over both reels.
 struct trunk_pass {
-    reel_pos head, tail, rooms_head, rooms_tail;
+    reel_pos head, tail, live_head, live_tail;
 };
 enum reader_result cable_flush(struct cable *cable, const struct trunk_pass *pass);

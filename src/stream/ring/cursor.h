@@ -3,7 +3,7 @@
 //
 //   AQjTq1lYEhgv…    base64url of   1, then for each run of a server (tree/watermarks.h) 5 bytes that stand for it and its last place
 //                                   as a varint, then 2 bytes that show whether it was damaged
-//   AQjTq1lYEhgv….x  what stands behind a dot is of rooms (rooms_walk.h); to who has not asked for them it is given back as it came
+//   AQjTq1lYEhgv….x  what stands behind a dot is of rooms (rooms/room_cursor.h); to who has not asked for them it is given back as it came
 //
 // Of a server's runs before the latest four all counts as heard. Tags tell neither whose a run is nor how old, so a cursor that has
 // four of one server also has their floor: the tag of run CURSOR_FLOOR, with the oldest of the four where a place would be. Without

@@ -22,7 +22,7 @@ static struct room *room_find(const struct seats *seats, const struct uuid *grou
     return room;
 }
 
-static struct person *person_find(const struct seats *seats, const struct uuid *account) {
+struct person *seats_find(const struct seats *seats, const struct uuid *account) {
     struct person *person;
     HASH_FIND(hh, seats->persons, account, sizeof *account, person);
     return person;
@@ -58,7 +58,8 @@ const struct seat *seat_named(const struct person *person, struct str name) {
 
 bool seat_speaks(const struct seat *seat) {
     const struct uuid *speakers = &seat->room->speakers;
-    return !seat->muted && (uuid_is_nil(speakers) || seat_in(seat->person, speakers) != NULL);
+    return !seat->muted &&
+           (uuid_is_nil(speakers) || seat->moderator || seat_in(seat->person, speakers) != NULL);
 }
 
 // --- one person --------------------------------------------------------------------------------------------
@@ -80,13 +81,13 @@ static void person_rise(struct seats *seats, struct person *person) {
     free(person->seats);
     person->seats = NULL;
     person->count = 0;
-    person->since = UINT64_MAX;
 }
 
 static int room_update(struct room *room, const struct group *group) {
     struct login name;
     room->members = group->members;
     room->speakers = group->speakers;
+    room->live_only = group->room.live_only;
     if (room->name != NULL && room->fold != NULL && strcmp(room->name, group->name) == 0) return 0;
     free(room->name);
     free(room->fold);
@@ -121,7 +122,8 @@ static bool sit(const struct group *group, const struct membership *membership, 
                         .person = sitting->person,
                         .since =
                             membership->joined > sitting->enabled ? membership->joined : sitting->enabled,
-                        .muted = membership->muted};
+                        .muted = membership->muted,
+                        .moderator = membership->moderator};
     if (buf_reserve(&sitting->taken, sizeof seat) == 0) seat.room = room_of(sitting->seats, &group->uuid);
     sitting->failed = seat.room == NULL || buf_append(&sitting->taken, &seat, sizeof seat) != 0 ||
                       room_update(seat.room, group) != 0;
@@ -143,7 +145,6 @@ static int person_read(struct seats *seats, struct person *person, struct err *e
     for (size_t i = 0; i < person->count; i++) {
         struct seat *seat = &person->seats[i];
         DL_APPEND(seat->room->seats, seat);
-        if (seat->since < person->since) person->since = seat->since;
     }
     if (sitting.failed) return err_set(err, ERR_MEMORY, "out of memory");
     return found < 0 ? -1 : 0;
@@ -157,16 +158,25 @@ static void note_stale(struct seats *seats, struct person *person) {
     LL_PREPEND2(seats->stale, person, stale_next);
 }
 
+static void note_changed(struct seats *seats, struct person *person, uint64_t clock) {
+    if (person == NULL) return;
+    seats->changed = person->changed = clock;
+    note_stale(seats, person);
+}
+
 static bool note_change(const struct logged *logged, void *context) {
     struct seats *seats = context;
     bool of_group = logged->kind == CHANGE_GROUP_MODIFY || logged->kind == CHANGE_GROUP_DELETE;
     const struct room *room = of_group ? room_find(seats, &logged->group) : NULL;
     for (const struct seat *seat = room != NULL ? room->seats : NULL; seat != NULL; seat = seat->next)
-        note_stale(seats, seat->person);
+        note_changed(seats, seat->person, logged->clock);
     if (logged->kind == CHANGE_MEMBER_ADD || logged->kind == CHANGE_MEMBER_REMOVE)
-        note_stale(seats, person_find(seats, &logged->member));
+        note_changed(seats, seats_find(seats, &logged->member), logged->clock);
+    if ((logged->kind == CHANGE_SETTING_PUT || logged->kind == CHANGE_SETTING_DELETE) &&
+        (str_equal_text(logged->name, "herald.general") || str_equal_text(logged->name, "herald.direct")))
+        seats->changed = seats->all_changed = logged->clock;
     if (logged->kind == CHANGE_MODIFY || logged->kind == CHANGE_DELETE)
-        note_stale(seats, person_find(seats, &logged->uuid));
+        note_stale(seats, seats_find(seats, &logged->uuid));
     return true;
 }
 
@@ -178,6 +188,7 @@ static int follow(struct seats *seats, struct err *err) {
     if (!goes_on || (now.clock > seats->clock &&
                      store_changes(seats->store, seats->clock, LOG_MOST, note_change, seats, err) < 0)) {
         HASH_ITER(hh, seats->persons, person, next) note_stale(seats, person);
+        seats->changed = seats->all_changed = now.clock;
     }
     for (; seats->stale != NULL; seats->stale = seats->stale->stale_next) {
         if (person_read(seats, seats->stale, err) != 0) return -1;
@@ -188,13 +199,13 @@ static int follow(struct seats *seats, struct err *err) {
     return 0;
 }
 
-int seats_look(struct seats *seats) {
+int seats_hold(struct seats *seats) {
     struct err err;
     if (seats->store == NULL) seats->store = store_open_reader(seats->directory, &err);
     int rc = seats->store != NULL ? store_hold(seats->store, 0, &err) : -1;
     if (rc == 0) {
         rc = follow(seats, &err);
-        store_release(seats->store);
+        if (rc != 0) store_release(seats->store);
     }
     if (rc == 0) seats->failing = false;
     if (rc == 0) return 0;
@@ -206,6 +217,16 @@ int seats_look(struct seats *seats) {
     return -1;
 }
 
+void seats_release(struct seats *seats) {
+    store_release(seats->store);
+}
+
+int seats_look(struct seats *seats) {
+    if (seats_hold(seats) != 0) return -1;
+    seats_release(seats);
+    return 0;
+}
+
 // --- coming and going --------------------------------------------------------------------------------------
 
 void seats_leave(struct seats *seats, struct person *person) {
@@ -215,11 +236,11 @@ void seats_leave(struct seats *seats, struct person *person) {
 }
 
 struct person *seats_person(struct seats *seats, const struct uuid *account) {
-    struct person *person = person_find(seats, account);
+    struct person *person = seats_find(seats, account);
     if (person != NULL) return seats->generation != 0 || seats_look(seats) == 0 ? person : NULL;
     person = calloc(1, sizeof *person);
     if (person == NULL) return NULL;
-    *person = (struct person){.account = *account, .since = UINT64_MAX};
+    *person = (struct person){.account = *account};
     HASH_ADD(hh, seats->persons, account, sizeof person->account, person);
     if (person->hh.tbl == NULL) {
         free(person);
@@ -235,7 +256,7 @@ void seats_sweep(struct seats *seats) {
         struct person *person = seats->idle;
         seats->idle = person->idle_next;
         person->idle = false;
-        if (person->listeners != NULL) continue;
+        if (person->subscriptions != NULL) continue;
         person_rise(seats, person);
         assert(seats->persons != NULL); // it is among them
         HASH_DEL(seats->persons, person);

@@ -4,24 +4,25 @@
 //   person ──► seat, seat, ... (by group)         room ──► seat ──► seat ──► ...
 #pragma once
 
-#include "stream/rooms/rooms.h"
+#include "stream/rooms/generation.h"
 
 #include <uthash.h>
 
-struct room_listener;
+struct room_subscription;
 
 struct seat {
     struct uuid group;
     struct room *room;
     struct person *person;
     uint64_t since; // the clock at which it has joined, or was enabled again
-    bool muted;
+    bool muted, moderator;
     struct seat *prev, *next; // of the room
 };
 
 struct room {
     struct uuid uuid, speakers; // as struct group has them
     uint64_t members;           // of the whole roll, about
+    bool live_only;
     char *name, *fold;
     struct seat *seats;
     UT_hash_handle hh;
@@ -31,8 +32,8 @@ struct person {
     struct uuid account;
     struct seat *seats; // none while it is disabled
     size_t count;
-    uint64_t since;                  // of the earliest; UINT64_MAX: it has none
-    struct room_listener *listeners; // rooms_listen.c's; without any it is forgotten by seats_sweep
+    uint64_t changed; // The user's memberships or groups last changed at this database revision.
+    struct room_subscription *subscriptions; // Without any, seats_sweep forgets the user.
     bool stale, idle;
     struct person *stale_next, *idle_next;
     UT_hash_handle hh;
@@ -43,6 +44,8 @@ struct seats {             // zeroed, but for:
     struct store *store;
     uint64_t generation, clock; // generation 0: it has not been read, or could not be
     bool failing;               // and the log says so
+    // The revisions of the latest change that affected any user here, and of the latest that affected all users.
+    uint64_t changed, all_changed;
     struct room *rooms;
     struct person *persons, *stale, *idle;
 };
@@ -51,6 +54,11 @@ void seats_rest(struct seats *seats); // lets go of the store, until it looks ag
 
 // Becomes as the roll is now. Pointers to seats and rooms are of no use afterwards. -1: that is in the log.
 int seats_look(struct seats *seats);
+// Like seats_look, but on success keeps the snapshot of seats->store open until seats_release.
+int seats_hold(struct seats *seats);
+void seats_release(struct seats *seats);
+struct person *seats_find(const struct seats *seats,
+                          const struct uuid *account); // NULL if the user is not cached
 // Which may look first. NULL: the same.
 struct person *seats_person(struct seats *seats, const struct uuid *account);
 void seats_leave(struct seats *seats, struct person *person); // a listener has gone
@@ -61,4 +69,5 @@ const struct room *seats_room(const struct seats *seats,
 // NULL: it is not in it, or there is no such group.
 const struct seat *seat_in(const struct person *person, const struct uuid *group);
 const struct seat *seat_named(const struct person *person, struct str name); // or by its uuid, as text
-bool seat_speaks(const struct seat *seat); // it is not muted, and is of the group's speakers
+bool seat_speaks(
+    const struct seat *seat); // The user is not muted, and is a moderator or one of the speakers.

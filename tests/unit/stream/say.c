@@ -1,6 +1,6 @@
-// What is said on a worker's thread (stream/say.h), beside a client that hears it. The core thread is the
+// What is said on a worker's thread (stream/publish.h), beside a client that hears it. The core thread is the
 // test's: it holds the reel busy by looking at it.
-#include "stream/say.h"
+#include "stream/publish.h"
 
 #include "../store/scratch.h"
 #include "base/log.h"
@@ -37,28 +37,35 @@ struct world {
 struct saying {
     struct mail mail;
     struct world *world;
-    enum said until, said;
+    enum publish_progress until, said;
     unsigned tries; // at most; then how many were left
     uint64_t wait_ms, longest_ms;
     sem_t done;
 };
 
+static void expect_done(struct publisher *publisher, const struct publish_result *result) {
+    (void)publisher;
+    if (result->status != PUBLISH_DONE) abort(); // cmocka's assertions work only on the test's thread.
+}
+
 static void say(struct mail *mail, void *shard) {
     struct saying *saying = (struct saying *)mail;
-    const struct speaker speaker = {.user = STR("alice"), .paid_us = &saying->world->paid_us};
+    struct publisher publisher = {.ops = &(const struct publisher_ops){.report = expect_done}};
+    struct message request = {.command = COMMAND_ACTIVITY_MESSAGE};
+    const struct sender sender = {
+        .publisher = &publisher, .user = STR("alice"), .paid_us = &saying->world->paid_us};
     char activity[1000];
-    struct err err;
     (void)shard;
     snprintf(activity, sizeof activity, ACTIVITY, 0);
     do {
         saying->said =
-            stream_say(saying->world->stream, 0, &speaker, NULL, str_of(activity), &saying->wait_ms, &err);
+            stream_publish(saying->world->stream, 0, &sender, &request, str_of(activity), &saying->wait_ms);
         if (saying->wait_ms > saying->longest_ms) saying->longest_ms = saying->wait_ms;
     } while (saying->said == saying->until && --saying->tries > 0);
     sem_post(&saying->done);
 }
 
-static struct saying say_while(struct world *world, enum said until, unsigned tries) {
+static struct saying say_while(struct world *world, enum publish_progress until, unsigned tries) {
     struct saying saying = {.mail.deliver = say, .world = world, .until = until, .tries = tries};
     assert_int_equal(sem_init(&saying.done, 0, 0), 0);
     mailbox_post(world->worker, &saying.mail);
@@ -144,22 +151,22 @@ static void a_busy_reel_takes_nothing_from_the_speakers_share(void **state) {
     struct reel *reel = world->stream->hub.reel;
     struct saying saying;
     reel_enter(reel, REEL_CORE, 0);
-    do saying = say_while(world, SAID_HEARD, 1); // a turn each, so that the listener keeps up
-    while (saying.said == SAID_HEARD);
+    do saying = say_while(world, PUBLISH_TAKEN, 1); // a turn each, so that the listener keeps up
+    while (saying.said == PUBLISH_TAKEN);
     uint64_t paid_us = world->paid_us;
-    saying = say_while(world, SAID_BUSY, TRIES);
+    saying = say_while(world, PUBLISH_RETRY, TRIES);
     assert_int_equal(saying.tries, 0);
     assert_int_equal(saying.longest_ms, 1); // longer is told as "you say more than your share"
     assert_int_equal(world->paid_us, paid_us);
     reel_leave(reel, REEL_CORE);
-    assert_int_equal(say_while(world, SAID_BUSY, TRIES).said, SAID_HEARD);
+    assert_int_equal(say_while(world, PUBLISH_RETRY, TRIES).said, PUBLISH_TAKEN);
     assert_true(world->paid_us > paid_us);
 }
 
 static void who_has_said_more_than_a_seconds_share_waits(void **state) {
     struct world *world = *state;
-    struct saying saying = say_while(world, SAID_HEARD, TRIES);
-    assert_int_equal(saying.said, SAID_BUSY);
+    struct saying saying = say_while(world, PUBLISH_TAKEN, TRIES);
+    assert_int_equal(saying.said, PUBLISH_RETRY);
     assert_true(saying.tries < TRIES - 50); // 64 KiB/s, a kilobyte each
     assert_true(saying.wait_ms > 1 && saying.wait_ms < 100);
 }

@@ -8,7 +8,6 @@
 
 #include "wire/room.h"
 
-#include <stdio.h>
 #include <string.h>
 
 #define GROUP "01020000-0000-0000-0000-000000000000"
@@ -41,61 +40,54 @@ static struct message written(const char *line) {
     return message;
 }
 
-static void a_word_on_a_link_has_its_group_and_its_clock(void **state) {
+static void a_live_message_on_a_link_keeps_its_header(void **state) {
     (void)state;
-    struct room_envelope envelope = {
-        .word = {{{1, 2}}, 812, 812}, .name = {STR("east"), 5}, .at_ms = 9, .by = 7};
-    assert_int_equal(room_write_word(&out, &envelope, STR("{\"n\":1}")), 0);
-    struct message message =
-        written("{\"command\":\"ROOM_BROADCAST\",\"to\":\"" GROUP "\",\"clock\":812,\"origin\":\"east\","
-                "\"sequence\":5,\"at\":9,\"by\":7,\"activity\":{\"n\":1}}");
-    assert_true(message.clock == 812 && message.of == 0 && message.sequence == 5 && message.by == 7);
-    envelope.word.of = 800;
-    envelope.gone = (struct message_run){STR("east" ROOM_ORIGIN), 3};
-    assert_int_equal(room_write_word(&out, &envelope, STR("{}")), 0);
-    message = written(NULL);
-    assert_true(message.of == 800 && message.gone.last == 3 && str_equal_text(message.gone.id, "east.rooms"));
-}
-
-static void each_line_of_a_long_list_names_the_generation(void **state) {
-    (void)state;
-    static char ids[200][32];
-    struct message_run runs[200];
-    size_t said = 0, taken, lines = 0;
-    for (size_t i = 0; i < 200; i++) {
-        (void)snprintf(ids[i], sizeof ids[i], "server-with-a-long-name-%zu", i);
-        runs[i] = (struct message_run){str_of(ids[i]), i + 1};
-    }
-    for (; said < 200; said += taken, lines++) {
-        assert_int_equal(room_write_runs(&out, STR("abc.7"), true, 0, runs + said, 200 - said, &taken), 0);
+    for (int direct = 0; direct < 2; direct++) {
+        struct live_header sent = {{{1, 2}}, {{3}}, 77, 812, 9000, direct}, read;
+        assert_int_equal(room_write_live(&out, &sent, 5, 9, STR("{\"n\":1}")), 0);
         struct message message = written(NULL);
-        assert_true(str_equal_text(message.rooms, "abc.7") && message.heard.count == taken);
-        assert_true(message.heard.of[0].last == said + 1 && message.more == (said + taken < 200));
+        assert_true(room_read_live(&message, &read) && message.sequence == 5 && message.at_ms == 9);
+        assert_true(read.generation == 77 && read.clock == 812 && read.run == 9000 && read.direct == direct);
+        assert_memory_equal(&read.room, &sent.room, sizeof read.room);
+        assert_memory_equal(&read.author, &sent.author, sizeof read.author);
     }
-    assert_true(lines > 1);
-    assert_int_equal(
-        room_write_runs(&out, STR("abc.7"), false, 811, &(struct message_run){STR("east"), 4}, 1, &taken), 0);
-    assert_int_equal(
-        written("{\"command\":\"HERALD\",\"rooms\":\"abc.7\",\"lost\":[[\"east\",4]],\"clock\":811}").clock,
-        811);
 }
 
-static void a_group_s_name_stays_text(void **state) {
+static void a_room_message_from_an_earlier_release_is_not_a_live_message(void **state) {
     (void)state;
-    struct message_run name = {STR("east" ROOM_ORIGIN), 5};
-    assert_int_equal(room_write_heard(&out, STR("7\"b\\"), STR("A.B"), 9, &name, STR("{}")), 0);
+    struct live_header header;
+    assert_int_equal(buf_append_text(&out,
+                                     "{\"command\":\"ROOM_BROADCAST\",\"to\":\"" GROUP "\",\"clock\":812,"
+                                     "\"origin\":\"east\",\"sequence\":5,\"by\":7,\"activity\":{}}\n"),
+                     0);
     struct message message = written(NULL);
-    assert_true(message.command == COMMAND_ROOM_BROADCAST && str_equal_text(message.to, "7\"b\\"));
-    assert_true(str_equal_text(message.cursor, "A.B") && message.name.last == 5);
+    assert_false(room_read_live(&message, &header));
 }
 
-static void a_loss_and_a_refusal(void **state) {
+static void every_event_has_a_cursor_and_keeps_names_as_text(void **state) {
     (void)state;
-    assert_int_equal(room_write_missed(&out, STR("A.B")), 0);
-    struct message message = written("{\"command\":\"HERALD\",\"missed\":\"rooms\",\"cursor\":\"A.B\"}");
-    assert_true(message.missed_rooms && message.missed.of != NULL && message.missed.count == 0);
-    assert_int_equal(room_write_refused(&out, "no", "group_absent", 3), 0);
-    message = written("{\"command\":\"HERALD\",\"refused\":\"no\",\"code\":\"group_absent\",\"number\":3}");
+    struct room_event event = {.room_name = STR("7\"b\\"),
+                               .id = 5,
+                               .name = {STR("log.rooms"), 5},
+                               .activity = STR("{}"),
+                               .key = STR("k\n")};
+    for (event.kind = ROOM_EVENT_MESSAGE; event.kind <= ROOM_EVENT_HEARTBEAT; event.kind++) {
+        assert_int_equal(room_write_line(&out, &event, STR("A.B")), 0);
+        struct message message = written(NULL);
+        assert_true(str_equal_text(message.cursor, "A.B"));
+        if (event.kind <= ROOM_EVENT_READ) assert_true(str_equal(message.to, event.room_name));
+        if (event.kind <= ROOM_EVENT_DELETED) assert_int_equal(message.message_id, 5);
+        if (event.kind == ROOM_EVENT_STORED)
+            assert_true(message.stored == 5 && str_equal(message.key, event.key));
+        assert_int_equal(message.missed_rooms, event.kind == ROOM_EVENT_MISSED);
+    }
+}
+
+static void a_refusal_names_its_message(void **state) {
+    (void)state;
+    assert_int_equal(room_write_refused(&out, &(struct room_refusal){"no", "group_absent", 3}), 0);
+    struct message message =
+        written("{\"command\":\"HERALD\",\"refused\":\"no\",\"code\":\"group_absent\",\"number\":3}");
     assert_true(str_equal_text(message.code, "group_absent") && message.number == 3);
 }
 
@@ -116,10 +108,10 @@ static void a_word_without_its_group_is_a_wrong_message(void **state) {
 
 int main(void) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_word_on_a_link_has_its_group_and_its_clock),
-        cmocka_unit_test(each_line_of_a_long_list_names_the_generation),
-        cmocka_unit_test(a_group_s_name_stays_text),
-        cmocka_unit_test(a_loss_and_a_refusal),
+        cmocka_unit_test(a_live_message_on_a_link_keeps_its_header),
+        cmocka_unit_test(a_room_message_from_an_earlier_release_is_not_a_live_message),
+        cmocka_unit_test(every_event_has_a_cursor_and_keeps_names_as_text),
+        cmocka_unit_test(a_refusal_names_its_message),
         cmocka_unit_test(a_word_without_its_group_is_a_wrong_message),
     };
     return cmocka_run_group_tests(tests, set_up, tear_down);

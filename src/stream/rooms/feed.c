@@ -1,0 +1,314 @@
+// Reads new room events once per worker, and passes them to the subscriptions. See feed.h.
+#include "stream/rooms/subscription_private.h"
+
+#include "auth/principal.h"
+#include "base/log.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+#include <utlist.h>
+
+#define READ_ROWS 1024u // rows or read markers for one snapshot
+
+// --- finding the subscribers -------------------------------------------------------------------------------
+
+// The users who may receive an event.
+struct audience {
+    struct uuid group;   // a group or room_general; nil for a direct conversation
+    struct uuid pair[2]; // the accounts of a direct conversation
+    uint64_t clock;      // Members who joined the group after this database revision are left out.
+};
+
+// An event for one room, as one side sees it. Its delivery is created for the first subscriber.
+struct broadcast {
+    struct room_feed *feed;
+    struct room_event event;
+    struct room_ref room;
+    uint64_t row; // the ID of the event's row, or 0
+    struct delivery *delivery;
+};
+
+static struct delivery *create_delivery(struct broadcast *broadcast) {
+    struct room_feed *feed = broadcast->feed;
+    struct room_event event = broadcast->event;
+    char name[LOGIN_MAX_BYTES + 1];
+    if (event.room_name.len == 0 &&
+        room_event_set_room(&event, feed->seats.store, &broadcast->room, name, NULL) != 0)
+        return NULL;
+    struct delivery *delivery = delivery_new(&event);
+    if (delivery == NULL) return NULL;
+    delivery->public_first = feed->public_head;
+    delivery->total = &feed->queued;
+    feed->queued += delivery->size;
+    return delivery;
+}
+
+static void offer(struct broadcast *broadcast, struct room_subscription *subscription) {
+    if (!room_filter_selects(&subscription->filter, &broadcast->room)) return;
+    if (broadcast->delivery == NULL) broadcast->delivery = create_delivery(broadcast);
+    subscription_offer(subscription, broadcast->delivery, broadcast->row);
+}
+
+static void offer_to_user(struct broadcast *broadcast, const struct person *person) {
+    for (struct room_subscription *each = person != NULL ? person->subscriptions : NULL; each != NULL;
+         each = each->same_next)
+        offer(broadcast, each);
+}
+
+static void offer_to_group(struct broadcast *broadcast, uint64_t clock) {
+    const struct room *room = seats_room(&broadcast->feed->seats, &broadcast->room.uuid);
+    if (room == NULL) return;
+    broadcast->event.room = room->uuid;
+    broadcast->event.room_name = str_of(room->name);
+    for (const struct seat *seat = room->seats; seat != NULL; seat = seat->next)
+        if (seat->since <= clock) offer_to_user(broadcast, seat->person);
+}
+
+static void fan_out(struct room_feed *feed, const struct room_event *event, const struct audience *audience,
+                    uint64_t row) {
+    struct broadcast broadcast = {.feed = feed, .event = *event, .room.uuid = audience->group, .row = row};
+    if (room_is_general(&audience->group)) {
+        for (struct room_subscription *each = feed->all; feed->general && each != NULL; each = each->next_all)
+            offer(&broadcast, each);
+    } else if (!uuid_is_nil(&audience->group)) {
+        offer_to_group(&broadcast, audience->clock);
+    } else {
+        bool to_self = memcmp(&audience->pair[0], &audience->pair[1], sizeof *audience->pair) == 0;
+        for (unsigned side = to_self ? 1 : 0; side < 2; side++) {
+            delivery_unref(broadcast.delivery);
+            broadcast.delivery = NULL;
+            broadcast.room = (struct room_ref){.uuid = audience->pair[1 - side], .direct = true};
+            offer_to_user(&broadcast, seats_find(&feed->seats, &audience->pair[side]));
+        }
+    }
+    delivery_unref(broadcast.delivery);
+}
+
+// --- the database ------------------------------------------------------------------------------------------
+
+static void report_loss_to_user(const struct person *person, const struct room_ref *room, uint64_t lost) {
+    for (struct room_subscription *each = person != NULL ? person->subscriptions : NULL; each != NULL;
+         each = each->same_next)
+        if (room_filter_selects(&each->filter, room)) subscription_report_loss(each, lost);
+}
+
+static bool take_loss(const struct room_loss *loss, void *context) {
+    struct room_feed *feed = context;
+    const struct room_ref group = {.uuid = loss->group};
+    const struct room *room = seats_room(&feed->seats, &loss->group);
+    for (const struct seat *seat = room != NULL ? room->seats : NULL; seat != NULL; seat = seat->next)
+        report_loss_to_user(seat->person, &group, loss->lost);
+    if (room_is_general(&loss->group) && feed->general)
+        for (struct room_subscription *each = feed->all; each != NULL; each = each->next_all)
+            if (room_filter_selects(&each->filter, &group)) subscription_report_loss(each, loss->lost);
+    for (unsigned side = 0; side < 2 && uuid_is_nil(&loss->group); side++)
+        report_loss_to_user(seats_find(&feed->seats, &loss->pair[side]),
+                            &(struct room_ref){.uuid = loss->pair[1 - side], .direct = true}, loss->lost);
+    return true;
+}
+
+struct row_reader {
+    struct room_feed *feed;
+    bool waits; // The next row waits for a notification.
+};
+
+static bool take_row(const struct stored_message *row, void *context) {
+    struct row_reader *reader = context;
+    struct room_feed *feed = reader->feed;
+    // The snapshot can be newer than the worker's last notification. A session that was revoked before the row
+    // was written must be stopped first.
+    reader->waits = row->clock > feed->told && feed->seats.clock > feed->told;
+    if (reader->waits) return false;
+    struct room_event event = room_event_of_row(row);
+    struct audience audience = {.group = row->group,
+                                .pair = {row->pair[0], row->pair[1]},
+                                .clock = row->past_all ? UINT64_MAX : row->clock};
+    fan_out(feed, &event, &audience, row->id);
+    feed->id = row->id;
+    return !feed->full;
+}
+
+// The events about a user's own state are left out for clients that know only groups.
+static bool wants_state(const struct room_subscription *subscription) {
+    return subscription->filter.single || subscription->filter.scope == ROOMS_ALL;
+}
+
+static bool take_marker(const struct read_marker *marker, uint64_t serial, void *context) {
+    struct room_feed *feed = context;
+    const struct person *person = seats_find(&feed->seats, &marker->account);
+    struct broadcast broadcast = {
+        .feed = feed, .event = {.kind = ROOM_EVENT_READ, .id = marker->id}, .room = marker->room};
+    for (struct room_subscription *each = person != NULL ? person->subscriptions : NULL; each != NULL;
+         each = each->same_next)
+        if (wants_state(each)) offer(&broadcast, each);
+    delivery_unref(broadcast.delivery);
+    feed->markers = serial;
+    return true;
+}
+
+static int read_markers(struct room_feed *feed, const struct history_state *history, struct err *err) {
+    if (feed->markers >= history->markers) return 0;
+    int count = store_markers_after(feed->seats.store, feed->markers, READ_ROWS, take_marker, feed, err);
+    if (count == (int)READ_ROWS)
+        feed->backlog = true;
+    else if (count >= 0)
+        feed->markers = history->markers;
+    return count < 0 ? -1 : 0;
+}
+
+static int read_settings(struct room_feed *feed, struct err *err) {
+    struct room_settings settings;
+    if (store_room_settings(feed->seats.store, &settings, err) != 0) return -1;
+    feed->general = settings.general;
+    feed->changes = feed->seats.changed;
+    return 0;
+}
+
+static int report_changes(struct room_feed *feed, struct err *err) {
+    const struct seats *seats = &feed->seats;
+    if (feed->changes == seats->changed) return 0;
+    for (struct room_subscription *each = feed->all; each != NULL; each = each->next_all) {
+        if (each->person->changed <= each->changes && seats->all_changed <= each->changes) continue;
+        each->changes = seats->clock;
+        if (wants_state(each)) subscription_notice(each, ROOM_EVENT_CHANGED);
+    }
+    return read_settings(feed, err);
+}
+
+int room_feed_start(struct room_feed *feed, const struct history_state *history, struct err *err) {
+    feed->generation = feed->seats.generation;
+    feed->id = history->last_id;
+    feed->markers = history->markers;
+    feed->live_position = reel_head(feed->live->reel);
+    feed->due_ms = feed->overdue_clock = 0;
+    return read_settings(feed, err);
+}
+
+static int read_snapshot(struct room_feed *feed, struct err *err) {
+    struct store *store = feed->seats.store;
+    struct history_state history;
+    if (store_history_state(store, &history, err) != 0) return -1;
+    feed->public_head = reel_head(feed->listeners->reel);
+    if (feed->generation != feed->seats.generation || history.last_id < feed->id) {
+        for (struct room_subscription *each = feed->all; each != NULL; each = each->next_all)
+            subscription_restart(each, history.generation_began);
+        return room_feed_start(feed, &history, err);
+    }
+    if (report_changes(feed, err) != 0) return -1;
+    if (history.last_id > feed->id) {
+        struct row_reader reader = {.feed = feed};
+        struct message_query query = {.position = feed->id, .kinds = MESSAGES_LIVE, .scan_max = READ_ROWS};
+        if (store_rooms_lost(store, feed->id, take_loss, feed, err) < 0 ||
+            store_messages_all(store, &query, take_row, &reader, err) < 0)
+            return -1;
+        if (reader.waits) return 0;
+        feed->id = query.position;
+        feed->backlog = !query.finished;
+    }
+    return feed->backlog ? 0 : read_markers(feed, &history, err);
+}
+
+void room_feed_read(struct room_feed *feed) {
+    uint64_t commits = proposer_commits(feed->proposer); // It must be read before the snapshot begins.
+    struct err err;
+    bool current = commits == feed->commits && feed->told == feed->read_told && feed->seats.generation != 0;
+    if (feed->all == NULL || (current && !feed->backlog)) return;
+    feed->backlog = false;
+    if (seats_hold(&feed->seats) != 0) return;
+    int rc = read_snapshot(feed, &err);
+    seats_release(&feed->seats);
+    if (rc != 0) log_error(L_MSG("cannot read new room messages"), L_STR("why", err.text));
+    feed->commits = commits;
+    feed->read_told = feed->told;
+}
+
+// --- the live ring buffer ----------------------------------------------------------------------------------
+
+// Returns false while the message waits for this node to learn of the membership changes that preceded it. A node
+// that cannot catch up drops such messages, so that they do not hold up the messages of its own clients.
+static bool take_live(struct room_feed *feed, const struct reel_frame *frame) {
+    struct live_header header;
+    struct str activity = live_frame_read(frame, &header);
+    uint64_t now_ms = feed->listeners->now_ms;
+    uint64_t clock = feed->told < feed->seats.clock ? feed->told : feed->seats.clock;
+    char origin[32];
+    if (header.generation != feed->seats.generation) return true;
+    if (header.clock > clock) {
+        if (feed->overdue_clock > clock && header.clock >= feed->overdue_clock) return true;
+        if (feed->due_ms == 0) feed->due_ms = now_ms + LIVE_CLOCK_WAIT_MS;
+        if (now_ms < feed->due_ms) return false;
+        feed->overdue_clock = header.clock;
+        return true;
+    }
+    (void)snprintf(origin, sizeof origin, "live-%" PRIx64 ROOM_ORIGIN, header.run);
+    struct room_event event = {.kind = ROOM_EVENT_MESSAGE,
+                               .name = {str_of(origin), frame->sequence},
+                               .author = header.author,
+                               .at_ms = frame->at_ms,
+                               .activity = activity};
+    struct audience audience = {.pair = {header.author, header.room}, .clock = header.clock};
+    if (!header.direct) audience.group = header.room;
+    fan_out(feed, &event, &audience, 0);
+    return true;
+}
+
+static void read_live(struct room_feed *feed) {
+    struct reel *reel = feed->live->reel;
+    struct reel_frame frame;
+    if (feed->live_position == reel_head(reel) || feed->seats.generation == 0) return;
+    reel_pos tail = reel_enter(reel, feed->listeners->participant, 0), head = reel_head(reel);
+    if (reel_lapped(reel, &feed->live_position, tail)) feed->live_position = tail;
+    feed->public_head = reel_head(feed->listeners->reel);
+    bool more = reel_frame(reel, feed->live_position, head, &frame);
+    for (; more && !feed->full && take_live(feed, &frame); more = reel_frame_next(reel, head, &frame)) {
+        feed->live_position = frame.next;
+        feed->due_ms = 0;
+    }
+    if (!more) feed->live_position = head;
+    reel_leave(reel, feed->listeners->participant);
+}
+
+// --- the worker's loop -------------------------------------------------------------------------------------
+
+void room_feed_deliver(struct room_feed *feed) {
+    seats_sweep(&feed->seats);
+    feed->full = false;
+    if (feed->all != NULL) {
+        room_feed_read(feed);
+        bool full = feed->full; // A flood of stored messages must not starve the live ones.
+        feed->full = false;
+        read_live(feed);
+        feed->full |= full;
+    } else {
+        feed->backlog = false;
+        feed->due_ms = 0;
+    }
+    while (feed->due != NULL) {
+        struct room_subscription *first = feed->due;
+        DL_DELETE2(feed->due, first, due_prev, due_next);
+        first->due = false;
+        first->notify(first->context); // This may end the subscription.
+    }
+}
+
+bool room_feed_has_work(const struct room_feed *feed) {
+    return feed->backlog || feed->full || feed->due != NULL;
+}
+
+void room_feed_told(struct room_feed *feed, uint64_t clock, const struct ended *ended) {
+    struct room_subscription *each, *next;
+    feed->told = clock;
+    if (ended == NULL) return;
+    // A nil account means that the database was replaced, so its change log does not say what differs.
+    for (const struct ended *one = ended; one != NULL; one = one->next)
+        if (uuid_is_nil(&one->uuid)) feed->seats.generation = 0;
+    DL_FOREACH_SAFE2(feed->all, each, next, next_all) {
+        if (principal_is_ended(&(struct principal){.id = each->filter.account, .as_of = each->as_of}, ended))
+            room_subscription_stop(each);
+    }
+}
+
+void room_feed_fini(struct room_feed *feed) {
+    seats_fini(&feed->seats);
+}

@@ -1,0 +1,24 @@
+// The part of a cursor that follows the dot (ring/cursor.h): a subscriber's position among the stored messages.
+//
+//   GENERATION-ID        It has received everything up to this ID. The numbers are hexadecimal.
+//   GENERATION-ID-LAST   It still expects the latest LAST messages up to this ID.
+//   0                    It is anonymous, and has no position.
+//   x                    It has yet to learn that its earlier cursor was invalid.
+#pragma once
+
+#include "base/text.h"
+
+#include <stdint.h>
+
+#define ROOM_CURSOR_SIZE 52 // three numbers, two dashes and a terminator
+#define ROOM_CURSOR_NONE "0"
+
+struct room_cursor {
+    uint64_t generation; // generation.tag, or 0 for an invalid cursor
+    uint64_t id, last;
+};
+
+// Returns false for any text but the first two forms, which includes the cursors of earlier releases.
+bool room_cursor_parse(struct str text, struct room_cursor *cursor);
+// Returns the text, which it writes to `text`.
+struct str room_cursor_format(const struct room_cursor *cursor, char text[ROOM_CURSOR_SIZE]);

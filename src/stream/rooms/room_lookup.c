@@ -1,0 +1,19 @@
+// Finds the room that a client names. See room_lookup.h.
+#include "stream/rooms/room_lookup.h"
+
+int room_is_reachable(struct store *store, const struct uuid *account, const struct room_view *view,
+                      bool private_directory) {
+    struct account user;
+    if (!private_directory || !view->ref.direct || view->number != ROOM_UNUSED) return 1;
+    int found = store_find_uuid(store, account, &user, NULL, NULL);
+    return found == 1 ? user.admin : found;
+}
+
+int room_lookup(struct store *store, const struct uuid *account, struct str to, struct str with,
+                bool private_directory, struct room_view *view) {
+    struct room_ref room;
+    int found = to.ptr != NULL ? store_room_named(store, to, &room, NULL)
+                               : store_peer_named(store, with, &room, NULL);
+    if (found == 1) found = store_room_view(store, account, &room, view, NULL);
+    return found == 1 ? room_is_reachable(store, account, view, private_directory) : found;
+}

@@ -1,0 +1,52 @@
+// Shared by feed.c, subscription.c and room_publish.c.
+#pragma once
+
+#include "stream/rooms/feed.h"
+
+struct room_subscription {
+    struct subscriber_rooms hooks; // This must be the first field.
+    struct room_feed *feed;
+    struct subscriber *subscriber; // NULL until the subscriber first asks for events
+    void (*notify)(void *context);
+    void *context;
+    struct room_filter filter;
+    struct person *person; // NULL if the client is anonymous or the subscription is stopped
+    uint64_t as_of;        // the database revision at which the account was authenticated
+    uint64_t changes;      // The client knows of the membership changes up to this revision.
+
+    struct room_cursor sent; // the position after the last event that left the queue
+    uint64_t cursor_id;      // the ID in the last cursor that was written
+    uint64_t queued_id;      // No row up to this ID is queued from now on.
+    uint64_t reported_loss;  // The client was told about losses up to this ID.
+    struct buf queue;        // struct queued_event, from index `next` on
+    size_t next, queued_bytes;
+    unsigned owed; // the number of queued acknowledgements and own messages
+
+    bool behind;  // Rows come from catch_up.c, and not from the feed.
+    bool replays; // The client asked for recent messages, so what was removed before is no loss.
+    int64_t since_ms;
+    uint64_t skipped_id; // the latest row for this subscription that the feed left out while it was behind
+    struct catch_up_page *page; // the page that is being read, or NULL
+
+    bool outstanding;     // See room_subscription_published.
+    uint64_t answered_id; // the highest ID among the results that the connection was sent
+    bool dropping;        // The queue has overflowed with events that cannot be read again, and reports that.
+    bool stopped, failed, due;
+    struct room_subscription *prev, *next_all, *due_prev, *due_next, *same_prev, *same_next;
+};
+
+// Queues a delivery that the feed has read, if the subscription needs it. `row` is the ID of the delivery's row,
+// or 0. A NULL delivery stands for one that could not be allocated, and closes the connection.
+void subscription_offer(struct room_subscription *subscription, struct delivery *delivery, uint64_t row);
+// Queues an event that has only a kind.
+void subscription_notice(struct room_subscription *subscription, enum room_event_kind kind);
+// Reports that a room has lost a row with this ID, unless the subscription is past it.
+void subscription_report_loss(struct room_subscription *subscription, uint64_t lost);
+// Reports a gap, and continues in the feed's generation, which shares the IDs up to `common_id` with the old one.
+void subscription_restart(struct room_subscription *subscription, uint64_t common_id);
+
+// Makes the feed start at the end of the database. Call it before adding the first subscription, between
+// seats_hold and seats_release. Returns -1 if the database fails.
+int room_feed_start(struct room_feed *feed, const struct history_state *history, struct err *err);
+// Queues the rows that were committed since the last call.
+void room_feed_read(struct room_feed *feed);
