@@ -18,6 +18,7 @@ fuzzers = [
   ['link', tree],
   ['message', wire],
   ['proxy', net],
+  ['rooms_file', stream],
   ['session', stream],
   ['since', wire],
   ['tls', net_tls],

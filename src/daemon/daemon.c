@@ -28,6 +28,7 @@
 #include "store/cache.h"
 #include "store/directory.h"
 #include "stream/stream.h"
+#include "stream/upgrade/rooms_import.h"
 
 #include <errno.h>
 #include <signal.h>
@@ -52,6 +53,7 @@ struct daemon {
     struct cache *cache;     // NULL: off
     struct member *member;   // of a cluster; NULL: alone
     struct proposer *proposer;
+    struct rooms_import *import;   // NULL if an earlier release left no room messages
     struct tls_context *tls;       // NULL: off
     struct membership *membership; // NULL: alone
     struct serving on;             // its workers, visitors and desk are this one's
@@ -376,11 +378,14 @@ static int open_cache(struct daemon *daemon, struct err *err) {
 
 static int open_proposer(struct daemon *daemon, struct err *err) {
     const char *data = daemon->config->data;
+    if (rooms_import_prepare(data, err) != 0) return -1;
     if (membership_open(daemon->config, &daemon->member, err) != 0) return -1;
     daemon->proposer = daemon->member ? proposer_open_ordered(data, daemon->cache, daemon->mailbox,
                                                               member_order, daemon->member, err)
                                       : proposer_open(data, daemon->cache, daemon->mailbox, err);
-    return daemon->proposer ? 0 : -1;
+    if (!daemon->proposer) return -1;
+    // A single server imports before it listens. A node has to wait for the others, so it imports while serving.
+    return rooms_import_open(&daemon->import, data, daemon->proposer, !daemon->member, err);
 }
 
 static int open_membership(struct daemon *daemon, struct err *err) {
@@ -434,9 +439,11 @@ void daemon_close(struct daemon *daemon) {
     stream_stop(daemon->stream);
     http_server_stop(daemon->http);
     desk_end(daemon->on.desk); // nobody proposes or watches any more
+    rooms_import_stop(daemon->import);
     if (daemon->member) member_leave_off(daemon->member);
     proposer_close(daemon->proposer);                    // answers lie in the mailbox,
     if (daemon->mailbox) mailbox_drain(daemon->mailbox); // and are heard while who has asked is there
+    rooms_import_close(daemon->import);
     if (daemon->stream) log_totals(daemon->stream);
     stream_close(daemon->stream);
     http_server_close(daemon->http);

@@ -41,6 +41,8 @@ stream_lib = static_library('herald-stream',
     'rooms/room_publish.c',
     'rooms/rooms_seats.c',
     'rooms/subscription.c',
+    'upgrade/rooms_file.c',
+    'upgrade/rooms_import.c',
   ),
   include_directories: src,
   dependencies: [auth, cluster, serve, tree])
