@@ -377,7 +377,7 @@ paths:
       tags: [identities]
       summary: Delete a user
       description: >-
-        Deletes the account and ends its open sessions. The login becomes available again.
+        Deletes the account and ends its open sessions. The login becomes available again, unless an application exists.
       security: [{account: []}, {session: []}, {admin: []}]
       parameters:
         - name: uuid
@@ -2430,6 +2430,364 @@ paths:
           $ref: '#/components/responses/Problem'
         "415":
           $ref: '#/components/responses/Problem'
+  /v1/apps:
+    get:
+      operationId: listApps
+      tags: [applications]
+      summary: List applications
+      description: >-
+        Returns all applications that use OpenID Connect or LDAP, in order of creation.
+      security: [{account: []}, {session: []}, {admin: []}]
+      parameters:
+        - name: Herald-Clock
+          in: header
+          schema: {type: string}
+          description: "A database revision (EPOCH.CLOCK) from an earlier response. The server waits until it has reached this revision."
+        - name: Herald-Consistency
+          in: header
+          schema: {enum: [local, causal, linearizable]}
+          description: "The consistency level for reads."
+      responses:
+        "200":
+          description: OK.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Apps'}
+              example: {apps: [{name: wiki, redirect_uris: ['https://wiki.example.org/cb'], groups: [staff], client_id: wiki, issuer: 'https://id.example.org', account: null, created_at: '2026-01-31T09:30:00.000Z', warnings: []}]}
+        "400":
+          $ref: '#/components/responses/Problem'
+        "401":
+          $ref: '#/components/responses/Problem'
+        "403":
+          $ref: '#/components/responses/Problem'
+        "429":
+          $ref: '#/components/responses/Problem'
+        "503":
+          $ref: '#/components/responses/Problem'
+    post:
+      operationId: addApp
+      tags: [applications]
+      summary: Register an application
+      description: >-
+        Registers an application and returns its client secret, which is never shown again. Admin tokens cannot change applications, and a session must be at most ten minutes old.
+      security: [{account: []}, {session: []}, {admin: []}]
+      parameters:
+        - name: Herald-Clock
+          in: header
+          schema: {type: string}
+          description: "A database revision (EPOCH.CLOCK) from an earlier response. The server waits until it has reached this revision."
+        - name: Herald-Consistency
+          in: header
+          schema: {enum: [local, causal, linearizable]}
+          description: "The consistency level for reads."
+        - name: Herald-Write-Concern
+          in: header
+          schema: {type: string, default: majority}
+          description: "How many nodes must have the write on disk before the response: `majority`, `all` (every online node) or a number."
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: '#/components/schemas/AppSettings'}
+            example: {name: wiki, redirect_uris: ['https://wiki.example.org/cb'], groups: [staff]}
+      responses:
+        "201":
+          description: Created.
+          headers:
+            Idempotency-Replayed: {$ref: '#/components/headers/Replayed'}
+            Herald-Copies: {$ref: '#/components/headers/Copies'}
+            Herald-Away: {$ref: '#/components/headers/Away'}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/App'}
+              example: {name: wiki, redirect_uris: ['https://wiki.example.org/cb'], groups: [staff], client_id: wiki, issuer: 'https://id.example.org', account: null, created_at: '2026-01-31T09:30:00.000Z', warnings: [], client_secret: SECRET}
+        "409":
+          $ref: '#/components/responses/Problem'
+        "422":
+          $ref: '#/components/responses/Problem'
+        "400":
+          $ref: '#/components/responses/Problem'
+        "401":
+          $ref: '#/components/responses/Problem'
+        "403":
+          $ref: '#/components/responses/Problem'
+        "429":
+          $ref: '#/components/responses/Problem'
+        "503":
+          $ref: '#/components/responses/Problem'
+        "411":
+          $ref: '#/components/responses/Problem'
+        "413":
+          $ref: '#/components/responses/Problem'
+        "415":
+          $ref: '#/components/responses/Problem'
+  /v1/apps/{name}:
+    get:
+      operationId: getApp
+      tags: [applications]
+      summary: Get an application
+      description: >-
+        Returns one application, without its secret.
+      security: [{account: []}, {session: []}, {admin: []}]
+      parameters:
+        - name: name
+          in: path
+          required: true
+          schema: {type: string}
+          description: "The application's name, which is its client ID."
+        - name: Herald-Clock
+          in: header
+          schema: {type: string}
+          description: "A database revision (EPOCH.CLOCK) from an earlier response. The server waits until it has reached this revision."
+        - name: Herald-Consistency
+          in: header
+          schema: {enum: [local, causal, linearizable]}
+          description: "The consistency level for reads."
+      responses:
+        "200":
+          description: OK.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/App'}
+              example: {name: wiki, redirect_uris: ['https://wiki.example.org/cb'], groups: [staff], client_id: wiki, issuer: 'https://id.example.org', account: null, created_at: '2026-01-31T09:30:00.000Z', warnings: []}
+        "404":
+          $ref: '#/components/responses/Problem'
+        "400":
+          $ref: '#/components/responses/Problem'
+        "401":
+          $ref: '#/components/responses/Problem'
+        "403":
+          $ref: '#/components/responses/Problem'
+        "429":
+          $ref: '#/components/responses/Problem'
+        "503":
+          $ref: '#/components/responses/Problem'
+    patch:
+      operationId: modifyApp
+      tags: [applications]
+      summary: Update an application
+      description: >-
+        Updates the fields that the body contains. An array replaces the previous array.
+      security: [{account: []}, {session: []}, {admin: []}]
+      parameters:
+        - name: name
+          in: path
+          required: true
+          schema: {type: string}
+          description: "The application's name, which is its client ID."
+        - name: If-Match
+          in: header
+          schema: {type: string}
+          description: "One or more ETags. The request fails with 412 unless the current version matches."
+        - name: Herald-Clock
+          in: header
+          schema: {type: string}
+          description: "A database revision (EPOCH.CLOCK) from an earlier response. The server waits until it has reached this revision."
+        - name: Herald-Consistency
+          in: header
+          schema: {enum: [local, causal, linearizable]}
+          description: "The consistency level for reads."
+        - name: Herald-Write-Concern
+          in: header
+          schema: {type: string, default: majority}
+          description: "How many nodes must have the write on disk before the response: `majority`, `all` (every online node) or a number."
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: '#/components/schemas/AppSettings'}
+            example: {groups: [staff, guests]}
+          application/merge-patch+json:
+            schema: {$ref: '#/components/schemas/AppSettings'}
+      responses:
+        "200":
+          description: OK.
+          headers:
+            Idempotency-Replayed: {$ref: '#/components/headers/Replayed'}
+            Herald-Copies: {$ref: '#/components/headers/Copies'}
+            Herald-Away: {$ref: '#/components/headers/Away'}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/App'}
+              example: {name: wiki, redirect_uris: ['https://wiki.example.org/cb'], groups: [staff], client_id: wiki, issuer: 'https://id.example.org', account: null, created_at: '2026-01-31T09:30:00.000Z', warnings: []}
+        "404":
+          $ref: '#/components/responses/Problem'
+        "412":
+          $ref: '#/components/responses/Problem'
+        "422":
+          $ref: '#/components/responses/Problem'
+        "400":
+          $ref: '#/components/responses/Problem'
+        "401":
+          $ref: '#/components/responses/Problem'
+        "403":
+          $ref: '#/components/responses/Problem'
+        "429":
+          $ref: '#/components/responses/Problem'
+        "503":
+          $ref: '#/components/responses/Problem'
+        "411":
+          $ref: '#/components/responses/Problem'
+        "413":
+          $ref: '#/components/responses/Problem'
+        "415":
+          $ref: '#/components/responses/Problem'
+    delete:
+      operationId: deleteApp
+      tags: [applications]
+      summary: Delete an application
+      description: >-
+        Deletes the application and ends all of its tokens.
+      security: [{account: []}, {session: []}, {admin: []}]
+      parameters:
+        - name: name
+          in: path
+          required: true
+          schema: {type: string}
+          description: "The application's name, which is its client ID."
+        - name: If-Match
+          in: header
+          schema: {type: string}
+          description: "One or more ETags. The request fails with 412 unless the current version matches."
+        - name: Herald-Clock
+          in: header
+          schema: {type: string}
+          description: "A database revision (EPOCH.CLOCK) from an earlier response. The server waits until it has reached this revision."
+        - name: Herald-Consistency
+          in: header
+          schema: {enum: [local, causal, linearizable]}
+          description: "The consistency level for reads."
+        - name: Herald-Write-Concern
+          in: header
+          schema: {type: string, default: majority}
+          description: "How many nodes must have the write on disk before the response: `majority`, `all` (every online node) or a number."
+      responses:
+        "204":
+          description: No Content.
+          headers:
+            Idempotency-Replayed: {$ref: '#/components/headers/Replayed'}
+            Herald-Copies: {$ref: '#/components/headers/Copies'}
+            Herald-Away: {$ref: '#/components/headers/Away'}
+        "404":
+          $ref: '#/components/responses/Problem'
+        "412":
+          $ref: '#/components/responses/Problem'
+        "400":
+          $ref: '#/components/responses/Problem'
+        "401":
+          $ref: '#/components/responses/Problem'
+        "403":
+          $ref: '#/components/responses/Problem'
+        "429":
+          $ref: '#/components/responses/Problem'
+        "503":
+          $ref: '#/components/responses/Problem'
+        "422":
+          $ref: '#/components/responses/Problem'
+  /v1/apps/{name}/secret:
+    post:
+      operationId: replaceAppSecret
+      tags: [applications]
+      summary: Replace a client secret
+      description: >-
+        Returns a new client secret. The previous secret stops working at once.
+      security: [{account: []}, {session: []}, {admin: []}]
+      parameters:
+        - name: name
+          in: path
+          required: true
+          schema: {type: string}
+          description: "The application's name, which is its client ID."
+        - name: If-Match
+          in: header
+          schema: {type: string}
+          description: "One or more ETags. The request fails with 412 unless the current version matches."
+        - name: Herald-Clock
+          in: header
+          schema: {type: string}
+          description: "A database revision (EPOCH.CLOCK) from an earlier response. The server waits until it has reached this revision."
+        - name: Herald-Consistency
+          in: header
+          schema: {enum: [local, causal, linearizable]}
+          description: "The consistency level for reads."
+        - name: Herald-Write-Concern
+          in: header
+          schema: {type: string, default: majority}
+          description: "How many nodes must have the write on disk before the response: `majority`, `all` (every online node) or a number."
+      responses:
+        "200":
+          description: OK.
+          headers:
+            Idempotency-Replayed: {$ref: '#/components/headers/Replayed'}
+            Herald-Copies: {$ref: '#/components/headers/Copies'}
+            Herald-Away: {$ref: '#/components/headers/Away'}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/App'}
+              example: {name: wiki, redirect_uris: ['https://wiki.example.org/cb'], groups: [staff], client_id: wiki, issuer: 'https://id.example.org', account: null, created_at: '2026-01-31T09:30:00.000Z', warnings: [], client_secret: SECRET}
+        "404":
+          $ref: '#/components/responses/Problem'
+        "412":
+          $ref: '#/components/responses/Problem'
+        "422":
+          $ref: '#/components/responses/Problem'
+        "400":
+          $ref: '#/components/responses/Problem'
+        "401":
+          $ref: '#/components/responses/Problem'
+        "403":
+          $ref: '#/components/responses/Problem'
+        "429":
+          $ref: '#/components/responses/Problem'
+        "503":
+          $ref: '#/components/responses/Problem'
+  /v1/reserved-logins/{login}:
+    delete:
+      operationId: releaseLogin
+      tags: [applications]
+      summary: Release a reserved login
+      description: >-
+        While any application exists, the login of a renamed or deleted user stays reserved for that user. This request makes it available to others.
+      security: [{account: []}, {session: []}, {admin: []}]
+      parameters:
+        - name: login
+          in: path
+          required: true
+          schema: {type: string}
+          description: "The reserved login, percent-encoded."
+        - name: Herald-Clock
+          in: header
+          schema: {type: string}
+          description: "A database revision (EPOCH.CLOCK) from an earlier response. The server waits until it has reached this revision."
+        - name: Herald-Consistency
+          in: header
+          schema: {enum: [local, causal, linearizable]}
+          description: "The consistency level for reads."
+        - name: Herald-Write-Concern
+          in: header
+          schema: {type: string, default: majority}
+          description: "How many nodes must have the write on disk before the response: `majority`, `all` (every online node) or a number."
+      responses:
+        "204":
+          description: No Content.
+          headers:
+            Idempotency-Replayed: {$ref: '#/components/headers/Replayed'}
+            Herald-Copies: {$ref: '#/components/headers/Copies'}
+            Herald-Away: {$ref: '#/components/headers/Away'}
+        "404":
+          $ref: '#/components/responses/Problem'
+        "400":
+          $ref: '#/components/responses/Problem'
+        "401":
+          $ref: '#/components/responses/Problem'
+        "403":
+          $ref: '#/components/responses/Problem'
+        "429":
+          $ref: '#/components/responses/Problem'
+        "503":
+          $ref: '#/components/responses/Problem'
+        "422":
+          $ref: '#/components/responses/Problem'
   /v1/links/check:
     post:
       operationId: checkLink
@@ -2854,12 +3212,14 @@ components:
         clock: {type: string, pattern: '^\d+\.\d+$'}
         kind:
           enum: [create, modify, delete, setting_put, setting_delete, token_add, token_revoke, group_add, group_modify,
-            group_delete, member_add, member_remove]
+            group_delete, member_add, member_remove, app_add, app_modify, app_secret, app_delete,
+            credential_add, credential_remove, credential_reset, login_release]
         at: {$ref: '#/components/schemas/Time'}
         uuid: {$ref: '#/components/schemas/Uuid'}
         login: {type: string}
         name: {type: string}
         key: {type: string}
+        app: {type: string}
         group: {$ref: '#/components/schemas/Uuid'}
         member: {$ref: '#/components/schemas/Uuid'}
         sets: {type: array, items: {enum: [login, name, password, email, disabled, admin]}}
@@ -2941,6 +3301,55 @@ components:
               signs_from: {type: string, format: date-time}
               withdrawn_at: {type: [string, 'null'], format: date-time}
               current: {type: boolean, description: New ID tokens are signed with this key.}
+    AppSettings:
+      description: "A new application needs name, and one of groups, everyone and account."
+      type: object
+      additionalProperties: false
+      properties:
+        name: {type: string, pattern: '^[a-z0-9][a-z0-9._-]{0,63}$', description: "It cannot change."}
+        redirect_uris: {type: array, items: {type: string}, description: "Where sign-in may return to."}
+        after_logout_uris: {type: array, items: {type: string}, description: "Where sign-out may return to."}
+        groups: {type: array, items: {type: string}, description: "The names of the admitted groups. Requests may use UUIDs."}
+        account: {type: [string, 'null'], description: "The login for client_credentials."}
+        everyone: {type: boolean, description: "Admits all enabled users."}
+        public: {type: boolean, description: "Has no secret and must use PKCE."}
+        stream: {type: boolean, description: "May use the messaging API."}
+        directory: {type: boolean, description: "May bind to the LDAP server."}
+        require_pkce: {type: boolean, description: "Must use PKCE even with a secret."}
+        allow_http: {type: boolean, description: "May have http URIs beyond loopback."}
+        second_factor: {type: boolean, description: "Refuses password-only sessions."}
+    App:
+      type: object
+      additionalProperties: false
+      required: [name, client_id, issuer, redirect_uris, groups, account, created_at, warnings]
+      properties:
+        name: {type: string, pattern: '^[a-z0-9][a-z0-9._-]{0,63}$', description: "It cannot change."}
+        redirect_uris: {type: array, items: {type: string}, description: "Where sign-in may return to."}
+        after_logout_uris: {type: array, items: {type: string}, description: "Where sign-out may return to."}
+        groups: {type: array, items: {type: string}, description: "The names of the admitted groups. Requests may use UUIDs."}
+        account: {type: [string, 'null'], description: "The login for client_credentials."}
+        everyone: {type: boolean, description: "Admits all enabled users."}
+        public: {type: boolean, description: "Has no secret and must use PKCE."}
+        stream: {type: boolean, description: "May use the messaging API."}
+        directory: {type: boolean, description: "May bind to the LDAP server."}
+        require_pkce: {type: boolean, description: "Must use PKCE even with a secret."}
+        allow_http: {type: boolean, description: "May have http URIs beyond loopback."}
+        second_factor: {type: boolean, description: "Refuses password-only sessions."}
+        client_id: {type: string, description: "The same as name."}
+        client_secret: {type: string, description: "Present only when it was just created."}
+        issuer: {type: string}
+        bind_dn: {type: string, description: "Present with directory."}
+        ldap_base: {type: string, description: "Present with directory."}
+        ldap_url: {type: string, description: "Present with directory if LDAP is on."}
+        created_at: {$ref: '#/components/schemas/Time'}
+        modified_at: {$ref: '#/components/schemas/Time'}
+        warnings: {type: array, items: {type: string}, description: "Problems of the setup. Lists omit unverified addresses."}
+    Apps:
+      type: object
+      additionalProperties: false
+      required: [apps]
+      properties:
+        apps: {type: array, items: {$ref: '#/components/schemas/App'}}
     LinkCheck:
       type: object
       additionalProperties: false
@@ -2981,6 +3390,8 @@ components:
             - setting_absent
             - session_absent
             - activity_absent
+            - app_absent
+            - reservation_absent
             - not_in_a_cluster
             - member_absent
             - method_not_allowed
@@ -2988,6 +3399,7 @@ components:
             - login_taken
             - email_taken
             - group_taken
+            - app_taken
             - last_admin
             - full
             - uuid_taken

@@ -1,6 +1,8 @@
 // The audit log. See audit.h.
 #include "auth/audit.h"
 
+#include "wire/app.h"
+
 #include <stdio.h>
 #include <string.h>
 
@@ -109,8 +111,21 @@ static void audit_group(enum audit_event event, const struct change *change, con
     audit(event, &what);
 }
 
+// For changes of applications, answer->account.name holds the application's name.
+static void audit_app(enum audit_event event, const struct change *change, const struct answer *answer,
+                      struct audit what) {
+    struct app_settings settings;
+    add_detail(&what, L_STR("app", answer->account.name));
+    if (app_settings_decode(change->value, &settings) == 0 && settings.redirects[0] != '\0') {
+        settings.redirects[strlen(settings.redirects) - 1] = '\0';
+        for (char *at = settings.redirects; (at = strchr(at, '\n')) != NULL;) *at = ' ';
+        add_detail(&what, L_STR("redirect_uris", settings.redirects));
+    }
+    audit(event, &what);
+}
+
 void audit_change(const struct change *change, const struct answer *answer, struct audit what) {
-    char id[UUID_TEXT_SIZE];
+    char id[UUID_TEXT_SIZE], group[UUID_TEXT_SIZE];
     switch (change->kind) {
     case CHANGE_CREATE: audit_account(AUDIT_account_made, change, &answer->account, what); break;
     case CHANGE_MODIFY: audit_account(AUDIT_account_changed, change, &answer->account, what); break;
@@ -129,6 +144,9 @@ void audit_change(const struct change *change, const struct answer *answer, stru
     case CHANGE_TOKEN_REVOKE:
         add_detail(&what, uuid_field("id", &change->uuid, id));
         if (change->kind == CHANGE_TOKEN_ADD) add_detail(&what, L_STR("label", change->label));
+        if (change->signin.act_for_everyone) add_detail(&what, L_STR("act_for", "everyone"));
+        if (!uuid_is_nil(&change->signin.act_for))
+            add_detail(&what, uuid_field("act_for", &change->signin.act_for, group));
         audit(change->kind == CHANGE_TOKEN_ADD ? AUDIT_token_made : AUDIT_token_revoked, &what);
         break;
     case CHANGE_KEYS_ADD:
@@ -141,6 +159,11 @@ void audit_change(const struct change *change, const struct answer *answer, stru
         what.uuid = &change->member;
         if (change->session == SESSION_LINK) audit(AUDIT_link_made, &what);
         break;
+    case CHANGE_APP_ADD: audit_app(AUDIT_app_made, change, answer, what); break;
+    case CHANGE_APP_MODIFY: audit_app(AUDIT_app_changed, change, answer, what); break;
+    case CHANGE_APP_SECRET: audit_app(AUDIT_app_secret_replaced, change, answer, what); break;
+    case CHANGE_APP_DELETE: audit_app(AUDIT_app_deleted, change, answer, what); break;
+    case CHANGE_LOGIN_RELEASE: audit_account(AUDIT_login_released, change, &answer->account, what); break;
     default: break;
     }
 }

@@ -39,6 +39,11 @@
     X(setting_deleted, "setting deleted")                                                                    \
     X(message_deleted, "message deleted by an admin")                                                        \
     X(message_on_behalf, "message published on behalf of a user")                                            \
+    X(app_made, "application created")                                                                       \
+    X(app_changed, "application changed")                                                                    \
+    X(app_secret_replaced, "client secret replaced")                                                         \
+    X(app_deleted, "application deleted")                                                                    \
+    X(login_released, "reserved login released")                                                             \
     X(backup_made, "backup created")                                                                         \
     X(hashes_exported, "password hashes exported")                                                           \
     X(join_token_made, "join token created")                                                                 \

@@ -327,8 +327,10 @@ static void desk_register(struct desk *desk, struct request *request) {
         desk_answer(request, VERDICT_TAKEN, "", err.text);
         return;
     }
-    if (login_deceives(&request->login)) {
-        desk_answer(request, VERDICT_TAKEN, "", "a username must not mix letters of different scripts");
+    const char *refusal = "a username must not mix letters of different scripts";
+    if (login_deceives(&request->login) ||
+        store_login_refusal(desk->store, &request->login, &refusal, NULL) == 1) {
+        desk_answer(request, VERDICT_TAKEN, "", refusal);
         return;
     }
     if (request->secret.len == 0) {

@@ -278,9 +278,27 @@ static int take_choice(struct walk *walk, const char *name, const char *value, c
     return 0;
 }
 
+static int take_listed(struct walk *walk, enum cli_option option, const char *name, const char *value) {
+    struct args *args = walk->args;
+    if (args->listed_count == ARGS_LISTED)
+        return wrong(walk, name, "at most %d options are allowed", ARGS_LISTED);
+    if (!text_is_utf8(str_of(value))) return wrong(walk, name, "must be UTF-8");
+    args->listed[args->listed_count].option = option;
+    args->listed[args->listed_count++].value = value ? value : "";
+    return 0;
+}
+
+const char *args_listed(const struct args *args, enum cli_option option) {
+    for (size_t i = args->listed_count; i > 0; i--)
+        if (args->listed[i - 1].option == option) return args->listed[i - 1].value;
+    return NULL;
+}
+
 static int apply_import_export(struct walk *walk, enum cli_option option, char *value) {
     struct args *args = walk->args;
     switch (option) {
+    case CLI_OPTION_email_verified:
+        return take_choice(walk, "--email-verified", value, &args->email_verified);
     case CLI_OPTION_dry_run: args->dry_run = true; return 0;
     case CLI_OPTION_update: args->update = true; return 0;
     case CLI_OPTION_replace_groups: args->update = args->replace_groups = true; return 0;
@@ -388,6 +406,8 @@ static int take_option(struct walk *walk, char *argument, const char **given) {
         value = *walk->at++;
     if (row->value == CLI_VALUE_ONE && !value)
         return wrong(walk, name, "needs a value: %s %s", name, row->word);
+    if (option >= CLI_OPTION_redirect && option <= CLI_OPTION_ttl)
+        return take_listed(walk, option, name, value);
     return apply(walk, option, name, value);
 }
 

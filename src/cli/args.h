@@ -10,6 +10,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#define ARGS_LISTED     256
 #define ARGS_SERVERS    64
 #define ARGS_SERVER_MAX 280 // maximum length of "https://[host]:port"
 
@@ -47,8 +48,8 @@ struct args {
     struct buf secret;         // the password, NUL-terminated if present
     const char *secret_file, *secret_file_option, *file;
     struct args_password password, new_password;
-    const char *login, *name, *email; // the new values for `modify`
-    const char *disabled, *is_admin;  // "true" or "false", or NULL if not given
+    const char *login, *name, *email;                 // the new values for `modify`
+    const char *disabled, *is_admin, *email_verified; // "true" or "false", or NULL if not given
     const char *token_file, *ca, *data, *exec, *passwords;
     const char *to, *since, *cursor_file; // NULL if not given
     const char *fingerprint;              // the TLS key that every server must have (implies TLS), or NULL
@@ -58,7 +59,13 @@ struct args {
     bool expects;
     uint64_t expected;
     uint64_t timeout_ms, count; // 0 if not given
-    char **words;               // the positional arguments after the command
+    // The options that a command reads itself, in the order given. The value of a flag is "".
+    struct {
+        enum cli_option option;
+        const char *value;
+    } listed[ARGS_LISTED];
+    size_t listed_count;
+    char **words; // the positional arguments after the command
     size_t word_count;
 };
 
@@ -71,6 +78,8 @@ struct args {
 int args_parse(struct args *args, int argc, char **argv, const char *servers, struct err *err);
 void args_fini(struct args *args); // also wipes the passwords
 
+// Returns the last value of an option in args->listed, or NULL if it was not given.
+const char *args_listed(const struct args *args, enum cli_option option);
 bool args_is_anonymous(const struct args *args);
 bool args_is_url(const char *server);
 int args_set_secret(struct args *args, struct str secret); // copies the password; returns -1 if out of memory

@@ -81,6 +81,14 @@
       "account if needed and makes it an admin. Use it for the first admin, or after a lockout.\n"           \
       "An account that link promotes loses its password and sessions; add keeps both.\n"                     \
       "A token is shown only once. Pass it to other commands in HERALD_TOKEN or --token-file.")              \
+    X(app, app_run, "app", NULL, NULL,                                                                       \
+      "add NAME | list | show NAME | modify NAME | secret NAME | delete NAME | rotate-key | release LOGIN",  \
+      1, 2, "manage applications that use OpenID Connect or LDAP",                                           \
+      "Run it on the server's machine (--data), or with an admin's --user. An admin token can only read.\n"  \
+      "add needs --group, --everyone or --account, and prints the client secret once; secret replaces it.\n" \
+      "modify replaces the lists that you give. release frees the login of a renamed or deleted user.")      \
+    X(token, user_token_run, "token", NULL, NULL, "LOGIN", 1, 1, "create an access token for a user",        \
+      "The token is limited to messaging. The command needs an admin token created with --act-for.")         \
     X(cluster, cluster_run, "cluster", NULL, NULL,                                                           \
       "status | events | token | remove MEMBER | transfer MEMBER | leave | recover | conflicts", 1, 2,       \
       "show the cluster's status, and add or remove nodes",                                                  \
@@ -128,7 +136,7 @@ enum cli_command {
      CLI_IN(list) | CLI_IN(group) | CLI_IN(link))
 #define CLI_IN_HTTP                                                                                          \
     (CLI_IN_ACCOUNT | CLI_IN(import) | CLI_IN(export) | CLI_IN(mirror) | CLI_IN(backup) | CLI_IN(settings) | \
-     CLI_IN(cluster) | CLI_IN(top))
+     CLI_IN(cluster) | CLI_IN(top) | CLI_IN(app) | CLI_IN(token))
 #define CLI_IN_ROLL    (CLI_IN_HTTP | CLI_IN(restore) | CLI_IN(admin))
 #define CLI_IN_STREAM  (CLI_IN_ALL & ~CLI_IN_ROLL)
 #define CLI_IN_SESSION (CLI_IN_STREAM & ~CLI_IN(logout))
@@ -172,7 +180,7 @@ void cli_help(enum cli_command command, struct buf *out); // of CLI_course: of h
     X("members nodes", "herald cluster status")                                                              \
     X("events", "herald cluster events")                                                                     \
     X("join", "heraldd --cluster HOST:PORT --join-file FILE")                                                \
-    X("token tokens", "herald admin token list")                                                             \
+    X("tokens", "herald admin token list")                                                                   \
     X("dump", "herald export FILE.csv")                                                                      \
     X("load", "herald import FILE.csv")                                                                      \
     X("save snapshot", "herald backup FILE")                                                                 \

@@ -31,7 +31,7 @@ const struct cli_option_row *cli_option(enum cli_option option) {
 
 static void two_columns(struct buf *out, size_t start, const char *right) {
     size_t used = out->len - start;
-    if (used >= COLUMN) {
+    if (used + 2 > COLUMN) {
         buf_append_text(out, "\n");
         used = 0;
     }

@@ -40,6 +40,8 @@
     X(login, "--login", NULL, "NEW", ONE, CLI_IN(modify), "the new login")                                   \
     X(name, "--name", NULL, "NAME", ONE, CLI_IN(modify), "the new real name")                                \
     X(email, "--email", NULL, "ADDRESS", ONE, CLI_IN(modify), "the new e-mail address; '' for none")         \
+    X(email_verified, "--email-verified", NULL, "yes|no", ONE, CLI_IN(modify) | CLI_IN(import),              \
+      "whether the e-mail address is known to be the user's")                                                \
     X(disabled, "--disabled", NULL, "yes|no", ONE, CLI_IN(modify), "disable or enable the account")          \
     X(is_admin, "--admin", NULL, "yes|no", ONE, CLI_IN(modify), "grant or revoke the admin role")            \
     X(new_password, "--new-password", NULL, "[PASSWORD]", MAYBE, CLI_IN(modify),                             \
@@ -48,8 +50,8 @@
       "read the new password from FILE, which must have mode 0600")                                          \
     X(token_file, "--token-file", NULL, "FILE", ONE, CLI_IN_HTTP,                                            \
       "read an admin token from FILE, which must have mode 0600")                                            \
-    X(data, "--data", NULL, "DIR", ONE, CLI_IN(admin) | CLI_IN(restore) | CLI_IN(cluster),                   \
-      "the server's data directory (cluster: for recover and conflicts)")                                    \
+    X(data, "--data", NULL, "DIR", ONE, CLI_IN(admin) | CLI_IN(restore) | CLI_IN(cluster) | CLI_IN(app),     \
+      "the server's data directory (cluster: for token, recover and conflicts)")                             \
     X(yes, "--yes", NULL, NULL, NONE, CLI_IN(cluster), "recover: proceed even if changes may be lost")       \
     X(save, "--save", NULL, NULL, NONE, CLI_IN(register) | CLI_IN(login) | CLI_IN(course),                   \
       "save the password in ~/.config/herald/secrets")                                                       \
@@ -111,6 +113,29 @@
       "first replay messages since a time ago, such as 5m, or a cursor")                                     \
     X(cursor_file, "--cursor-file", NULL, "FILE", ONE, CLI_IN(follow) | CLI_IN(chat),                        \
       "save the position in FILE and resume from it on the next run")                                        \
+    /* args.listed collects the options from `redirect` to `ttl`. */                                         \
+    X(redirect, "--redirect", NULL, "URI", ONE, CLI_IN(app), "where sign-in may return to; repeatable")      \
+    X(after_logout, "--after-logout", NULL, "URI", ONE, CLI_IN(app),                                         \
+      "where sign-out may return to; repeatable")                                                            \
+    X(app_group, "--group", NULL, "GROUP", ONE, CLI_IN(app), "admit the members of GROUP; repeatable")       \
+    X(everyone, "--everyone", NULL, NULL, NONE, CLI_IN(app), "admit all enabled users")                      \
+    X(app_account, "--account", NULL, "LOGIN", ONE, CLI_IN(app), "act as this user with client_credentials") \
+    X(public_client, "--public", NULL, NULL, NONE, CLI_IN(app),                                              \
+      "a browser or mobile client without a secret")                                                         \
+    X(stream, "--stream", NULL, NULL, NONE, CLI_IN(app), "let its access tokens use the messaging API")      \
+    X(directory, "--directory", NULL, NULL, NONE, CLI_IN(app), "let it bind to the LDAP server")             \
+    X(require_pkce, "--require-pkce", NULL, NULL, NONE, CLI_IN(app),                                         \
+      "require PKCE although it has a secret")                                                               \
+    X(allow_http, "--allow-http", NULL, NULL, NONE, CLI_IN(app), "allow http URIs beyond loopback")          \
+    X(second_factor, "--second-factor", NULL, NULL, NONE, CLI_IN(app), "refuse password-only sessions")      \
+    X(unset, "--unset", NULL, "OPTION", ONE, CLI_IN(app), "modify: turn an option off, such as everyone")    \
+    X(now, "--now", NULL, NULL, NONE, CLI_IN(app),                                                           \
+      "rotate-key: withdraw the old keys at once, after a leak")                                             \
+    X(act_for, "--act-for", NULL, "GROUP", ONE, CLI_IN(admin),                                               \
+      "token add: may act for the members of GROUP")                                                         \
+    X(act_for_everyone, "--act-for-everyone", NULL, NULL, NONE, CLI_IN(admin),                               \
+      "token add: may act for all users except admins")                                                      \
+    X(ttl, "--ttl", NULL, "TIME", ONE, CLI_IN(token), "the token's lifetime, at most 24h (1h)")              \
     X(help, "--help", "-h", NULL, NONE, CLI_IN_ALL, "print this help, or a command's help after its name")   \
     X(version, "--version", NULL, NULL, NONE, CLI_IN_ALL, "print the version")
 

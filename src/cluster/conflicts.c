@@ -88,10 +88,28 @@ static int token_is_there(struct look *look, const struct logged *logged) {
     return is_there(look, logged, had, has, (uint64_t[]){logged->clock, logged->clock}, (int64_t[]){0, 0});
 }
 
+static bool copy_entry(const struct logged *logged, void *entry) {
+    *(struct logged *)entry = (struct logged){
+        .clock = logged->clock, .kind = logged->kind, .uuid = logged->uuid, .at_ms = logged->at_ms};
+    return false;
+}
+
+// Checks whether the current change log has the same entry at the same revision. An entry that is too old to be
+// in that log counts as present.
+static int entry_is_there(struct look *look, const struct logged *logged) {
+    struct logged oldest = {0}, entry = {0};
+    if (store_history(look->now, 0, 1, copy_entry, &oldest, look->err) < 0 ||
+        store_history(look->now, logged->clock - 1, 1, copy_entry, &entry, look->err) < 0)
+        return -1;
+    return oldest.clock > logged->clock ||
+           (entry.clock == logged->clock && entry.kind == logged->kind && entry.at_ms == logged->at_ms &&
+            memcmp(&entry.uuid, &logged->uuid, sizeof entry.uuid) == 0);
+}
+
 static bool compare(const struct logged *logged, void *context) {
     struct look *look = context;
     if (logged->clock > look->shared) return false;
-    if (change_is_quiet(logged->kind)) return true;
+    if (change_is_quiet(logged->kind) && !change_is_of_keys(logged->kind)) return true;
     switch (logged->kind) {
     case CHANGE_SETTING_PUT:
     case CHANGE_SETTING_DELETE: look->rc = setting_is_there(look, logged); break;
@@ -102,7 +120,9 @@ static bool compare(const struct logged *logged, void *context) {
     case CHANGE_GROUP_DELETE: look->rc = group_is_there(look, logged); break;
     case CHANGE_MEMBER_ADD:
     case CHANGE_MEMBER_REMOVE: look->rc = member_is_there(look, logged); break;
-    default: look->rc = account_is_there(look, logged); break;
+    default:
+        look->rc = (change_is_of_signin(logged->kind) ? entry_is_there : account_is_there)(look, logged);
+        break;
     }
     if (look->rc == 0) look->shared = logged->clock - 1;
     return look->rc == 1;
@@ -277,7 +297,7 @@ static bool find_unnoted(const char *path, void *context) {
 }
 
 static bool count_one(const struct logged *logged, void *context) {
-    *(uint64_t *)context += !change_is_quiet(logged->kind);
+    *(uint64_t *)context += !change_is_quiet(logged->kind) || change_is_of_keys(logged->kind);
     return true;
 }
 

@@ -1,8 +1,12 @@
 // Problem reports. See member_problems.h.
 #include "cluster/member_private.h"
 
+#include "base/clock.h"
+
 #include <stdio.h>
 #include <string.h>
+
+#define CLOCKS_APART_MS 10000u
 
 void member_own_trouble(const struct member *member, char text[]) {
     size_t len = 0;
@@ -39,6 +43,27 @@ void member_check_links(struct member *member) {
     pthread_mutex_unlock(&member->mutex);
     if (member_trouble(member, TROUBLE_LINKS, text) && text[0])
         log_warn(L_MSG("links to other nodes are missing"), L_STR("why", text));
+}
+
+// A report that seems old may only be delayed, but one from the future proves that the clocks differ. Of two such
+// nodes, the one that is behind therefore reports the problem.
+void member_check_clocks(struct member *member) {
+    const struct member_view *view = &member->view;
+    uint64_t now_ms = (uint64_t)clock_wall_ms();
+    char text[ROSTER_TROUBLE] = "";
+    for (size_t i = 0; i < view->roster.count && !text[0]; i++) {
+        const struct roster_member *other = &view->roster.members[i];
+        if (!view->there[i] || other->wall_ms <= now_ms + CLOCKS_APART_MS ||
+            strcmp(other->id, member->state.id) == 0)
+            continue;
+        (void)snprintf(
+            text, sizeof text,
+            "the clock of %s is more than 10 seconds ahead of this node's, so sign-in codes can expire "
+            "early: synchronize the clocks of all nodes with NTP",
+            other->name);
+    }
+    if (member_trouble(member, TROUBLE_CLOCK, text) && text[0])
+        log_warn(L_MSG("the clocks of the nodes differ"), L_STR("why", text));
 }
 
 // Lists the unreachable voting nodes, such as " (s2, s3)". The text is empty if their names do not all fit.

@@ -18,6 +18,7 @@ enum member_trouble {
     TROUBLE_TWIN,    // a copy of this node's data was started elsewhere
     TROUBLE_ANEW,    // a second cluster runs on this cluster's data; reported by the coordinator
     TROUBLE_LINKS,   // messages from some online nodes do not reach this node
+    TROUBLE_CLOCK,   // the wall clock of another node is ahead
     TROUBLE_COUNT
 };
 
@@ -29,6 +30,8 @@ void member_own_trouble(const struct member *member, char text[]);
 
 // Updates TROUBLE_LINKS from the latest member_note_unlinked. Call it on the cluster thread.
 void member_check_links(struct member *member);
+// Updates TROUBLE_CLOCK from the latest reports of the other nodes. Call it on the cluster thread.
+void member_check_clocks(struct member *member);
 
 // Fills view->trouble with a description of the lost quorum, based on view->answers.
 void member_tell_lost(struct member_view *view);

@@ -103,6 +103,7 @@ static bool add_report(struct roster *roster, struct str id, const struct value 
     member->clock = read_number(value, "clock");
     member->epoch = read_number(value, "epoch");
     member->ready = read_number(value, "ready") == 1;
+    member->wall_ms = read_number(value, "time");
     member->unfit = read_number(value, "unfit") == 1;
     member->level = (unsigned)read_number(value, "level");
     member->number = read_number(value, "number");
@@ -216,6 +217,7 @@ int roster_write_report(const struct roster_member *member, struct buf *out) {
                       member->applied, member->synced, member->holds, member->epoch, member->clock,
                       member->ready, member->unfit, member->level, member->number, member->roll.schema,
                       member->roll.moment) |
+           buf_printf(out, ",\"time\":%" PRIu64, member->wall_ms) |
            write_text(out, "digest", member->roll.digest) | write_text(out, "http", member->http) |
            write_text(out, "stream", member->stream) | write_text(out, "server", member->server) |
            write_text(out, "version", member->version) |

@@ -58,8 +58,9 @@ struct roster_member {
     char http[ROSTER_ADDRESS], stream[ROSTER_ADDRESS]; // client addresses; empty if not served
     char server[SECRET_TOKEN_SIZE];                    // its ID on server links (stream/links/server_id.h)
     char version[16];
-    unsigned level;  // highest feature level of changes that it can apply (order_batch.h)
-    uint64_t number; // random number drawn at startup (member_election.h)
+    unsigned level;   // highest feature level of changes that it can apply (order_batch.h)
+    uint64_t number;  // random number drawn at startup (member_election.h)
+    uint64_t wall_ms; // its Unix time when it wrote the report; 0 for an older node
     struct roster_roll roll;
     bool ready;
     bool unfit; // its etcd should not lead, because its disk is slow or etcd is not running

@@ -259,6 +259,7 @@ void member_report(struct member *member, struct proposer *proposer, uint64_t no
     if (!own || now_ms - member->last.reported_ms < MEMBER_REPORT_MS) return;
     struct roster_member now = *own;
     now.level = BATCH_LEVEL;
+    now.wall_ms = (uint64_t)clock_wall_ms();
     now.roll = member_roll(member);
     now.number = member->number;
     // Only a voting node reports a slow disk. Any other node must remain eligible for promotion.
@@ -382,6 +383,7 @@ static void turn(struct member *member, struct proposer *proposer) {
     if (member->gone) return;
     tend_child(member, now_ms);
     member_check_links(member);
+    member_check_clocks(member);
     if (!member->etcd) move_etcd(member);
     bool reached = member->etcd && look(member, proposer, now_ms, &err) == 0;
     if (!reached) publish(member, NULL, now_ms);

@@ -1,6 +1,7 @@
 // Merges a node's saved old ("abandoned") database into the cluster's. Rule numbers refer to merge.h.
 #include "cluster/merge.h"
 
+#include "cluster/merge_signin.h"
 #include "store/directory.h"
 
 #include <stdlib.h>
@@ -27,18 +28,33 @@ struct ends_reading {
     bool whole;
 };
 
-static bool note_end(const struct logged *logged, void *context) {
-    struct ends_reading *reading = context;
+static struct uuid name_event(enum change_kind kind, struct uuid uuid) {
+    struct secret_digest digest;
+    secret_digest(&(struct secret_key){{(uint8_t)kind}},
+                  (struct str){(const char *)uuid.bytes, sizeof uuid.bytes}, &digest);
+    memcpy(uuid.bytes, digest.bytes, sizeof uuid.bytes);
+    return uuid;
+}
+
+static bool note_thing(struct ends_reading *reading, struct uuid thing) {
     struct merge_ends *ends = reading->ends;
-    if (!change_deletes(logged->kind) && logged->kind != CHANGE_MEMBER_REMOVE) return true;
     if ((ends->count & (ends->count - 1)) == 0) { // the array is full at 0 and at each power of two
         struct uuid *more = realloc(ends->things, (ends->count ? 2 * ends->count : 1) * sizeof *more);
         reading->whole = more != NULL;
         if (!more) return false;
         ends->things = more;
     }
-    ends->things[ends->count++] = name_thing(logged);
+    ends->things[ends->count++] = thing;
     return true;
+}
+
+static bool note_end(const struct logged *logged, void *context) {
+    enum change_kind kind = logged->kind;
+    if (change_deletes(kind) || kind == CHANGE_MEMBER_REMOVE) return note_thing(context, name_thing(logged));
+    if (kind == CHANGE_CREDENTIAL_ADD && !note_thing(context, name_event(kind, logged->member))) return false;
+    bool notable = kind == CHANGE_CREDENTIAL_ADD || kind == CHANGE_APP_MODIFY ||
+                   (kind == CHANGE_MODIFY && logged->sets & CHANGE_SETS_SECRET);
+    return !notable || note_thing(context, name_event(kind, logged->uuid));
 }
 
 static int compare_things(const void *one, const void *other) {
@@ -61,6 +77,10 @@ bool merge_has_ended(const struct merge_ends *ends, const struct logged *logged)
     struct uuid thing = name_thing(logged);
     return ends->count > 0 &&
            bsearch(&thing, ends->things, ends->count, sizeof thing, compare_things) != NULL;
+}
+
+bool merge_has_event(const struct merge_ends *ends, enum change_kind kind, const struct uuid *uuid) {
+    return merge_has_ended(ends, &(struct logged){.uuid = name_event(kind, *uuid)});
 }
 
 void merge_ends_free(struct merge_ends *ends) {
@@ -105,11 +125,12 @@ struct person {
 };
 
 // Returns true if the password is the same. An imported hash may have been replaced by Herald's own hash of
-// it.
+// it. Enabling TOTP also raises the credential version, which then says nothing about the password.
 static bool same_secret(const struct merge *merge, const struct person *had, const struct person *has) {
     return strcmp(had->credential.hash, has->credential.hash) == 0 ||
            (had->account.credential_version == has->account.credential_version &&
-            has->account.version <= merge->shared);
+            has->account.version <= merge->shared &&
+            !merge_has_event(&merge->ends, CHANGE_CREDENTIAL_ADD, &has->account.uuid));
 }
 
 static bool same_email(const struct account *had, const struct account *has) {
@@ -303,8 +324,8 @@ static int advise_token(const struct merge *merge, const struct logged *logged, 
     struct admin_token token = {0};
     int before = store_token(merge->had, &logged->uuid, &token, &change->token, err);
     int now = store_knows_token(merge->has, &logged->uuid, err);
-    if (before < 0 || now < 0) return -1;
     change->uuid = logged->uuid;
+    if (before < 0 || now < 0 || merge_token_scope(merge, change, err) != 0) return -1;
     change->at_ms = logged->at_ms;
     change->kind = logged->kind;
     (void)str_copy(str_of(token.label), change->label, sizeof change->label);
@@ -322,12 +343,14 @@ int merge_advise(const struct merge *merge, const struct logged *logged, struct 
     case CHANGE_TOKEN_REVOKE: return advise_token(merge, logged, change, err);
     case CHANGE_CREATE:
     case CHANGE_MODIFY:
-    case CHANGE_DELETE: return advise_account(merge, logged, change, err);
+    case CHANGE_DELETE:
+        return merge_adjust_account(merge, logged, advise_account(merge, logged, change, err), change, value,
+                                    err);
     case CHANGE_GROUP_ADD:
     case CHANGE_GROUP_MODIFY:
     case CHANGE_GROUP_DELETE: return advise_group(merge, logged, change, err);
     case CHANGE_MEMBER_ADD:
     case CHANGE_MEMBER_REMOVE: return advise_member(merge, logged, change, err);
-    default: return MERGE_NOTHING;
+    default: return merge_advise_signin(merge, logged, change, value, err);
     }
 }

@@ -13,6 +13,8 @@
 //     re-adds a removed group member, unmutes a user or appoints a moderator. The rest of the same change is
 //     applied.
 //
+// merge_signin.h has the rules for applications, credentials and keys.
+//
 // Sessions are not in the change log, so the cluster's sessions stay as they are. An email address is merged
 // together with its verified flag.
 //
@@ -34,6 +36,10 @@ struct merge_ends {
 int merge_ends_read(struct merge_ends *ends, struct store *store, uint64_t after, struct err *err);
 // Returns true if the object of the change `logged` was deleted.
 bool merge_has_ended(const struct merge_ends *ends, const struct logged *logged);
+// Returns true if the log has one of these events, which are read together with the deletions:
+//   MODIFY of the password of the account `uuid`; APP_MODIFY of the application `uuid`;
+//   CREDENTIAL_ADD of the credential `uuid`, or of any credential to the account `uuid`.
+bool merge_has_event(const struct merge_ends *ends, enum change_kind kind, const struct uuid *uuid);
 void merge_ends_free(struct merge_ends *ends);
 
 struct merge {

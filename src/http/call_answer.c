@@ -3,6 +3,7 @@
 #include "base/clock.h"
 #include "base/hash_text.h"
 #include "cluster/member.h"
+#include "http/apps/app_routes.h"
 #include "http/json_entries.h"
 #include "http/proto/problem.h"
 #include "http/proto/reverse_proxy.h"
@@ -162,9 +163,7 @@ static void put_copies(struct call *call) {
     free(view);
 }
 
-// Starts the response to a write. A response that is replayed for an idempotency key gets
-// Idempotency-Replayed.
-static void begin_answer(struct call *call, const struct answer *answer) {
+void call_begin_answer(struct call *call, const struct answer *answer) {
     call_fresh(call);
     if (answer->outcome == OUTCOME_REPEATED)
         (void)buf_append_text(&call->worker->header, "Idempotency-Replayed: true\r\n");
@@ -174,7 +173,7 @@ static void begin_answer(struct call *call, const struct answer *answer) {
 static void answer_account(struct call *call, const struct answer *answer) {
     struct http_worker *worker = call->worker;
     char uuid[UUID_TEXT_SIZE];
-    begin_answer(call, answer);
+    call_begin_answer(call, answer);
     call_put_tag(call, answer->version);
     if (answer->kind == CHANGE_CREATE) {
         uuid_format(&answer->account.uuid, uuid);
@@ -193,7 +192,7 @@ static void answer_setting(struct call *call, const struct answer *answer) {
     struct setting setting = {
         .version = answer->version, .modified_ms = answer->at_ms, .size = change->value.len};
     str_copy(str_of(change->setting), setting.key, sizeof setting.key);
-    begin_answer(call, answer);
+    call_begin_answer(call, answer);
     call_put_tag(call, answer->version);
     if (setting_write(&call->worker->body, &setting) != 0) call->conn->doomed = true;
     call_json(call, answer->made ? 201 : 200);
@@ -214,7 +213,7 @@ static void answer_group(struct call *call, const struct answer *answer) {
                          "the group was deleted while the request was being processed", NULL);
         return;
     }
-    begin_answer(call, answer);
+    call_begin_answer(call, answer);
     call_put_tag(call, group.version);
     uuid_format(&group.uuid, uuid);
     if (answer->kind == CHANGE_GROUP_ADD)
@@ -232,7 +231,7 @@ static void answer_done(struct call *call, const struct answer *answer) {
     case CHANGE_MODIFY: answer_account(call, answer); break;
     case CHANGE_SETTING_PUT: answer_setting(call, answer); break;
     default:
-        begin_answer(call, answer);
+        call_begin_answer(call, answer);
         call_reply(call, 204, NULL);
         break;
     }
@@ -290,7 +289,8 @@ static void answer_taken(struct call *call, const struct answer *answer) {
                      "an account with another login has this uuid; it may have been renamed", "uuid");
     else
         call_problem(call, PROBLEM_TAKEN,
-                     answer->reserved ? "another client is registering this login; choose another login"
+                     answer->refusal != NULL ? answer->refusal
+                     : answer->reserved ? "another client is registering this login; choose another login"
                      : strchr(change->login.fold, '@')
                          ? "another account has this login or e-mail address; choose another login"
                          : "another account has this login; choose another login",
@@ -308,7 +308,7 @@ static enum problem absent(const struct call *call, enum change_kind kind) {
 }
 
 void call_changed(struct call *call, const struct answer *answer) {
-    if (sessions_changed(call, answer->outcome)) return;
+    if (sessions_changed(call, answer->outcome) || apps_changed(call, answer)) return;
     switch (answer->outcome) {
     case OUTCOME_DONE:
     case OUTCOME_REPEATED: answer_done(call, answer); break;
@@ -329,17 +329,21 @@ void call_changed(struct call *call, const struct answer *answer) {
     case OUTCOME_LIVE_ONLY:
     case OUTCOME_FORBIDDEN:
         call_problem(call, PROBLEM_FORBIDDEN,
-                     "an admin token cannot create or change admin accounts; sign in as an admin", NULL);
+                     answer->refusal != NULL
+                         ? answer->refusal
+                         : "an admin token cannot create or change admin accounts; sign in as an admin",
+                     NULL);
         break;
     case OUTCOME_LAST_ADMIN:
         call_problem(call, PROBLEM_LAST_ADMIN,
                      "no other admin has a password; make another user an admin first", NULL);
         break;
     case OUTCOME_FULL:
-        call_problem(
-            call, PROBLEM_FULL,
-            "the limits are 100000 groups per server, 100000 members per group and 1000 groups per account",
-            NULL);
+        call_problem(call, PROBLEM_FULL,
+                     answer->refusal != NULL ? answer->refusal
+                                             : "the limits are 100000 groups per server, 100000 members per "
+                                               "group and 1000 groups per account",
+                     NULL);
         break;
     case OUTCOME_KEY_REUSED:
         call_problem(call, PROBLEM_KEY_REUSED, "use a new Idempotency-Key for each distinct request",

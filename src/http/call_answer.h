@@ -18,6 +18,8 @@ void call_changed(struct call *call, const struct answer *answer);
 // --- building a response ----------------------------------------------------------------------------------
 // Clears worker->header and worker->body for a new response.
 void call_fresh(struct call *call);
+// Like call_fresh, for a successful write. Appends Idempotency-Replayed and Herald-Copies where they apply.
+void call_begin_answer(struct call *call, const struct answer *answer);
 // Appends the Herald-Clock header (database revision).
 void call_put_clock(struct call *call);
 void call_put_tag(struct call *call, uint64_t version); // Appends the ETag header.

@@ -39,5 +39,6 @@ struct http_settings {
     size_t max_message;        // message size limit, the same as on the messaging port
     bool anonymous;            // whether unauthenticated clients may subscribe, and publish over a WebSocket
     char name[65];             // the server's name
+    bool tls_self_signed;      // whether the certificate comes from tls = auto
     bool counts_registrations; // whether new accounts are rate limited per client address
 };

@@ -2,6 +2,7 @@
 #include "http/routes.h"
 
 #include "http/api_section.h"
+#include "http/apps/app_routes.h"
 #include "http/handlers.h"
 #include "http/oauth/oauth_routes.h"
 #include "http/signin/link_check.h"
@@ -63,7 +64,8 @@ static const struct route routes[] = {
     {METHOD_DELETE, IDENTITY, WHO_OWNER, TAKES_NOTHING, JSON_MAX, .prepare = identities_delete,
      .headers = "If-Match Idempotency-Key", .operation = "deleteIdentity", .tag = "identities",
      .summary = "Delete a user",
-     .about = "Deletes the account and ends its open sessions. The login becomes available again.",
+     .about = "Deletes the account and ends its open sessions. The login becomes available again, unless an "
+              "application exists.",
      .gives = "204,404,412"},
 
     {METHOD_GET, IDENTITY "/groups", WHO_OWNER, TAKES_NOTHING, JSON_MAX, .handle = groups_of, .limited = true,
@@ -264,6 +266,7 @@ static const struct api_section core_api = {routes, sizeof routes / sizeof *rout
 static const struct api_section *const sections[] = {
     &core_api,
     &oauth_api,
+    &apps_api,
     &link_check_api,
 };
 #define SECTIONS (sizeof sections / sizeof sections[0])

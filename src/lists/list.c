@@ -44,6 +44,7 @@ static int begin(struct list *reader, const struct list_source *source, struct p
     *reader = (struct list){.format = list_format_of(source->name, source->format),
                             .chosen = &source->chosen,
                             .makes_passwords = source->makes_passwords,
+                            .verifies = source->verifies,
                             .undetected = source->name,
                             .form = {.quote = '"', .spaced = true},
                             .parser = parser};

@@ -36,6 +36,7 @@ struct list_source {
     const char *encoding,
         *columns;                 // as typed, or NULL; an import resumes only with the same values
     bool makes_passwords;         // --passwords is set, so "changeme" counts as no password
+    bool verifies;                // Addresses count as verified unless their line says otherwise.
     struct columns_choice chosen; // the parsed form of `columns`
     // If set, list_open rejects a file whose users already exist on the server with logins taken from a
     // different column.
@@ -50,7 +51,7 @@ struct list_doubt {
 struct list {
     enum list_format format;
     const struct columns_choice *chosen;
-    bool makes_passwords;
+    bool makes_passwords, verifies;
     bool converted;         // The file was converted to CSV, and each record counts as one line.
     bool fell_back;         // A login from a fallback column has been reported in `words`.
     bool checks_logins;     // Each row is checked for an existing account under another login.
@@ -94,6 +95,7 @@ struct list_record {
     bool setting;
     bool of_group; // The record is a group setting (cli/manage/group_settings.h); `body` is the whole line.
     struct buf login, name, email; // `name` and `email` may be empty
+    bool verified;                 // the e-mail address is verified
     bool named;                    // the record has a column or field for the name
     bool disabled, told;           // the user is disabled; the record states a status
     bool has_password;             // the record has a password or a hash

@@ -297,8 +297,7 @@ static int write_more(struct list_record *record, const struct texts *texts) {
     struct buf *body = &record->body;
     record->plain = body->len;
     return (email.len > 0 && add_member(body, "email", email)) ||
-           (email.len > 0 && account_status_truth(texts->of[COLUMN_VERIFIED]) == 1 &&
-            buf_append_text(body, ",\"email_verified\":true")) ||
+           (record->verified && buf_append_text(body, ",\"email_verified\":true")) ||
            (record->disabled && buf_append_text(body, ",\"disabled\":true")) ||
            (account_status_truth(texts->of[COLUMN_ADMIN]) == 1 && buf_append_text(body, ",\"admin\":true"));
 }
@@ -388,6 +387,9 @@ enum list_result record_take(struct list *reader, struct texts *texts, struct li
         texts->of[COLUMN_EMAIL] = STR("");
     record->email_dropped = has_outdated_email(texts);
     if (record->email_dropped) texts->of[COLUMN_EMAIL] = STR("");
+    struct str verified = texts->of[COLUMN_VERIFIED];
+    record->verified = texts->of[COLUMN_EMAIL].len > 0 &&
+                       (verified.len > 0 ? account_status_truth(verified) == 1 : reader->verifies);
     if (write_body(record, texts)) return record_no_memory(err);
     enum list_result result = check_once(reader, record, err);
     if (result == LIST_RECORD && record->disabled) record_note(&reader->disabled, reader->line);

@@ -32,7 +32,8 @@ int store_app_admits(struct store *store, const struct app *app, const struct ac
                      struct err *err);
 // Like store_app_admits, for any application with APP_DIRECTORY.
 int store_directory_admits(struct store *store, const struct account *account, struct err *err);
-// Counts the admitted accounts that have no verified e-mail address, up to `most`. Returns -1 on error.
+// Counts the admitted accounts that have no verified e-mail address. It examines at most `most` accounts or
+// memberships. Returns -1 on error.
 int store_app_unverified(struct store *store, const struct app_settings *settings, unsigned most,
                          struct err *err);
 
@@ -50,18 +51,9 @@ int store_token_scope(struct store *store, const struct uuid *token, struct toke
 int store_token_acts_for(struct store *store, const struct uuid *token, const struct account *account,
                          struct err *err);
 
-// --- former logins -----------------------------------------------------------------------------------------
-// Applications often identify users by login. While any application exists, a login that is freed by a rename
-// or a deletion therefore stays reserved for the UUID that had it, until an admin releases it.
+// --- logins ------------------------------------------------------------------------------------------------
 
-struct former_login {
-    char login[LOGIN_MAX_BYTES + 1];
-    struct uuid account;
-    int64_t freed_ms;
-    uint64_t freed; // database revision, which is the cursor of the list
-};
-
-int store_former_login(struct store *store, const char *fold, struct former_login *former, struct err *err);
-int store_former_logins(struct store *store, uint64_t after, unsigned limit,
-                        bool (*each)(const struct former_login *former, void *context), void *context,
+// Checks whether applications keep a client that is no admin from registering this login (former_logins.c).
+// Returns 1 and sets *refusal to a static text if they do, 0 if not, and -1 on error.
+int store_login_refusal(struct store *store, const struct login *login, const char **refusal,
                         struct err *err);

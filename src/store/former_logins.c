@@ -1,40 +1,26 @@
-// Protects the logins by which applications identify users. See "former logins" in apps.h.
+// Protects the logins by which applications identify users.
+//
+// While any application exists, only admins change logins. A login that is freed by a rename or a deletion then
+// stays reserved for the UUID that had it, until an admin releases it.
 #include "store/apps.h"
 #include "store/signin_private.h"
 
 #include <string.h>
 
-static int next_former(struct row *row, struct former_login *former, struct err *err) {
-    int found = row_next(row, err);
-    if (found != 1) return found;
-    former->freed_ms = row_number(row, 2);
-    former->freed = row_natural(row, 3);
-    bool whole = row_text(row, 0, former->login, sizeof former->login) && row_id(row, 1, &former->account);
-    return whole ? 1 : row_damaged(row, err);
-}
+struct former_login {
+    char login[LOGIN_MAX_BYTES + 1];
+    struct uuid account;
+};
 
-int store_former_login(struct store *store, const char *fold, struct former_login *former, struct err *err) {
+static int find_former(struct store *store, const char *fold, struct former_login *former, struct err *err) {
     struct row row = row_begin(store, STATEMENT_FORMER_LOGIN);
     row_put_text(&row, fold);
-    int found = next_former(&row, former, err);
+    int found = row_next(&row, err);
+    if (found == 1 &&
+        (!row_text(&row, 0, former->login, sizeof former->login) || !row_id(&row, 1, &former->account)))
+        found = row_damaged(&row, err);
     row_end(&row);
     return found;
-}
-
-int store_former_logins(struct store *store, uint64_t after, unsigned limit,
-                        bool (*each)(const struct former_login *former, void *context), void *context,
-                        struct err *err) {
-    struct row row = row_begin(store, STATEMENT_FORMER_LOGINS);
-    struct former_login former;
-    int count = 0, more;
-    row_put_natural(&row, after);
-    row_put_natural(&row, limit);
-    while ((more = next_former(&row, &former, err)) == 1) {
-        count++;
-        if (!each(&former, context)) break;
-    }
-    row_end(&row);
-    return more < 0 ? -1 : count;
 }
 
 enum outcome login_permit(struct store *store, const struct change *change, const struct account *before,
@@ -50,10 +36,20 @@ enum outcome login_permit(struct store *store, const struct change *change, cons
                            : "only an admin can create a login that contains @; choose another login");
 }
 
+int store_login_refusal(struct store *store, const struct login *login, const char **refusal,
+                        struct err *err) {
+    struct change change = {.kind = CHANGE_CREATE, .login = *login};
+    struct answer answer = {0};
+    enum outcome outcome = login_permit(store, &change, NULL, &answer, err);
+    if (outcome == OUTCOME_DONE) outcome = former_login_meet(store, &change, &answer, err);
+    *refusal = answer.refusal;
+    return outcome == OUTCOME_FAILED ? -1 : outcome != OUTCOME_DONE;
+}
+
 enum outcome former_login_meet(struct store *store, const struct change *change, struct answer *answer,
                                struct err *err) {
     struct former_login former;
-    int found = store_former_login(store, change->login.fold, &former, err);
+    int found = find_former(store, change->login.fold, &former, err);
     if (found < 0) return OUTCOME_FAILED;
     if (found == 0 || memcmp(&former.account, &change->uuid, sizeof change->uuid) == 0) return OUTCOME_DONE;
     return refuse_with(answer, OUTCOME_TAKEN,
@@ -84,7 +80,7 @@ enum outcome apply_login_release(struct store *store, const struct change *chang
                                  struct err *err) {
     struct former_login former;
     if (!admin_allows(change)) return OUTCOME_FORBIDDEN;
-    int found = store_former_login(store, change->login.fold, &former, err);
+    int found = find_former(store, change->login.fold, &former, err);
     if (found == 1) found = former_login_drop(store, change->login.fold, err);
     if (found != 1) return outcome_of(found, OUTCOME_ABSENT);
     answer->account.uuid = former.account;

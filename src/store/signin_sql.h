@@ -76,9 +76,8 @@
     "JOIN accounts ON created = account "
 #define GRANT_ROW                                                                                            \
     ACCOUNT_COLUMNS                                                                                          \
-        "secret_hash IS NOT NULL, id, app, parent, scopes, factors, generation, auth_ms, "                   \
-        "made_ms, refreshed_ms, lasts_ms, address FROM sessions JOIN accounts ON created = account "
-#define FORMER_LOGIN_ROW "login, uuid, freed_ms, freed FROM former_logins "
+    "secret_hash IS NOT NULL, id, app, parent, scopes, factors, generation, auth_ms, "                       \
+    "made_ms, refreshed_ms, lasts_ms, address FROM sessions JOIN accounts ON created = account "
 
 // Each row has a name, whether read-only connections prepare the statement, and the SQL.
 #define SIGNIN_STATEMENTS(X)                                                                                 \
@@ -96,18 +95,16 @@
       "UPDATE apps SET version = ?2, secret_version = ?2, modified_ms = ?3, secret = ?4 WHERE created = ?1") \
     X(APP_DELETE, false, "DELETE FROM apps WHERE created = ?1")                                              \
     X(UNVERIFIED, true,                                                                                      \
-      "SELECT count(*) FROM (SELECT 1 FROM accounts WHERE NOT verified AND NOT disabled LIMIT ?1)")          \
+      "SELECT count(*) FROM (SELECT verified, disabled FROM accounts LIMIT ?1) WHERE NOT verified AND NOT "  \
+      "disabled")                                                                                            \
     X(UNVERIFIED_MEMBERS, true, /* ?2 is a list of group UUIDs. */                                           \
-      "SELECT count(*) FROM (SELECT DISTINCT account FROM groups g CROSS JOIN membership ON grp = "          \
-      "g.created "                                                                                           \
-      "CROSS JOIN accounts a ON a.created = account WHERE instr(?2, g.uuid) AND NOT verified AND NOT "       \
-      "disabled LIMIT ?1)")                                                                                  \
+      "SELECT count(*) FROM accounts WHERE NOT verified AND NOT disabled AND created IN (SELECT account "    \
+      "FROM groups CROSS JOIN membership ON grp = groups.created WHERE instr(?2, groups.uuid) LIMIT ?1)")    \
     X(TOKEN_SCOPE, true,                                                                                     \
       "SELECT s.token, grp FROM tokens LEFT JOIN token_scopes s ON s.token = id WHERE id = ?1")              \
     X(TOKEN_SCOPE_ADD, false, "INSERT OR REPLACE INTO token_scopes VALUES (?1, ?2)")                         \
     X(TOKEN_SCOPE_DROP, false, "DELETE FROM token_scopes WHERE token = ?1")                                  \
-    X(FORMER_LOGIN, true, "SELECT " FORMER_LOGIN_ROW "WHERE fold = ?1")                                      \
-    X(FORMER_LOGINS, true, "SELECT " FORMER_LOGIN_ROW "WHERE freed > ?1 ORDER BY freed LIMIT ?2")            \
+    X(FORMER_LOGIN, true, "SELECT login, uuid FROM former_logins WHERE fold = ?1")                           \
     X(FORMER_LOGIN_ADD, false, "INSERT OR REPLACE INTO former_logins VALUES (?1, ?2, ?3, ?4, ?5)")           \
     X(FORMER_LOGIN_DROP, false, "DELETE FROM former_logins WHERE fold = ?1")                                 \
     X(KEYS, true,                                                                                            \

@@ -25,6 +25,7 @@ struct stored_credential { // Wipe it after use, because `data` may be a TOTP se
 // The caller must check that `account` of the result is the expected account, and that it is enabled.
 int store_find_credential(struct store *store, enum credential_kind kind, const struct secret_digest *lookup,
                           struct stored_credential *credential, struct err *err);
+// `credential` may be NULL.
 int store_credential(struct store *store, const struct uuid *id, struct stored_credential *credential,
                      struct err *err);
 // Finds the account's TOTP credential. `credential` may be NULL.

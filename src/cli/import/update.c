@@ -26,8 +26,11 @@ int update_find(const struct import *import, const struct value *identity, struc
     int status = 0;
     buf_truncate(out, 0);
     if (existing_is_renamed(identity, slot)) status = add(out, "name", name);
-    if (!status && !import->plain && email.len > 0 && !str_equal(value_member_text(identity, "email"), email))
-        status = add(out, "email", email);
+    bool readdressed = email.len > 0 && !str_equal(value_member_text(identity, "email"), email);
+    bool verifies = import->source.verifies && record->verified &&
+                    (readdressed || !value_is_true(value_member(identity, "email_verified")));
+    if (!status && !import->plain && (readdressed || verifies))
+        status = add(out, "email", email) || (verifies && buf_append_text(out, ",\"email_verified\":true"));
     if (!status && !import->plain &&
         (disabled ? existing_is_enabled(import, identity, slot) : record->disabled))
         status = buf_append_text(out, out->len > 0 ? "," : "{") ||

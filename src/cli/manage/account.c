@@ -10,6 +10,7 @@
 #include "cli/local/password.h"
 #include "cli/manage/pages.h"
 #include "cli/plain.h"
+#include "wire/email.h"
 
 #include <pwd.h>
 #include <stdio.h>
@@ -265,13 +266,33 @@ static enum exits change(struct api *api, const char *method, struct buf *body, 
     return outcome;
 }
 
+// The API verifies only an address that the request names, so that it cannot verify one that has just changed.
+static enum exits find_email(struct api *api, char email[CHANGE_EMAIL_MAX + 1]) {
+    struct ask ask;
+    api_fill(api, &ask, "GET", IDENTITIES "?login=", str_of(api->args->words[0]));
+    enum exits outcome = api_ask(api, &ask);
+    const struct value *identity = outcome == EXIT_DONE ? api_value(api, &ask) : NULL;
+    bool found =
+        identity && str_copy(value_member_text(identity, "email"), email, CHANGE_EMAIL_MAX + 1) && email[0];
+    if (identity && !found) say("%s has no e-mail address; add --email ADDRESS", api->args->words[0]);
+    ask_fini(&ask);
+    return outcome == EXIT_DONE && !found ? EXIT_REFUSED : outcome;
+}
+
 static enum exits modify(struct api *api, struct buf *body) {
     const struct args *args = api->args;
     struct ask ask = {0};
+    char current[CHANGE_EMAIL_MAX + 1];
+    const char *email = args->email;
+    if (args->email_verified && !email) {
+        enum exits found = find_email(api, current);
+        if (found != EXIT_DONE) return found;
+        email = current;
+    }
     if (buf_append_text(body, "{") || (args->login && add_member(body, "login", str_of(args->login))) ||
         (args->name && add_member(body, "name", str_of(args->name))) ||
-        (args->email && (args->email[0] ? add_member(body, "email", str_of(args->email))
-                                        : add_word(body, "email", "null"))) ||
+        (args->email_verified && add_word(body, "email_verified", args->email_verified)) ||
+        (email && (email[0] ? add_member(body, "email", str_of(email)) : add_word(body, "email", "null"))) ||
         (args->disabled && add_word(body, "disabled", args->disabled)) ||
         (args->is_admin && add_word(body, "admin", args->is_admin)))
         return out_of_memory();
@@ -286,7 +307,8 @@ enum exits account_modify(struct args *args) {
     struct buf body = {0};
     enum exits outcome;
     bool renews = is_chosen(&args->new_password);
-    if (!args->login && !args->name && !args->email && !args->disabled && !args->is_admin && !renews) {
+    if (!args->login && !args->name && !args->email && !args->email_verified && !args->disabled &&
+        !args->is_admin && !renews) {
         say("nothing to change; use --login NEW, --name NAME or --new-password");
         return EXIT_USAGE;
     }
@@ -357,19 +379,12 @@ static enum exits link_to(struct api *api, const char *uuid) {
 
 enum exits account_link(struct args *args) {
     struct api api;
-    struct ask ask;
     char uuid[UUID_TEXT_SIZE] = "";
     enum exits outcome;
     if (!api_open(&api, args, &outcome)) return outcome;
     outcome = EXIT_USAGE;
-    if (api_identify(&api, args->user, true)) {
-        api_fill(&api, &ask, "GET", IDENTITIES "?login=", str_of(args->words[0]));
-        outcome = api_ask(&api, &ask);
-        const struct value *identity = outcome == EXIT_DONE ? api_value(&api, &ask) : NULL;
-        bool found = identity && str_copy(value_member_text(identity, "uuid"), uuid, sizeof uuid) && uuid[0];
-        ask_fini(&ask);
-        if (outcome == EXIT_DONE) outcome = found ? link_to(&api, uuid) : EXIT_REFUSED;
-    }
+    if (api_identify(&api, args->user, true)) outcome = api_find_uuid(&api, args->words[0], uuid);
+    if (outcome == EXIT_DONE) outcome = link_to(&api, uuid);
     api_close(&api);
     return outcome;
 }

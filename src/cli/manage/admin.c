@@ -28,6 +28,14 @@ static bool show_added(struct parser *parser, const struct args *args, const str
     return true;
 }
 
+static int add_scope(struct buf *line, const struct value *token) {
+    struct str group = value_member_text(token, "act_for");
+    if (value_is_true(value_member(token, "act_for_everyone")))
+        return buf_append_text(line, "  (acts for everyone)");
+    return group.len > 0 &&
+           (plain_append_after(line, "  (acts for the group ", group) || buf_append_text(line, ")"));
+}
+
 static bool show_list(struct parser *parser, const struct args *args, const struct value *answer) {
     struct value_walk walk = value_walk(value_member(answer, "tokens"));
     const struct value *token;
@@ -38,7 +46,8 @@ static bool show_list(struct parser *parser, const struct args *args, const stru
                          ? value_write(parser, token, &line)
                          : plain_append_after(&line, "", value_member_text(token, "id")) ||
                                plain_append_after(&line, "  ", value_member_text(token, "created_at")) ||
-                               plain_append_after(&line, "  ", value_member_text(token, "label"));
+                               plain_append_after(&line, "  ", value_member_text(token, "label")) ||
+                               add_scope(&line, token);
         shown = api_print(&line, status);
     }
     buf_free(&line);
@@ -148,7 +157,15 @@ enum exits admin_run(struct args *args) {
         say("use: herald admin %s", cli_command(CLI_admin)->words);
         return EXIT_USAGE;
     }
+    const char *group = args_listed(args, CLI_OPTION_act_for);
+    if (args->listed_count > (action->show == show_added ? 1u : 0u)) {
+        say("give --act-for GROUP or --act-for-everyone only once, and only with admin token add");
+        return EXIT_USAGE;
+    }
     int status = buf_printf(&line, "{\"command\":\"%s\"", action->command);
+    if (!status && args->listed_count > 0)
+        status = group ? buf_append_text(&line, ",\"act_for\":") || value_write_text(&line, str_of(group))
+                       : buf_append_text(&line, ",\"act_for_everyone\":true");
     if (!status && action->member)
         status = buf_printf(&line, ",\"%s\":", action->member) ||
                  value_write_text(

@@ -330,6 +330,16 @@ enum exits api_find_admin(struct api *api, const char *login) {
     return outcome;
 }
 
+enum exits api_find_uuid(struct api *api, const char *login, char uuid[UUID_TEXT_SIZE]) {
+    struct ask ask;
+    api_fill(api, &ask, "GET", "/v1/identities?login=", str_of(login));
+    enum exits outcome = api_ask(api, &ask);
+    const struct value *identity = outcome == EXIT_DONE ? api_value(api, &ask) : NULL;
+    bool found = identity && str_copy(value_member_text(identity, "uuid"), uuid, UUID_TEXT_SIZE) && uuid[0];
+    ask_fini(&ask);
+    return outcome == EXIT_DONE && !found ? EXIT_REFUSED : outcome;
+}
+
 bool api_knows_groups(struct api *api) {
     struct ask ask = {0};
     if (!api->is_admin) return false;
@@ -432,6 +442,13 @@ static void say_next(const struct api *api, const struct ask *ask) {
         return;
     }
     if (ask->retry_after_s > 0) say("retry in %u s", ask->retry_after_s);
+    if (api->args->command == CLI_app && str_equal_text(code, "credentials_missing"))
+        say("use an admin's --user LOGIN, or --data DIR on the server's machine");
+    // An admin token does not help with these refusals.
+    bool needs_person = api->args->command == CLI_app || (api->args->command == CLI_cluster && api->is_token);
+    if (needs_person && !str_equal_text(code, "credentials_wrong") &&
+        (ask->status == 401 || ask->status == 403))
+        return;
     bool admin = strcmp(ask->method, "GET") != 0 || api->args->command == CLI_backup;
     bool missing = str_equal_text(code, "credentials_missing"),
          wrong = str_equal_text(code, "credentials_wrong");

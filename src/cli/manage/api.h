@@ -11,6 +11,7 @@
 //                     api_close: what was learnt is remembered ─► exit status
 #pragma once
 
+#include "base/uuid.h"
 #include "cli/args.h"
 #include "cli/local/memory.h"
 #include "cli/manage/known_nodes.h"
@@ -44,6 +45,8 @@ bool api_identify(struct api *api, const char *login, bool must);
 bool api_identify_token(struct api *api); // an admin, or nobody
 // Asks whether `login`, whose password was given, is an admin's. Not DONE: it was said why, such as that the password is wrong.
 enum exits api_find_admin(struct api *api, const char *login);
+// Looks up the UUID of a login. Prints the cause unless it returns EXIT_DONE.
+enum exits api_find_uuid(struct api *api, const char *login, char uuid[UUID_TEXT_SIZE]);
 void api_warn_plain(
     const struct api *api); // of servers that a secret goes to in the clear; api_identify does
 const char *api_authorization(const struct api *api); // NULL: nobody asks

@@ -94,22 +94,24 @@ static enum exits status(struct api *api) {
 
 // Prints a join token alone on standard output, so that it can be redirected to a file. The explanation goes
 // to standard error.
+static enum exits print_token(const struct args *args, struct parser *parser, const struct value *answer) {
+    struct buf line = {0};
+    int status = args->json ? value_write(parser, answer, &line)
+                            : plain_append(&line, value_member_text(answer, "token"));
+    enum exits outcome = printed(api_print(&line, status));
+    if (!args->json)
+        say("this token lets one node join within an hour: save it in FILE (mode 0600) and run heraldd "
+            "--join-file FILE");
+    buf_wipe(&line);
+    return outcome;
+}
+
 static enum exits token(struct api *api) {
     struct ask ask;
-    struct buf line = {0};
     api_fill(api, &ask, "POST", CLUSTER "/tokens", (struct str){0});
     enum exits outcome = api_ask(api, &ask);
     const struct value *answer = outcome == EXIT_DONE ? api_value(api, &ask) : NULL;
-    if (answer && api->args->json) {
-        outcome = print_answer(api, answer);
-    } else if (answer) {
-        outcome = printed(api_print(&line, plain_append(&line, value_member_text(answer, "token"))));
-        say("this token lets one node join within an hour: save it in FILE (mode 0600) and run heraldd "
-            "--join-file FILE");
-    } else if (outcome == EXIT_DONE) {
-        outcome = EXIT_REFUSED;
-    }
-    buf_wipe(&line);
+    if (outcome == EXIT_DONE) outcome = answer ? print_token(api->args, api->parser, answer) : EXIT_REFUSED;
     ask_fini(&ask);
     return outcome;
 }
@@ -143,34 +145,14 @@ static enum exits leave(struct api *api) {
 
 #define LOOK_MS 100
 
-// A parsed response, with the memory that it points into.
-struct heard {
-    struct parser *parser;
-    struct buf text;
-    const struct value *value;
-};
-
-static void forget(struct heard *heard) {
-    if (heard->parser) parser_close(heard->parser);
-    buf_free(&heard->text);
-    *heard = (struct heard){0};
-}
-
 // Sends a command to the control socket. Prints the cause on failure.
-static enum exits ask(const struct args *args, const char *command, struct heard *heard) {
+static enum exits ask(const struct args *args, const char *command, struct control_response *response) {
     struct buf line = {0};
-    struct err err = {0};
     enum exits outcome = buf_printf(&line, "{\"command\":\"%s\"", command) == 0
-                             ? control_ask(args, &line, &heard->text)
+                             ? control_request(args, &line, response)
                              : EXIT_REFUSED;
     buf_free(&line);
-    if (outcome != EXIT_DONE) return outcome;
-    heard->parser = parser_open(CONTROL_ANSWER_MOST + 65536, 8);
-    heard->value = heard->parser ? value_read(heard->parser, buf_str(&heard->text), &err) : NULL;
-    struct str why = value_member_text(heard->value, "error");
-    if (!heard->value) say("cannot parse the response: %s", heard->parser ? err.text : "out of memory");
-    if (why.len > 0) say("refused: %.*s", (int)why.len, why.ptr);
-    return heard->value && why.len == 0 ? EXIT_DONE : EXIT_REFUSED;
+    return outcome;
 }
 
 static uint64_t number_of(const struct value *object, const char *name) {
@@ -201,11 +183,11 @@ static enum exits await_generation(const struct args *args) {
     uint64_t end_ms = clock_monotonic_ms() + (args->timeout_ms ? args->timeout_ms : API_TIMEOUT_MS);
     struct timespec pause = {.tv_nsec = LOOK_MS * 1000000L};
     for (;;) {
-        struct heard heard = {0};
-        enum exits outcome = ask(args, "cluster_standing", &heard);
-        bool there = outcome == EXIT_DONE && value_is_true(value_member(heard.value, "majority"));
-        uint64_t generation = number_of(heard.value, "generation");
-        forget(&heard);
+        struct control_response response = {0};
+        enum exits outcome = ask(args, "cluster_standing", &response);
+        bool there = outcome == EXIT_DONE && value_is_true(value_member(response.value, "majority"));
+        uint64_t generation = number_of(response.value, "generation");
+        control_response_fini(&response);
         if (there) {
             say("the cluster was recovered from this node as generation %" PRIu64, generation);
             say("new nodes can join with cluster.token from this node's data directory; returning nodes "
@@ -222,17 +204,17 @@ static enum exits await_generation(const struct args *args) {
 }
 
 static enum exits recover_run(struct args *args) {
-    struct heard losses = {0}, begun = {0};
+    struct control_response losses = {0}, begun = {0};
     enum exits outcome = ask(args, "cluster_losses", &losses);
     if (outcome == EXIT_DONE) tell_losses(losses.value);
-    forget(&losses);
+    control_response_fini(&losses);
     if (outcome != EXIT_DONE) return outcome;
     if (!args->yes) {
         control_hint(args, "nothing was changed; to recover from this node's data", "cluster recover --yes");
         return EXIT_REFUSED;
     }
     outcome = ask(args, "cluster_recover", &begun);
-    forget(&begun);
+    control_response_fini(&begun);
     return outcome == EXIT_DONE ? await_generation(args) : outcome;
 }
 
@@ -247,7 +229,9 @@ static int put_change(struct buf *line, const struct value *change) {
     struct str value = account ? name : value_member_text(here, "value");
     int rc = plain_append(line, value_member_text(change, "at")) |
              plain_append_after(line, "  ", value_member_text(change, "kind")) |
-             plain_append_after(line, "  ", account ? login : value_member_text(change, "key"));
+             plain_append_after(
+                 line, "  ",
+                 account ? login : value_member_text(change, value_member(change, "app") ? "app" : "key"));
     if (value.len > 0) rc |= plain_append_after(line, "  ", value);
     if (value_kind(there) != VALUE_OBJECT) return rc;
     rc |= plain_append_after(line,
@@ -258,17 +242,17 @@ static int put_change(struct buf *line, const struct value *change) {
 }
 
 static enum exits recover_conflicts(struct args *args) {
-    struct heard heard = {0};
+    struct control_response response = {0};
     struct buf line = {0};
     const struct value *change;
-    enum exits outcome = ask(args, "cluster_conflicts", &heard);
-    struct value_walk walk = value_walk(value_member(heard.value, "changes"));
+    enum exits outcome = ask(args, "cluster_conflicts", &response);
+    struct value_walk walk = value_walk(value_member(response.value, "changes"));
     while (outcome == EXIT_DONE && (change = value_next(&walk))) {
-        int rc = args->json ? value_write(heard.parser, change, &line) : put_change(&line, change);
+        int rc = args->json ? value_write(response.parser, change, &line) : put_change(&line, change);
         if (!api_print(&line, rc)) outcome = EXIT_REFUSED;
     }
     buf_free(&line);
-    forget(&heard);
+    control_response_fini(&response);
     return outcome;
 }
 
@@ -283,12 +267,22 @@ static const struct {
                {"token", 1, true, token},           {"remove", 2, true, take_away},
                {"transfer", 2, true, transfer_run}, {"leave", 1, true, leave}};
 
-// Runs `recover` or `conflicts`, which use this machine's control socket. Returns false for other actions.
+static enum exits token_here(const struct args *args) {
+    struct control_response response = {0};
+    enum exits outcome = ask(args, "cluster_token", &response);
+    if (outcome == EXIT_DONE)
+        outcome = print_token(args, response.parser, value_member(response.value, "result"));
+    control_response_fini(&response);
+    return outcome;
+}
+
+// Runs `recover`, `conflicts` or `token --data`, which use this machine's control socket. Returns false for other actions.
 static bool runs_here(struct args *args, enum exits *outcome) {
     bool recover = strcmp(args->words[0], "recover") == 0,
          conflicts = strcmp(args->words[0], "conflicts") == 0;
-    if (args->word_count != 1 || (!recover && !conflicts)) return false;
-    *outcome = recover ? recover_run(args) : recover_conflicts(args);
+    bool join = strcmp(args->words[0], "token") == 0 && args->data != NULL;
+    if (args->word_count != 1 || (!recover && !conflicts && !join)) return false;
+    *outcome = join ? token_here(args) : recover ? recover_run(args) : recover_conflicts(args);
     return true;
 }
 

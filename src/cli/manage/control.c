@@ -118,10 +118,33 @@ static enum exits await(int fd, uint64_t patience_ms, struct buf *answer) {
 
 enum exits control_ask(const struct args *args, struct buf *line, struct buf *answer) {
     int fd = -1;
+    if (line->len + 2 > CONTROL_LINE_MOST) {
+        say("the command exceeds the control socket's limit of %u bytes; shorten it, or use --user",
+            CONTROL_LINE_MOST);
+        return EXIT_USAGE;
+    }
     enum exits outcome = dial(args, &fd);
     if (outcome != EXIT_DONE) return outcome;
     if (buf_append_text(line, "}\n") == 0) (void)send(fd, line->data, line->len, MSG_NOSIGNAL);
     outcome = await(fd, args->timeout_ms ? args->timeout_ms : API_TIMEOUT_MS, answer);
     close(fd);
     return outcome;
+}
+
+enum exits control_request(const struct args *args, struct buf *line, struct control_response *response) {
+    struct err err = {0};
+    enum exits outcome = control_ask(args, line, &response->text);
+    if (outcome != EXIT_DONE) return outcome;
+    response->parser = parser_open(CONTROL_ANSWER_MOST + 65536, 8);
+    response->value = response->parser ? value_read(response->parser, buf_str(&response->text), &err) : NULL;
+    struct str why = value_member_text(response->value, "error");
+    if (!response->value) say("cannot parse the response: %s", response->parser ? err.text : "out of memory");
+    if (why.len > 0) say("refused: %.*s", (int)why.len, why.ptr);
+    return response->value && why.len == 0 ? EXIT_DONE : EXIT_REFUSED;
+}
+
+void control_response_fini(struct control_response *response) {
+    if (response->parser) parser_close(response->parser);
+    buf_wipe(&response->text);
+    *response = (struct control_response){0};
 }

@@ -6,7 +6,9 @@
 #include "base/buf.h"
 #include "cli/args.h"
 #include "cli/say.h"
+#include "wire/value.h"
 
+#define CONTROL_LINE_MOST   4096u       // bytes of a command, with its newline
 #define CONTROL_ANSWER_MOST (20u << 20) // bytes
 
 // The line that makes an admin token, as it is to be typed: `here`, or on another machine that has a server.
@@ -17,3 +19,13 @@ void control_hint(const struct args *args, const char *why, const char *words);
 
 // `line`: an object but for its end. What is wrong with asking is said, and what the answer says is the caller's.
 enum exits control_ask(const struct args *args, struct buf *line, struct buf *answer);
+
+// A parsed response, with the memory that it points into. Start with all zeros.
+struct control_response {
+    struct parser *parser;
+    struct buf text;
+    const struct value *value;
+};
+// Like control_ask, but also parses the response. Prints the cause if the server refuses the command.
+enum exits control_request(const struct args *args, struct buf *line, struct control_response *response);
+void control_response_fini(struct control_response *response);

@@ -8,6 +8,7 @@
 //   {"command":"admin_link","login":"alice"}      ──► {"ok":true,"login":"alice","address":"https://..."}   an account is made, if
 //                                                     there is none, becomes an admin, and gets a link that sets its password
 //   {"command":"cluster_..."}                     see below, clusters
+//   {"command":"app_..."}                         see control_apps.c
 //   whatever is wrong                             ──► {"ok":false,"code":"...","error":"a sentence"}
 //
 // A token is told once, here; only its digest is kept.
@@ -18,14 +19,13 @@
 #include "base/log.h"
 #include "cluster/conflicts.h"
 #include "cluster/member.h"
+#include "http/internal/control_private.h"
 #include "http/json_entries.h"
 #include "http/server.h"
 #include "http/server_private.h"
 #include "http/signin/token.h"
 #include "net/send.h"
 #include "net/sock.h"
-#include "wire/frame.h"
-#include "wire/value.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -42,29 +42,6 @@
 #define TALKS_MAX      16u
 #define PAGE           1000u       // tokens read from the store at a time
 #define OUT_MAX        (16u << 20) // a list of tokens that nobody reads
-
-struct control {
-    const struct http_server *server;
-    struct loop *loop;
-    struct proposer *proposer;
-    struct member *member; // NULL: a server by itself
-    struct store *store;
-    struct parser *parser;
-    struct sock *listening;
-    char path[sizeof((struct sockaddr_un *)0)->sun_path];
-    struct talk *talks;
-    unsigned count;
-};
-
-struct talk {
-    struct control *control;
-    struct sock *sock;
-    struct framer framer;
-    struct buf out;
-    bool busy; // a change is proposed
-    bool over; // close when all is sent and nothing is proposed
-    struct talk *prev, *next;
-};
 
 struct wish { // a change on its way
     struct proposal proposal;
@@ -85,8 +62,7 @@ static void talk_free(struct talk *talk) {
     free(talk);
 }
 
-// Sends what there is. The talk may be gone afterwards.
-static void talk_flush(struct talk *talk) {
+void talk_flush(struct talk *talk) {
     if (send_held(sock_fd(talk->sock), &talk->out, (struct str){0}) == SENT_LOST) {
         talk->over = true;
         buf_truncate(&talk->out, 0);
@@ -99,7 +75,7 @@ static void talk_flush(struct talk *talk) {
               (talk->over || talk->busy ? 0 : SOCK_WANT_READ) | (talk->out.len > 0 ? SOCK_WANT_WRITE : 0));
 }
 
-static void refuse(struct talk *talk, const char *code, const char *why) {
+void talk_refuse(struct talk *talk, const char *code, const char *why) {
     int rc = buf_printf(&talk->out, "{\"ok\":false,\"code\":\"%s\",\"error\":", code);
     rc |= value_write_text(&talk->out, str_of(why)) | buf_append_text(&talk->out, "}\n");
     if (rc != 0) talk->over = true;
@@ -164,22 +140,26 @@ static void on_proposed(struct proposal *proposal, void *context) {
     if (done)
         answer_done(talk, wish);
     else if (proposal->answer.outcome == OUTCOME_ABSENT)
-        refuse(talk, "absent",
-               wish->proposal.change.kind == CHANGE_MODIFY ? "there is no such account"
-                                                           : "there is no such token");
+        talk_refuse(talk, "absent",
+                    wish->proposal.change.kind == CHANGE_MODIFY ? "there is no such account"
+                                                                : "there is no such token");
     else if (proposal->answer.outcome == OUTCOME_LAST_ADMIN)
-        refuse(talk, "last_admin", "no other admin has a password; make another user an admin first");
+        talk_refuse(talk, "last_admin", "no other admin has a password; make another user an admin first");
     else if (proposal->answer.outcome == OUTCOME_TAKEN)
-        refuse(talk, "taken", "another client is registering this login; try again");
+        talk_refuse(talk, "taken",
+                    proposal->answer.refusal ? proposal->answer.refusal
+                                             : "another client is registering this login; try again");
     else if (proposal->answer.outcome == OUTCOME_CREDENTIAL)
-        refuse(talk, "disabled", "the account is disabled; enable it with herald modify LOGIN --disabled no");
+        talk_refuse(talk, "disabled",
+                    "the account is disabled; enable it with herald modify LOGIN --disabled no");
     else if (proposal->err.code == ERR_VERSION)
-        refuse(talk, "storage", proposal->err.text);
+        talk_refuse(talk, "storage", proposal->err.text);
     else if (proposal->answer.outcome == OUTCOME_UNKNOWN)
-        refuse(talk, "storage",
-               "the other nodes do not respond, so the outcome is unknown; check herald admin token list");
+        talk_refuse(
+            talk, "storage",
+            "the other nodes do not respond, so the outcome is unknown; check herald admin token list");
     else
-        refuse(talk, "storage", "the database is unavailable; nothing was changed");
+        talk_refuse(talk, "storage", "the database is unavailable; nothing was changed");
     secret_wipe(wish, sizeof *wish);
     free(wish);
     talk_flush(talk);
@@ -188,7 +168,7 @@ static void on_proposed(struct proposal *proposal, void *context) {
 static struct wish *wish_new(struct talk *talk, enum change_kind kind) {
     struct wish *wish = calloc(1, sizeof *wish);
     if (wish == NULL) {
-        refuse(talk, "memory", "out of memory");
+        talk_refuse(talk, "memory", "out of memory");
         return NULL;
     }
     wish->talk = talk;
@@ -201,12 +181,14 @@ static struct wish *wish_new(struct talk *talk, enum change_kind kind) {
 static void token_add(struct talk *talk, const struct value *line) {
     struct str label = value_member_text(line, "label");
     if (label.len == 0 || label.len > CHANGE_LABEL_MAX) {
-        refuse(talk, "invalid", "the label must be 1 to 128 bytes long");
+        talk_refuse(talk, "invalid", "the label must be 1 to 128 bytes long");
         return;
     }
-    struct wish *wish = wish_new(talk, CHANGE_TOKEN_ADD);
+    struct signin_fields scope = {0};
+    struct wish *wish = control_read_scope(talk, line, &scope) ? wish_new(talk, CHANGE_TOKEN_ADD) : NULL;
     if (wish == NULL) return;
     struct change *change = &wish->proposal.change;
+    change->signin = scope;
     uuid_random(&change->uuid);
     str_copy(label, change->label, sizeof change->label);
     token_make(wish->token);
@@ -217,7 +199,7 @@ static void token_add(struct talk *talk, const struct value *line) {
 static void token_revoke(struct talk *talk, const struct value *line) {
     struct uuid id;
     if (!uuid_parse(value_member_text(line, "id"), &id)) {
-        refuse(talk, "invalid", "invalid token ID; use an ID from herald admin token list");
+        talk_refuse(talk, "invalid", "invalid token ID; use an ID from herald admin token list");
         return;
     }
     struct wish *wish = wish_new(talk, CHANGE_TOKEN_REVOKE);
@@ -231,11 +213,12 @@ static int find_account(struct talk *talk, const struct value *line, struct logi
                         struct account *account) {
     struct err err;
     if (login_parse(value_member_text(line, "login"), login, &err) != 0) {
-        refuse(talk, "invalid", err.text);
+        talk_refuse(talk, "invalid", err.text);
         return -1;
     }
     int found = store_find(talk->control->store, login->fold, account, NULL, &err);
-    if (found < 0) refuse(talk, "storage", "cannot read the accounts from the database; try again later");
+    if (found < 0)
+        talk_refuse(talk, "storage", "cannot read the accounts from the database; try again later");
     return found;
 }
 
@@ -253,7 +236,7 @@ static void set_admin(struct talk *talk, const struct value *line, bool is_admin
     struct login login;
     struct account account;
     int found = find_account(talk, line, &login, &account);
-    if (found == 0) refuse(talk, "absent", "there is no such account");
+    if (found == 0) talk_refuse(talk, "absent", "there is no such account");
     struct wish *wish = found == 1 ? wish_new(talk, CHANGE_MODIFY) : NULL;
     if (wish == NULL) return;
     wish->proposal.change.uuid = account.uuid;
@@ -265,7 +248,7 @@ static void admin_link(struct talk *talk, const struct value *line) {
     struct login login;
     struct account account;
     if (talk->control->server->listener == NULL) {
-        refuse(talk, "refused", "this server has no web UI; set the option http in herald.conf");
+        talk_refuse(talk, "refused", "this server has no web UI; set the option http in herald.conf");
         return;
     }
     int found = find_account(talk, line, &login, &account);
@@ -293,6 +276,7 @@ static void admin_remove(struct talk *talk, const struct value *line) {
 // --- lists ----------------------------------------------------------------------------------------------
 
 struct list {
+    struct store *store;
     struct buf *out;
     uint64_t last;
     bool begun;
@@ -303,6 +287,7 @@ static bool add_token(const struct admin_token *token, void *context) {
     struct list *list = context;
     list->rc |= buf_append_text(list->out, list->begun ? ",{" : "{");
     list->rc |= write_token(list->out, &token->id, token->label);
+    list->rc |= control_write_scope(list->out, list->store, &token->id);
     list->rc |= time_write(list->out, "created_at", token->created_ms) | buf_append_text(list->out, "}");
     list->begun = true;
     list->last = token->created;
@@ -312,7 +297,7 @@ static bool add_token(const struct admin_token *token, void *context) {
 
 static void token_list(struct talk *talk, const struct value *line) {
     (void)line;
-    struct list list = {.out = &talk->out};
+    struct list list = {.store = talk->control->store, .out = &talk->out};
     struct err err;
     size_t start = talk->out.len;
     int count;
@@ -323,7 +308,7 @@ static void token_list(struct talk *talk, const struct value *line) {
     list.rc |= buf_append_text(&talk->out, "]}\n");
     if (count >= 0 && list.rc == 0) return;
     buf_truncate(&talk->out, start);
-    refuse(talk, "storage", "cannot read the admin tokens from the database; try again later");
+    talk_refuse(talk, "storage", "cannot read the admin tokens from the database; try again later");
 }
 
 // --- clusters -------------------------------------------------------------------------------------------
@@ -340,7 +325,7 @@ static void token_list(struct talk *talk, const struct value *line) {
 
 static bool is_member(struct talk *talk) {
     if (talk->control->member != NULL) return true;
-    refuse(talk, "alone", "this server is not part of a cluster");
+    talk_refuse(talk, "alone", "this server is not part of a cluster");
     return false;
 }
 
@@ -363,7 +348,7 @@ static void tell_losses(struct talk *talk, const struct value *line) {
     (void)line;
     if (!is_member(talk)) return;
     if (member_may_recover(talk->control->member, &err) != 0) {
-        refuse(talk, err.code == ERR_BUSY ? "busy" : "refused", err.text);
+        talk_refuse(talk, err.code == ERR_BUSY ? "busy" : "refused", err.text);
         return;
     }
     struct member_view *view = malloc(sizeof *view);
@@ -378,7 +363,7 @@ static void recover(struct talk *talk, const struct value *line) {
     (void)line;
     if (!is_member(talk)) return;
     if (member_recover(talk->control->member, &err) != 0) {
-        refuse(talk, err.code == ERR_BUSY ? "busy" : "refused", err.text);
+        talk_refuse(talk, err.code == ERR_BUSY ? "busy" : "refused", err.text);
         return;
     }
     audit(AUDIT_recovery_started, &(struct audit){.via = AUDIT_CONTROL_SOCKET});
@@ -443,7 +428,7 @@ static void tell_conflicts(struct talk *talk, const struct value *line) {
     (void)line;
     if (!is_member(talk)) return;
     if (member_conflicts(talk->control->member, add_change, &listing, &listing.epoch, &err) != 0)
-        refuse(talk, "storage", err.text);
+        talk_refuse(talk, "storage", err.text);
     else if ((listing.rc | buf_append_text(&talk->out, "{\"ok\":true,\"changes\":[") |
               buf_append_str(&talk->out, buf_str(&listing.changes)) | buf_append_text(&talk->out, "]}\n")) !=
              0)
@@ -476,7 +461,8 @@ static void talk_line(struct talk *talk, struct str line) {
         commands[i].run(talk, value);
         return;
     }
-    refuse(talk, "invalid", value == NULL ? err.text : "unknown control command");
+    if (control_apps_run(talk, name, value)) return;
+    talk_refuse(talk, "invalid", value == NULL ? err.text : "unknown control command");
 }
 
 static void talk_read(struct talk *talk) {
@@ -557,7 +543,8 @@ struct control *control_open(const struct http_server *server, struct err *err) 
     *control = (struct control){
         .server = server, .loop = loop, .proposer = server->on.proposer, .member = server->member};
     control->parser = parser_open(LINE_MAX_BYTES, 4);
-    control->store = store_open_reader(directory, err);
+    control->mailbox = mailbox_open(loop, control, err);
+    control->store = control->mailbox != NULL ? store_open_reader(directory, err) : NULL;
     int fd = control->store != NULL && control->parser != NULL ? listen_at(control, directory, err) : -1;
     if (control->parser == NULL) err_set(err, ERR_MEMORY, "out of memory");
     if (fd >= 0) control->listening = sock_open(loop, fd, 0, on_ready, control, err);
@@ -585,6 +572,7 @@ void control_shut(struct control *control) {
 void control_close(struct control *control) {
     if (control == NULL) return;
     control_shut(control);
+    mailbox_close(control->mailbox);
     struct talk *talk, *next;
     DL_FOREACH_SAFE(control->talks, talk, next) talk_free(talk);
     store_close(control->store);

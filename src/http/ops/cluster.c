@@ -4,6 +4,7 @@
 #include "http/call_audit.h"
 #include "http/handlers.h"
 #include "http/server_private.h"
+#include "store/apps.h"
 #include "wire/value.h"
 
 #include <inttypes.h>
@@ -76,11 +77,24 @@ void cluster_get(struct call *call) {
 
 // --- adding and removing nodes ----------------------------------------------------------------------------
 
+// A new node receives the signing keys, so a join token would let an admin token sign in as anybody.
+static bool permit_join(struct call *call) {
+    if (call->asker != ASKER_ADMIN) return true;
+    worker_let_go(call->worker);
+    if (store_has_apps(worker_store(call->worker), NULL) == 0) return true;
+    call_problem(
+        call, PROBLEM_FORBIDDEN,
+        "an admin token cannot create join tokens once an application exists; sign in as an admin, or use "
+        "--data on a node's machine",
+        "Authorization");
+    return false;
+}
+
 void cluster_token(struct call *call) {
     struct http_worker *worker = call->worker;
     struct buf token = {0};
     struct err err;
-    if (!is_member(call)) return;
+    if (!is_member(call) || !permit_join(call)) return;
     if (member_make_token(worker->server->member, &token, &err) != 0) {
         refuse(call, &err);
     } else {

@@ -20,6 +20,8 @@
     X(NO_SETTING, "setting_absent", 404, "Setting not found")                                                \
     X(NO_SESSION, "session_absent", 404, "Session not found")                                                \
     X(NO_ACTIVITY, "activity_absent", 404, "Message not found")                                              \
+    X(NO_APP, "app_absent", 404, "Application not found")                                                    \
+    X(NO_RESERVATION, "reservation_absent", 404, "Reserved login not found")                                 \
     X(ALONE, "not_in_a_cluster", 404, "This server is not part of a cluster")                                \
     X(NO_MEMBER, "member_absent", 404, "Cluster node not found")                                             \
     X(METHOD, "method_not_allowed", 405, "Method not allowed")                                               \
@@ -27,6 +29,7 @@
     X(TAKEN, "login_taken", 409, "Login already taken")                                                      \
     X(EMAIL, "email_taken", 409, "E-mail address already in use")                                            \
     X(GROUP_TAKEN, "group_taken", 409, "Group name already taken")                                           \
+    X(APP_TAKEN, "app_taken", 409, "Application name already taken")                                         \
     X(LAST_ADMIN, "last_admin", 409, "Cannot remove the last admin")                                         \
     X(FULL, "full", 409, "Limit reached")                                                                    \
     X(UUID, "uuid_taken", 409, "UUID already in use")                                                        \

@@ -1,0 +1,342 @@
+// `herald app`: administers the applications that use OpenID Connect or LDAP.
+//
+// Each action is one request, which goes to the control socket on the server's machine or to the HTTP API.
+// Both take the same body and return the same result.
+#include "cli/args.h"
+
+#include "cli/manage/api.h"
+#include "cli/manage/control.h"
+#include "cli/plain.h"
+#include "wire/app.h"
+#include "wire/json_writer.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+// --- options -----------------------------------------------------------------------------------------------
+
+enum field_type { FIELD_LIST, FIELD_TEXT, FIELD_FLAG };
+
+static const struct app_field {
+    enum cli_option option;
+    enum field_type type;
+    const char *name; // in JSON
+} fields[] = {
+    {CLI_OPTION_redirect, FIELD_LIST, "redirect_uris"},
+    {CLI_OPTION_after_logout, FIELD_LIST, "after_logout_uris"},
+    {CLI_OPTION_app_group, FIELD_LIST, "groups"},
+    {CLI_OPTION_app_account, FIELD_TEXT, "account"},
+    {CLI_OPTION_everyone, FIELD_FLAG, "everyone"},
+    {CLI_OPTION_public_client, FIELD_FLAG, "public"},
+    {CLI_OPTION_stream, FIELD_FLAG, "stream"},
+    {CLI_OPTION_directory, FIELD_FLAG, "directory"},
+    {CLI_OPTION_require_pkce, FIELD_FLAG, "require_pkce"},
+    {CLI_OPTION_allow_http, FIELD_FLAG, "allow_http"},
+    {CLI_OPTION_second_factor, FIELD_FLAG, "second_factor"},
+};
+#define FIELDS (sizeof fields / sizeof *fields)
+
+// Returns the name of a field's option without its dashes, which is how --unset and `show` spell it.
+static const char *label_of(const struct app_field *field) {
+    return cli_option(field->option)->long_form + 2;
+}
+
+static bool is_unset(const struct args *args, const struct app_field *field) {
+    for (size_t i = 0; i < args->listed_count; i++)
+        if (args->listed[i].option == CLI_OPTION_unset && strcmp(args->listed[i].value, label_of(field)) == 0)
+            return true;
+    return false;
+}
+
+static bool check_unset(const struct args *args, const char *label) {
+    for (size_t i = 0; i < FIELDS; i++) {
+        if (strcmp(label, label_of(&fields[i])) != 0) continue;
+        if (args_listed(args, fields[i].option) == NULL) return true;
+        say("--%s and --unset %s contradict each other; use only one", label, label);
+        return false;
+    }
+    say("--unset needs the name of an option without its dashes, such as: --unset everyone");
+    return false;
+}
+
+static void put_field(struct json_writer *json, const struct args *args, const struct app_field *field) {
+    const char *value = args_listed(args, field->option);
+    if (value == NULL && !is_unset(args, field)) return;
+    if (field->type == FIELD_FLAG) json_put_bool(json, field->name, value != NULL);
+    if (field->type == FIELD_TEXT) json_put_text(json, field->name, value);
+    if (field->type != FIELD_LIST) return;
+    json_begin_array(json, field->name);
+    for (size_t i = 0; i < args->listed_count; i++)
+        if (args->listed[i].option == field->option) json_put_text(json, NULL, args->listed[i].value);
+    json_end_array(json);
+}
+
+// --- output ------------------------------------------------------------------------------------------------
+
+static int add_row(struct buf *out, const char *label, struct str value) {
+    if (value.len == 0) return 0;
+    return buf_printf(out, "%s%-15s", out->len > 0 ? "\n" : "", label) || plain_append(out, value);
+}
+
+static int add_field(struct buf *out, const struct app_field *field, const struct value *app) {
+    const struct value *value = value_member(app, field->name), *item;
+    struct value_walk walk = value_walk(value);
+    int status = add_row(out, label_of(field), value_is_true(value) ? STR("yes") : value_text(value));
+    while (!status && (item = value_next(&walk)) != NULL)
+        status = add_row(out, label_of(field), value_text(item));
+    return status;
+}
+
+static void say_warnings(const struct value *app) {
+    struct value_walk walk = value_walk(value_member(app, "warnings"));
+    for (const struct value *warning; (warning = value_next(&walk)) != NULL;)
+        say("warning: %.*s", (int)value_text(warning).len, value_text(warning).ptr);
+}
+
+// Appends the values that an admin copies into the application's configuration.
+static int add_credentials(struct buf *out, const struct value *app, bool as_json) {
+    static const char *const names[] = {"client_id", "client_secret", "issuer", "bind_dn"};
+    struct json_writer json = as_json ? json_begin(out) : (struct json_writer){0};
+    int status = 0;
+    for (size_t i = 0; i < sizeof names / sizeof *names && !status; i++) {
+        struct str value = value_member_text(app, names[i]);
+        if (!as_json)
+            status = add_row(out, names[i], value);
+        else if (value.len > 0)
+            json_put_str(&json, names[i], value);
+    }
+    return as_json ? json_end(&json) : status;
+}
+
+// The response to an action, and the buffer for its output.
+struct result {
+    const struct args *args;
+    struct parser *parser;
+    const struct value *value;
+    struct buf out;
+};
+
+static bool show_credentials(struct result *result) {
+    bool has_secret = value_member(result->value, "client_secret") != NULL;
+    bool shown = api_print(&result->out, add_credentials(&result->out, result->value, result->args->json));
+    if (has_secret && (!shown || say_unread())) {
+        say("the secret could not be printed; create another with: herald app secret %s",
+            result->args->words[1]);
+        return false;
+    }
+    if (has_secret && !result->args->json)
+        say("the secret is shown only once; copy it into the application now");
+    say_warnings(result->value);
+    return shown;
+}
+
+static bool show_app(struct result *result) {
+    struct buf *out = &result->out;
+    bool json = result->args->json;
+    int status =
+        json ? value_write(result->parser, result->value, out) : add_credentials(out, result->value, false);
+    if (!json && !status) status = add_row(out, "ldap_url", value_member_text(result->value, "ldap_url"));
+    for (size_t i = 0; i < FIELDS && !json && !status; i++)
+        status = add_field(out, &fields[i], result->value);
+    bool shown = api_print(out, status);
+    say_warnings(result->value);
+    return shown;
+}
+
+// Appends a line such as "wiki  staff, guests".
+static int add_summary(struct buf *out, const struct value *app) {
+    struct value_walk walk = value_walk(value_member(app, "groups"));
+    struct str account = value_member_text(app, "account");
+    const char *separator = "  ";
+    int status = plain_append(out, value_member_text(app, "name"));
+    for (const struct value *group; !status && (group = value_next(&walk)) != NULL; separator = ", ")
+        status = plain_append_after(out, separator, value_text(group));
+    if (!status && value_is_true(value_member(app, "everyone"))) status = buf_append_text(out, "  everyone");
+    return status || (account.len > 0 && plain_append_after(out, "  acts as ", account));
+}
+
+static bool show_list(struct result *result) {
+    struct value_walk walk = value_walk(value_member(result->value, "apps"));
+    struct buf *out = &result->out;
+    bool shown = true;
+    for (const struct value *app; shown && (app = value_next(&walk)) != NULL;)
+        shown = api_print(out,
+                          result->args->json ? value_write(result->parser, app, out) : add_summary(out, app));
+    return shown;
+}
+
+static bool show_done(struct result *result, const char *done) {
+    const char *name = result->args->words[1];
+    struct buf *out = &result->out;
+    if (!result->args->json)
+        return api_print(out, buf_append_text(out, done) || plain_append_after(out, " ", str_of(name)));
+    struct json_writer json = json_begin(out);
+    json_put_text(&json, done, name);
+    return api_print(out, json_end(&json));
+}
+
+static bool show_deleted(struct result *result) {
+    return show_done(result, "deleted");
+}
+
+static bool show_released(struct result *result) {
+    return show_done(result, "released");
+}
+
+static bool show_rotated(struct result *result) {
+    struct buf *out = &result->out;
+    if (result->args->json) return api_print(out, value_write(result->parser, result->value, out));
+    if (args_listed(result->args, CLI_OPTION_now) == NULL)
+        return api_print(out, buf_append_text(out, "published a new key, which starts signing in two days"));
+    say("all tokens have ended; restart the applications that cache keys");
+    return api_print(out, buf_append_text(out, "replaced the keys"));
+}
+
+// --- actions -----------------------------------------------------------------------------------------------
+
+enum body { BODY_NONE, BODY_NEW_APP, BODY_CHANGES, BODY_ROTATION };
+
+static const struct action {
+    const char *word, *command; // on the command line; on the control socket
+    const char *method, *path;  // over HTTP; the name follows a path that ends with a slash
+    const char *suffix;         // what follows the name in the path
+    size_t words;
+    enum body body;
+    bool (*show)(struct result *result);
+} actions[] = {
+    {"add", "app_add", "POST", "/v1/apps", "", 2, BODY_NEW_APP, show_credentials},
+    {"list", "app_list", "GET", "/v1/apps", "", 1, BODY_NONE, show_list},
+    {"show", "app_show", "GET", "/v1/apps/", "", 2, BODY_NONE, show_app},
+    {"modify", "app_modify", "PATCH", "/v1/apps/", "", 2, BODY_CHANGES, show_app},
+    {"secret", "app_secret", "POST", "/v1/apps/", "/secret", 2, BODY_NONE, show_credentials},
+    {"delete", "app_delete", "DELETE", "/v1/apps/", "", 2, BODY_NONE, show_deleted},
+    {"rotate-key", "keys_rotate", "POST", "/v1/keys", "", 1, BODY_ROTATION, show_rotated},
+    {"release", "login_release", "DELETE", "/v1/reserved-logins/", "", 2, BODY_NONE, show_released},
+};
+
+static bool accepts(const struct action *action, enum cli_option option) {
+    if (option == CLI_OPTION_now) return action->body == BODY_ROTATION;
+    return action->body == BODY_CHANGES || (action->body == BODY_NEW_APP && option != CLI_OPTION_unset);
+}
+
+// Prints the cause and returns false if the command line does not fit the action.
+static bool check_usage(const struct args *args, const struct action *action) {
+    for (size_t i = 0; i < args->listed_count; i++) {
+        enum cli_option option = args->listed[i].option;
+        if (!accepts(action, option)) {
+            say("%s is not an option of app %s; see herald app --help", cli_option(option)->long_form,
+                action->word);
+            return false;
+        }
+        if (option == CLI_OPTION_unset && !check_unset(args, args->listed[i].value)) return false;
+    }
+    if (action->words == 2 && action->show != show_released && !app_name_valid(str_of(args->words[1]))) {
+        say("the name must have 1 to 64 lowercase letters, digits, dots, hyphens or underscores, such as "
+            "wiki");
+        return false;
+    }
+    if (action->words == 2 && !text_is_utf8(str_of(args->words[1]))) {
+        say("the login must be UTF-8");
+        return false;
+    }
+    if (action->body == BODY_CHANGES && args->listed_count == 0) {
+        say("nothing to change; use an option such as --redirect URI, --group GROUP or --unset everyone");
+        return false;
+    }
+    if (args->data == NULL || (args->user == NULL && !args->servers_given)) return true;
+    say("--data uses the control socket on this machine; it cannot be combined with --user or --server");
+    return false;
+}
+
+static int write_body(const struct args *args, const struct action *action, struct buf *body) {
+    if (action->body == BODY_NONE) return 0;
+    struct json_writer json = json_begin(body);
+    if (action->body == BODY_NEW_APP) json_put_text(&json, "name", args->words[1]);
+    if (action->body == BODY_ROTATION) json_put_bool(&json, "now", args_listed(args, CLI_OPTION_now) != NULL);
+    for (size_t i = 0; i < FIELDS; i++) put_field(&json, args, &fields[i]);
+    return json_end(&json);
+}
+
+static enum exits show(const struct args *args, const struct action *action, struct parser *parser,
+                       const struct value *value) {
+    struct result result = {.args = args, .parser = parser, .value = value};
+    bool shown = action->show(&result);
+    buf_wipe(&result.out);
+    return shown ? EXIT_DONE : EXIT_REFUSED;
+}
+
+static enum exits run_here(const struct args *args, const struct action *action, struct str body) {
+    struct control_response response = {0};
+    struct buf line = {0};
+    enum exits outcome = EXIT_REFUSED;
+    if (buf_printf(&line, "{\"command\":\"%s\"", action->command) ||
+        (action->words == 2 &&
+         (buf_append_text(&line, ",\"name\":") || value_write_text(&line, str_of(args->words[1])))) ||
+        (body.len > 0 && (buf_append_text(&line, ",\"body\":") || buf_append_str(&line, body))))
+        say("out of memory");
+    else
+        outcome = control_request(args, &line, &response);
+    if (outcome == EXIT_UNKNOWN) control_hint(args, "to check the result", "app list");
+    if (outcome == EXIT_DONE)
+        outcome = show(args, action, response.parser, value_member(response.value, "result"));
+    control_response_fini(&response);
+    buf_free(&line);
+    return outcome;
+}
+
+static enum exits send_request(struct api *api, const struct action *action, struct str body) {
+    struct ask ask;
+    bool named = action->path[strlen(action->path) - 1] == '/';
+    api_fill(api, &ask, action->method, action->path, named ? str_of(api->args->words[1]) : STR(""));
+    size_t len = strlen(ask.path);
+    (void)snprintf(ask.path + len, sizeof ask.path - len, "%s", action->suffix);
+    ask.changes = strcmp(action->method, "GET") != 0;
+    ask.body = body;
+    ask.type = body.len > 0 ? "Content-Type: application/json" : NULL;
+    enum exits outcome = api_ask(api, &ask);
+    const struct value *value = outcome == EXIT_DONE && ask.status != 204 ? api_value(api, &ask) : NULL;
+    if (outcome == EXIT_DONE)
+        outcome =
+            value != NULL || ask.status == 204 ? show(api->args, action, api->parser, value) : EXIT_REFUSED;
+    ask_fini(&ask);
+    return outcome;
+}
+
+static enum exits run_over_http(struct args *args, const struct action *action, struct str body) {
+    struct args_password *password = &args->password;
+    struct api api;
+    enum exits outcome;
+    // A saved admin token must not take the place of --user, because it cannot change applications.
+    if (args->user != NULL && !password->given && !password->line && password->file == NULL)
+        password->ask = true;
+    if (!api_open(&api, args, &outcome)) return outcome;
+    outcome = api_identify(&api, args->user, false) ? send_request(&api, action, body) : EXIT_USAGE;
+    api_close(&api);
+    return outcome;
+}
+
+// Without any sign of a remote server, the command uses the default data directory, as `herald admin` does.
+static bool is_local(const struct args *args) {
+    return args->data != NULL || (args->user == NULL && !args->servers_given && args->token_file == NULL &&
+                                  getenv("HERALD_SERVERS") == NULL);
+}
+
+enum exits app_run(struct args *args) {
+    const struct action *action = NULL;
+    struct buf body = {0};
+    for (size_t i = 0; i < sizeof actions / sizeof *actions; i++)
+        if (strcmp(args->words[0], actions[i].word) == 0 && args->word_count == actions[i].words)
+            action = &actions[i];
+    if (action == NULL) say("use: herald app %s", cli_command(CLI_app)->words);
+    if (action == NULL || !check_usage(args, action)) return EXIT_USAGE;
+    enum exits outcome = EXIT_REFUSED;
+    if (write_body(args, action, &body) != 0)
+        say("out of memory");
+    else if (is_local(args))
+        outcome = run_here(args, action, buf_str(&body));
+    else
+        outcome = run_over_http(args, action, buf_str(&body));
+    buf_free(&body);
+    return outcome;
+}

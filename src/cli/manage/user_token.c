@@ -1,0 +1,49 @@
+// `herald token`: prints an access token for a user, on the authority of an admin token that may act for them.
+#include "cli/args.h"
+
+#include "cli/manage/api.h"
+#include "cli/plain.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+
+#define TTL_MOST_MS (24u * 3600 * 1000)
+
+static enum exits request_token(struct api *api, const char *uuid, uint64_t ttl_ms) {
+    struct ask ask;
+    struct buf line = {0};
+    char path[128], body[64] = "{}";
+    (void)snprintf(path, sizeof path, "/v1/identities/%s/tokens", uuid);
+    if (ttl_ms > 0) (void)snprintf(body, sizeof body, "{\"ttl\":%" PRIu64 "}", ttl_ms / 1000);
+    api_fill(api, &ask, "POST", path, STR(""));
+    ask.body = str_of(body);
+    ask.type = "Content-Type: application/json";
+    enum exits outcome = api_ask(api, &ask);
+    const struct value *token = outcome == EXIT_DONE ? api_value(api, &ask) : NULL;
+    if (outcome == EXIT_DONE &&
+        (token == NULL ||
+         !api_print(&line, api->args->json ? value_write(api->parser, token, &line)
+                                           : plain_append(&line, value_member_text(token, "access_token")))))
+        outcome = EXIT_REFUSED;
+    buf_wipe(&line);
+    ask_fini(&ask);
+    return outcome;
+}
+
+enum exits user_token_run(struct args *args) {
+    const char *ttl = args_listed(args, CLI_OPTION_ttl);
+    char uuid[UUID_TEXT_SIZE];
+    uint64_t ttl_ms = 0;
+    struct api api;
+    enum exits outcome;
+    if (ttl != NULL &&
+        (!text_parse_duration(str_of(ttl), &ttl_ms) || ttl_ms < 1000 || ttl_ms > TTL_MOST_MS)) {
+        say("--ttl needs a duration from 1s to 24h, such as 15m");
+        return EXIT_USAGE;
+    }
+    if (!api_open(&api, args, &outcome)) return outcome;
+    outcome = api_identify(&api, args->user, false) ? api_find_uuid(&api, args->words[0], uuid) : EXIT_USAGE;
+    if (outcome == EXIT_DONE) outcome = request_token(&api, uuid, ttl_ms);
+    api_close(&api);
+    return outcome;
+}

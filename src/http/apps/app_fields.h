@@ -1,0 +1,17 @@
+// The names of an application's flags in JSON.
+#pragma once
+
+#include "wire/app.h"
+
+static const struct {
+    const char *name;
+    unsigned flag;
+} app_flag_fields[] = {
+    {"everyone", APP_EVERYONE},
+    {"public", APP_PUBLIC},
+    {"stream", APP_STREAM},
+    {"directory", APP_DIRECTORY},
+    {"require_pkce", APP_REQUIRE_PKCE},
+    {"allow_http", APP_ALLOW_HTTP},
+    {"second_factor", APP_SECOND_FACTOR},
+};

@@ -1,0 +1,152 @@
+// Writes an application as JSON, with the values that its admin copies and with warnings. See app_admin.h.
+#include "http/apps/app_admin.h"
+
+#include "http/apps/app_fields.h"
+#include "store/directory.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#define ACCOUNTS_EXAMINED 50000u // The search for unverified addresses runs on an event loop.
+
+static void put_uris(struct json_writer *json, const char *name, const char *uris) {
+    struct str rest = str_of(uris), uri;
+    json_begin_array(json, name);
+    while (text_line(&rest, &uri)) json_put_str(json, NULL, uri);
+    json_end_array(json);
+}
+
+// Writes the groups and the account that still exist. Returns whether there are any.
+static bool put_admitted(struct json_writer *json, struct store *store, const struct app_settings *settings) {
+    struct account account;
+    struct group group;
+    bool any = false;
+    json_begin_array(json, "groups");
+    for (unsigned i = 0; i < settings->group_count; i++) {
+        int found = store_group(store, &settings->groups[i], &group, NULL);
+        if (found == 1) json_put_text(json, NULL, group.name);
+        json->failed |= found < 0;
+        any |= found == 1;
+    }
+    json_end_array(json);
+    int found = store_find_uuid(store, &settings->account, &account, NULL, NULL);
+    json_put_text(json, "account", found == 1 ? account.login : NULL);
+    json->failed |= found < 0;
+    return any || found == 1;
+}
+
+static void put_directory(struct json_writer *json, const struct app_server *server, const struct app *app) {
+    char text[APP_NAME_MAX + sizeof server->settings->ldap_base + 16];
+    (void)snprintf(text, sizeof text, "cn=%s,ou=apps,%s", app->name, server->settings->ldap_base);
+    json_put_text(json, "bind_dn", text);
+    json_put_text(json, "ldap_base", server->settings->ldap_base);
+    const char *authority = strstr(server->issuer, "://");
+    if (server->settings->ldap_port == 0 || authority == NULL) return;
+    const char *host = authority + 3;
+    size_t len = host[0] == '[' ? strcspn(host, "]") + 1 : strcspn(host, ":/");
+    (void)snprintf(text, sizeof text, "%s://%.*s:%u", server->settings->tls != NULL ? "ldaps" : "ldap",
+                   (int)len, host, server->settings->ldap_port);
+    json_put_text(json, "ldap_url", text);
+}
+
+// --- warnings ----------------------------------------------------------------------------------------------
+
+static void warn_if(struct json_writer *json, bool applies, const char *warning) {
+    if (applies) json_put_text(json, NULL, warning);
+}
+
+static void warn_of_server(struct json_writer *json, const struct app_server *server, const struct app *app) {
+    const struct http_settings *settings = server->settings;
+    unsigned flags = app->settings.flags;
+    bool uses_oauth = app->settings.redirects[0] != '\0' || !uuid_is_nil(&app->settings.account);
+    bool lacks_issuer = settings->address[0] == '\0'
+                            ? !address_is_loopback(&settings->listen)
+                            : app_uri_problem(str_of(settings->address), false) != NULL;
+    warn_if(json, uses_oauth && lacks_issuer,
+            "OpenID Connect needs the server's public https URL; set the option address, such as "
+            "https://id.example.org, to the same value on all nodes");
+    warn_if(json, settings->tls_self_signed,
+            "applications will not trust the certificate of tls = auto; use a certificate from a certificate "
+            "authority, or a reverse proxy that has one");
+    warn_if(json, flags & APP_EVERYONE && settings->registration == REGISTRATION_OPEN,
+            "registration is open, so anybody can create an account, claim any unused name and get into this "
+            "application; admit a group instead, or set registration = admin");
+    warn_if(json, flags & APP_DIRECTORY && settings->ldap_port == 0,
+            "this server does not listen for LDAP; set the option ldap, such as 0.0.0.0:636");
+}
+
+static void warn_of_addresses(struct json_writer *json, struct store *store, const struct app *app) {
+    char warning[320];
+    uint64_t accounts = 0;
+    if (app->settings.redirects[0] == '\0' && !(app->settings.flags & APP_DIRECTORY)) return;
+    int count = store_app_unverified(store, &app->settings, ACCOUNTS_EXAMINED, NULL);
+    if (count <= 0 || store_count(store, &accounts, NULL) != 0) return;
+    (void)snprintf(warning, sizeof warning,
+                   "%s%d admitted %s no verified e-mail address, and applications receive only verified "
+                   "addresses; use herald modify LOGIN --email-verified yes",
+                   accounts > ACCOUNTS_EXAMINED ? "at least " : "", count,
+                   count == 1 ? "user has" : "users have");
+    json_put_text(json, NULL, warning);
+}
+
+static void warn_of_settings(struct json_writer *json, const struct app_settings *settings, bool admits_any) {
+    bool directory = (settings->flags & APP_DIRECTORY) != 0, everyone = (settings->flags & APP_EVERYONE) != 0;
+    warn_if(
+        json, directory && !everyone,
+        "the groups restrict this application only if it searches for the user before it binds; if it binds "
+        "directly, it also accepts the users of other LDAP applications");
+    warn_if(json, !directory && settings->redirects[0] == '\0' && uuid_is_nil(&settings->account),
+            "nobody can sign in yet, because the application has no redirect URI");
+    warn_if(json, !everyone && !admits_any,
+            "the application admits nobody, because its groups or its account were deleted");
+}
+
+// --- applications ------------------------------------------------------------------------------------------
+
+static void put_app(struct json_writer *json, const struct app_server *server, const struct app *app,
+                    const char *secret, bool counts_addresses) {
+    const struct app_settings *settings = &app->settings;
+    json_put_text(json, "name", app->name);
+    json_put_text(json, "client_id", app->name);
+    if (secret[0] != '\0') json_put_text(json, "client_secret", secret);
+    json_put_text(json, "issuer", server->issuer);
+    if (settings->flags & APP_DIRECTORY) put_directory(json, server, app);
+    put_uris(json, "redirect_uris", settings->redirects);
+    put_uris(json, "after_logout_uris", settings->after_logout);
+    bool admits_any = put_admitted(json, server->store, settings);
+    for (size_t i = 0; i < sizeof app_flag_fields / sizeof *app_flag_fields; i++)
+        json_put_bool(json, app_flag_fields[i].name, (settings->flags & app_flag_fields[i].flag) != 0);
+    json_put_time(json, "created_at", app->created_ms);
+    json_put_time(json, "modified_at", app->modified_ms);
+    json_begin_array(json, "warnings");
+    warn_of_server(json, server, app);
+    warn_of_settings(json, settings, admits_any);
+    if (counts_addresses) warn_of_addresses(json, server->store, app);
+    json_end_array(json);
+}
+
+void app_write(struct json_writer *json, const struct app_server *server, const struct app *app,
+               const char *secret) {
+    put_app(json, server, app, secret, true);
+}
+
+struct app_list {
+    struct json_writer *json;
+    const struct app_server *server;
+};
+
+static bool add_app(const struct app *app, void *context) {
+    const struct app_list *list = context;
+    json_begin_object(list->json, NULL);
+    put_app(list->json, list->server, app, "", false);
+    json_end_object(list->json);
+    return true;
+}
+
+int app_write_all(struct json_writer *json, const struct app_server *server, struct err *err) {
+    struct app_list list = {json, server};
+    json_begin_array(json, "apps");
+    int count = store_apps(server->store, 0, APPS_MOST, add_app, &list, err);
+    json_end_array(json);
+    return count < 0 ? -1 : 0;
+}

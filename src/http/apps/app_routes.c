@@ -1,0 +1,290 @@
+// The routes that administer applications. See app_admin.h.
+#include "http/apps/app_routes.h"
+
+#include "http/apps/app_admin.h"
+#include "http/call_answer.h"
+#include "http/call_read.h"
+#include "http/directory/edit.h"
+#include "http/proto/reverse_proxy.h"
+#include "http/server.h"
+#include "http/server_private.h"
+#include "http/signin/credentials.h"
+
+#include <stdlib.h>
+
+static void respond_refusal(struct call *call, const struct app_refusal *refusal) {
+    call_problem(call, refusal->problem, refusal->detail, refusal->field[0] != '\0' ? refusal->field : NULL);
+}
+
+static struct app_server describe_server(struct call *call, char issuer[HTTP_HOME_SIZE]) {
+    struct http_worker *worker = call->worker;
+    if (worker->settings.address[0] == '\0') http_server_home(worker->server, issuer);
+    return (struct app_server){.store = worker_store(worker),
+                               .settings = &worker->settings,
+                               .issuer =
+                                   worker->settings.address[0] != '\0' ? worker->settings.address : issuer};
+}
+
+// The caller has started the response.
+static void respond_app(struct call *call, unsigned status, const struct app *app, const char *secret) {
+    char issuer[HTTP_HOME_SIZE];
+    struct app_server server = describe_server(call, issuer);
+    struct json_writer json = json_begin(&call->worker->body);
+    call_put_tag(call, app->version);
+    app_write(&json, &server, app, secret);
+    if (json_end(&json) != 0) call->conn->doomed = true;
+    call->secret = secret[0] != '\0';
+    call_json(call, status);
+}
+
+// --- reading -----------------------------------------------------------------------------------------------
+
+static void list_apps(struct call *call) {
+    char issuer[HTTP_HOME_SIZE];
+    struct app_server server = describe_server(call, issuer);
+    struct err err;
+    if (!call_saw_all(call)) return;
+    call_fresh(call);
+    struct json_writer json = json_begin(&call->worker->body);
+    if (app_write_all(&json, &server, &err) != 0) {
+        call_broken(call, &err);
+        return;
+    }
+    if (json_end(&json) != 0) call->conn->doomed = true;
+    call_json(call, 200);
+}
+
+static void get_app(struct call *call) {
+    struct app_refusal refusal;
+    struct app app;
+    bool found = app_find(worker_store(call->worker), call->conn->params[0], &app, &refusal);
+    if (!call_saw_all(call)) return;
+    if (!found) {
+        respond_refusal(call, &refusal);
+        return;
+    }
+    call_fresh(call);
+    respond_app(call, 200, &app, "");
+}
+
+// --- writing -----------------------------------------------------------------------------------------------
+
+// The body may name a group or an application that another node has just changed.
+static enum step_result step_current(struct call *call) {
+    return steps_catch_up(call) ? STEP_WAITING : STEP_DONE;
+}
+
+// Unlike the standard steps, these authenticate first, because validating the body reveals what exists.
+static const struct step app_write_steps[] = {
+    STEP(step_request), STEP(step_started),
+    STEP(step_clock),   STEP(step_session),
+    STEP(step_who),     STEP(step_may),
+    STEP(step_current), STEP(step_change),
+    STEP(step_propose), STEP_GOTO(write_result_steps),
+};
+
+// Ignores Idempotency-Key. A secret is not stored, so a response could not be replayed.
+static bool begin_write(struct call *call, enum change_kind kind) {
+    if (!edit_new(call, kind)) return false;
+    call->edit->proposal.change.request.key[0] = '\0';
+    return true;
+}
+
+static void free_edit(void *edit) {
+    app_edit_fini(edit);
+    free(edit);
+}
+
+// A new redirect URI could collect an admin's sign-in, so neither a token nor an unattended browser may add one.
+static bool permit_change(struct call *call) {
+    if (call->asker != ASKER_ADMIN) return permit_recent(call);
+    call_problem(
+        call, PROBLEM_FORBIDDEN,
+        "an admin token cannot change applications; sign in as an admin, or use --data on the server's "
+        "machine",
+        "Authorization");
+    return false;
+}
+
+static bool prepare(struct call *call, enum change_kind kind) {
+    struct app_refusal refusal;
+    struct err err;
+    const struct value *body = NULL;
+    if (!permit_change(call) || !begin_write(call, kind)) return false;
+    struct change *change = &call->edit->proposal.change;
+    if (kind != CHANGE_APP_ADD && !call_if_match(call, change)) return false;
+    if (call->route->takes != TAKES_NOTHING &&
+        (body = value_read(call->worker->parser, call->request->body, &err)) == NULL) {
+        call_problem(call, PROBLEM_JSON, err.text, NULL);
+        return false;
+    }
+    call->kept = calloc(1, sizeof(struct app_edit));
+    call->forget = free_edit;
+    if (call->kept == NULL) {
+        call_problem(call, PROBLEM_BUSY, "the server is out of memory; try again later", NULL);
+        return false;
+    }
+    worker_let_go(call->worker);
+    struct str name = kind == CHANGE_APP_ADD ? STR("") : call->conn->params[0];
+    if (app_prepare(worker_store(call->worker), name, body, call->kept, change, &refusal)) return true;
+    respond_refusal(call, &refusal);
+    return false;
+}
+
+static bool add_app(struct call *call) {
+    return prepare(call, CHANGE_APP_ADD);
+}
+
+static bool modify_app(struct call *call) {
+    return prepare(call, CHANGE_APP_MODIFY);
+}
+
+static bool replace_secret(struct call *call) {
+    return prepare(call, CHANGE_APP_SECRET);
+}
+
+static bool delete_app(struct call *call) {
+    return prepare(call, CHANGE_APP_DELETE);
+}
+
+static bool release_login(struct call *call) {
+    struct buf *text = &call->worker->text;
+    struct err err;
+    if (!begin_write(call, CHANGE_LOGIN_RELEASE)) return false;
+    if (http_decode(call->conn->params[0], text, &err) == 0 &&
+        login_parse(buf_str(text), &call->edit->proposal.change.login, &err) == 0)
+        return true;
+    call_problem(call, PROBLEM_PARAMETER, err.text, "login");
+    return false;
+}
+
+bool apps_changed(struct call *call, const struct answer *answer) {
+    struct app_refusal refusal;
+    struct app_edit *edit = call->kept;
+    if (call->route->steps != app_write_steps) return false;
+    if (app_explain(answer, &refusal)) {
+        respond_refusal(call, &refusal);
+        return true;
+    }
+    if (answer->outcome != OUTCOME_DONE || edit == NULL || answer->kind == CHANGE_APP_DELETE) return false;
+    bool adds = answer->kind == CHANGE_APP_ADD;
+    app_finish(edit, answer);
+    call_begin_answer(call, answer);
+    if (adds)
+        (void)buf_printf(&call->worker->header, "Location: %s/v1/apps/%s\r\n",
+                         reverse_proxy_prefix(call->worker->settings.address, call->request), edit->app.name);
+    respond_app(call, adds ? 201 : 200, &edit->app, edit->secret);
+    return true;
+}
+
+// --- the API -----------------------------------------------------------------------------------------------
+
+#define APPS "/v1/apps"
+#define APP  "/v1/apps/{name}"
+
+static const struct route routes[] = {
+    {METHOD_GET, APPS, WHO_ADMIN, TAKES_NOTHING, JSON_MAX, .handle = list_apps, .operation = "listApps",
+     .tag = "applications", .summary = "List applications",
+     .about = "Returns all applications that use OpenID Connect or LDAP, in order of creation.",
+     .gives = "200 Apps"},
+    {METHOD_POST, APPS, WHO_ADMIN, TAKES_JSON, JSON_MAX, .prepare = add_app, .steps = app_write_steps,
+     .operation = "addApp", .tag = "applications", .summary = "Register an application",
+     .about = "Registers an application and returns its client secret, which is never shown again. Admin "
+              "tokens cannot change applications, and a session must be at most ten minutes old.",
+     .body = "AppSettings", .gives = "201 App,409,422"},
+    {METHOD_GET, APP, WHO_ADMIN, TAKES_NOTHING, JSON_MAX, .handle = get_app, .operation = "getApp",
+     .tag = "applications", .summary = "Get an application",
+     .about = "Returns one application, without its secret.", .gives = "200 App,404"},
+    {METHOD_PATCH, APP, WHO_ADMIN, TAKES_PATCH, JSON_MAX, .prepare = modify_app, .steps = app_write_steps,
+     .headers = "If-Match", .operation = "modifyApp", .tag = "applications",
+     .summary = "Update an application",
+     .about = "Updates the fields that the body contains. An array replaces the previous array.",
+     .body = "AppSettings", .gives = "200 App,404,412,422"},
+    {METHOD_DELETE, APP, WHO_ADMIN, TAKES_NOTHING, JSON_MAX, .prepare = delete_app, .steps = app_write_steps,
+     .headers = "If-Match", .operation = "deleteApp", .tag = "applications",
+     .summary = "Delete an application", .about = "Deletes the application and ends all of its tokens.",
+     .gives = "204,404,412"},
+    {METHOD_POST, APP "/secret", WHO_ADMIN, TAKES_NOTHING, JSON_MAX, .prepare = replace_secret,
+     .steps = app_write_steps, .headers = "If-Match", .operation = "replaceAppSecret", .tag = "applications",
+     .summary = "Replace a client secret",
+     .about = "Returns a new client secret. The previous secret stops working at once.",
+     .gives = "200 App,404,412,422"},
+    {METHOD_DELETE, "/v1/reserved-logins/{login}", WHO_ADMIN, TAKES_NOTHING, JSON_MAX,
+     .prepare = release_login, .steps = app_write_steps, .operation = "releaseLogin", .tag = "applications",
+     .summary = "Release a reserved login",
+     .about = "While any application exists, the login of a renamed or deleted user stays reserved for that "
+              "user. This request makes it available to others.",
+     .gives = "204,404"},
+};
+
+static const struct openapi_parameter parameters[] = {
+    {"name", "path", "{type: string}", "The application's name, which is its client ID."},
+    {"login", "path", "{type: string}", "The reserved login, percent-encoded."},
+    {NULL},
+};
+
+#define STRINGS "{type: array, items: {type: string}, description: "
+#define SETTINGS_PROPERTIES                                                                                  \
+    "        name: {type: string, pattern: '^[a-z0-9][a-z0-9._-]{0,63}$', description: \"It cannot "         \
+    "change.\"}",                                                                                            \
+        "        redirect_uris: " STRINGS "\"Where sign-in may return to.\"}",                               \
+        "        after_logout_uris: " STRINGS "\"Where sign-out may return to.\"}",                          \
+        "        groups: " STRINGS "\"The names of the admitted groups. Requests may use UUIDs.\"}",         \
+        "        account: {type: [string, 'null'], description: \"The login for client_credentials.\"}",     \
+        "        everyone: {type: boolean, description: \"Admits all enabled users.\"}",                     \
+        "        public: {type: boolean, description: \"Has no secret and must use PKCE.\"}",                \
+        "        stream: {type: boolean, description: \"May use the messaging API.\"}",                      \
+        "        directory: {type: boolean, description: \"May bind to the LDAP server.\"}",                 \
+        "        require_pkce: {type: boolean, description: \"Must use PKCE even with a secret.\"}",         \
+        "        allow_http: {type: boolean, description: \"May have http URIs beyond loopback.\"}",         \
+        "        second_factor: {type: boolean, description: \"Refuses password-only sessions.\"}"
+
+// NOLINTBEGIN(bugprone-suspicious-missing-comma): some lines are concatenated from macros.
+static const char *const schemas[] = {
+    "    AppSettings:",
+    "      description: \"A new application needs name, and one of groups, everyone and account.\"",
+    "      type: object",
+    "      additionalProperties: false",
+    "      properties:",
+    SETTINGS_PROPERTIES,
+    "    App:",
+    "      type: object",
+    "      additionalProperties: false",
+    "      required: [name, client_id, issuer, redirect_uris, groups, account, created_at, warnings]",
+    "      properties:",
+    SETTINGS_PROPERTIES,
+    "        client_id: {type: string, description: \"The same as name.\"}",
+    "        client_secret: {type: string, description: \"Present only when it was just created.\"}",
+    "        issuer: {type: string}",
+    "        bind_dn: {type: string, description: \"Present with directory.\"}",
+    "        ldap_base: {type: string, description: \"Present with directory.\"}",
+    "        ldap_url: {type: string, description: \"Present with directory if LDAP is on.\"}",
+    "        created_at: {$ref: '#/components/schemas/Time'}",
+    "        modified_at: {$ref: '#/components/schemas/Time'}",
+    "        warnings: " STRINGS "\"Problems of the setup. Lists omit unverified addresses.\"}",
+    "    Apps:",
+    "      type: object",
+    "      additionalProperties: false",
+    "      required: [apps]",
+    "      properties:",
+    "        apps: {type: array, items: {$ref: '#/components/schemas/App'}}",
+    NULL,
+};
+// NOLINTEND(bugprone-suspicious-missing-comma)
+
+#define WIKI_SETTINGS "name: wiki, redirect_uris: ['https://wiki.example.org/cb'], groups: [staff]"
+#define WIKI                                                                                                 \
+    WIKI_SETTINGS ", client_id: wiki, issuer: 'https://id.example.org', account: null, "                     \
+                  "created_at: '2026-01-31T09:30:00.000Z', warnings: []"
+
+static const struct openapi_example examples[] = {
+    {"AppSettings", NULL, "{" WIKI_SETTINGS "}"},
+    {"AppSettings", "modifyApp", "{groups: [staff, guests]}"},
+    {"App", NULL, "{" WIKI "}"},
+    {"App", "addApp", "{" WIKI ", client_secret: SECRET}"},
+    {"App", "replaceAppSecret", "{" WIKI ", client_secret: SECRET}"},
+    {"Apps", NULL, "{apps: [{" WIKI "}]}"},
+    {NULL},
+};
+
+const struct api_section apps_api = {routes, sizeof routes / sizeof *routes, parameters, schemas, examples};

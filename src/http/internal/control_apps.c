@@ -1,0 +1,307 @@
+// The commands of the control socket that an admin token may not perform over HTTP. Each responds with
+// {"ok":true,"result":BODY}, where BODY is the response of the corresponding route.
+//
+//   {"command":"app_list"}
+//   {"command":"app_add","body":{"name":"wiki",...}}
+//   {"command":"app_modify","name":"wiki","body":{...}}
+//   {"command":"app_show","name":"wiki"}, and likewise app_secret and app_delete
+//   {"command":"login_release","name":"alice"}
+//   {"command":"keys_rotate","body":{"now":true}}
+//   {"command":"cluster_token"}
+#include "http/internal/control_private.h"
+
+#include "auth/audit.h"
+#include "auth/desk.h"
+#include "base/clock.h"
+#include "cluster/member.h"
+#include "http/apps/app_admin.h"
+#include "http/oauth/key_maker.h"
+#include "http/server.h"
+#include "http/server_private.h"
+#include "store/directory.h"
+#include "store/keys.h"
+
+#include <stddef.h>
+#include <stdlib.h>
+
+#define NO_KEY "the server could not generate a key; nothing was changed, try again"
+
+struct app_command {
+    struct proposal proposal; // must be the first field
+    struct talk *talk;
+    struct app_edit edit;
+    // For a rotation of keys:
+    struct job job;
+    enum key_order order;
+    struct buf private_key;
+    bool generated;
+};
+
+static struct json_writer begin_result(struct talk *talk) {
+    struct json_writer json = json_begin(&talk->out);
+    json_put_bool(&json, "ok", true);
+    json_begin_object(&json, "result");
+    return json;
+}
+
+static void end_result(struct talk *talk, struct json_writer *json) {
+    json_end_object(json);
+    if (json_end(json) != 0 || buf_append_text(&talk->out, "\n") != 0) talk->over = true;
+}
+
+static void respond_refusal(struct talk *talk, const struct app_refusal *refusal) {
+    talk_refuse(talk, problem_code(refusal->problem), refusal->detail);
+}
+
+static struct app_server describe_server(const struct control *control, char issuer[HTTP_HOME_SIZE]) {
+    const struct http_server *server = control->server;
+    issuer[0] = '\0';
+    if (server->listener != NULL || server->settings.address[0] != '\0') http_server_home(server, issuer);
+    return (struct app_server){.store = control->store, .settings = &server->settings, .issuer = issuer};
+}
+
+static void respond_app(struct talk *talk, const struct app *app, const char *secret) {
+    char issuer[HTTP_HOME_SIZE];
+    struct app_server server = describe_server(talk->control, issuer);
+    struct json_writer json = begin_result(talk);
+    app_write(&json, &server, app, secret);
+    end_result(talk, &json);
+}
+
+// --- reading -----------------------------------------------------------------------------------------------
+
+static void list_apps(struct talk *talk, const struct value *line) {
+    char issuer[HTTP_HOME_SIZE];
+    struct app_server server = describe_server(talk->control, issuer);
+    struct json_writer json = begin_result(talk);
+    struct err err;
+    (void)line;
+    if (app_write_all(&json, &server, &err) == 0) {
+        end_result(talk, &json);
+        return;
+    }
+    buf_truncate(&talk->out, json.start);
+    talk_refuse(talk, "storage", err.text);
+}
+
+static void show_app(struct talk *talk, const struct value *line) {
+    struct app_refusal refusal;
+    struct app app;
+    if (app_find(talk->control->store, value_member_text(line, "name"), &app, &refusal))
+        respond_app(talk, &app, "");
+    else
+        respond_refusal(talk, &refusal);
+}
+
+// --- writing -----------------------------------------------------------------------------------------------
+
+static void free_command(struct app_command *command) {
+    app_edit_fini(&command->edit);
+    buf_wipe(&command->private_key);
+    secret_wipe(command, sizeof *command);
+    free(command);
+}
+
+// Frees a command that has queued its response, and lets its connection continue.
+static void finish_command(struct app_command *command) {
+    struct talk *talk = command->talk;
+    free_command(command);
+    talk->busy = false;
+    talk_flush(talk);
+}
+
+static void respond_failure(struct talk *talk, const struct proposal *proposal) {
+    struct app_refusal refusal;
+    if (app_explain(&proposal->answer, &refusal))
+        respond_refusal(talk, &refusal);
+    else if (proposal->answer.outcome == OUTCOME_VERSION)
+        talk_refuse(talk, "version_mismatch", "the application was changed at the same time; try again");
+    else if (proposal->answer.outcome == OUTCOME_UNKNOWN)
+        talk_refuse(talk, "outcome_unknown",
+                    "the other nodes do not respond, so the outcome is unknown; check herald app list");
+    else
+        talk_refuse(talk, "storage", proposal->err.text);
+}
+
+static bool put_key(const struct stored_key *key, void *json) {
+    if (key->kind != KEY_SIGNING) return true;
+    json_begin_object(json, NULL);
+    json_put_uuid(json, "kid", &key->id);
+    json_put_time(json, "signs_from", key->signs_from_ms);
+    if (key->withdrawn_ms == INT64_MAX)
+        json_put_text(json, "withdrawn_at", NULL);
+    else
+        json_put_time(json, "withdrawn_at", key->withdrawn_ms);
+    json_end_object(json);
+    return true;
+}
+
+static void put_keys(struct json_writer *json, struct store *store) {
+    json_begin_array(json, "keys");
+    if (store_keys(store, clock_wall_ms(), put_key, json, NULL) < 0) json->failed = true;
+    json_end_array(json);
+}
+
+static void on_applied(struct proposal *proposal, void *context) {
+    struct app_command *command = (struct app_command *)proposal;
+    struct talk *talk = command->talk;
+    enum change_kind kind = proposal->change.kind;
+    (void)context;
+    if (proposal->answer.outcome != OUTCOME_DONE) {
+        respond_failure(talk, proposal);
+    } else if (kind == CHANGE_APP_DELETE || !change_is_of_app(kind)) {
+        struct json_writer json = begin_result(talk);
+        if (kind == CHANGE_KEYS_ADD) put_keys(&json, talk->control->store);
+        end_result(talk, &json);
+    } else {
+        app_finish(&command->edit, &proposal->answer);
+        respond_app(talk, &command->edit.app, command->edit.secret);
+    }
+    if (proposal->answer.outcome == OUTCOME_DONE)
+        audit_change(&proposal->change, &proposal->answer, (struct audit){.via = AUDIT_CONTROL_SOCKET});
+    finish_command(command);
+}
+
+// Returns NULL after it has refused the command.
+static struct app_command *new_command(struct talk *talk, enum change_kind kind) {
+    struct app_command *command = calloc(1, sizeof *command);
+    if (command == NULL) {
+        talk_refuse(talk, "memory", "out of memory");
+        return NULL;
+    }
+    command->talk = talk;
+    command->proposal.change = (struct change){.kind = kind, .at_ms = clock_wall_ms(), .machine = true};
+    command->proposal.done = on_applied;
+    return command;
+}
+
+static bool prepare(struct talk *talk, const struct value *line, struct app_command *command) {
+    struct change *change = &command->proposal.change;
+    struct str name = value_member_text(line, "name");
+    struct app_refusal refusal;
+    struct err err;
+    if (change->kind == CHANGE_LOGIN_RELEASE) {
+        if (login_parse(name, &change->login, &err) == 0) return true;
+        talk_refuse(talk, "invalid", err.text);
+        return false;
+    }
+    if (app_prepare(talk->control->store, name, value_member(line, "body"), &command->edit, change, &refusal))
+        return true;
+    respond_refusal(talk, &refusal);
+    return false;
+}
+
+static void submit(struct talk *talk, const struct value *line, enum change_kind kind) {
+    struct app_command *command = new_command(talk, kind);
+    if (command == NULL) return;
+    if (!prepare(talk, line, command)) {
+        free_command(command);
+        return;
+    }
+    talk->busy = true;
+    propose(talk->control->proposer, &command->proposal);
+}
+
+static struct app_command *command_of(struct job *job) {
+    return (struct app_command *)((char *)job - offsetof(struct app_command, job));
+}
+
+// Runs on the hash pool.
+static void generate_keys(struct job *job) {
+    struct app_command *command = command_of(job);
+    command->generated =
+        key_maker_fill(&command->proposal.change, &command->private_key, command->order) == 0;
+}
+
+static void on_generated(struct mail *mail, void *context) {
+    struct app_command *command = command_of((struct job *)mail);
+    const struct control *control = context;
+    if (command->generated && control->listening != NULL) {
+        propose(control->proposer, &command->proposal);
+        return;
+    }
+    talk_refuse(command->talk, "busy", NO_KEY);
+    finish_command(command);
+}
+
+static void rotate_keys(struct talk *talk, const struct value *line) {
+    struct app_command *command = new_command(talk, CHANGE_KEYS_ADD);
+    if (command == NULL) return;
+    bool now = value_is_true(value_member(value_member(line, "body"), "now"));
+    command->order = now ? KEYS_EMERGENCY : KEYS_ROTATION;
+    command->job =
+        (struct job){.home = talk->control->mailbox, .work = generate_keys, .mail.deliver = on_generated};
+    talk->busy = desk_hash(talk->control->server->on.desk, &command->job);
+    if (talk->busy) return;
+    talk_refuse(talk, "busy", NO_KEY);
+    free_command(command);
+}
+
+static void make_join_token(struct talk *talk, const struct value *line) {
+    struct buf token = {0};
+    struct err err;
+    (void)line;
+    if (talk->control->member == NULL) {
+        talk_refuse(talk, "alone", "this server is not part of a cluster");
+    } else if (member_make_token(talk->control->member, &token, &err) != 0) {
+        talk_refuse(talk, "refused", err.text);
+    } else {
+        audit(AUDIT_join_token_made, &(struct audit){.via = AUDIT_CONTROL_SOCKET});
+        struct json_writer json = begin_result(talk);
+        json_put_str(&json, "token", buf_str(&token));
+        end_result(talk, &json);
+    }
+    buf_wipe(&token);
+}
+
+static const struct {
+    const char *name;
+    void (*run)(struct talk *talk, const struct value *line); // NULL if the command is a change of `kind`
+    enum change_kind kind;
+} commands[] = {
+    {"app_list", list_apps},
+    {"app_show", show_app},
+    {"app_add", NULL, CHANGE_APP_ADD},
+    {"app_modify", NULL, CHANGE_APP_MODIFY},
+    {"app_secret", NULL, CHANGE_APP_SECRET},
+    {"app_delete", NULL, CHANGE_APP_DELETE},
+    {"login_release", NULL, CHANGE_LOGIN_RELEASE},
+    {"keys_rotate", rotate_keys},
+    {"cluster_token", make_join_token},
+};
+
+bool control_apps_run(struct talk *talk, struct str command, const struct value *line) {
+    for (size_t i = 0; i < sizeof commands / sizeof *commands; i++) {
+        if (!str_equal_text(command, commands[i].name)) continue;
+        if (commands[i].run != NULL)
+            commands[i].run(talk, line);
+        else
+            submit(talk, line, commands[i].kind);
+        return true;
+    }
+    return false;
+}
+
+// --- admin tokens that act for users -----------------------------------------------------------------------
+
+bool control_read_scope(struct talk *talk, const struct value *line, struct signin_fields *scope) {
+    struct login name;
+    struct group group;
+    scope->act_for_everyone = value_is_true(value_member(line, "act_for_everyone"));
+    if (value_member(line, "act_for") == NULL) return true;
+    bool found = group_name_parse(value_member_text(line, "act_for"), &name, NULL) == 0 &&
+                 store_group_named(talk->control->store, name.fold, &group, NULL) == 1;
+    if (found) scope->act_for = group.uuid;
+    if (!found) talk_refuse(talk, "absent", "there is no such group; create it with herald group add");
+    return found;
+}
+
+int control_write_scope(struct buf *out, struct store *store, const struct uuid *token) {
+    struct token_scope scope;
+    struct group group;
+    if (store_token_scope(store, token, &scope, NULL) < 0) return -1;
+    if (scope.everyone) return buf_append_text(out, ",\"act_for_everyone\":true");
+    int found = store_group(store, &scope.group, &group, NULL);
+    return found == 1 ? buf_append_text(out, ",\"act_for\":") | value_write_text(out, str_of(group.name))
+                      : found;
+}

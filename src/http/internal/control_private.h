@@ -1,0 +1,46 @@
+// What the files of the control socket share. Everything here runs on the main thread.
+#pragma once
+
+#include "base/buf.h"
+#include "store/store.h"
+#include "wire/frame.h"
+#include "wire/value.h"
+
+#include <sys/un.h>
+
+struct control {
+    const struct http_server *server;
+    struct loop *loop;
+    struct proposer *proposer;
+    struct member *member; // NULL on a single server
+    struct store *store;
+    struct parser *parser;
+    struct mailbox *mailbox; // receives generated keys
+    struct sock *listening;  // NULL once the server is stopping
+    char path[sizeof((struct sockaddr_un *)0)->sun_path];
+    struct talk *talks;
+    unsigned count;
+};
+
+struct talk { // one connection
+    struct control *control;
+    struct sock *sock;
+    struct framer framer;
+    struct buf out;
+    bool busy; // A command is in progress, and the connection must not be freed.
+    bool over; // The connection closes once everything is sent and no command is in progress.
+    struct talk *prev, *next;
+};
+
+// Queues an error response.
+void talk_refuse(struct talk *talk, const char *code, const char *why);
+// Sends the queued output. The connection may be freed afterwards.
+void talk_flush(struct talk *talk);
+
+// --- control_apps.c ----------------------------------------------------------------------------------------
+// Runs a command for applications, keys or join tokens. Returns false if `command` is none of them.
+bool control_apps_run(struct talk *talk, struct str command, const struct value *line);
+// Reads whom a new admin token may act for. Returns false after it has refused the command.
+bool control_read_scope(struct talk *talk, const struct value *line, struct signin_fields *scope);
+// Appends the JSON field, with a leading comma, that says whom a token may act for. Returns -1 on failure.
+int control_write_scope(struct buf *out, struct store *store, const struct uuid *token);

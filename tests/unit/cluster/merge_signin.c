@@ -1,0 +1,214 @@
+// Revoked access stays revoked when the two sides of a split are merged, and new access is merged only if it is safe.
+#include "cluster/merge.h"
+
+#include "../store/signin_changes.h"
+#include "cluster/conflicts.h"
+#include "cluster/order_batch.h"
+#include "sides.h"
+
+enum { ANN = 1, BOB, WIKI = 20, CHAT, TOTP = 40, PASSKEY = 50, APP_PASSWORD = 60, NEW = 70 };
+
+struct split {
+    struct sides sides;
+    struct store *abandoned, *cluster;
+    struct merge merge;
+    unsigned conflicts;
+};
+
+// Both sides have the wiki, the first keys, and one credential of each kind for Ann.
+static int set_up(void **state) {
+    static struct split split;
+    split = (struct split){0};
+    begin(&split.sides);
+    split.cluster = split.sides.now;
+    split.abandoned = store_open_writer(split.sides.before, NULL);
+    const struct change changes[] = {change_app(CHANGE_APP_ADD, WIKI, APP_EVERYONE, 0), change_keys(1, 0),
+                                     change_credential(CREDENTIAL_PASSKEY, PASSKEY, ANN),
+                                     change_credential(CREDENTIAL_APP_PASSWORD, APP_PASSWORD, ANN),
+                                     change_credential(CREDENTIAL_TOTP, TOTP, ANN)};
+    for (size_t i = 0; i < sizeof changes / sizeof *changes; i++) {
+        apply(split.abandoned, changes[i]);
+        apply(split.cluster, changes[i]);
+    }
+    split.merge = (struct merge){
+        .had = split.abandoned, .has = split.cluster, .shared = SHARED + sizeof changes / sizeof *changes};
+    found_next(split.cluster);
+    *state = &split;
+    return 0;
+}
+
+static int tear_down(void **state) {
+    struct split *split = *state;
+    store_close(split->abandoned);
+    end(&split->sides);
+    return 0;
+}
+
+static bool merge_one(const struct logged *logged, void *context) {
+    struct split *split = context;
+    struct buf value = {0}, bytes = {0};
+    struct change change;
+    int advice = merge_advise(&split->merge, logged, &change, &value, NULL);
+    bool merged = advice == MERGE_NOTHING;
+    assert_true(advice >= 0);
+    if (advice == MERGE_PROPOSE || advice == MERGE_PARTLY) {
+        assert_true(change_encode(&change, &bytes) == 0 && change_decode(buf_str(&bytes), &change) == 0);
+        merged = try_apply(split->cluster, &change) == OUTCOME_DONE && advice == MERGE_PROPOSE;
+    }
+    split->conflicts += !merged;
+    buf_free(&value);
+    buf_free(&bytes);
+    return true;
+}
+
+// Returns the number of conflicts.
+static unsigned merge(struct split *split) {
+    split->conflicts = 0;
+    assert_int_equal(merge_ends_read(&split->merge.ends, split->cluster, split->merge.shared, NULL), 0);
+    assert_true(store_history(split->abandoned, split->merge.shared, 100, merge_one, split, NULL) > 0);
+    merge_ends_free(&split->merge.ends);
+    return split->conflicts;
+}
+
+static struct app found_app;
+
+static int has_app(struct store *store, unsigned number) {
+    struct uuid id = id_of(number);
+    return store_app(store, &id, &found_app, NULL);
+}
+
+static struct change current(struct change change) {
+    change.credential = 0;
+    return from_machine(change);
+}
+
+static void applications_merge_and_a_replaced_secret_holds_despite_a_conflict(void **state) {
+    struct split *split = *state;
+    apply(split->abandoned, change_app(CHANGE_APP_ADD, CHAT, APP_EVERYONE, 0));
+    apply(split->abandoned, change_app(CHANGE_APP_MODIFY, CHAT, APP_EVERYONE | APP_STREAM, 0));
+    apply(split->abandoned, change_app_secret(WIKI, 7));
+    apply(split->abandoned, change_app(CHANGE_APP_MODIFY, WIKI, APP_STREAM, 0));
+    apply(split->cluster, change_app(CHANGE_APP_MODIFY, WIKI, APP_DIRECTORY, 0));
+    assert_int_equal(merge(split), 1);
+    assert_true(has_app(split->cluster, CHAT) == 1 &&
+                found_app.settings.flags == (APP_EVERYONE | APP_STREAM));
+    assert_true(has_app(split->cluster, WIKI) == 1 && found_app.settings.flags == APP_DIRECTORY);
+    assert_int_equal(found_app.secret.bytes[0], 7);
+    apply(split->cluster, from_machine(change_of(CHANGE_APP_DELETE, CHAT)));
+    merge(split); // A merge can be restarted.
+    assert_int_equal(has_app(split->cluster, CHAT), 0);
+}
+
+static void new_settings_do_not_bring_back_the_secret_that_the_cluster_replaced(void **state) {
+    struct split *split = *state;
+    apply(split->abandoned, change_app(CHANGE_APP_MODIFY, WIKI, APP_STREAM, 0));
+    apply(split->cluster, change_app_secret(WIKI, 8));
+    assert_int_equal(merge(split), 0);
+    assert_true(has_app(split->cluster, WIKI) == 1 && found_app.settings.flags == APP_STREAM);
+    assert_int_equal(found_app.secret.bytes[0], 8);
+}
+
+static void deletions_and_used_recovery_codes_hold_from_either_side(void **state) {
+    struct split *split = *state;
+    apply(split->abandoned, from_machine(change_of(CHANGE_APP_DELETE, WIKI)));
+    apply(split->cluster, change_app_secret(WIKI, 8));
+    apply(split->abandoned, change_removing(recovery_code_id(split->abandoned, TOTP + 1), ANN));
+    apply(split->cluster, change_removing(recovery_code_id(split->cluster, TOTP + 2), ANN));
+    apply(split->abandoned, change_removing(id_of(PASSKEY), ANN));
+    apply(split->cluster, current(change_credential(CREDENTIAL_APP_PASSWORD, NEW, ANN)));
+    assert_int_equal(merge(split), 0);
+    assert_int_equal(has_app(split->cluster, WIKI), 0);
+    assert_string_equal(credentials_of(split->cluster, ANN), "ATA");
+}
+
+static void a_withdrawal_of_keys_merges_but_the_new_keys_do_not(void **state) {
+    struct split *split = *state;
+    apply(split->abandoned, change_keys(2, NOW_MS));
+    apply(split->cluster, change_keys(3, NOW_MS + 1000));
+    assert_int_equal(merge(split), 0);
+    assert_string_equal(keys_at(split->cluster, NOW_MS), "33");
+}
+
+static void a_new_credential_merges_unless_the_cluster_changed_the_password(void **state) {
+    struct split *split = *state;
+    apply(split->abandoned, current(change_credential(CREDENTIAL_PASSKEY, NEW, ANN)));
+    apply(split->abandoned, change_credential(CREDENTIAL_TOTP, NEW + 10, BOB));
+    apply(split->abandoned, change_removing(recovery_code_id(split->abandoned, NEW + 11), BOB));
+    apply(split->cluster, from_machine(change_securing(ANN, "$reset")));
+    assert_int_equal(merge(split), 1);
+    assert_string_equal(credentials_of(split->cluster, ANN), "TRR");
+    assert_string_equal(credentials_of(split->cluster, BOB), "TR");
+}
+
+static void a_merged_password_removes_the_same_credentials_as_it_did_at_first(void **state) {
+    struct split *split = *state;
+    struct change own = change_securing(ANN, "$own");
+    own.credential = 2;
+    apply(split->abandoned, own);
+    apply(split->abandoned, current(change_credential(CREDENTIAL_APP_PASSWORD, NEW, ANN)));
+    apply(split->abandoned, from_machine(change_renaming(ANN, "anna")));
+    apply(split->cluster, current(change_credential(CREDENTIAL_PASSKEY, NEW + 10, ANN)));
+    assert_int_equal(merge(split), 0);
+    assert_string_equal(credentials_of(split->cluster, ANN), "PTRRA");
+}
+
+static void a_password_that_conflicts_still_revokes_credentials(void **state) {
+    struct split *split = *state;
+    apply(split->abandoned, from_machine(change_securing(ANN, "$reset")));
+    apply(split->cluster, change_calling(ANN, "Ann"));
+    assert_int_equal(merge(split), 1);
+    assert_string_equal(credentials_of(split->cluster, ANN), "TRR");
+}
+
+static void totp_on_one_side_does_not_hide_a_new_password_on_the_other(void **state) {
+    struct split *split = *state;
+    struct credential password;
+    struct account bob;
+    apply(split->abandoned, from_machine(change_securing(BOB, "$reset")));
+    apply(split->cluster, change_credential(CREDENTIAL_TOTP, NEW, BOB));
+    assert_int_equal(merge(split), 0);
+    assert_int_equal(store_find(split->cluster, "bob", &bob, &password, NULL), 1);
+    assert_string_equal(password.hash, "$reset");
+}
+
+static void a_token_keeps_its_scope(void **state) {
+    struct split *split = *state;
+    struct change token = change_token(CHANGE_TOKEN_ADD, NEW);
+    struct token_scope scope;
+    assert_int_equal(batch_level_for(&token), 1);
+    token.signin.act_for_everyone = true;
+    assert_int_equal(batch_level_for(&token), 6);
+    apply(split->abandoned, token);
+    assert_int_equal(merge(split), 0);
+    assert_true(store_token_scope(split->cluster, &token.uuid, &scope, NULL) == 1 && scope.everyone);
+}
+
+static void a_revocation_counts_as_the_first_change_that_the_cluster_lacks(void **state) {
+    struct split *split = *state;
+    char path[CONFLICTS_PATH];
+    uint64_t count;
+    apply(split->abandoned, change_keys(2, NOW_MS));
+    apply(split->abandoned, change_removing(id_of(PASSKEY), ANN));
+    store_close(split->abandoned);
+    split->abandoned = NULL;
+    assert_int_equal(conflicts_note(split->sides.home, UINT64_MAX, path, &count, NULL), 0);
+    assert_int_equal(count, 2);
+}
+
+#define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
+
+int main(void) {
+    const struct CMUnitTest tests[] = {
+        TEST(applications_merge_and_a_replaced_secret_holds_despite_a_conflict),
+        TEST(new_settings_do_not_bring_back_the_secret_that_the_cluster_replaced),
+        TEST(deletions_and_used_recovery_codes_hold_from_either_side),
+        TEST(a_withdrawal_of_keys_merges_but_the_new_keys_do_not),
+        TEST(a_new_credential_merges_unless_the_cluster_changed_the_password),
+        TEST(a_merged_password_removes_the_same_credentials_as_it_did_at_first),
+        TEST(a_password_that_conflicts_still_revokes_credentials),
+        TEST(totp_on_one_side_does_not_hide_a_new_password_on_the_other),
+        TEST(a_token_keeps_its_scope),
+        TEST(a_revocation_counts_as_the_first_change_that_the_cluster_lacks),
+    };
+    return secret_init(NULL) != 0 || cmocka_run_group_tests(tests, NULL, NULL);
+}
