@@ -1096,6 +1096,10 @@ paths:
           in: query
           schema: {type: string}
           description: "The `next` value of the previous response."
+        - name: flagged
+          in: query
+          schema: {type: boolean, default: false}
+          description: "Return only moderators and muted members."
         - name: Herald-Clock
           in: header
           schema: {type: string}
@@ -1129,7 +1133,7 @@ paths:
       tags: [groups]
       summary: Add or mute a group member
       description: >-
-        Adds a user to the group, or mutes or unmutes an existing member.
+        Adds a user to the group, or changes a member's flags. A moderator can only mute and unmute. The UUID of General is accepted too.
       security: [{account: []}, {session: []}, {admin: []}]
       parameters:
         - name: uuid
@@ -2817,6 +2821,220 @@ paths:
           $ref: '#/components/responses/Problem'
         "503":
           $ref: '#/components/responses/Problem'
+  /v1/messages:
+    get:
+      operationId: listMessages
+      tags: [activities]
+      summary: Read or search message history
+      description: >-
+        Returns a page of the stored messages of one room, or of all the user's rooms. The newest message comes first, unless `after` is given. A page has at most 1 MiB, and may be short or empty although `next` is set.
+      security: [{account: []}, {session: []}, {accessToken: []}]
+      parameters:
+        - name: to
+          in: query
+          schema: {type: string}
+          description: "The name or UUID of a group, or `@general`."
+        - name: with
+          in: query
+          schema: {type: string}
+          description: "The login or UUID of the other user of a direct conversation."
+        - name: before
+          in: query
+          schema: {type: integer, minimum: 0}
+          description: "Return only messages with a lower ID."
+        - name: after
+          in: query
+          schema: {type: integer, minimum: 0}
+          description: "Return only messages with a higher ID, oldest first."
+        - name: limit
+          in: query
+          schema: {type: integer, minimum: 1, maximum: 1000, default: 100}
+          description: "The maximum number of items in a page."
+        - name: q
+          in: query
+          schema: {type: string, maxLength: 256}
+          description: "Return only messages that contain all of these words or parts of words, ignoring case and accents."
+        - name: Herald-Clock
+          in: header
+          schema: {type: string}
+          description: "A database revision (EPOCH.CLOCK) from an earlier response. The server waits until it has reached this revision."
+        - name: Herald-Consistency
+          in: header
+          schema: {enum: [local, causal, linearizable]}
+          description: "The consistency level for reads."
+      responses:
+        "200":
+          description: OK.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/MessagePage'}
+              example: {messages: [{id: 1796000704364021, name: [log.rooms, 1796000704364021], at: 1796000704364, author: 019b7a2e-5c41-7d3a-9f06-2b8e41c7d905, to: '@general', group: ffffffff-ffff-ffff-ffff-ffffffffffff, activity: {content: hello, authenticated_user: alice}}], authors: {019b7a2e-5c41-7d3a-9f06-2b8e41c7d905: {login: alice, name: Alice Smith}}, next: null}
+        "404":
+          $ref: '#/components/responses/Problem'
+        "400":
+          $ref: '#/components/responses/Problem'
+        "401":
+          $ref: '#/components/responses/Problem'
+        "403":
+          $ref: '#/components/responses/Problem'
+        "429":
+          $ref: '#/components/responses/Problem'
+        "503":
+          $ref: '#/components/responses/Problem'
+    delete:
+      operationId: deleteMessages
+      tags: [activities]
+      summary: Delete messages in bulk
+      description: >-
+        Deletes all stored messages of a user, of a room, or of a user in a room. They are unreadable at once.
+      security: [{account: []}, {session: []}, {admin: []}]
+      parameters:
+        - name: by
+          in: query
+          schema: {type: string}
+          description: "The login or UUID of the author. A deleted account needs its UUID."
+        - name: to
+          in: query
+          schema: {type: string}
+          description: "The name or UUID of a group, or `@general`."
+        - name: Herald-Clock
+          in: header
+          schema: {type: string}
+          description: "A database revision (EPOCH.CLOCK) from an earlier response. The server waits until it has reached this revision."
+        - name: Herald-Consistency
+          in: header
+          schema: {enum: [local, causal, linearizable]}
+          description: "The consistency level for reads."
+        - name: Herald-Write-Concern
+          in: header
+          schema: {type: string, default: majority}
+          description: "How many nodes must have the write on disk before the response: `majority`, `all` (every online node) or a number."
+      responses:
+        "204":
+          description: No Content.
+          headers:
+            Idempotency-Replayed: {$ref: '#/components/headers/Replayed'}
+            Herald-Copies: {$ref: '#/components/headers/Copies'}
+            Herald-Away: {$ref: '#/components/headers/Away'}
+        "404":
+          $ref: '#/components/responses/Problem'
+        "400":
+          $ref: '#/components/responses/Problem'
+        "401":
+          $ref: '#/components/responses/Problem'
+        "403":
+          $ref: '#/components/responses/Problem'
+        "429":
+          $ref: '#/components/responses/Problem'
+        "503":
+          $ref: '#/components/responses/Problem'
+        "422":
+          $ref: '#/components/responses/Problem'
+  /v1/read:
+    get:
+      operationId: listConversations
+      tags: [activities]
+      summary: List rooms with unread counts
+      description: >-
+        Returns General, the user's groups and the user's direct conversations, or only the named room.
+      security: [{account: []}, {session: []}, {accessToken: []}]
+      parameters:
+        - name: to
+          in: query
+          schema: {type: string}
+          description: "The name or UUID of a group, or `@general`."
+        - name: with
+          in: query
+          schema: {type: string}
+          description: "The login or UUID of the other user of a direct conversation."
+        - name: Herald-Clock
+          in: header
+          schema: {type: string}
+          description: "A database revision (EPOCH.CLOCK) from an earlier response. The server waits until it has reached this revision."
+        - name: Herald-Consistency
+          in: header
+          schema: {enum: [local, causal, linearizable]}
+          description: "The consistency level for reads."
+      responses:
+        "200":
+          description: OK.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Conversations'}
+              example: {general: true, direct: anyone, rooms: [{to: '@general', group: ffffffff-ffff-ffff-ffff-ffffffffffff, name: General, read: 0, last: 1796000704364021, unread: 1, members: 2, can_post: true, muted: false, moderator: false, history: true, past: all, max_age: null}]}
+        "404":
+          $ref: '#/components/responses/Problem'
+        "400":
+          $ref: '#/components/responses/Problem'
+        "401":
+          $ref: '#/components/responses/Problem'
+        "403":
+          $ref: '#/components/responses/Problem'
+        "429":
+          $ref: '#/components/responses/Problem'
+        "503":
+          $ref: '#/components/responses/Problem'
+    put:
+      operationId: markRead
+      tags: [activities]
+      summary: Mark a room as read
+      description: >-
+        Advances the user's read marker in a room. A lower ID changes nothing. The server stores markers once a second, so the response can take that long.
+      security: [{account: []}, {session: []}, {accessToken: []}]
+      parameters:
+        - name: to
+          in: query
+          schema: {type: string}
+          description: "The name or UUID of a group, or `@general`."
+        - name: with
+          in: query
+          schema: {type: string}
+          description: "The login or UUID of the other user of a direct conversation."
+        - name: Herald-Clock
+          in: header
+          schema: {type: string}
+          description: "A database revision (EPOCH.CLOCK) from an earlier response. The server waits until it has reached this revision."
+        - name: Herald-Consistency
+          in: header
+          schema: {enum: [local, causal, linearizable]}
+          description: "The consistency level for reads."
+        - name: Herald-Write-Concern
+          in: header
+          schema: {type: string, default: majority}
+          description: "How many nodes must have the write on disk before the response: `majority`, `all` (every online node) or a number."
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: '#/components/schemas/ReadMarker'}
+            example: {id: 1796000704364021}
+      responses:
+        "204":
+          description: No Content.
+          headers:
+            Idempotency-Replayed: {$ref: '#/components/headers/Replayed'}
+            Herald-Copies: {$ref: '#/components/headers/Copies'}
+            Herald-Away: {$ref: '#/components/headers/Away'}
+        "404":
+          $ref: '#/components/responses/Problem'
+        "400":
+          $ref: '#/components/responses/Problem'
+        "401":
+          $ref: '#/components/responses/Problem'
+        "403":
+          $ref: '#/components/responses/Problem'
+        "429":
+          $ref: '#/components/responses/Problem'
+        "503":
+          $ref: '#/components/responses/Problem'
+        "411":
+          $ref: '#/components/responses/Problem'
+        "413":
+          $ref: '#/components/responses/Problem'
+        "415":
+          $ref: '#/components/responses/Problem'
+        "422":
+          $ref: '#/components/responses/Problem'
 components:
   headers:
     Replayed:
@@ -3030,6 +3248,10 @@ components:
         name: {type: string, description: "1 to 64 characters. Unique, ignoring case."}
         members: {type: integer, minimum: 0, description: "The number of members."}
         speakers: {type: string, description: "The UUID of a group. Only members who are also in that group can post. If absent, all members can post."}
+        history: {type: boolean, description: "False means that messages are only delivered live."}
+        past: {enum: [joined, all], description: "`all` shows new members the earlier messages."}
+        max_age: {type: [string, 'null'], description: "How long messages are kept, such as `90d`."}
+        moderator: {const: true, description: "Present only in the list of a user's groups."}
         muted: {const: true, description: "The user cannot post in this group. Present only in the list of a user's groups."}
         created_at: {$ref: '#/components/schemas/Time'}
         modified_at: {$ref: '#/components/schemas/Time'}
@@ -3051,6 +3273,9 @@ components:
       properties:
         name: {type: string}
         speakers: {type: [string, 'null'], description: "The UUID of the group whose members can post, or null to let all members post."}
+        history: {type: boolean}
+        past: {enum: [joined, all]}
+        max_age: {type: [string, 'null'], description: "null means the setting `herald.history.age`."}
     GroupPatch:
       type: object
       additionalProperties: false
@@ -3058,10 +3283,16 @@ components:
       properties:
         name: {type: string}
         speakers: {type: [string, 'null']}
+        history: {type: boolean}
+        past: {enum: [joined, all]}
+        max_age: {type: [string, 'null'], description: "null means the setting `herald.history.age`."}
     Membership:
       type: object
       additionalProperties: false
-      properties: {muted: {type: boolean, description: "Whether the member is barred from posting. Unchanged if omitted."}}
+      description: An omitted field stays unchanged.
+      properties:
+        muted: {type: boolean, description: "Whether the member is barred from posting."}
+        moderator: {type: boolean, description: "Whether the member can delete messages and mute."}
     MemberPage:
       type: object
       additionalProperties: false
@@ -3078,6 +3309,7 @@ components:
               login: {$ref: '#/components/schemas/Login'}
               name: {type: string}
               muted: {const: true}
+              moderator: {const: true}
         next: {type: [string, 'null']}
     Setting:
       type: object
@@ -3363,6 +3595,73 @@ components:
       properties:
         login: {type: string}
         name: {type: string}
+    StoredMessage:
+      type: object
+      additionalProperties: false
+      required: [id, name, at, author, activity]
+      properties:
+        id: {type: integer, description: "IDs increase with time across all rooms."}
+        name: {type: array, description: "The origin and number for editing or deleting it."}
+        at: {type: integer, description: "Milliseconds since 1970."}
+        edited_at: {type: integer, description: "The time of the last edit, if there was one."}
+        author: {$ref: '#/components/schemas/Uuid'}
+        to: {type: string, description: "The name of the group, or `@general`."}
+        group: {$ref: '#/components/schemas/Uuid'}
+        with: {type: string, description: "The other user's login, or the UUID if deleted."}
+        peer: {$ref: '#/components/schemas/Uuid'}
+        activity: {type: object}
+    MessagePage:
+      type: object
+      additionalProperties: false
+      required: [messages, authors, next]
+      properties:
+        messages: {type: array, items: {$ref: '#/components/schemas/StoredMessage'}}
+        authors:
+          type: object
+          description: The current names, by UUID, of the authors that the user may look up.
+          additionalProperties:
+            type: object
+            additionalProperties: false
+            required: [login, name]
+            properties: {login: {type: string}, name: {type: string}}
+        next:
+          type: [integer, 'null']
+          description: The value of `before` for the next page, or of `after` when paging forwards.
+    ReadMarker:
+      type: object
+      additionalProperties: false
+      required: [id]
+      properties:
+        id: {type: integer, minimum: 0, description: "The ID of the last message that was read."}
+    Conversation:
+      type: object
+      additionalProperties: false
+      required: [name, read, last, unread, can_post, muted, moderator, history, past, max_age]
+      properties:
+        to: {type: string, description: "The name of the group, or `@general`."}
+        group: {$ref: '#/components/schemas/Uuid'}
+        with: {type: string, description: "The other user's login, or the UUID if deleted."}
+        peer: {$ref: '#/components/schemas/Uuid'}
+        name: {type: string, description: "The title to show. It is empty for a deleted user."}
+        read: {type: integer, description: "The user's read marker, or 0."}
+        last: {type: integer, description: "The ID of the newest message, or 0."}
+        unread: {type: integer, maximum: 100, description: "Others' messages after the marker."}
+        members: {type: integer, description: "For General, it depends on the option `directory`."}
+        can_post: {type: boolean}
+        muted: {type: boolean}
+        moderator: {type: boolean}
+        speakers: {$ref: '#/components/schemas/Uuid'}
+        history: {type: boolean}
+        past: {enum: [joined, all]}
+        max_age: {type: [string, 'null']}
+    Conversations:
+      type: object
+      additionalProperties: false
+      required: [general, direct, rooms]
+      properties:
+        general: {type: boolean, description: "Whether General is on (`herald.general`)."}
+        direct: {enum: [anyone, shared, 'off'], description: "The value of `herald.direct` in effect."}
+        rooms: {type: array, items: {$ref: '#/components/schemas/Conversation'}}
     Problem:
       description: "An error with its cause and remedy (RFC 9457)."
       type: object

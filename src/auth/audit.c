@@ -6,7 +6,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#define CHANGED_SIZE 64 // fits all field names that name_changed can list
+#define CHANGED_SIZE 96 // fits all field names that name_changed can list
+#define ROOM_SHIFT   16 // name_changed takes the ROOM_SETS_... bits above the CHANGE_SETS_... bits.
 
 static const struct {
     const char *name, *msg;
@@ -65,10 +66,11 @@ static struct log_field name_changed(unsigned sets, char text[CHANGED_SIZE]) {
     static const struct {
         unsigned bit;
         const char *name;
-    } names[] = {{CHANGE_SETS_LOGIN, "login"},       {CHANGE_SETS_NAME, "name"},
-                 {CHANGE_SETS_SECRET, "password"},   {CHANGE_SETS_EMAIL, "email"},
-                 {CHANGE_SETS_DISABLED, "disabled"}, {CHANGE_SETS_ADMIN, "admin"},
-                 {CHANGE_SETS_SPEAKERS, "speakers"}};
+    } names[] = {{CHANGE_SETS_LOGIN, "login"},           {CHANGE_SETS_NAME, "name"},
+                 {CHANGE_SETS_SECRET, "password"},       {CHANGE_SETS_EMAIL, "email"},
+                 {CHANGE_SETS_DISABLED, "disabled"},     {CHANGE_SETS_ADMIN, "admin"},
+                 {CHANGE_SETS_SPEAKERS, "speakers"},     {ROOM_SETS_HISTORY << ROOM_SHIFT, "history"},
+                 {ROOM_SETS_PAST << ROOM_SHIFT, "past"}, {ROOM_SETS_MAX_AGE << ROOM_SHIFT, "max_age"}};
     size_t len = 0;
     text[0] = '\0';
     for (size_t i = 0; i < sizeof names / sizeof *names; i++)
@@ -105,7 +107,10 @@ static void audit_group(enum audit_event event, const struct change *change, con
     }
     if (change->kind == CHANGE_MEMBER_ADD && !change->keeps_muted)
         add_detail(&what, flag_field("muted", change->muted));
-    if (change->kind == CHANGE_GROUP_MODIFY) add_detail(&what, name_changed(change->sets, changed));
+    if (change->room.sets & ROOM_SETS_MODERATOR)
+        add_detail(&what, flag_field("moderator", change->room.moderator));
+    if (change->kind == CHANGE_GROUP_MODIFY)
+        add_detail(&what, name_changed(change->sets | change->room.sets << ROOM_SHIFT, changed));
     if (!uuid_is_nil(&change->speakers))
         add_detail(&what, uuid_field("speakers", &change->speakers, speakers));
     audit(event, &what);
@@ -124,6 +129,13 @@ static void audit_app(enum audit_event event, const struct change *change, const
     audit(event, &what);
 }
 
+static void audit_bulk_deletion(const struct message_change *erase, struct audit what) {
+    char group[UUID_TEXT_SIZE];
+    if (erase->scope != ERASE_ROOM) what.uuid = &erase->author;
+    if (erase->scope != ERASE_AUTHOR) add_detail(&what, uuid_field("group_uuid", &erase->room.uuid, group));
+    audit(AUDIT_messages_deleted, &what);
+}
+
 void audit_change(const struct change *change, const struct answer *answer, struct audit what) {
     char id[UUID_TEXT_SIZE], group[UUID_TEXT_SIZE];
     switch (change->kind) {
@@ -135,6 +147,9 @@ void audit_change(const struct change *change, const struct answer *answer, stru
     case CHANGE_GROUP_DELETE: audit_group(AUDIT_group_deleted, change, answer, what); break;
     case CHANGE_MEMBER_ADD: audit_group(AUDIT_member_set, change, answer, what); break;
     case CHANGE_MEMBER_REMOVE: audit_group(AUDIT_member_removed, change, answer, what); break;
+    case CHANGE_ERASE:
+        if (change->message.scope != ERASE_ONE) audit_bulk_deletion(&change->message, what);
+        break;
     case CHANGE_SETTING_PUT:
     case CHANGE_SETTING_DELETE:
         add_detail(&what, L_STR("key", change->setting));

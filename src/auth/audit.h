@@ -44,6 +44,7 @@
     X(app_secret_replaced, "client secret replaced")                                                         \
     X(app_deleted, "application deleted")                                                                    \
     X(login_released, "reserved login released")                                                             \
+    X(messages_deleted, "messages deleted in bulk")                                                          \
     X(backup_made, "backup created")                                                                         \
     X(hashes_exported, "password hashes exported")                                                           \
     X(join_token_made, "join token created")                                                                 \

@@ -1,6 +1,7 @@
 cluster_lib = static_library('herald-cluster',
   files(
     'conflicts.c',
+    'marker_queue.c',
     'member.c',
     'member_actions.c',
     'member_address.c',

@@ -168,6 +168,7 @@ static struct turn await_turn(struct proposer *proposer, uint64_t again_us) {
     pthread_mutex_lock(&proposer->mutex);
     struct propose_queue *queue = &proposer->queue;
     again_us = earlier(again_us, queue_throttled_until(queue, now_us()));
+    again_us = earlier(again_us, marker_queue_due(&proposer->markers));
     if (ready)
         wait_warming(proposer, again_us);
     else
@@ -175,6 +176,8 @@ static struct turn await_turn(struct proposer *proposer, uint64_t again_us) {
                  earlier(again_us, queue_next_expiry(queue, REPLICA_FATE_MS * 1000)));
     struct turn turn = {.closing = proposer->closing};
     queue->rate = turn.closing ? 0 : proposer->replica.message_rate;
+    if (turn.closing || marker_queue_due(&proposer->markers) <= now_us())
+        marker_queue_release(&proposer->markers, queue, now_us());
     if (ready) {
         turn.batch = gather(proposer) ? take_batch(proposer) : NULL;
         queue->ready_us = now_us();
@@ -461,11 +464,28 @@ void propose(struct proposer *proposer, struct proposal *proposal) {
     pthread_mutex_lock(&proposer->mutex);
     assert(!proposer->closing);
     uint64_t now = now_us(), before = queue_available(&proposer->queue, now);
+    if (proposal->change.kind == CHANGE_READ) {
+        bool first = !proposer->markers.waiting;
+        marker_queue_hold(&proposer->markers, proposal);
+        pthread_mutex_unlock(&proposer->mutex);
+        if (first) proposer_news(proposer);
+        return;
+    }
     queue_add(&proposer->queue, proposal);
     atomic_store(&proposer->congested, queue_is_congested(&proposer->queue, now));
     bool enough = before < proposer->wanted && queue_available(&proposer->queue, now) >= proposer->wanted;
     pthread_mutex_unlock(&proposer->mutex);
     if (enough) wake(proposer);
+}
+
+bool proposer_mark_read(struct proposer *proposer, const struct read_marker *marker) {
+    if (!proposer_may(proposer, CHANGE_READ)) return false;
+    pthread_mutex_lock(&proposer->mutex);
+    assert(!proposer->closing);
+    bool first = !proposer->markers.waiting, added = marker_queue_add(&proposer->markers, marker, now_us());
+    pthread_mutex_unlock(&proposer->mutex);
+    if (first) proposer_news(proposer);
+    return added;
 }
 
 void proposer_close(struct proposer *proposer) {

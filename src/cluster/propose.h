@@ -92,6 +92,9 @@ void proposer_close(struct proposer *proposer);
 // Returns true if the queue of messages is full, or if they arrive faster than herald.history.rate allows. Any
 // thread may call this.
 bool proposer_is_congested(struct proposer *proposer);
+// Advances a read marker without reporting the result. Returns false if the marker cannot be accepted now. Like
+// a proposed READ change, it waits for up to a second (marker_queue.h). Any thread may call this.
+bool proposer_mark_read(struct proposer *proposer, const struct read_marker *marker);
 // Reports how many bytes the replicated log occupies (propose_space.h). Any thread may call this.
 void proposer_note_log_size(struct proposer *proposer, uint64_t bytes);
 // Returns a number that grows with every commit and installed snapshot, before watchers and proposals learn of

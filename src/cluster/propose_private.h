@@ -1,6 +1,7 @@
 // The state of a proposer, which propose.c and propose_status.c share.
 #pragma once
 
+#include "cluster/marker_queue.h"
 #include "cluster/order_replica.h"
 #include "cluster/propose_queue.h"
 
@@ -25,6 +26,7 @@ struct proposer {
     pthread_mutex_t mutex; // guards the following fields, except the atomic ones
     pthread_cond_t filled; // signalled when `wanted` is reached, and for `news` and `closing`
     struct propose_queue queue;
+    struct marker_queue markers;
     uint64_t wanted; // number of proposals that the storage thread waits for; 0 if it is not waiting
     bool closing, news;
     struct task *task;   // work for the storage thread that another thread waits for, or NULL

@@ -303,7 +303,8 @@ static enum problem absent(const struct call *call, enum change_kind kind) {
     if (kind == CHANGE_SESSION_END) return PROBLEM_NO_SESSION;
     if (!change_is_of_group(kind)) return PROBLEM_NO_IDENTITY;
     bool member = kind == CHANGE_MEMBER_ADD || kind == CHANGE_MEMBER_REMOVE;
-    bool there = member && store_group(worker_store(call->worker), &call->target, &group, NULL) == 1;
+    bool there = member && (room_is_general(&call->target) ||
+                            store_group(worker_store(call->worker), &call->target, &group, NULL) == 1);
     return there ? PROBLEM_NO_IDENTITY : PROBLEM_NO_GROUP;
 }
 
@@ -410,20 +411,6 @@ int identity_write(struct buf *out, const struct account *account, const struct 
         rc |= buf_printf(out, ",\"has_password\":%s", account->has_secret ? "true" : "false");
     if (more->credential) rc |= put_credential(out, more->credential);
     return rc | buf_append_text(out, "}");
-}
-
-int group_write(struct buf *out, const struct group *group) {
-    char uuid[UUID_TEXT_SIZE];
-    uuid_format(&group->uuid, uuid);
-    int rc = buf_printf(out, "{\"uuid\":\"%s\",\"name\":", uuid) |
-             value_write_text(out, str_of(group->name)) |
-             buf_printf(out, ",\"members\":%" PRIu64, group->members);
-    if (!uuid_is_nil(&group->speakers)) {
-        uuid_format(&group->speakers, uuid);
-        rc |= buf_printf(out, ",\"speakers\":\"%s\"", uuid);
-    }
-    return rc | time_write(out, "created_at", group->created_ms) |
-           time_write(out, "modified_at", group->modified_ms) | buf_append_text(out, "}");
 }
 
 int setting_write(struct buf *out, const struct setting *setting) {

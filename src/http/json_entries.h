@@ -1,5 +1,5 @@
 // Writes database records as JSON, in one format for responses, events and the control socket. The functions
-// are implemented in call_answer.c, and all return -1 when out of memory.
+// are implemented in call_answer.c and directory/, and return -1 when out of memory.
 #pragma once
 
 #include "store/directory.h"
@@ -14,6 +14,9 @@ struct identity_more {
 };
 int identity_write(struct buf *out, const struct account *account, const struct identity_more *more);
 int group_write(struct buf *out, const struct group *group);
+struct json_writer;
+// Writes the fields `history`, `past` and `max_age`.
+void room_options_write(struct json_writer *json, const struct room_options *options);
 int setting_write(struct buf *out, const struct setting *setting); // Omits the setting's value.
 // Writes one event of the change feed. `own` adds the details that only admins and the affected user may see.
 int change_write(struct buf *out, uint64_t epoch, const struct logged *logged, bool own);

@@ -169,6 +169,7 @@ static int put_security(struct buf *out, const struct route *route) {
         [WHO_KNOWN] = "[{account: []}, {session: []}, {admin: []}]",
         [WHO_SIGNS_IN] = "[]",
         [WHO_SESSION] = "[{session: []}]",
+        [WHO_MODERATOR] = "[{account: []}, {session: []}, {admin: []}]",
         [WHO_ADMIN] = "[{account: []}, {session: []}, {admin: []}]",
     };
     const char *line = lines[route->who];

@@ -23,7 +23,8 @@ enum who {
     WHO_SIGNS_IN, // the user whose credentials are in the body
     WHO_SESSION,  // any user with a session cookie
     WHO_ADMIN,
-    WHO_MONITOR, // depends on the option `metrics`; like WHO_ANYONE while that is `public`
+    WHO_MODERATOR, // a moderator of the group in the path, or an admin
+    WHO_MONITOR,   // depends on the option `metrics`; like WHO_ANYONE while that is `public`
 };
 
 enum takes {

@@ -4,6 +4,7 @@
 #include "http/api_section.h"
 #include "http/apps/app_routes.h"
 #include "http/handlers.h"
+#include "http/messaging/history.h"
 #include "http/oauth/oauth_routes.h"
 #include "http/signin/link_check.h"
 
@@ -122,16 +123,17 @@ static const struct route routes[] = {
      .summary = "Delete a group", .about = "Deletes the group. The accounts of its members are not deleted.",
      .gives = "204,404,412"},
     {METHOD_GET, GROUP "/members", WHO_KNOWN, TAKES_NOTHING, JSON_MAX, .handle = groups_members,
-     .limited = true, .query = "limit after", .operation = "listMembers", .tag = "groups",
+     .limited = true, .query = "limit after flagged", .operation = "listMembers", .tag = "groups",
      .summary = "List group members",
      .about = "Returns a page of members in the order in which they joined. Only members and admins can read "
               "the list.",
      .gives = "200 MemberPage,404"},
-    {METHOD_PUT, MEMBER, WHO_ADMIN, TAKES_JSON, JSON_MAX, .prepare = groups_put_member,
+    {METHOD_PUT, MEMBER, WHO_MODERATOR, TAKES_JSON, JSON_MAX, .prepare = groups_put_member,
      .headers = "Idempotency-Key", .operation = "putMember", .tag = "groups",
      .summary = "Add or mute a group member",
-     .about = "Adds a user to the group, or mutes or unmutes an existing member.", .body = "Membership",
-     .gives = "204,404,409"},
+     .about = "Adds a user to the group, or changes a member's flags. A moderator can only mute and unmute. "
+              "The UUID of General is accepted too.",
+     .body = "Membership", .gives = "204,404,409"},
     {METHOD_DELETE, MEMBER, WHO_ADMIN, TAKES_NOTHING, JSON_MAX, .prepare = groups_drop_member,
      .headers = "Idempotency-Key", .operation = "deleteMember", .tag = "groups",
      .summary = "Remove a group member", .about = "Removes a user from the group.", .gives = "204,404"},
@@ -264,10 +266,7 @@ static const struct api_section core_api = {routes, sizeof routes / sizeof *rout
                                             core_schemas, core_examples};
 
 static const struct api_section *const sections[] = {
-    &core_api,
-    &oauth_api,
-    &apps_api,
-    &link_check_api,
+    &core_api, &oauth_api, &apps_api, &link_check_api, &history_api, &read_markers_api,
 };
 #define SECTIONS (sizeof sections / sizeof sections[0])
 

@@ -208,6 +208,10 @@ const char *const core_schemas[] = {
     "        members: {type: integer, minimum: 0, description: \"The number of members.\"}",
     ("        speakers: {type: string, description: \"The UUID of a group. Only members who are also in that "
      "group can post. If absent, all members can post.\"}"),
+    "        history: {type: boolean, description: \"False means that messages are only delivered live.\"}",
+    "        past: {enum: [joined, all], description: \"`all` shows new members the earlier messages.\"}",
+    "        max_age: {type: [string, 'null'], description: \"How long messages are kept, such as `90d`.\"}",
+    "        moderator: {const: true, description: \"Present only in the list of a user's groups.\"}",
     ("        muted: {const: true, description: \"The user cannot post in this group. Present only in the "
      "list of a user's groups.\"}"),
     "        created_at: {$ref: '#/components/schemas/Time'}",
@@ -231,6 +235,10 @@ const char *const core_schemas[] = {
     "        name: {type: string}",
     ("        speakers: {type: [string, 'null'], description: \"The UUID of the group whose members can "
      "post, or null to let all members post.\"}"),
+    "        history: {type: boolean}",
+    "        past: {enum: [joined, all]}",
+    "        max_age: {type: [string, 'null'], description: \"null means the setting "
+    "`herald.history.age`.\"}",
     "    GroupPatch:",
     "      type: object",
     "      additionalProperties: false",
@@ -238,11 +246,17 @@ const char *const core_schemas[] = {
     "      properties:",
     "        name: {type: string}",
     "        speakers: {type: [string, 'null']}",
+    "        history: {type: boolean}",
+    "        past: {enum: [joined, all]}",
+    "        max_age: {type: [string, 'null'], description: \"null means the setting "
+    "`herald.history.age`.\"}",
     "    Membership:",
     "      type: object",
     "      additionalProperties: false",
-    ("      properties: {muted: {type: boolean, description: \"Whether the member is barred from posting. "
-     "Unchanged if omitted.\"}}"),
+    "      description: An omitted field stays unchanged.",
+    "      properties:",
+    "        muted: {type: boolean, description: \"Whether the member is barred from posting.\"}",
+    "        moderator: {type: boolean, description: \"Whether the member can delete messages and mute.\"}",
     "    MemberPage:",
     "      type: object",
     "      additionalProperties: false",
@@ -259,6 +273,7 @@ const char *const core_schemas[] = {
     "              login: {$ref: '#/components/schemas/Login'}",
     "              name: {type: string}",
     "              muted: {const: true}",
+    "              moderator: {const: true}",
     "        next: {type: [string, 'null']}",
     "    Setting:",
     "      type: object",

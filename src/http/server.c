@@ -79,6 +79,7 @@ static int start(struct http_server *server, struct err *err) {
         http_server_openapi(&server->document) != 0)
         return err_set(err, ERR_MEMORY, "out of memory");
     if (backups_init(&server->backups, on->directory, err) != 0) return -1;
+    if (history_pool_open(&server->history, on->directory, err) != 0) return -1;
     for (unsigned i = 0; i < METRICS_ROUTES && route_at(i) != NULL; i++)
         server->operations[i] = route_at(i)->operation;
     server->operations[METRICS_ROUTES] = "none";
@@ -193,6 +194,7 @@ void http_server_stop(struct http_server *server) {
     stop_listening(server);
     for (unsigned i = 0; i < server->workers_open; i++) worker_stop(&server->workers[i]);
     backups_fini(&server->backups);
+    history_pool_close(&server->history);
     load_close(server->load);
     server->load = NULL;
 }

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "auth/serving.h"
+#include "http/messaging/history_pool.h"
 #include "http/ops/backups.h"
 #include "http/proto/conn.h"
 
@@ -25,6 +26,7 @@ struct http_server {
     struct signed_in *signed_in;
     struct load *load;
     struct backups backups;
+    struct history_pool history;
     struct http_worker *workers;
     unsigned worker_count, workers_open;
     unsigned next_gate;

@@ -55,6 +55,12 @@ static const struct step write_steps[] = {
     STEP(step_session), STEP(step_change),  STEP_GOTO(prepared_write_steps),
 };
 
+const struct step authenticated_write_steps[] = {
+    STEP(step_request), STEP(step_started), STEP(step_clock),
+    STEP(step_session), STEP(step_who),     STEP(step_may),
+    STEP(step_change),  STEP(step_propose), STEP_GOTO(write_result_steps),
+};
+
 static const struct step import_row_steps[] = {
     STEP(step_change),           STEP(step_hash), STEP(step_propose), STEP(step_import_result),
     STEP_GOTO(import_row_steps),
@@ -509,6 +515,9 @@ static void allow(const struct call *call, struct change *change) {
     } else if (account->admin) {
         change->person = account->uuid;
         change->person_credential = account->credential_version;
+    } else if (call->route->who == WHO_MODERATOR) {
+        change->room = (struct room_change){.sets = ROOM_BY_MODERATOR, .actor = account->uuid};
+        change->credential = account->credential_version;
     }
 }
 

@@ -50,6 +50,8 @@ step_function step_hash;      // Hashes a new password with argon2id.
 step_function step_propose;   // Submits call->edit and waits for its outcome. It may run more than once.
 step_function step_look;      // Responds through route->handle.
 
+// Authenticates before it calls `prepare`, and does not look up an Idempotency-Key.
+extern const struct step authenticated_write_steps[];
 extern const struct step import_steps[];       // Performs one write after another until `prepare` responds.
 extern const struct step write_result_steps[]; // Applies Herald-Write-Concern, audits the write and responds.
 

@@ -23,6 +23,11 @@ int store_search(struct store *store, struct str begins, uint64_t after, unsigne
 int store_search_with_email(struct store *store, struct str begins, uint64_t after, unsigned limit,
                             bool (*each)(const struct account *account, void *context), void *context,
                             struct err *err);
+// Appends the text without case or accents. The only invisible character in the output is the ASCII space.
+// Returns -1 if the text is not UTF-8 or memory runs out.
+int search_fold(struct str text, struct buf *out);
+// Takes the next word off a folded text. Returns false if there is none.
+bool search_next_word(struct str *rest, struct str *word);
 // Spends a few milliseconds merging segments of the search index, because a search must read every segment.
 // The thread that writes the database calls this when idle, outside a transaction. The database's contents do
 // not change. Returns 1 if more work may remain, 0 if none does, and -1 on an error, which loses no data.
@@ -77,10 +82,13 @@ int store_groups(struct store *store, uint64_t after, unsigned limit,
                  bool (*each)(const struct group *group, void *context), void *context, struct err *err);
 // Lists a group's members in the order in which they joined. For the next page, pass the `joined` revision of
 // the last member as the cursor. For room_general, it lists all enabled accounts in order of creation.
+typedef bool member_callback(const struct account *account, const struct membership *membership,
+                             void *context);
 int store_members(struct store *store, const struct uuid *group, uint64_t after, unsigned limit,
-                  bool (*each)(const struct account *account, const struct membership *membership,
-                               void *context),
-                  void *context, struct err *err);
+                  member_callback *each, void *context, struct err *err);
+// Like store_members, but lists only the moderators and the muted members.
+int store_flagged_members(struct store *store, const struct uuid *group, uint64_t after, unsigned limit,
+                          member_callback *each, void *context, struct err *err);
 // Lists the groups of an account. For the next page, pass the `created` revision of the last group as the
 // cursor.
 int store_groups_of(struct store *store, const struct uuid *account, uint64_t after, unsigned limit,

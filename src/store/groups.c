@@ -97,12 +97,7 @@ static struct row begin_list(struct store *store, enum statement which, const st
     return row;
 }
 
-int store_members(struct store *store, const struct uuid *group, uint64_t after, unsigned limit,
-                  bool (*each)(const struct account *account, const struct membership *membership,
-                               void *context),
-                  void *context, struct err *err) {
-    struct row row = begin_list(store, room_is_general(group) ? STATEMENT_GENERAL_MEMBERS : STATEMENT_MEMBERS,
-                                group, after, limit);
+static int list_members(struct row row, member_callback *each, void *context, struct err *err) {
     struct account account;
     int count = 0, more;
     while ((more = row_next(&row, err)) == 1) {
@@ -116,6 +111,18 @@ int store_members(struct store *store, const struct uuid *group, uint64_t after,
     }
     row_end(&row);
     return more < 0 ? -1 : count;
+}
+
+int store_members(struct store *store, const struct uuid *group, uint64_t after, unsigned limit,
+                  member_callback *each, void *context, struct err *err) {
+    enum statement which = room_is_general(group) ? STATEMENT_GENERAL_MEMBERS : STATEMENT_MEMBERS;
+    return list_members(begin_list(store, which, group, after, limit), each, context, err);
+}
+
+int store_flagged_members(struct store *store, const struct uuid *group, uint64_t after, unsigned limit,
+                          member_callback *each, void *context, struct err *err) {
+    return list_members(begin_list(store, STATEMENT_MEMBERS_FLAGGED, group, after, limit), each, context,
+                        err);
 }
 
 int store_groups_of(struct store *store, const struct uuid *account, uint64_t after, unsigned limit,
@@ -243,14 +250,17 @@ static enum outcome has_room(struct store *store, const struct group *group, con
 
 // A moderator may mute and unmute the room's ordinary members, and nothing else.
 static enum outcome moderator_may(struct store *store, const struct change *change, bool is_member,
-                                  const struct membership *before, struct err *err) {
+                                  const struct membership *before, struct answer *answer, struct err *err) {
     struct room_user actor;
     struct room_access access;
     int found = room_user_find(store, &change->room.actor, change->credential, &actor, err);
     if (found != 1) return found < 0 ? OUTCOME_FAILED : OUTCOME_CREDENTIAL;
     found = room_find_readable(store, &actor, &(struct room_ref){.uuid = change->uuid}, &access, err);
     if (found < 0) return OUTCOME_FAILED;
-    if (found == 0 || !access.view.moderator || before->moderator) return OUTCOME_FORBIDDEN;
+    if (found == 0 || !access.view.moderator || before->moderator) {
+        answer->refusal = "a moderator can mute only members who are not moderators; ask an admin";
+        return OUTCOME_FORBIDDEN;
+    }
     return is_member ? OUTCOME_DONE : OUTCOME_ABSENT;
 }
 
@@ -265,7 +275,7 @@ enum outcome apply_member_add(struct store *store, const struct change *change, 
     if (found < 0) return OUTCOME_FAILED;
     bool is_member = found == 1 || group.created == ROOM_GENERAL;
     enum outcome outcome = change->room.sets & ROOM_BY_MODERATOR
-                               ? moderator_may(store, change, is_member, &before, err)
+                               ? moderator_may(store, change, is_member, &before, answer, err)
                            : is_member ? OUTCOME_DONE
                                        : has_room(store, &group, &account, err);
     if (outcome != OUTCOME_DONE) return outcome;

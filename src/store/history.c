@@ -127,10 +127,11 @@ static struct str trim_end(struct str value) {
     return value;
 }
 
-// An age needs its unit, because "30" would otherwise delete every message after 30 milliseconds.
-static bool parse_age(struct str value, uint64_t *ms) {
+// An age needs its unit, because "3600" would otherwise delete every message after 3.6 seconds.
+bool room_age_parse(struct str text, uint64_t *ms) {
     uint64_t bare;
-    return !text_parse_u64(value, &bare) && text_parse_duration(value, ms) && *ms <= ROOM_AGE_MAX_MS;
+    return !text_parse_u64(text, &bare) && text_parse_duration(text, ms) && *ms >= 1000 &&
+           *ms <= ROOM_AGE_MAX_MS;
 }
 
 static void take_setting(struct room_settings *settings, struct str key, struct str value) {
@@ -140,7 +141,7 @@ static void take_setting(struct room_settings *settings, struct str key, struct 
     } else if (str_equal_text(key, "herald.history.rate")) {
         if (text_parse_size(value, &number) && number > 0) settings->rate = number;
     } else if (str_equal_text(key, "herald.history.age")) {
-        if (parse_age(value, &number)) settings->age_ms = number;
+        if (room_age_parse(value, &number)) settings->age_ms = number;
     } else if (str_equal_text(key, "herald.general")) {
         if (str_equal_text(value, "on")) settings->general = true;
         if (str_equal_text(value, "off")) settings->general = false;

@@ -39,8 +39,8 @@ struct store *store_moment(const struct store *writer, struct store_journal *jou
 // Returns a hash of the database schema. Checksums of two databases are comparable only if these hashes are
 // equal.
 unsigned store_moment_schema(void);
-// Computes the checksum of the database's contents (store_digest) through a connection opened by
-// store_moment. Fails with ERR_BUSY soon after *stop becomes true.
+// Computes a checksum like store_digest, but with only a sample of the messages that depends on the position
+// in the log. The connection comes from store_moment. Fails with ERR_BUSY soon after *stop becomes true.
 int store_moment_digest(struct store *moment, const atomic_bool *stop, struct secret_digest *digest,
                         struct err *err);
 

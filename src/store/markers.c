@@ -38,7 +38,8 @@ static int count_unread(struct store *store, uint64_t account, const struct room
     row_put_natural(&row, view->floor);
     row_put_natural(&row, view->since);
     for (unsigned scanned = 0; scanned < UNREAD_SCAN && unread->unread < UNREAD_MAX; scanned++) {
-        if ((more = row_next(&row, err)) != 1) break;
+        more = row_next(&row, err);
+        if (more != 1) break;
         uint64_t id = row_natural(&row, 0);
         bool readable = row_number(&row, 2) != 0;
         if (readable && unread->last == 0) unread->last = id;

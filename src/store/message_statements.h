@@ -51,7 +51,7 @@
       "SELECT 0, r.group_uuid, '" GENERAL_ALIAS "', NULL, (SELECT accounts FROM meta), " ROOM_VIEW_COLUMNS   \
       "FROM rooms r LEFT JOIN membership m ON m.account = ?1 AND m.grp = 0 WHERE r.id = 0")                  \
     X(ROOM_DIRECT, true, DIRECT_ROOM_SELECT "WHERE (a = ?1 AND b = ?2) OR (a = ?2 AND b = ?1)")              \
-    X(ROOMS_DIRECT, true, DIRECT_ROOM_SELECT "WHERE a = ?1 OR b = ?1")                                       \
+    X(ROOMS_DIRECT, true, DIRECT_ROOM_SELECT "WHERE a = ?1 OR b = ?1 ORDER BY +r.id")                        \
     X(ROOMS_STARTED, false, "SELECT count(*), (SELECT min(id) FROM rooms) FROM rooms WHERE a = ?1")          \
     X(ROOMS_SHARED, true,                                                                                    \
       "SELECT 1 FROM membership x CROSS JOIN membership y ON y.account = ?2 AND y.grp = x.grp "              \
@@ -82,6 +82,12 @@
       "SELECT " ACCOUNT_COLUMNS "secret_hash IS NOT NULL, created, muted, moderator FROM accounts "          \
       "LEFT JOIN membership ON account = created AND grp = 0 "                                               \
       "WHERE ?1 IS NOT NULL AND created > ?2 AND NOT disabled ORDER BY created LIMIT ?3")                    \
+    X(MEMBERS_FLAGGED, true,                                                                                 \
+      "SELECT " ACCOUNT_COLUMNS "secret_hash IS NOT NULL, joined, muted, moderator FROM membership "         \
+      "CROSS JOIN accounts ON created = account WHERE grp = (SELECT created FROM groups WHERE uuid = ?1 "    \
+      "UNION ALL "                                                                                           \
+      "SELECT id FROM rooms WHERE id = 0 AND group_uuid = ?1) AND joined > ?2 AND (muted OR moderator) "     \
+      "ORDER BY joined LIMIT ?3")                                                                            \
     X(MESSAGE, true, MESSAGE_SELECT "WHERE m.id = ?1")                                                       \
     X(MESSAGES, true, MESSAGE_SELECT "WHERE m.id > ?1 AND m.id <= ?2 ORDER BY m.id")                         \
     X(MESSAGE_NAMED, true, "SELECT id FROM messages WHERE origin = ?1 AND number = ?2 AND target IS NULL")   \

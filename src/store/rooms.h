@@ -1,4 +1,4 @@
-// Rooms, and who may read and write in them. A room belongs to a group, to a pair of accounts (a direct
+// Rooms and their read and write permissions. A room belongs to a group, to a pair of accounts (a direct
 // room), or to all enabled accounts (General). messages.h reads the messages themselves.
 //
 // Lookups return 1 if found, 0 if not, and -1 on error. Lists work as in store.h. To get consistent results
@@ -24,6 +24,8 @@ struct room_settings {
 };
 int store_room_settings(struct store *store, struct room_settings *settings, struct err *err);
 const char *direct_policy_name(enum direct_policy policy);
+// Parses an age limit such as "90d", from one second to ROOM_AGE_MAX_MS. The unit is required.
+bool room_age_parse(struct str text, uint64_t *ms);
 
 // --- one account's view of a room ------------------------------------------------------------------------------
 
@@ -57,8 +59,9 @@ int store_room_view(struct store *store, const struct uuid *account, const struc
                     struct room_view *view, struct err *err);
 
 enum room_scope {
-    ROOMS_GROUPS, // the account's groups
-    ROOMS_ALL,    // General if it is on, then the groups, then the direct rooms that have been used
+    ROOMS_GROUPS,     // the account's groups
+    ROOMS_NOT_DIRECT, // General if it is on, then the groups
+    ROOMS_ALL,        // General if it is on, then the groups, then the used direct rooms, newest first
 };
 // Lists the rooms that `account` can read. The callback may use the other functions of this file, and those
 // of messages.h that take a struct room_view.

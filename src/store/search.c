@@ -54,8 +54,7 @@ static bool write_ascii(struct str text, struct buf *out, int *rc) {
     return true;
 }
 
-// Writes the text without case or accents. The only invisible character in the output is the ASCII space.
-static int write_plain(struct str text, struct buf *out) {
+int search_fold(struct str text, struct buf *out) {
     struct buf folded = {0}, apart = {0};
     int rc;
     if (write_ascii(text, out, &rc)) return rc;
@@ -72,7 +71,7 @@ static int write_plain(struct str text, struct buf *out) {
     return rc;
 }
 
-static bool next_word(struct str *rest, struct str *word) {
+bool search_next_word(struct str *rest, struct str *word) {
     while (rest->len > 0 && *rest->ptr == ' ') *rest = (struct str){rest->ptr + 1, rest->len - 1};
     *word = *rest;
     if (rest->len == 0) return false;
@@ -88,7 +87,7 @@ static bool joins(char byte) {
 
 static bool one_begins(struct str words, struct str so) {
     struct str word;
-    while (next_word(&words, &word))
+    while (search_next_word(&words, &word))
         if (word.len >= so.len && memcmp(word.ptr, so.ptr, so.len) == 0) return true;
     return false;
 }
@@ -114,8 +113,8 @@ static int append_words(struct str word, struct buf *out) {
 static int write_words(struct str fold, struct str name, struct buf *out) {
     struct buf plain = {0};
     struct str rest, word;
-    int rc = write_plain(fold, out) | buf_append(out, " ", 1) | write_plain(name, &plain);
-    for (rest = buf_str(&plain); rc == 0 && next_word(&rest, &word);) rc = append_words(word, out);
+    int rc = search_fold(fold, out) | buf_append(out, " ", 1) | search_fold(name, &plain);
+    for (rest = buf_str(&plain); rc == 0 && search_next_word(&rest, &word);) rc = append_words(word, out);
     buf_free(&plain);
     return rc;
 }
@@ -228,16 +227,18 @@ struct question {
 
 static int question_read(struct question *question, struct str begins) {
     struct str rest;
-    if (write_plain(begins, &question->plain) != 0) return -1;
+    if (search_fold(begins, &question->plain) != 0) return -1;
     rest = buf_str(&question->plain);
-    while (question->count < SEARCH_WORDS && next_word(&rest, &question->words[question->count]))
+    while (question->count < SEARCH_WORDS && search_next_word(&rest, &question->words[question->count]))
         question->count++;
     return 0;
 }
 
 static int question_read_email(struct question *question, struct str begins) {
     struct str word, another;
-    if (!next_word(&begins, &word) || word.len < SEARCH_EMAIL_LEAST || next_word(&begins, &another)) return 0;
+    if (!search_next_word(&begins, &word) || word.len < SEARCH_EMAIL_LEAST ||
+        search_next_word(&begins, &another))
+        return 0;
     return normal_write(word, NORMAL_FOLDED, &question->email);
 }
 

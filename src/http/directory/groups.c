@@ -10,6 +10,55 @@
 #include "http/json_entries.h"
 #include "http/signin/credentials.h"
 #include "store/directory.h"
+#include "store/rooms.h"
+#include "wire/json_writer.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+// --- JSON -------------------------------------------------------------------------------------------------
+
+// Writes a duration in the largest unit that divides it, such as "90d".
+static void put_duration(struct json_writer *json, const char *name, uint64_t ms) {
+    static const struct {
+        const char *name;
+        uint64_t ms;
+    } units[] = {{"d", 86400000}, {"h", 3600000}, {"m", 60000}, {"s", 1000}, {"ms", 1}};
+    char text[32];
+    size_t i = 0;
+    while (ms % units[i].ms != 0) i++;
+    (void)snprintf(text, sizeof text, "%" PRIu64 "%s", ms / units[i].ms, units[i].name);
+    json_put_text(json, name, ms > 0 ? text : NULL);
+}
+
+void room_options_write(struct json_writer *json, const struct room_options *options) {
+    json_put_bool(json, "history", !options->live_only);
+    json_put_text(json, "past", options->past_all ? "all" : "joined");
+    put_duration(json, "max_age", options->max_age_ms);
+}
+
+static void put_flags(struct json_writer *json, const struct membership *membership) {
+    if (membership->muted) json_put_bool(json, "muted", true);
+    if (membership->moderator) json_put_bool(json, "moderator", true);
+}
+
+static int write_group(struct buf *out, const struct group *group, const struct membership *membership) {
+    struct json_writer json = json_begin(out);
+    json_put_uuid(&json, "uuid", &group->uuid);
+    json_put_text(&json, "name", group->name);
+    json_put_int(&json, "members", (int64_t)group->members);
+    if (!uuid_is_nil(&group->speakers)) json_put_uuid(&json, "speakers", &group->speakers);
+    room_options_write(&json, &group->room);
+    json_put_time(&json, "created_at", group->created_ms);
+    json_put_time(&json, "modified_at", group->modified_ms);
+    put_flags(&json, membership);
+    return json_end(&json);
+}
+
+int group_write(struct buf *out, const struct group *group) {
+    return write_group(out, group, &(struct membership){0});
+}
 
 // --- reading --------------------------------------------------------------------------------------------
 
@@ -100,20 +149,17 @@ static void end_page(struct call *call, struct page *page, int count, unsigned l
     call_json(call, 200);
 }
 
-static bool add_group(const struct group *group, void *context) {
+static bool add_group_of(const struct group *group, const struct membership *membership, void *context) {
     struct page *page = context;
-    page->rc |= (page->begun ? buf_append_text(page->out, ",") : 0) | group_write(page->out, group);
+    page->rc |= page->begun ? buf_append_text(page->out, ",") : 0;
+    page->rc |= write_group(page->out, group, membership);
     page->begun = true;
     page->last = group->created;
     return page->rc == 0;
 }
 
-static bool add_group_of(const struct group *group, const struct membership *membership, void *context) {
-    struct page *page = context;
-    if (!add_group(group, page) || !membership->muted) return page->rc == 0;
-    buf_truncate(page->out, buf_str(page->out).len - 1); // Remove the closing brace.
-    page->rc |= buf_append_text(page->out, ",\"muted\":true}");
-    return page->rc == 0;
+static bool add_group(const struct group *group, void *context) {
+    return add_group_of(group, &(struct membership){0}, context);
 }
 
 static void give_groups_of(struct call *call, const struct uuid *account) {
@@ -159,44 +205,107 @@ void groups_list(struct call *call) {
 
 static bool add_member(const struct account *account, const struct membership *membership, void *context) {
     struct page *page = context;
-    char uuid[UUID_TEXT_SIZE];
-    uuid_format(&account->uuid, uuid);
-    page->rc |= buf_printf(page->out, "%s{\"uuid\":\"%s\",\"login\":", page->begun ? "," : "", uuid) |
-                value_write_text(page->out, str_of(account->login)) |
-                buf_append_text(page->out, ",\"name\":") |
-                value_write_text(page->out, str_of(account->name)) |
-                buf_append_text(page->out, membership->muted ? ",\"muted\":true}" : "}");
+    page->rc |= page->begun ? buf_append_text(page->out, ",") : 0;
+    struct json_writer json = json_begin(page->out);
+    json_put_uuid(&json, "uuid", &account->uuid);
+    json_put_text(&json, "login", account->login);
+    json_put_text(&json, "name", account->name);
+    put_flags(&json, membership);
+    page->rc |= json_end(&json);
     page->begun = true;
     page->last = membership->joined;
     return page->rc == 0;
 }
 
+// The members of General are all users, so its list is as private as the directory.
+static bool see_general(struct call *call) {
+    struct room_settings settings;
+    struct err err;
+    bool admin = call_is_admins(call);
+    if (store_room_settings(worker_store(call->worker), &settings, &err) != 0)
+        call_broken(call, &err);
+    else if (!settings.general && !admin)
+        refuse(call);
+    else if (!permit_readers(&call->worker->settings, call->asker, admin))
+        call_problem(call, PROBLEM_FORBIDDEN,
+                     "only admins can list all users on this server (option directory)", NULL);
+    else
+        return true;
+    return false;
+}
+
+static bool see_members(struct call *call) {
+    struct group group;
+    struct err err;
+    if (room_is_general(&call->target)) return see_general(call);
+    int found = store_group(worker_store(call->worker), &call->target, &group, &err);
+    return see(call, found, &group, &err);
+}
+
 void groups_members(struct call *call) {
     struct page page = {0};
-    struct group group;
     unsigned limit;
     struct err err;
-    int found = store_group(worker_store(call->worker), &call->target, &group, &err);
-    if (!see(call, found, &group, &err) || !begin_page(call, "members", &page, &limit)) return;
-    int count = store_members(call->worker->store, &call->target, page.last, limit, add_member, &page, &err);
+    bool flagged;
+    if (!call_switch(call, "flagged", &flagged) || !see_members(call) ||
+        !begin_page(call, "members", &page, &limit))
+        return;
+    int count = (flagged ? store_flagged_members : store_members)(call->worker->store, &call->target,
+                                                                  page.last, limit, add_member, &page, &err);
     end_page(call, &page, count, limit, &err);
 }
 
 // --- writing ----------------------------------------------------------------------------------------------
 
-enum { FIELD_NAME, FIELD_SPEAKERS, FIELDS };
+enum { FIELD_NAME, FIELD_SPEAKERS, FIELD_HISTORY, FIELD_PAST, FIELD_MAX_AGE, FIELDS };
+
+static bool take_room_options(struct call *call, const struct field fields[FIELDS],
+                              struct room_change *room) {
+    const struct value *history = fields[FIELD_HISTORY].value, *past = fields[FIELD_PAST].value,
+                       *age = fields[FIELD_MAX_AGE].value;
+    room->sets =
+        (history ? ROOM_SETS_HISTORY : 0u) | (past ? ROOM_SETS_PAST : 0u) | (age ? ROOM_SETS_MAX_AGE : 0u);
+    room->options.live_only = history && !value_is_true(history);
+    room->options.past_all = str_equal_text(value_text(past), "all");
+    if (past && !room->options.past_all && !str_equal_text(value_text(past), "joined")) {
+        call_problem(call, PROBLEM_FIELD, "past must be \"joined\" or \"all\"", "past");
+        return false;
+    }
+    if (value_kind(age) != VALUE_TEXT || room_age_parse(value_text(age), &room->options.max_age_ms))
+        return true;
+    call_problem(call, PROBLEM_FIELD,
+                 "max_age must be a duration with a unit, such as \"90d\" or \"12h\", from 1s to 36500d, or "
+                 "null for the server's default",
+                 "max_age");
+    return false;
+}
+
+// Tells requests apart for an idempotency key. It is `sets` alone for a request without the room's fields.
+static unsigned fingerprint_bits(unsigned sets, const struct room_change *room) {
+    unsigned flags = (room->options.live_only ? 1u : 0u) | (room->options.past_all ? 2u : 0u) |
+                     (room->moderator ? 4u : 0u);
+    return sets | room->sets << 8 | flags << 16;
+}
 
 static bool take_fields(struct call *call, bool whole, unsigned *sets) {
     struct field fields[FIELDS] = {[FIELD_NAME] = {.name = "name", .required = whole},
-                                   [FIELD_SPEAKERS] = {.name = "speakers", .nullable = true}};
+                                   [FIELD_SPEAKERS] = {.name = "speakers", .nullable = true},
+                                   [FIELD_HISTORY] = {.name = "history", .is_bool = true},
+                                   [FIELD_PAST] = {.name = "past"},
+                                   [FIELD_MAX_AGE] = {.name = "max_age", .nullable = true}};
     struct change *change = &call->edit->proposal.change;
     const struct value *speakers;
     struct err err;
-    if (!fields_read(call, fields, FIELDS)) return false;
+    if (!fields_read(call, fields, FIELDS) || !take_room_options(call, fields, &change->room)) return false;
     if (fields[FIELD_NAME].value) {
         *sets |= CHANGE_SETS_NAME;
         if (group_name_parse(value_text(fields[FIELD_NAME].value), &change->login, &err) != 0) {
             call_problem(call, PROBLEM_FIELD, err.text, "name");
+            return false;
+        }
+        if (strcmp(change->login.fold, GENERAL_ALIAS) == 0) {
+            call_problem(call, PROBLEM_FIELD,
+                         GENERAL_ALIAS " is reserved for the room of all users; choose another name", "name");
             return false;
         }
     }
@@ -213,7 +322,7 @@ static bool take_fields(struct call *call, bool whole, unsigned *sets) {
 bool groups_create(struct call *call) {
     unsigned sets = 0;
     if (!edit_new(call, CHANGE_GROUP_ADD) || !take_fields(call, true, &sets)) return false;
-    edit_fingerprint(call, sets);
+    edit_fingerprint(call, fingerprint_bits(sets, &call->edit->proposal.change.room));
     uuid_timed(&call->edit->proposal.change.uuid, clock_wall_ms());
     return true;
 }
@@ -222,14 +331,16 @@ bool groups_modify(struct call *call) {
     unsigned sets = 0;
     if (!edit_new(call, CHANGE_GROUP_MODIFY) || !take_fields(call, false, &sets)) return false;
     struct change *change = &call->edit->proposal.change;
-    if (sets == 0) {
-        call_problem(call, PROBLEM_FIELD, "the body has no field to change; send name or speakers", "name");
+    if (sets == 0 && change->room.sets == 0) {
+        call_problem(call, PROBLEM_FIELD,
+                     "the body has no field to change; send name, speakers, history, past or max_age",
+                     "name");
         return false;
     }
     change->uuid = call->target;
     change->sets = sets;
     if (!call_if_match(call, change)) return false;
-    edit_fingerprint(call, sets);
+    edit_fingerprint(call, fingerprint_bits(sets, &change->room));
     return true;
 }
 
@@ -243,14 +354,20 @@ bool groups_delete(struct call *call) {
 }
 
 bool groups_put_member(struct call *call) {
-    struct field muted = {.name = "muted", .is_bool = true};
-    if (!edit_new(call, CHANGE_MEMBER_ADD) || !fields_read(call, &muted, 1)) return false;
+    struct field fields[] = {{.name = "muted", .is_bool = true}, {.name = "moderator", .is_bool = true}};
+    if (!edit_new(call, CHANGE_MEMBER_ADD) || !fields_read(call, fields, 2)) return false;
+    const struct value *muted = fields[0].value, *moderator = fields[1].value;
     struct change *change = &call->edit->proposal.change;
     change->uuid = call->target;
     change->member = call->member;
-    change->muted = value_is_true(muted.value);
-    change->keeps_muted = muted.value == NULL;
-    edit_fingerprint(call, change->keeps_muted ? 2 : change->muted);
+    change->muted = value_is_true(muted);
+    change->keeps_muted = muted == NULL;
+    if (moderator != NULL) {
+        change->room =
+            (struct room_change){.sets = ROOM_SETS_MODERATOR, .moderator = value_is_true(moderator)};
+        call->edit->of_admins = "moderator";
+    }
+    edit_fingerprint(call, fingerprint_bits(change->keeps_muted ? 2 : change->muted, &change->room));
     return true;
 }
 

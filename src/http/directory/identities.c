@@ -366,6 +366,7 @@ void edit_fingerprint(struct call *call, unsigned has) {
     rc |= value_write_text(&text, str_of(change->login.name)) | value_write_text(&text, str_of(change->name));
     if (change->moved) rc |= buf_append(&text, change->uuid.bytes, sizeof change->uuid.bytes);
     if (change_is_later(change)) rc |= put_later(&text, change);
+    if (change->room.sets != 0) rc |= buf_append_u64(&text, change->room.options.max_age_ms);
     if (rc != 0) change->request.key[0] = '\0'; // no memory: it is done, but a repeat will not be known
     secret_digest(&key, buf_str(&text), &change->request.fingerprint);
     buf_free(&text);

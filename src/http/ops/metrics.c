@@ -10,6 +10,7 @@
 #include "serve/conn_limits.h"
 #include "store/cache.h"
 #include "store/disk.h"
+#include "store/messages.h"
 
 #include <dirent.h>
 #include <inttypes.h>
@@ -152,6 +153,21 @@ static int write_stream(const struct http_server *server, struct buf *out) {
     return rc;
 }
 
+static int write_history(struct store *store, struct buf *out) {
+    struct history_state state;
+    struct room_settings settings;
+    if (store_history_state(store, &state, NULL) != 0 || store_room_settings(store, &settings, NULL) != 0)
+        return 0;
+    int rc = one(out, "herald_history_rows", "gauge",
+                 "Stored room messages and notices of edits and deletions", state.rows);
+    rc |= one(out, "herald_history_bytes", "gauge", "Size of the stored room messages", state.bytes);
+    rc |= one(out, "herald_history_limit_bytes", "gauge", "The setting herald.history.size", settings.size);
+    rc |= one(out, "herald_history_stored_total", "counter", "Room messages stored in this database",
+              state.stored);
+    return rc | one(out, "herald_history_evicted_total", "counter",
+                    "Rows removed to stay within the size limit", state.evicted);
+}
+
 static int write_roll(const struct http_server *server, struct http_worker *worker, struct buf *out) {
     struct store_meta meta;
     struct proposer_counts counts;
@@ -161,6 +177,7 @@ static int write_roll(const struct http_server *server, struct http_worker *work
         rc |= one(out, "herald_settings", "gauge", "Settings in the database", meta.settings);
         rc |= one(out, "herald_admin_tokens", "gauge", "Admin tokens that are not revoked", meta.tokens);
     }
+    rc |= write_history(worker_store(worker), out);
     proposer_counts(server->on.proposer, &counts);
     rc |= one(out, "herald_clock", "gauge", "Database revision: the number of changes applied",
               proposer_clock(server->on.proposer));

@@ -13,6 +13,7 @@
 #include "http/server_private.h"
 #include "http/signin/cookie.h"
 #include "http/signin/token.h"
+#include "store/rooms.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -266,6 +267,14 @@ static bool asks_for_itself(const struct call *call) {
     return false;
 }
 
+static bool is_moderator(const struct call *call) {
+    struct room_view view;
+    return call->asker == ASKER_ACCOUNT &&
+           store_room_view(worker_store(call->worker), &call->account.uuid,
+                           &(struct room_ref){.uuid = call->target}, &view, NULL) == 1 &&
+           view.moderator;
+}
+
 static bool may(const struct call *call) {
     const struct http_settings *settings = &call->worker->settings;
     bool admin = call_is_admins(call);
@@ -281,6 +290,7 @@ static bool may(const struct call *call) {
     case WHO_SESSION: return call->credentials.kind == CREDENTIALS_COOKIE;
     case WHO_KNOWN: return call->asker != ASKER_NOBODY;
     case WHO_ADMIN: return admin;
+    case WHO_MODERATOR: return admin || is_moderator(call);
     case WHO_MONITOR: return admin || (call->asker == ASKER_ACCOUNT && settings->metrics != DIRECTORY_ADMIN);
     }
     return false;
@@ -297,6 +307,7 @@ static const char *cure(const struct call *call) {
         [WHO_ACCOUNT] = "send an account's login and password (Basic)",
         [WHO_KNOWN] = "log in with an account's login and password (Basic), or an admin token (Bearer)",
         [WHO_SIGNS_IN] = "",
+        [WHO_MODERATOR] = "send an admin token (Bearer), or sign in as an admin or a moderator of the group",
         [WHO_MONITOR] = "the option `metrics` restricts this route; send an admin token (Bearer)",
         [WHO_SESSION] = "this route requires a session cookie; sign in with POST /v1/sessions",
         [WHO_ADMIN] =

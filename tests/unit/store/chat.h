@@ -1,27 +1,7 @@
 // Helpers for the tests of room messages. Every test starts with four accounts and one group.
 #pragma once
 
-#include "place.h"
-
-enum { ANN = 1, BOB, CEM, DAN, CLASS = 20, CHOIR }; // ANN and BOB are members of CLASS.
-
-#define NOW_US INT64_C(1796000000000000)
-
-static inline struct uuid uuid_of(unsigned number) {
-    return change_of(CHANGE_DELETE, number).uuid;
-}
-
-static inline struct room_ref group_room(unsigned group) {
-    return (struct room_ref){.uuid = uuid_of(group)};
-}
-
-static inline struct room_ref direct_room(unsigned peer) {
-    return (struct room_ref){.uuid = uuid_of(peer), .direct = true};
-}
-
-static inline struct room_ref general_room(void) {
-    return (struct room_ref){.uuid = room_general};
-}
+#include "chat_changes.h"
 
 // Applies a change after a round trip through its encoding, as a cluster does. Returns answer.message.
 static inline uint64_t expect(struct store *store, struct change change, enum outcome outcome) {
@@ -42,31 +22,6 @@ static inline uint64_t done(struct store *store, struct change change) {
     return expect(store, change, OUTCOME_DONE);
 }
 
-static inline struct change joining(struct room_ref room, unsigned account) {
-    return (struct change){
-        .kind = CHANGE_MEMBER_ADD, .uuid = room.uuid, .member = uuid_of(account), .machine = true};
-}
-
-static inline struct change promoting(struct room_ref room, unsigned account) {
-    struct change change = joining(room, account);
-    change.room = (struct room_change){.sets = ROOM_SETS_MODERATOR, .moderator = true};
-    return change;
-}
-
-static inline struct change muting(struct room_ref room, unsigned account) {
-    struct change change = joining(room, account);
-    change.muted = true;
-    return change;
-}
-
-static inline struct change disabling(unsigned account, bool disabled) {
-    struct change change = change_of(CHANGE_MODIFY, account);
-    change.sets = CHANGE_SETS_DISABLED;
-    change.disabled = disabled;
-    change.machine = true;
-    return change;
-}
-
 static inline void add_group(struct store *store, unsigned number, const char *name) {
     struct change change = change_of(CHANGE_GROUP_ADD, number);
     assert_int_equal(group_name_parse(str_of(name), &change.login, NULL), 0);
@@ -84,17 +39,6 @@ static inline void set(struct store *store, const char *key, const char *value) 
     done(store, change_setting(CHANGE_SETTING_PUT, key, value));
 }
 
-static inline struct change posting(unsigned author, struct room_ref room, const char *body,
-                                    const char *key) {
-    struct change change;
-    message_change_init(&change, CHANGE_MESSAGE, NOW_US);
-    change.message.author = uuid_of(author);
-    change.message.room = room;
-    change.value = str_of(body);
-    message_change_set_key(&change, str_of(key));
-    return change;
-}
-
 static inline uint64_t post(struct store *store, unsigned author, struct room_ref room, const char *body) {
     return done(store, posting(author, room, body, ""));
 }
@@ -108,27 +52,6 @@ static inline void flood(struct store *store, unsigned author, struct room_ref r
     for (unsigned i = 0; i < count; i++)
         assert_int_equal(store_apply(store, &change, &answer, NULL), OUTCOME_DONE);
     assert_int_equal(store_commit(store, NULL), 0);
-}
-
-static inline struct change editing(unsigned author, uint64_t id, const char *body) {
-    struct change change = posting(author, (struct room_ref){0}, body, "");
-    change.kind = CHANGE_EDIT;
-    change.message.id = id;
-    return change;
-}
-
-static inline struct change erasing(unsigned actor, uint64_t id) {
-    struct change change = editing(actor, id, "deleter");
-    change.kind = CHANGE_ERASE;
-    return change;
-}
-
-static inline struct change erasing_all(enum erase_scope scope, unsigned author, struct room_ref room) {
-    struct change change = posting(author, room, "", "");
-    change.kind = CHANGE_ERASE;
-    change.message.scope = scope;
-    change.machine = true;
-    return change;
 }
 
 static inline void tick(struct store *store, uint32_t ms) {

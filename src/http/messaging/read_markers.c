@@ -1,0 +1,251 @@
+// GET /v1/read, which lists a user's conversations with their unread counts, and PUT /v1/read, which moves a
+// read marker.
+#include "base/clock.h"
+#include "http/call_answer.h"
+#include "http/directory/edit.h"
+#include "http/json_entries.h"
+#include "http/messaging/history.h"
+#include "http/messaging/history_pool.h"
+#include "http/messaging/room_name.h"
+#include "wire/value.h"
+
+#include <stdlib.h>
+
+#define LISTED_DIRECT_MAX 2000 // The list has at most this many direct conversations, the last to be started.
+
+// --- GET /v1/read ------------------------------------------------------------------------------------------
+
+struct list_request {
+    struct history_job job;
+    struct room_name name;
+};
+
+struct room_list {
+    struct list_request *request;
+    struct store *store;
+    struct json_writer json;
+    unsigned direct_rooms;
+    bool failed;
+};
+
+static int write_title(struct room_list *list, const struct room_view *view) {
+    struct account peer;
+    int found = view->ref.direct
+                    ? store_find_uuid(list->store, &view->ref.uuid, &peer, NULL, &list->request->job.err)
+                    : 0;
+    const char *title = view->number == ROOM_GENERAL ? GENERAL_NAME : view->name;
+    json_put_text(&list->json, "name", found == 1 && peer.name[0] != '\0' ? peer.name : title);
+    return found < 0 ? -1 : 0;
+}
+
+static int write_permissions(struct room_list *list, const struct room_view *view) {
+    struct change post = {.kind = CHANGE_MESSAGE,
+                          .message = {.author = list->request->name.reader, .room = view->ref}};
+    struct room_view ignored;
+    enum outcome outcome = store_may_post(list->store, &post, &ignored, &list->request->job.err);
+    json_put_bool(&list->json, "can_post", outcome == OUTCOME_DONE || outcome == OUTCOME_LIVE_ONLY);
+    json_put_bool(&list->json, "muted", view->muted);
+    json_put_bool(&list->json, "moderator", view->moderator);
+    if (!uuid_is_nil(&view->speakers)) json_put_uuid(&list->json, "speakers", &view->speakers);
+    return outcome == OUTCOME_FAILED ? -1 : 0;
+}
+
+static int write_room(struct room_list *list, const struct room_view *view) {
+    const struct room_name *name = &list->request->name;
+    struct json_writer *json = &list->json;
+    struct room_unread unread;
+    if (store_unread(list->store, &name->reader, view, &unread, &list->request->job.err) != 0) return -1;
+    if (view->ref.direct && unread.last == 0 && !name->given)
+        return 0; // Nothing is left of the conversation.
+    json_begin_object(json, NULL);
+    room_name_write(json, view);
+    if (write_title(list, view) != 0) return -1;
+    json_put_int(json, "read", (int64_t)unread.read);
+    json_put_int(json, "last", (int64_t)unread.last);
+    json_put_int(json, "unread", unread.unread);
+    // The size of General is the number of accounts, which belongs to the directory.
+    if (view->number != ROOM_GENERAL || name->sees_directory)
+        json_put_int(json, "members", (int64_t)view->members);
+    if (write_permissions(list, view) != 0) return -1;
+    room_options_write(json, &view->options);
+    json_end_object(json);
+    return 0;
+}
+
+static bool add_room(const struct room_view *view, void *context) {
+    struct room_list *list = context;
+    list->failed = write_room(list, view) != 0;
+    list->direct_rooms += view->ref.direct;
+    return !list->failed && list->direct_rooms < LISTED_DIRECT_MAX;
+}
+
+static int query_rooms(struct history_job *job, struct store *store) {
+    struct room_list list = {
+        .request = (struct list_request *)job, .store = store, .json = json_begin(&job->body)};
+    const struct room_name *name = &list.request->name;
+    struct room_settings settings;
+    struct room_view view = {0};
+    int found = name->given ? room_name_find(name, store, &view, &job->err) : 1;
+    if (found != 1) return found;
+    if (store_room_settings(store, &settings, &job->err) != 0) return -1;
+    json_put_bool(&list.json, "general", settings.general);
+    json_put_text(&list.json, "direct", direct_policy_name(settings.direct));
+    json_begin_array(&list.json, "rooms");
+    int rc = name->given ? write_room(&list, &view)
+                         : store_room_views(store, &name->reader, name->scope, add_room, &list, &job->err);
+    if (rc < 0 || list.failed) return -1;
+    json_end_array(&list.json);
+    return json_end(&list.json) == 0 ? 1 : err_set(&job->err, ERR_MEMORY, "out of memory");
+}
+
+static enum step_result step_list_request(struct call *call) {
+    struct list_request *request = history_job_new(call, sizeof *request);
+    if (request == NULL || !room_name_read(call, &request->name)) return STEP_OVER;
+    request->job.query = query_rooms;
+    request->job.lane = HISTORY_PAGES;
+    request->job.direct = request->name.direct;
+    return STEP_DONE;
+}
+
+static const struct step list_steps[] = {
+    STEP(step_request), STEP(step_started), STEP(step_clock),        STEP(step_session),
+    STEP(step_who),     STEP(step_may),     STEP(step_list_request), STEP(step_history_job),
+};
+
+// --- PUT /v1/read ------------------------------------------------------------------------------------------
+
+static bool read_id(struct call *call, uint64_t *id) {
+    struct err err;
+    const struct value *body = value_read(call->worker->parser, call->request->body, &err);
+    if (value_kind(body) != VALUE_OBJECT) {
+        call_problem(call, PROBLEM_JSON, body == NULL ? err.text : "the body must be a single JSON object",
+                     NULL);
+        return false;
+    }
+    const struct value *field = value_member(body, "id");
+    if (value_count(body) == 1 && value_kind(field) == VALUE_NUMBER && text_parse_u64(value_text(field), id))
+        return true;
+    call_problem(call, PROBLEM_FIELD, "send only the field id, with the ID of the last message that was read",
+                 "id");
+    return false;
+}
+
+static bool find_room(struct call *call, struct room_ref *room) {
+    struct room_name name;
+    struct room_view view;
+    struct err err;
+    if (!room_name_read(call, &name)) return false;
+    if (!name.given) {
+        call_problem(call, PROBLEM_PARAMETER, "name the room with to=GROUP or with=USER", "to");
+        return false;
+    }
+    worker_let_go(call->worker); // The first message creates a direct room without advancing the revision.
+    int found = room_name_find(&name, worker_store(call->worker), &view, &err);
+    if (found < 0)
+        call_broken(call, &err);
+    else if (found == 0)
+        room_name_refuse(call, name.direct);
+    else
+        *room = view.ref;
+    return found == 1;
+}
+
+static void free_value(void *value) {
+    buf_free(value);
+    free(value);
+}
+
+static bool prepare_marker(struct call *call) {
+    struct read_marker marker = {.account = call->account.uuid};
+    if (!find_room(call, &marker.room) || !read_id(call, &marker.id) || !edit_new(call, CHANGE_READ))
+        return false;
+    struct change *change = &call->edit->proposal.change;
+    struct buf *value = calloc(1, sizeof *value);
+    call->kept = value;
+    call->forget = free_value;
+    if (value == NULL || read_marker_append(value, &marker) != 0) {
+        call_problem(call, PROBLEM_BUSY, "the server is out of memory; try again later", NULL);
+        return false;
+    }
+    message_change_init(change, CHANGE_READ, clock_wall_us());
+    change->value = buf_str(value);
+    return true;
+}
+
+// --- the routes --------------------------------------------------------------------------------------------
+
+static const struct route routes[] = {
+    {METHOD_GET, "/v1/read", WHO_ACCOUNT, TAKES_NOTHING, JSON_MAX, .steps = list_steps, .limited = true,
+     .query = "to with", .operation = "listConversations", .tag = "activities",
+     .summary = "List rooms with unread counts",
+     .about =
+         "Returns General, the user's groups and the user's direct conversations, or only the named room.",
+     .gives = "200 Conversations,404"},
+    {METHOD_PUT, "/v1/read", WHO_ACCOUNT, TAKES_JSON, JSON_MAX, .prepare = prepare_marker,
+     .steps = authenticated_write_steps, .limited = true, .query = "to with", .operation = "markRead",
+     .tag = "activities", .summary = "Mark a room as read",
+     .about = "Advances the user's read marker in a room. A lower ID changes nothing. The server stores "
+              "markers once a "
+              "second, so the response can take that long.",
+     .body = "ReadMarker", .gives = "204,404"},
+};
+
+static const struct openapi_parameter parameters[] = {
+    {"to", "query", "{type: string}", "The name or UUID of a group, or `@general`."},
+    {"with", "query", "{type: string}", "The login or UUID of the other user of a direct conversation."},
+    {0},
+};
+
+static const char *const schemas[] = {
+    "    ReadMarker:",
+    "      type: object",
+    "      additionalProperties: false",
+    "      required: [id]",
+    "      properties:",
+    "        id: {type: integer, minimum: 0, description: \"The ID of the last message that was read.\"}",
+    "    Conversation:",
+    "      type: object",
+    "      additionalProperties: false",
+    "      required: [name, read, last, unread, can_post, muted, moderator, history, past, max_age]",
+    "      properties:",
+    "        to: {type: string, description: \"The name of the group, or `@general`.\"}",
+    "        group: {$ref: '#/components/schemas/Uuid'}",
+    "        with: {type: string, description: \"The other user's login, or the UUID if deleted.\"}",
+    "        peer: {$ref: '#/components/schemas/Uuid'}",
+    "        name: {type: string, description: \"The title to show. It is empty for a deleted user.\"}",
+    "        read: {type: integer, description: \"The user's read marker, or 0.\"}",
+    "        last: {type: integer, description: \"The ID of the newest message, or 0.\"}",
+    "        unread: {type: integer, maximum: 100, description: \"Others' messages after the marker.\"}",
+    "        members: {type: integer, description: \"For General, it depends on the option `directory`.\"}",
+    "        can_post: {type: boolean}",
+    "        muted: {type: boolean}",
+    "        moderator: {type: boolean}",
+    "        speakers: {$ref: '#/components/schemas/Uuid'}",
+    "        history: {type: boolean}",
+    "        past: {enum: [joined, all]}",
+    "        max_age: {type: [string, 'null']}",
+    "    Conversations:",
+    "      type: object",
+    "      additionalProperties: false",
+    "      required: [general, direct, rooms]",
+    "      properties:",
+    "        general: {type: boolean, description: \"Whether General is on (`herald.general`).\"}",
+    "        direct: {enum: [anyone, shared, 'off'], description: \"The value of `herald.direct` in "
+    "effect.\"}",
+    "        rooms: {type: array, items: {$ref: '#/components/schemas/Conversation'}}",
+    NULL,
+};
+
+static const struct openapi_example examples[] = {
+    {"ReadMarker", NULL, "{id: 1796000704364021}"},
+    {"Conversations", NULL,
+     ("{general: true, direct: anyone, rooms: [{to: '@general', group: ffffffff-ffff-ffff-ffff-ffffffffffff, "
+      "name: General, "
+      "read: 0, last: 1796000704364021, unread: 1, members: 2, can_post: true, muted: false, moderator: "
+      "false, history: true, "
+      "past: all, max_age: null}]}")},
+    {0},
+};
+
+const struct api_section read_markers_api = {routes, sizeof routes / sizeof routes[0], parameters, schemas,
+                                             examples};

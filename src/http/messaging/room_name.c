@@ -1,0 +1,63 @@
+// Reads and writes the names of rooms. See room_name.h.
+#include "http/messaging/room_name.h"
+
+#include "http/call_answer.h"
+#include "http/call_read.h"
+#include "http/signin/credentials.h"
+
+static bool read_parameter(struct call *call, const char *parameter, struct room_name *name, bool *found) {
+    struct str value;
+    if (!call_parameter(call, parameter, found, &value)) return false;
+    if (*found && !str_copy(value, name->text, sizeof name->text)) name->text[0] = '\0';
+    return true;
+}
+
+bool room_name_read(struct call *call, struct room_name *name) {
+    bool to;
+    *name = (struct room_name){
+        .reader = call->account.uuid,
+        .scope = call->principal.limits & PRINCIPAL_NO_DIRECT ? ROOMS_NOT_DIRECT : ROOMS_ALL,
+        .sees_directory = permit_readers(&call->worker->settings, call->asker, call_is_admins(call)),
+    };
+    if (!read_parameter(call, "to", name, &to) || !read_parameter(call, "with", name, &name->direct))
+        return false;
+    name->given = to || name->direct;
+    if (to && name->direct) {
+        call_problem(call, PROBLEM_PARAMETER, "send either to or with, but not both", "with");
+        return false;
+    }
+    if (!name->direct || name->scope == ROOMS_ALL) return true;
+    call_problem(call, PROBLEM_FORBIDDEN,
+                 "these credentials do not cover direct messages; sign in with the account's password",
+                 "Authorization");
+    return false;
+}
+
+int room_name_find(const struct room_name *name, struct store *store, struct room_view *view,
+                   struct err *err) {
+    struct room_ref room;
+    int found = name->direct ? store_peer_named(store, str_of(name->text), &room, err)
+                             : store_room_named(store, str_of(name->text), &room, err);
+    if (found == 1) found = store_room_view(store, &name->reader, &room, view, err);
+    // An empty conversation would prove that the other account exists.
+    return found == 1 ? view->number != ROOM_UNUSED || name->sees_directory : found;
+}
+
+void room_name_refuse(struct call *call, bool direct) {
+    if (direct)
+        call_problem(call, PROBLEM_NO_IDENTITY,
+                     "no user with that name accepts direct messages from you; check the spelling", "with");
+    else
+        call_problem(call, PROBLEM_NO_GROUP,
+                     "you are not a member of a group with that name; check the spelling, or ask an admin",
+                     "to");
+}
+
+void room_name_write(struct json_writer *json, const struct room_view *view) {
+    const struct room_ref *room = &view->ref;
+    if (view->name[0] != '\0')
+        json_put_text(json, room->direct ? "with" : "to", view->name);
+    else
+        json_put_uuid(json, "with", &room->uuid); // The other account has been deleted.
+    json_put_uuid(json, room->direct ? "peer" : "group", &room->uuid);
+}

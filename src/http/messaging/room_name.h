@@ -1,0 +1,28 @@
+// How the routes for history and read markers name a room: by `to` or `with` in a request, and by fields in a
+// response.
+#pragma once
+
+#include "http/call.h"
+#include "store/rooms.h"
+#include "wire/json_writer.h"
+
+// The authenticated user, and the room that the request names. Any thread may use a copy.
+struct room_name {
+    struct uuid reader;
+    enum room_scope scope; // the rooms that the reader's credentials cover
+    bool sees_directory;   // The option `directory` lets the reader look up any account.
+    bool given;            // The request has `to` or `with`.
+    bool direct;
+    char text[LOGIN_MAX_BYTES * 4 + 1]; // It is empty if the value was too long to name anything.
+};
+
+// Reads `to` or `with`. Returns false after it has sent an error response.
+bool room_name_read(struct call *call, struct room_name *name);
+// Finds the named room. Returns 1 if the reader can read it, 0 if not, and -1 on error.
+int room_name_find(const struct room_name *name, struct store *store, struct room_view *view,
+                   struct err *err);
+// Responds with 404. The response does not reveal whether the group or user exists.
+void room_name_refuse(struct call *call, bool direct);
+
+// Writes the fields `to` and `group`, or `with` and `peer`.
+void room_name_write(struct json_writer *json, const struct room_view *view);

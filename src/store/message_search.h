@@ -1,0 +1,22 @@
+// Decides whether a room message matches a search. There is no index: the caller filters a page query with
+// this, so a search obeys the same permissions as history and deleted text leaves no trace.
+//
+// A message matches if each word of the query is a substring of its text, ignoring case and accents. Its text
+// consists of all strings in the activity, except those of technical fields such as `type`.
+#pragma once
+
+#include "base/buf.h"
+
+#define MESSAGE_SEARCH_MAX 256 // bytes of a query
+
+struct message_search { // zero-initialised
+    struct buf words;   // the folded query
+    struct buf text;    // the folded text of the last message
+    struct parser *parser;
+};
+
+// Returns -1 if out of memory. Call message_search_fini in either case.
+int message_search_init(struct message_search *search, struct str query);
+void message_search_fini(struct message_search *search);
+// Returns 1 if the activity matches, 0 if not, and -1 if out of memory.
+int message_search_matches(struct message_search *search, struct str activity);
