@@ -271,7 +271,7 @@ def test_modify_and_import_verify_addresses(server, http, token, home):
 
 
 def kids(http):
-    return {key["kid"] for key in http.get("/oauth/jwks").json["keys"]}
+    return {key["kid"] for key in http.get("/oauth/jwks", check=False).json["keys"]}
 
 
 def test_rotate_key_publishes_a_new_key_and_with_now_withdraws_the_others(app, server, http):
