@@ -1383,6 +1383,8 @@ paths:
             text/event-stream:
               schema: {type: string}
               example: "id: CURSOR\ndata: {\"activity\":{\"type\":\"Note\",\"content\":\"Hello\",\"authenticated_user\":\"alice\"},\"at\":1769851800000,\"name\":[\"east\",5]}\n\n"
+        "404":
+          $ref: '#/components/responses/Problem'
         "400":
           $ref: '#/components/responses/Problem'
         "401":

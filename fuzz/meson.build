@@ -18,6 +18,8 @@ fuzzers = [
   ['http', http],
   ['link', tree],
   ['message', wire],
+  ['oauth_form', oauth],
+  ['oauth_token', oauth],
   ['proxy', net],
   ['rooms_file', stream],
   ['session', stream],

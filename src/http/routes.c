@@ -155,7 +155,7 @@ static const struct route routes[] = {
               "tree with the `id` of the last event. The server then sends the missed messages and reports "
               "those that it no longer has. `since` also accepts a duration, such as `5m`. An idle stream "
               "gets a comment line every 15 seconds.",
-     .gives = "200 Events"},
+     .gives = "200 Events,404"},
 
     {METHOD_PUT, "/v1/activities/{origin}/{number}", WHO_ACCOUNT, TAKES_ACTIVITY, 0,
      .handle = activities_edit, .limited = true, .operation = "editActivity", .tag = "activities",

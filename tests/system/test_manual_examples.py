@@ -21,6 +21,7 @@ PAGES = [
     "../README.md",
     "clients.md",
     "authentication.md",
+    "openid-connect.md",
     "accounts.md",
     "messaging.md",
     "api.md",

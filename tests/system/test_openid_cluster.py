@@ -1,0 +1,82 @@
+"""OpenID Connect on three nodes: each step of a flow at another node, and what remains without quorum."""
+
+import itertools
+from concurrent.futures import ThreadPoolExecutor
+
+import pytest
+from herald_harness import eventually
+from herald_harness.cluster import Cluster, needs_etcd
+from herald_harness.openid import Provider, error_of, key_id
+
+ISSUER = "https://id.example.org"
+
+pytestmark = needs_etcd
+
+
+@pytest.fixture
+def three(start, tmp_path):
+    """Returns the cluster, and the provider as it is reached through each node."""
+    cluster = Cluster.of_three(lambda **options: start(address=ISSUER, **options), tmp_path)
+    first = Provider(cluster.members[0], ISSUER)
+    return cluster, [first.at(node) for node in cluster.members]
+
+
+def test_every_node_accepts_at_once_what_another_node_has_issued(three):
+    _, nodes = three
+    user = nodes[0].add_user()
+    nodes[0].add_app()
+    with ThreadPoolExecutor(3) as pool:
+        sets = list(pool.map(Provider.keys, nodes))
+    assert len(sets[0]) == 1 and sets == [sets[0]] * 3
+    for a, b, c in itertools.permutations(nodes):
+        app = a.add_app(public=True)
+        request = b.pending(b.authorize(app))
+        code = a.returned(app, a.proceed(request, c.sign_in(user))["location"])["code"]
+        tokens = b.redeem(app, code).json
+        assert c.accepts(tokens) and a.verify(tokens["id_token"])["sub"] == user.uuid
+        for node in (a, b, c):
+            tokens = node.refresh(app, tokens).json
+        assert error_of(c.redeem(app, code)) == error_of(a.redeem(app, code)) == "invalid_grant"
+        assert not a.accepts(tokens)
+
+    app, cookie = nodes[0].add_app(), nodes[0].sign_in(user)
+    code = nodes[1].code(app, cookie)
+    with ThreadPoolExecutor(3) as pool:
+        assert sum(pool.map(lambda node: node.redeem(app, code).status == 200, nodes)) <= 1
+    chief = nodes[0].add_admin()
+    new, = nodes[0].request("POST", "/v1/keys", {"now": True}, user=(chief.login, chief.password)).json["keys"]
+    tokens = nodes[1].redeem(app, nodes[0].code(app, cookie)).json
+    assert key_id(tokens["id_token"]) == new["kid"] and nodes[2].verify(tokens["id_token"]) and nodes[2].accepts(tokens)
+
+
+@pytest.mark.long
+def test_without_quorum_existing_tokens_work_and_nothing_is_reported_as_invalid(three):
+    cluster, nodes = three
+    last = nodes[0]
+    user = last.add_user()
+    app, public, bot = last.add_app(), last.add_app(public=True), last.add_app(account=user.login)
+    cookie = last.sign_in(user)
+    tokens, rotating, ended = last.tokens(app, cookie), last.tokens(public, cookie), last.tokens(app, cookie)
+    last.post("/oauth/revoke", app, token=ended["refresh_token"])
+
+    def signs_in():
+        returned = last.returned(app, last.authorize(app, cookie))
+        return "code" in returned and nodes[1].redeem(app, returned["code"]).status == 200
+
+    cluster.kill(2)
+    eventually(signs_in, "two nodes sign a user in", 30)
+    code = last.code(app, cookie)
+    cluster.kill(1)
+    eventually(lambda: last.returned(app, last.authorize(app, cookie)).get("error") == "temporarily_unavailable",
+               "the node notices that it has no quorum", 30)
+    assert last.accepts(tokens) and last.refresh(app, tokens).status == 200 and last.accepts(last.client_token(bot).json)
+    assert last.verify(tokens["id_token"])
+    for response in (last.redeem(app, code), last.refresh(public, rotating), last.refresh(app, ended), last.userinfo(ended),
+                     last.post("/oauth/revoke", app, token=tokens["access_token"])):
+        assert error_of(response, 503) == "temporarily_unavailable"
+    held = last.sign_in(user)
+
+    nodes[1] = last.at(cluster.back(1))
+    eventually(signs_in, "quorum is back", 30)
+    assert nodes[1].refresh(public, rotating).status == 200
+    assert last.is_signed_in(held) and last.proceed(last.pending(last.authorize(app, held)), held)["step"] == "sign_in"

@@ -1,0 +1,78 @@
+"""The login page for applications, in Chromium."""
+
+import threading
+from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+
+import pytest
+from browser import Driver
+from herald_harness import eventually
+from herald_harness.openid import Provider, encode
+
+
+class Callback(BaseHTTPRequestHandler):
+    def do_GET(self):
+        self.send_response(200)
+        self.send_header("Content-Type", "text/html")
+        self.end_headers()
+        self.wfile.write(b"<!doctype html><title>Application</title>The application")
+
+    def log_message(self, *_):
+        pass
+
+
+@pytest.fixture
+def site():
+    """The origin of an application on another site than Herald."""
+    with ThreadingHTTPServer(("127.0.0.1", 0), Callback) as server:
+        threading.Thread(target=server.serve_forever, daemon=True).start()
+        yield f"http://localhost:{server.server_port}"
+        server.shutdown()
+
+
+def test_a_user_signs_in_confirms_is_refused_and_signs_out_without_the_web_ui(start, site):
+    provider = Provider(start(web="no"))
+    user = provider.add_user("<i>carol</i>")
+    wiki = provider.add_app(f"{site}/callback", after_logout_uris=[f"{site}/bye"])
+    payroll = provider.add_app(f"{site}/payroll", groups=[provider.add_group()["name"]])
+
+    def follow(path, **parameters):
+        window.go(site)
+        window.run("location.href = arguments[0]", f"{provider.issuer}{path}?{encode(parameters)}")
+        eventually(lambda: window.ask("GET", "/url") != f"{site}/", "the browser follows the link")
+
+    def authorize(app, **more):
+        follow("/oauth/authorize", response_type="code", client_id=app.name, redirect_uri=app.redirect, scope="openid email",
+               state="xyz", **more)
+
+    def arrival():
+        return eventually(lambda: (url := window.ask("GET", "/url")).startswith(site) and url, "the browser is back at the application")
+
+    with Driver() as driver:
+        window = driver.open(site, width=390)
+        authorize(wiki, login_hint=user.login)
+        window.reads(f"Sign in to continue to {wiki.name}.")
+        assert "guest" not in window.text() and window.beyond() == []
+        window.type("[name=password]", user.password)
+        window.press("Sign in")
+        tokens = provider.redeem(wiki, provider.returned(wiki, arrival())["code"]).json
+        authorize(wiki, prompt="none")
+        assert "code" in provider.returned(wiki, arrival())
+
+        authorize(wiki, prompt="consent")
+        window.reads(f"You are signed in as {user.login}.")
+        window.reads("See your verified e-mail address")
+        window.press("Continue")
+        assert "code" in provider.returned(wiki, arrival())
+        authorize(payroll)
+        window.reads("Ask an admin for access.")
+        window.press(f"Back to {payroll.name}")
+        assert provider.returned(payroll, arrival())["error"] == "access_denied"
+
+        follow("/oauth/logout", client_id=wiki.name, post_logout_redirect_uri=f"{site}/bye", state="s")
+        window.reads("Sign out of")
+        assert provider.accepts(tokens)
+        window.press("Sign out")
+        assert arrival() == f"{site}/bye?state=s" and not provider.accepts(tokens)
+        assert window.log() == []
+        window.go(f"{provider.issuer}/signin#nonsense")
+        window.reads("return to the application and try again")

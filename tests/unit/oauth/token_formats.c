@@ -1,0 +1,93 @@
+// The formats that tokens are built from: sealed messages, their contents, and JSON.
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include <cmocka.h>
+
+#include "base/seal.h"
+#include "oauth/claims.h"
+#include "oauth/sealed.h"
+#include "wire/signin_change.h"
+
+#include <string.h>
+
+static void a_sealed_message_opens_only_unaltered_and_with_its_key_and_purpose(void **state) {
+    (void)state;
+    const struct secret_key key = {{1}}, other = {{2}};
+    struct buf text = {0}, again = {0};
+    char plain[5];
+    size_t len;
+    assert_int_equal(secret_init(NULL), 0);
+    assert_int_equal(seal_encrypt(&key, "code", STR("hello"), &text), 0);
+    assert_int_equal(seal_encrypt(&key, "code", STR("hello"), &again), 0);
+    assert_false(str_equal(buf_str(&text), buf_str(&again)));
+    assert_true(seal_decrypt(&key, "code", buf_str(&text), plain, sizeof plain, &len));
+    assert_true(str_equal_text((struct str){plain, len}, "hello"));
+    assert_false(seal_decrypt(&other, "code", buf_str(&text), plain, sizeof plain, &len));
+    assert_false(seal_decrypt(&key, "request", buf_str(&text), plain, sizeof plain, &len));
+    assert_false(seal_decrypt(&key, "code", buf_str(&text), plain, sizeof plain - 1, &len));
+    for (size_t i = 0; i < text.len; i++) {
+        char before = text.data[i];
+        assert_false(seal_decrypt(&key, "code", (struct str){text.data, i}, plain, sizeof plain, &len));
+        text.data[i] = before == 'A' ? 'B' : 'A';
+        assert_false(seal_decrypt(&key, "code", buf_str(&text), plain, sizeof plain, &len));
+        text.data[i] = before;
+    }
+    buf_free(&text);
+    buf_free(&again);
+}
+
+static void the_largest_request_can_be_sealed_and_no_part_of_it_decodes(void **state) {
+    (void)state;
+    struct oauth_request request = {.scopes = SCOPES_ALL, .challenge.present = true, .not_before_ms = -1},
+                         read;
+    struct buf bytes = {0};
+    memset(request.redirect_uri, 'r', sizeof request.redirect_uri - 1);
+    memset(request.state, 's', sizeof request.state - 1);
+    memset(request.nonce, 'n', sizeof request.nonce - 1);
+    memset(request.login_hint, 'l', sizeof request.login_hint - 1);
+    assert_int_equal(oauth_request_encode(&request, &bytes), 0);
+    assert_true(bytes.len <= SEAL_PLAIN_MAX);
+    assert_true(oauth_request_decode(buf_str(&bytes), &read));
+    assert_string_equal(read.state, request.state);
+    assert_true(read.not_before_ms == -1 && read.challenge.present);
+    for (size_t len = 0; len < bytes.len; len++)
+        assert_false(oauth_request_decode((struct str){bytes.data, len}, &read));
+    assert_int_equal(buf_append_text(&bytes, "x"), 0);
+    assert_false(oauth_request_decode(buf_str(&bytes), &read));
+    buf_free(&bytes);
+}
+
+static void the_json_writer_nests_and_escapes(void **state) {
+    (void)state;
+    const struct oauth_user user = {.login = "Ann", .name = "\"A\"\n\\"};
+    struct buf out = {0};
+    struct json_writer json = json_begin(&out);
+    json_begin_array(&json, "list");
+    json_put_int(&json, NULL, INT64_MIN);
+    json_put_text(&json, NULL, NULL);
+    json_put_words(&json, NULL, " a  b");
+    json_begin_object(&json, NULL);
+    json_end_object(&json);
+    json_end_array(&json);
+    json_put_time(&json, "at", 1);
+    oauth_put_user_claims(&json, &user, SCOPE_PROFILE | SCOPE_EMAIL);
+    assert_int_equal(json_end(&json), 0);
+    assert_int_equal(buf_append(&out, "", 1), 0);
+    assert_string_equal(out.data, "{\"list\":[-9223372036854775808,null,[\"a\",\"b\"],{}],"
+                                  "\"at\":\"1970-01-01T00:00:00.001Z\","
+                                  "\"sub\":\"00000000-0000-0000-0000-000000000000\","
+                                  "\"name\":\"\\\"A\\\"\\n\\\\\",\"preferred_username\":\"ann\"}");
+    buf_free(&out);
+}
+
+int main(void) {
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_sealed_message_opens_only_unaltered_and_with_its_key_and_purpose),
+        cmocka_unit_test(the_largest_request_can_be_sealed_and_no_part_of_it_decodes),
+        cmocka_unit_test(the_json_writer_nests_and_escapes),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
