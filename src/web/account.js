@@ -41,26 +41,29 @@ async function newPassword({ herald }) {
     }, closer("Cancel")));
 }
 
-// Returns a user's session list, and a button that revokes all sessions except the current one.
+// Returns the list of a user's sessions and sign-ins to applications, and a button that revokes all of them except
+// the current session.
 /** @param {Herald} herald @param {string} uuid @returns {Promise<[HTMLUListElement, HTMLButtonElement]>} */
 export async function signedIn(herald, uuid) {
-  const path = `/v1/identities/${uuid}/sessions`;
+  const path = `/v1/identities/${uuid}/sessions`, grantsPath = `/v1/identities/${uuid}/grants`;
   const list = make("ul", "form");
+  /** @param {string} title @param {Session | Grant} one @param {string} collection */
+  const row = (title, one, collection) => {
+    const since = Date.parse(one.since);
+    const end = async () => {
+      await herald.request("DELETE", `${collection}/${one.id}`);
+      await draw();
+    };
+    return make("li", "row",
+      make("div", "grow", make("div", {}, title), make("div", "soft small", `since ${day(since)}, ${hour(since)}${one.address && `, from ${one.address}`}`)),
+      "self" in one && one.self ? make("span", "soft", "This session") : button("Revoke", end, { "aria-label": `Revoke: ${title}` }));
+  };
   const draw = async () => {
-    const { sessions } = await herald.request("GET", path);
-    list.replaceChildren(...sessions.map((/** @type {Session} */ one) => {
-      const since = Date.parse(one.since);
-      const end = async () => {
-        await herald.request("DELETE", `${path}/${one.id}`);
-        await draw();
-      };
-      return make("li", "row",
-        make("div", "grow", make("div", {}, one.client || "API client"),
-          make("div", "soft small", `since ${day(since)}, ${hour(since)}, from ${one.address}`)),
-        one.self ? make("span", "soft", "This session") : button("Revoke", end));
-    }));
-    if (!sessions.length) list.append(make("li", "soft", "No active sessions"));
-    others.hidden = !sessions.some((/** @type {Session} */ { self }) => !self);
+    /** @type {[{sessions: Session[]}, {grants: Grant[]}]} */
+    const [{ sessions }, { grants }] = await Promise.all([herald.request("GET", path), herald.request("GET", grantsPath)]);
+    list.replaceChildren(...sessions.map((one) => row(one.client || "API client", one, path)), ...grants.map((one) => row(`Application ${one.app}`, one, grantsPath)));
+    if (!list.children.length) list.append(make("li", "soft", "No active sessions"));
+    others.hidden = !grants.length && sessions.every(({ self }) => self);
   };
   const others = button(uuid === herald.me?.uuid ? "Revoke all others" : "Revoke all", async () => {
     await herald.request("DELETE", path);

@@ -12,3 +12,17 @@ interface Slip { user: Recipient; secret: string; until?: string }
 
 // An item of a batch that could not be processed.
 interface Failure<Item> { item: Item; why: Error }
+
+// An application that signs users in with OpenID Connect or LDAP.
+interface App {
+  name: string; client_id: string; issuer: string; redirect_uris: string[]; after_logout_uris: string[]; groups: string[];
+  account: string | null; everyone: boolean; public: boolean; stream: boolean; directory: boolean; require_pkce: boolean;
+  allow_http: boolean; second_factor: boolean; bind_dn?: string; ldap_url?: string; client_secret?: string; warnings: string[];
+}
+type AppType = "web" | "public" | "directory" | "bot";
+interface SigningKey { kid: string; signs_from: string; withdrawn_at: string | null; current: boolean }
+// A user's sign-in to an application.
+interface Grant { id: string; app: string; address: string; since: string }
+
+// The value and the label of an option in a drop-down list.
+type Choice = [string, string];

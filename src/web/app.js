@@ -12,7 +12,9 @@ const TABS = [
   { id: "people", title: "Users", load: () => import("./users.js") },
   { id: "import", title: "Import", under: "people", load: () => import("./import.js") },
   { id: "groups", title: "Groups", load: () => import("./groups.js") },
-  { id: "texts", title: "Settings", load: () => import("./settings.js") },
+  { id: "apps", title: "Applications", load: () => import("./applications.js") },
+  { id: "settings", title: "Settings", load: () => import("./site.js") },
+  { id: "texts", title: "Key-value settings", under: "settings", load: () => import("./settings.js") },
   { id: "servers", title: "Servers", load: () => import("./servers.js") },
   { id: "health", title: "Health", load: () => import("./health.js") },
 ];

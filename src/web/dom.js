@@ -105,11 +105,12 @@ async function count(place, seconds) {
 /**
  * Creates a form that passes its values to `send`, prevents double submission, and shows an error beside the field
  * that caused it. A rate-limited request is retried automatically after a countdown.
- * @param {Field[]} fields @param {string} button
+ * @param {(Field | HTMLElement)[]} fields An element is inserted as it is, and the caller reads its controls.
+ * @param {string} button
  * @param {(values: Record<string, any>) => Promise<unknown>} send @param {Content} more Shown after the submit button.
  */
 export function form(fields, button, send, ...more) {
-  const labels = fields.map(inputOf);
+  const labels = fields.map((one) => (one instanceof HTMLElement ? one : inputOf(one)));
   const submit = make("button", { className: /^(Delete|Remove)/.test(button) ? "main alarm" : "main" }, button);
   const wrong = make("p", { className: "wrong", role: "alert", id: `wrong-${Math.random()}` });
   const whole = make("form", "form", ...labels, wrong,
@@ -118,13 +119,15 @@ export function form(fields, button, send, ...more) {
   /** @param {unknown} why */
   const tell = (why) => {
     const field = why instanceof Refused ? why.field : "";
-    const label = labels.find((one) => one.querySelector("input")?.name === field);
-    const input = label?.querySelector("input");
+    const named = /** @type {HTMLElement | null} */ (field ? whole.querySelector(`[name="${CSS.escape(field)}"]`) : null);
+    const input = named?.offsetParent ? named : null;
+    const label = labels.find((one) => one.contains(input));
     wrong.textContent = /** @type {Error} */ (why).message;
     (label || labels[labels.length - 1])?.after(wrong);
     input?.setAttribute("aria-invalid", "true");
     input?.setAttribute("aria-describedby", wrong.id);
     (input || whole.querySelector("input"))?.focus();
+    wrong.scrollIntoView({ block: "nearest" });
   };
   whole.onsubmit = async (event) => {
     event.preventDefault();

@@ -1,17 +1,23 @@
-// The Groups admin page: manages groups, their members, and who can post in their rooms.
+// The Groups admin page: manages groups, their members and moderators, and the options of their rooms.
 import { box, button, closer, form, inRow, make, name, toast, when } from "./dom.js";
 import { address, byLogin, list, people, search } from "./list.js";
 import { columns, Entry, panel } from "./panel.js";
+import { historyForm } from "./room_options.js";
+import { readText } from "./settings.js";
 import { allGroups, marks } from "./users.js";
 import { handOut } from "./handout.js";
 import { called, shield } from "./avatar.js";
 
 // Maximum number of suggestions in the "Add member" search.
 const ENOUGH = 8;
+// General contains every user, so its member list here holds only its moderators and muted users.
+const GENERAL = "ffffffff-ffff-ffff-ffff-ffffffffffff";
+// No group has this UUID. As a room's `speakers`, it lets only moderators post.
+const NO_GROUP = "00000000-0000-0000-0000-000000000001";
 
 /** @param {Person} one @param {Node} called @param {Node[]} tools */
-const line = ({ login, name: real, muted }, called, ...tools) => make("li", "row", shield(login),
-  make("span", "grow", called, ...marks({ muted }), make("span", "soft small line", name(real))), ...tools);
+const line = ({ login, name: real, muted, moderator }, called, ...tools) => make("li", "row", shield(login),
+  make("span", "grow", called, ...marks({ muted, moderator }), make("span", "soft small line", name(real))), ...tools);
 
 // Returns all members of a group.
 /** @param {Herald} herald @param {string} uuid @returns {Promise<Person[]>} */
@@ -26,15 +32,16 @@ async function allMembers(herald, uuid) {
   return members;
 }
 
-// Returns a group's member list, with controls to add, mute and remove members.
+// Returns a group's member list, with controls to add, mute and remove members and to appoint moderators.
 /** @param {Herald} herald @param {string} uuid @param {() => void} told Called after each change. */
 export function membersOf(herald, uuid, told) {
-  const path = `/v1/groups/${uuid}`;
+  const path = `/v1/groups/${uuid}`, general = uuid === GENERAL;
   const changed = () => {
-    members.load();
     told();
+    return members.load();
   };
-  const put = (/** @type {string} */ who, muted = false) => herald.request("PUT", `${path}/members/${who}`, { muted }).then(changed);
+  /** @param {string} who @param {{muted?: boolean, moderator?: boolean}} flags */
+  const put = (who, flags) => herald.request("PUT", `${path}/members/${who}`, flags).then(changed);
   /** @type {{members: Person[], next: string | null}} */
   let read = { members: [], next: null };
   let shown = 0;
@@ -43,41 +50,72 @@ export function membersOf(herald, uuid, told) {
   // stays unsorted, because it would otherwise look complete.
   const members = list(inside, async (after) => {
     if (!after) {
-      read = await herald.request("GET", `${path}/members?limit=1000`);
+      read = await herald.request("GET", `${path}/members?limit=1000${general ? "&flagged=true" : ""}`);
       if (!read.next) read.members.sort(byLogin);
       shown = 0;
     }
     return { rows: read.members.slice(shown, (shown += 100)), next: shown < read.members.length ? "more" : read.next };
   }, (/** @type {Person} */ one) => {
-    const { uuid: who, login, muted } = one;
+    const { uuid: who, login } = one, muted = !!one.muted, moderator = !!one.moderator;
     const out = async () => {
       await herald.request("DELETE", `${path}/members/${who}`);
-      changed();
+      await changed();
       const undo = toast(name(login), " was removed from the group.", button("Undo", async () => {
-        await put(who, muted);
+        await put(who, { muted, moderator });
         undo.remove();
       }));
     };
-    const speak = muted ? "Unmute" : "Mute";
-    return line(one, make("a", { href: address("people", { group: uuid, open: who }) }, called(login)),
-      button(speak, () => put(who, !muted), { "aria-label": `${speak}: ${login}` }), button("Remove", out, { "aria-label": `Remove: ${login}` }));
-  }, (count) => [count ? "" : "No members yet."]);
+    // Reloading the list replaces the pressed button, so its successor gets the focus.
+    /** @param {string} text @param {string} action @param {() => Promise<unknown>} act */
+    const control = (text, action, act) => button(text, async () => {
+      await act();
+      /** @type {HTMLElement | null} */ (inside.querySelector(`[data-action="${action} ${who}"]`) || inside.querySelector("a"))?.focus();
+    }, { "aria-label": `${text}: ${login}`, "data-action": `${action} ${who}` });
+    return line(one, make("a", { href: address("people", { group: general ? "" : uuid, open: who }) }, called(login)), make("span", "actions",
+      control(moderator ? "Remove moderator" : "Make moderator", "moderate", () => put(who, { moderator: !moderator })),
+      control(muted ? "Unmute" : "Mute", "mute", () => put(who, { muted: !muted })), !general && control("Remove", "remove", out)));
+  }, (count) => [count ? "" : general ? "No moderators yet." : "No members yet."]);
 
   const found = make("ul", "people offered");
   const offered = list(found, async () => {
     const text = add.input.value.trim();
     const { identities } = text ? await herald.request("GET", `/v1/identities?limit=${ENOUGH}&begins=${encodeURIComponent(text)}`) : { identities: [] };
     return { rows: identities, next: null };
-  }, (/** @type {Person} */ one) => line(one, called(one.login), read.members.some((other) => other.uuid === one.uuid) ? make("span", "soft", "Already a member") : button("Add", async () => {
-    await put(one.uuid);
+  }, (/** @type {Person} */ one) => line(one, called(one.login), read.members.some((other) => other.uuid === one.uuid) ? make("span", "soft", general ? "Already listed" : "Already a member") : button("Add", async () => {
+    await put(one.uuid, general ? { moderator: true } : {});
     add.input.value = "";
     add.input.focus();
     offered.load();
   }, { "aria-label": `Add: ${one.login}` })), (count) => [count || !add.input.value.trim() ? "" : "No matching users."]);
-  const add = search("Add member", "Add member…", found, offered.load, "add");
+  const label = general ? "Add moderator" : "Add member";
+  const add = search(label, `${label}…`, found, offered.load, "add");
 
   members.load();
   return make("div", "members", add.whole, found, offered.foot, inside, members.foot);
+}
+
+const moderatorHint = () => make("p", "soft small", "Moderators can delete messages and mute members in this room.");
+
+/** @param {Herald} herald @param {string} uuid @param {() => string} title Returns the room's current name. */
+const clearButton = (herald, uuid, title) => make("button", { onclick: () => {
+  const dialog = box(`Delete all messages in ${title()}?`, make("p", {}, "The room stays, but its history is deleted for everyone. This cannot be undone."),
+    when(form([{ name: "typed", label: `Type “${title()}” to confirm` }], "Delete messages", async () => {
+      await herald.ask("DELETE", `/v1/messages?to=${uuid}`);
+      dialog.close();
+      toast("Messages deleted.");
+    }, closer("Cancel")), (field) => field("typed") === title()));
+} }, "Delete all messages…");
+
+/** @param {Page} page @param {() => void} close */
+async function generalRoom({ herald }, close) {
+  const whole = panel(close, "General"), settings = make("a", { href: "#settings" }, "Settings");
+  if (!(await herald.request("GET", "/v1/read")).general) whole.append(make("p", {}, "General is off. You can turn it on in ", settings, "."));
+  else {
+    whole.append(make("p", {}, "Every user is in this room and can read its whole history. Its retention is set in ", settings, "."),
+      make("section", {}, make("h3", {}, "Moderators and muted users"), membersOf(herald, GENERAL, () => {}), moderatorHint()),
+      inRow(clearButton(herald, GENERAL, () => "General")));
+  }
+  return whole;
 }
 
 /** @param {Page} page @param {string} uuid @param {{close: () => void, changed: () => void}} on */
@@ -85,7 +123,7 @@ async function group(page, uuid, on) {
   const { herald } = page;
   const path = `/v1/groups/${uuid}`;
   const entry = new Entry(herald, path);
-  const [all] = await Promise.all([allGroups(herald), entry.read()]);
+  const [all, siteAge] = await Promise.all([allGroups(herald), readText(herald, "herald.history.age"), entry.read()]);
   const heading = name(entry.now.name);
   const rename = when(form([{ name: "name", label: "Name", value: entry.now.name }], "Save", async (values) => {
     await entry.save(values, { name: "name" });
@@ -105,20 +143,24 @@ async function group(page, uuid, on) {
     speakers.value = entry.now.speakers || "";
     wrong.textContent = why.message;
   }));
-  const choices = [["", "All members"], ...all.filter((one) => one.uuid !== uuid || one.uuid === entry.now.speakers).map((one) => [one.uuid, `Members who are also in ${one.name}`])];
-  if (entry.now.speakers && !choices.some(([value]) => value === entry.now.speakers)) choices.push([entry.now.speakers, "Nobody (the chosen group was deleted)"]);
+  // A group of speakers that has been deleted has the same effect as NO_GROUP.
+  const nobody = entry.now.speakers && !all.some((one) => one.uuid === entry.now.speakers) ? entry.now.speakers : NO_GROUP;
+  const choices = [["", "All members"], [nobody, "Only moderators (read-only room)"],
+    ...all.filter((one) => one.uuid !== uuid || one.uuid === entry.now.speakers).map((one) => [one.uuid, `Moderators, and members who are also in ${one.name}`])];
   const speakers = make("select", { onchange: choose }, ...choices.map(([value, text]) => make("option", { value, selected: value === entry.now.speakers }, text)));
 
-  const remove = () => entry.remove(entry.now.name, [make("p", {}, "This deletes the group and its member list, but no accounts. It cannot be undone.")], () => {
+  const remove = () => entry.remove(entry.now.name, [make("p", {}, "This deletes the group and all messages in its room, but no accounts. It cannot be undone.")], () => {
     on.changed();
     on.close();
   });
   const logins = () => allMembers(herald, uuid).then((members) => handOut(page, `Logins for ${entry.now.name}`, members), (why) => toast(why.message));
   const whole = panel(on.close, heading);
-  whole.append(rename, make("div", {}, make("h3", {}, "Members"), membersOf(herald, uuid, on.changed)),
-    make("label", {}, "Who can post in the room", speakers, make("small", {}, "Only members can read the room. Add yourself to see it in Chat."), wrong),
-    inRow(make("button", { onclick: logins }, "Passwords or invitation links…"),
-      make("span", "grow"), make("button", { className: "alarm", onclick: remove }, "Delete…")));
+  whole.append(rename,
+    make("section", {}, make("div", "row spread", make("h3", {}, "Members"), make("button", { onclick: logins }, "Passwords or invitation links…")),
+      membersOf(herald, uuid, on.changed), moderatorHint()),
+    make("section", "form", make("h3", {}, "Room"),
+      make("label", {}, "Who can post", speakers, make("small", {}, "Only members can read the room. Add yourself to see it in Chat."), wrong), historyForm(entry, siteAge)),
+    make("section", "row spread", clearButton(herald, uuid, () => entry.now.name), make("button", { className: "alarm", onclick: remove }, "Delete group…")));
   return whole;
 }
 
@@ -130,12 +172,12 @@ export const open = (root, page) => {
   const body = make("ul", "keys");
   const groups = list(body, async () => {
     const text = find.input.value.trim().toLowerCase();
-    return { rows: (await allGroups(herald)).filter((one) => one.name.toLowerCase().includes(text)), next: null };
+    return { rows: [{ uuid: GENERAL, name: "General" }, ...await allGroups(herald)].filter((one) => one.name.toLowerCase().includes(text)), next: null };
   }, (/** @type {Group} */ one) => make("li", {}, make("a", { href: address("groups", { open: one.uuid }), "aria-current": one.uuid === at.open ? "true" : undefined },
-    name(one.name), make("span", "soft number", people(one.members)))), (count) => {
+    name(one.name), make("span", "soft number", one.uuid === GENERAL ? "All users" : people(one.members)))), (count) => {
     const text = find.input.value.trim();
-    return count ? [] : [make("span", {}, text ? "No matching groups." : "No groups yet."),
-      text && button(`Create ${text}`, async () => create(text), { className: "main" })];
+    if (count) return count === 1 && !text ? ["No groups yet."] : [];
+    return [make("span", {}, "No matching groups."), button(`Create ${text}`, async () => create(text), { className: "main" })];
   });
   const find = search("Search groups", "Name…", body, groups.load);
   const create = (/** @type {string} */ text) => {
@@ -152,7 +194,8 @@ export const open = (root, page) => {
     shown: async (query) => {
       at.open = query.get("open") || "";
       groups.load();
-      await look(at.open ? group(page, at.open, { close, changed: groups.load }) : null, find.input);
+      if (at.open === GENERAL) await look(generalRoom(page, close), find.input);
+      else await look(at.open ? group(page, at.open, { close, changed: groups.load }) : null, find.input);
     },
   };
 };

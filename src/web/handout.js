@@ -21,6 +21,10 @@ const counted = (count, kind) => `${count.toLocaleString()} ${KINDS[kind].noun}$
 /** @param {Page} page */
 const siteAddress = ({ about, herald }) => about.address || herald.address;
 
+/** @param {Page} page */
+const addressWarning = (page) => /^https?:\/\/(localhost|127\.|\[::1\])/.test(siteAddress(page)) && make("p", "note small",
+  `Users will get the address ${siteAddress(page)}, which works only on the server’s machine. To change it, set the server option “address”.`);
+
 /** @param {Person} user */
 const groupsOf = (user) => [...user.groups || []].sort(byName).join(", ");
 
@@ -104,15 +108,13 @@ async function createSlips(page, dialog, body, kind, users) {
     }, bar, () => stopped);
     slips.sort((a, b) => byGroupAndName(a.user, b.user));
     fill(paper, ...slips.map((slip) => printedSlip(page, slip)));
-    const local = /^https?:\/\/(localhost|127\.|\[::1\])/.test(siteAddress(page));
     fill(body, make("p", { role: "status" }, make("b", {}, `${counted(slips.length, kind)} created.`), slips.length && " Print or download them now. They will not be shown again."),
       failures.length && failureList(failures),
-      slips.length && local && make("p", "note small", `The address ${siteAddress(page)} works only on the server’s machine. Set the server option “address” if users connect from elsewhere.`),
-      slips.length && make("div", { className: "picklist", tabIndex: 0, role: "region", "aria-label": KINDS[kind].label }, make("table", kind, ...slips.map(({ user, secret }) =>
-        make("tr", {}, make("td", {}, name(user.login), make("span", "soft small line", name(user.name))), make("td", {}, make("code", { translate: false }, secret)))))),
       inRow(saver("Print", () => print()), saver("Download CSV", () => download(page, kind, slips)),
         failures.length && make("button", { onclick: () => run(failures.map(({ item }) => item)) }, "Try again"),
-        make("button", { className: "bare", onclick: finish }, "Done")));
+        make("button", { className: "bare", onclick: finish }, "Done")),
+      slips.length && make("div", { className: "picklist", tabIndex: 0, role: "region", "aria-label": KINDS[kind].label }, make("table", kind, ...slips.map(({ user, secret }) =>
+        make("tr", {}, make("td", {}, name(user.login), make("span", "soft small line", name(user.name))), make("td", {}, make("code", { translate: false }, secret)))))));
     /** @type {HTMLElement | null} */ (body.querySelector(".row > .main:not([hidden])") || body.querySelector(".row > :not([hidden])"))?.focus();
   };
   await run(users);
@@ -172,6 +174,6 @@ export async function handOut(page, title, candidates, kind = "passwords") {
   // A user who has been deleted in the meantime needs no password.
   const failure = failures.find(({ why }) => !(why instanceof Refused && why.status === 404));
   if (failure) fill(body, make("p", { className: "wrong", role: "alert" }, failure.why.message), inRow(closer("Close")));
-  else fill(body, chooser(users, kind, (wanted, chosen) => createSlips(page, dialog, body, wanted, chosen)));
+  else fill(body, addressWarning(page), chooser(users, kind, (wanted, chosen) => createSlips(page, dialog, body, wanted, chosen)));
   /** @type {HTMLElement | null} */ (body.querySelector(":checked, button"))?.focus();
 }

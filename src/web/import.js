@@ -102,7 +102,7 @@ export const open = (root, page) => {
       ...count("already exist", seen.present),
       ...count("cannot be imported:", seen.refused, ...(seen.refused ? listed(seen.lines) : [])),
       ...count("to review:", seen.notes.length, ...(seen.notes.length ? listed(seen.notes, "check.csv") : []))));
-    if (seen.trouble) fill(what, make("p", "wrong", !all && seen.columns.length ? "No username column found. Select it above, or name it “login” in the header row." : seen.trouble), ...what.childNodes);
+    if (seen.trouble) fill(what, make("p", "wrong", !all && seen.columns.length ? "No username column found. Select it below, or name it “login” in the header row." : seen.trouble), ...what.childNodes);
     const label = seen.made ? `Import ${people(seen.made)}${seen.updated ? ` and update ${seen.updated.toLocaleString()}` : ""}`
       : seen.updated ? `Update ${people(seen.updated)}` : `Add ${people(seen.joined)} to groups`;
     if (!update.input.checked && (seen.present || seen.lines.some(({ why }) => why.includes("already taken")))) {
@@ -110,7 +110,7 @@ export const open = (root, page) => {
     }
     if (seen.made || seen.updated || seen.joined) what.append(inRow(make("button", { className: "main", onclick: () => work(seen, what) }, label)));
     if (!all && seen.trouble?.includes("an account exists")) what.append(make("p", "soft", seen.trouble));
-    fill(body, seen.columns.length && picks, seen.first.length && table, what);
+    fill(body, what, seen.columns.length && picks, seen.first.length && table);
     about.textContent = [file.name, seen.separator && `${{ ",": "commas", ";": "semicolons", "|": "pipes" }[seen.separator] || "tabs"} between fields`].filter(Boolean).join(", ");
   };
 
@@ -120,6 +120,7 @@ export const open = (root, page) => {
     const mine = ++previews;
     about.textContent = file.name;
     // The button of the previous preview must not start an import with other options than it describes.
+    const focused = Array.from(body.querySelectorAll("select")).findIndex((one) => one === document.activeElement);
     body.inert = true;
     try {
       if (file.size > MOST) throw new Error("This file is larger than 1 MB. Split it, or use the herald import command.");
@@ -136,6 +137,7 @@ export const open = (root, page) => {
       fill(body, make("p", { className: "wrong", role: "alert" }, /** @type {Error} */ (why).message));
     }
     body.inert = false;
+    body.querySelectorAll("select")[focused]?.focus();
   };
   input.onchange = async () => {
     if (!input.files?.[0]) return;
@@ -202,7 +204,7 @@ export const open = (root, page) => {
       input.value = "";
       fill(place, heading, wrong && make("p", "wrong", wrong),
         ...(done.refused ? [make("p", {}, `${people(done.refused)} skipped:`), ...listed(lines)] : []),
-        logins && make("p", {}, make("b", {}, "Next step: "), `${people(withoutPassword.size)} cannot sign in until they have a password.`),
+        logins && make("p", {}, make("b", {}, "Next step: "), `hand out logins. The import left ${people(withoutPassword.size)} without a password.`),
         inRow(logins, over ? make("a", { href: "#people" }, "View users") : button("Resume", go, { className: "main" })));
       (logins || heading).focus();
     };

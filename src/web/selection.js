@@ -2,14 +2,8 @@
 import { failureList, nameList, progressBar, runBatch } from "./batch.js";
 import { box, button, closer, fill, form, inRow, make, toast, when } from "./dom.js";
 import { handOut } from "./handout.js";
-import { Refused } from "./herald.js";
 import { byLogin, people } from "./list.js";
-
-// Treats a user or membership that is already gone as removed.
-/** @param {unknown} why */
-function ignoreAbsent(why) {
-  if (!(why instanceof Refused && why.status === 404)) throw why;
-}
+import { perhaps } from "./server_status.js";
 
 export class Selection {
   /** @type {Map<string, Person>} The selection outlasts a search, so that users can be collected one by one. */
@@ -36,8 +30,10 @@ export class Selection {
       ["New passwords…", () => handOut(page, "New passwords", this.#chosen(), "passwords")],
       ["Invitation links…", () => handOut(page, "Invitation links", this.#chosen(), "links")],
       ["Disable…", () => this.#status(true)], ["Enable…", () => this.#status(false)], ["Delete…", () => this.#delete()]];
+    // On a phone the buttons would cover the list, so this button unfolds them.
+    const unfold = make("button", { className: "narrow main", "aria-expanded": "false", onclick: () => (unfold.ariaExpanded = `${unfold.ariaExpanded === "false"}`) }, "Actions");
     this.bar = make("div", { className: "selection sheet", role: "group", "aria-label": "Selected users", hidden: true },
-      inRow(this.#count, make("button", { className: "link", onclick: () => this.#clear() }, "Clear selection")),
+      inRow(make("span", "grow", this.#count, " ", make("button", { className: "link", onclick: () => this.#clear() }, "Clear")), unfold),
       inRow(...actions.map(([text, onclick]) => make("button", { className: text === "Delete…" ? "alarm" : "", onclick }, text))));
     new MutationObserver(() => this.#draw()).observe(body, { childList: true });
   }
@@ -125,12 +121,11 @@ export class Selection {
     if (!groups.length) return box(title, make("p", {}, "There are no groups yet. Create one on the Groups tab."), inRow(closer("Close")));
     const choice = make("select", { required: true }, make("option", { value: "" }, "Choose a group"),
       ...groups.map((one) => make("option", { value: one.uuid, selected: !adds && one.uuid === shown }, one.name)));
-    const fields = form([], adds ? "Add to group" : "Remove from group", () => {
+    const fields = form([make("label", {}, "Group", choice)], adds ? "Add to group" : "Remove from group", () => {
       const path = `/v1/groups/${choice.value}/members`;
       return this.#apply(dialog, users, `${adds ? "added to" : "removed from"} ${choice.selectedOptions[0].text}`,
-        ({ uuid }) => (adds ? herald.request("PUT", `${path}/${uuid}`, {}) : herald.request("DELETE", `${path}/${uuid}`).catch(ignoreAbsent)));
+        ({ uuid }) => (adds ? herald.request("PUT", `${path}/${uuid}`, {}) : perhaps(herald.request("DELETE", `${path}/${uuid}`))));
     }, closer("Cancel"));
-    fields.prepend(make("label", {}, "Group", choice));
     const dialog = box(title, nameList(users), fields);
   }
 
@@ -153,7 +148,7 @@ export class Selection {
   #delete() {
     const [users, note] = this.#others(), phrase = `delete ${users.length}`;
     const confirm = form([{ name: "typed", label: `Type “${phrase}” to confirm` }], "Delete", () => this.#apply(dialog, users, "deleted",
-      ({ uuid }) => this.page.herald.request("DELETE", `/v1/identities/${uuid}`).catch(ignoreAbsent)), closer("Cancel"));
+      ({ uuid }) => perhaps(this.page.herald.request("DELETE", `/v1/identities/${uuid}`))), closer("Cancel"));
     const dialog = box(`Delete ${people(users.length)}?`, nameList(users), note,
       make("p", "soft", "This cannot be undone. To keep the accounts, disable them instead."),
       when(confirm, (field) => users.length > 0 && field("typed").trim() === phrase));

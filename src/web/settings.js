@@ -1,9 +1,9 @@
-// The Settings admin page: edits key-value settings. Writes are conditional, so that concurrent edits are not
-// lost.
+// The admin page for key-value settings. Its writes are conditional, so that concurrent edits are not lost.
 import { box, button, closer, fill, form, inRow, make, toast } from "./dom.js";
 import { Refused } from "./herald.js";
 import { address, date, list, search } from "./list.js";
 import { columns, panel } from "./panel.js";
+import { perhaps } from "./server_status.js";
 
 /** @type {Stored} */
 const NOTHING = { bytes: null, text: "", tag: "" };
@@ -19,13 +19,8 @@ const path = (key) => `/v1/settings/${key.split("/").map(encodeURIComponent).joi
 
 /** @param {Herald} herald @param {string} key @returns {Promise<Stored>} */
 async function read(herald, key) {
-  let answer;
-  try {
-    answer = await herald.ask("GET", path(key));
-  } catch (why) {
-    if (why instanceof Refused && why.status === 404) return NOTHING;
-    throw why;
-  }
+  const answer = await perhaps(herald.ask("GET", path(key)));
+  if (!answer) return NOTHING;
   const bytes = await answer.arrayBuffer();
   const tag = answer.headers.get("etag") || "";
   try {
@@ -33,6 +28,17 @@ async function read(herald, key) {
   } catch {
     return { bytes, tag, text: null };
   }
+}
+
+// Returns a setting's text without surrounding whitespace, or an empty string if it is missing or binary.
+/** @param {Herald} herald @param {string} key */
+export const readText = async (herald, key) => (await read(herald, key)).text?.trim() || "";
+
+// Sets a setting, or deletes it if `text` is empty.
+/** @param {Herald} herald @param {string} key @param {string} text */
+export async function writeText(herald, key, text) {
+  if (text) await herald.ask("PUT", path(key), new Blob([text]));
+  else await perhaps(herald.ask("DELETE", path(key)));
 }
 
 // Renders `text`, highlighting the lines that are not in `other`.
@@ -127,7 +133,7 @@ async function editor({ herald }, key, on) {
 
 /** @type {Tab} */
 export const open = (root, page) => {
-  const { herald, about } = page;
+  const { herald } = page;
   // Discard the previous user's drafts and undo history.
   drafts.clear();
   before.clear();
@@ -152,20 +158,14 @@ export const open = (root, page) => {
         location.hash = address("texts", { begins: at.begins, open: key });
       }, closer("Cancel")));
   };
-  const options = [[`registration = ${about.registration}`, about.registration === "open" ? "Anyone can create an account" : "Only admins can create accounts"],
-    [`anonymous = ${about.anonymous}`, about.anonymous === "accept" ? "Guests can read, and can post over the TCP protocol" : "Guests have no access"],
-    [`max_message = ${about.max_message}`, "Maximum message size in bytes"]];
-  const server = make("aside", "sheet form wide", make("h2", {}, "Server options"),
-    make("dl", {}, ...options.flatMap(([option, text]) => [make("dt", {}, make("code", { translate: false }, option)), make("dd", {}, text)])),
-    make("p", "soft", "Change these in the server’s configuration."));
-  const look = columns(root, "Settings", "Key-value settings for your applications", [button("New setting", async () => create(), { className: "main" })],
+  const look = columns(root, "Key-value settings", "Replicated values for Herald and for your own applications", [make("a", { href: "#settings" }, "Back to Settings"), button("New setting", async () => create(), { className: "main" })],
     [find.whole], [body, texts.foot], close);
   return {
     shown: async (query) => {
       Object.assign(at, { begins: query.get("begins") || "", open: query.get("open") || "" });
       find.input.value = at.begins;
       texts.load();
-      await look(at.open ? editor(page, at.open, { close, changed: texts.load }) : Promise.resolve(server), find.input);
+      await look(at.open ? editor(page, at.open, { close, changed: texts.load }) : null, find.input);
     },
   };
 };

@@ -23,8 +23,8 @@ export async function allGroups(herald) {
   return groups.sort((/** @type {Group} */ a, /** @type {Group} */ b) => byName(a.name, b.name));
 }
 
-/** @param {{admin?: true, disabled?: true, muted?: true}} one */
-export const marks = (one) => [one.admin && "admin", one.disabled && "disabled", one.muted && "muted"].filter(Boolean)
+/** @param {Partial<Person>} one */
+export const marks = (one) => [one.admin && "admin", one.moderator && "moderator", one.disabled && "disabled", one.muted && "muted"].filter(Boolean)
   .map((text) => make("span", "mark", /** @type {string} */ (text)));
 
 /**

@@ -3,7 +3,7 @@
 from urllib.parse import quote
 
 import pytest
-from herald_harness import Http, admin, control, new_name
+from herald_harness import Http, admin, control, eventually, new_name
 
 
 class Api:
@@ -132,6 +132,16 @@ def test_a_link_can_be_checked_without_using_it(api):
             assert http.request("POST", "/v1/links/check", {"link": wrong}).status == 401
         assert http.request("POST", "/v1/links/check", {}).status == 422
         assert http.request("POST", "/v1/links/check", []).status == 400
+
+
+def test_the_list_of_servers_counts_subscribers_over_http(api):
+    def subscribers():
+        return api.ask("GET", "/v1/servers")["servers"][0]["subscribers"]
+
+    assert subscribers() == 0
+    with Http(api.server) as http:
+        http.send("GET /v1/activities HTTP/1.1\r\nHost: herald\r\n\r\n")
+        eventually(lambda: subscribers() == 1, "the subscriber is counted")
 
 
 @pytest.mark.parametrize("value, shown", [("Hårbour School\nmore".encode(), "Hårbour School"), (b"x" * 256, "x" * 256),

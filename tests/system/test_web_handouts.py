@@ -10,7 +10,8 @@ from browser import Driver
 from herald_harness import Http, eventually, new_name
 from test_web_admin import ask, fits, look, signed_in, with_admin
 
-SLIPS = "Array.from(document.querySelectorAll('.slip'), (slip) => Array.from(slip.querySelectorAll('dd'), (one) => one.textContent))"
+SLIPS = """Array.from(document.querySelectorAll('.slip'),
+    (slip) => Array.from(slip.querySelectorAll('dd'), (one) => one.textContent))"""
 
 
 @pytest.fixture(scope="module")
@@ -222,7 +223,7 @@ def test_selections_and_handouts_fit_every_screen(window, server):
         window.look(1440)
 
     base = new_name("v")[:8]
-    load(server, f"login,name,groups,password\n{base}1,Ida Roth,7b,\n{base}2,Tim Aas,7c,\n{base}3,Eva Keller,7b,chalk and board\n")
+    load(server, f"login,name,groups,password\n{base}1,Ida Roth,7b,\n{base}2,Tim Aas,7c,\n{base}3,Eva Keller,7b,her own\n")
     show(window, f"people?begins={base}")
     window.reads("All 3 users")
     window.click("thead input")

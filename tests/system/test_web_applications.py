@@ -1,0 +1,150 @@
+"""The Applications tab in Chromium."""
+
+import base64
+
+import pytest
+from browser import Driver
+from herald_harness import Http, new_name
+from test_web_admin import ask, fits, look, signed_in, with_admin
+from test_web_handouts import show, tick
+
+VALUES = """Object.fromEntries(Array.from(document.querySelectorAll(`${a[0]} dt`),
+    (one) => [one.textContent, one.nextElementSibling.firstChild.textContent]))"""
+
+
+@pytest.fixture(scope="module")
+def server(shared_server):
+    return with_admin(shared_server)
+
+
+@pytest.fixture(scope="module")
+def window(server):
+    with Driver() as driver:
+        yield signed_in(driver, server)
+
+
+def values(window, within):
+    window.find(f"{within} dt")
+    return window.wait(VALUES, within)
+
+
+def begin_adding(window, name):
+    show(window, "apps")
+    window.press("Add application")
+    window.find("dialog [name=name]")
+    window.keys(name)  # The name has the focus.
+
+
+def submit(window):
+    window.click("dialog form > .row > .main")
+
+
+def take_secret(window):
+    window.reads("Copy the secret now.")
+    secret = values(window, "dialog")["Client secret"]
+    window.keys("Escape", "Escape")
+    window.press("Done")
+    window.wait("!document.documentElement.outerHTML.includes(a[0])", secret)
+    return secret
+
+
+def secret_works(server, name, secret):
+    with Http(server) as http:
+        basic = base64.b64encode(f"{name}:{secret}".encode()).decode()
+        return http.request("POST", "/oauth/introspect", b"token=none", authorization=f"Basic {basic}",
+                            content_type="application/x-www-form-urlencoded", check=False).status == 200
+
+
+def test_an_application_is_added_edited_given_a_new_secret_and_deleted(window, server):
+    name, group = new_name("wiki"), new_name("staff")
+    ask(server, "POST", "/v1/groups", {"name": group})
+    begin_adding(window, name)
+    window.type("dialog [name=redirect_uris]", "javascript:alert(1)")
+    submit(window)
+    window.reads("Choose at least one group")
+    tick(window, group)
+    submit(window)
+    window.wait("document.activeElement.matches('[name=redirect_uris][aria-invalid]')")
+    window.keys("Control+a", "https://wiki.example.org/cb")
+    look(window, "app-add")
+    submit(window)
+    first = take_secret(window)
+    app = ask(server, "GET", f"/v1/apps/{name}")
+    assert (app["redirect_uris"], app["groups"], app["everyone"]) == (["https://wiki.example.org/cb"], [group], False)
+    shown = values(window, "aside")
+    with Http(server) as http:
+        discovery = http.get(shown["Discovery URL"].removeprefix(app["issuer"]), check=False).json
+    labels = {"Issuer": "issuer", "Authorization endpoint": "authorization_endpoint", "Token endpoint": "token_endpoint",
+              "Userinfo endpoint": "userinfo_endpoint", "Signing keys (JWKS)": "jwks_uri",
+              "Logout endpoint": "end_session_endpoint"}
+    assert {label: shown[label] for label in labels} == {label: discovery[field] for label, field in labels.items()}
+    assert secret_works(server, shown["Client ID"], first)
+    window.click("[aria-label='Copy Issuer']")
+    window.reads("Copied")
+    look(window, "app")
+
+    window.press("New secret…")
+    window.press("Replace secret")
+    second = take_secret(window)
+    assert secret_works(server, name, second) and not secret_works(server, name, first)
+
+    tick(window, "Everyone with an account")
+    window.reads("Registration is open, so anybody can create an account")
+    window.press("Save")
+    window.reads("Saved.")
+    app = ask(server, "GET", f"/v1/apps/{name}")
+    assert (app["redirect_uris"], app["groups"], app["everyone"]) == (["https://wiki.example.org/cb"], [], True)
+
+    before = len(ask(server, "GET", "/v1/keys")["keys"])
+    window.press("Signing keys…")
+    window.press("Rotate keys")
+    window.reads("Signs from")
+    look(window, "app-keys")
+    assert len(ask(server, "GET", "/v1/keys")["keys"]) == before + 1
+    window.press("Close")
+
+    window.press("Delete…")
+    window.keys(name, "Enter")
+    window.wait("!document.querySelector('aside')")
+    assert name not in [one["name"] for one in ask(server, "GET", "/v1/apps")["apps"]]
+
+
+@pytest.mark.long
+def test_each_type_of_application_gets_its_flags_and_fits_every_screen(window, server):
+    robot, names = new_name("robot"), {kind: new_name(kind) for kind in ("mail", "phone", "bot")}
+    ask(server, "POST", "/v1/identities", {"login": robot})
+
+    begin_adding(window, names["mail"])
+    fits(window)
+    tick(window, "LDAP client")
+    tick(window, "Everyone with an account")
+    submit(window)
+    window.reads("Copy the secret now.")
+    look(window, "app-secret")
+    fits(window)
+    take_secret(window)
+    shown = values(window, "aside")
+    assert shown["Bind DN"] == ask(server, "GET", f"/v1/apps/{names['mail']}")["bind_dn"]
+    assert (shown["Base DN"], shown["Users"]) == ("dc=herald", "ou=people,dc=herald") and "Issuer" not in shown
+    window.reads("This server does not listen for LDAP")
+    fits(window)
+    look(window, "app-ldap")
+    window.look(320, 640, dark=True)
+    look(window, "app-ldap-phone")
+    window.look(1440)
+
+    begin_adding(window, names["phone"])
+    tick(window, "Browser or mobile app")
+    window.type("dialog [name=redirect_uris]", "app.example:/cb")
+    tick(window, "Everyone with an account")
+    submit(window)
+    assert values(window, "aside")["Client ID"] == names["phone"]
+    assert ask(server, "GET", f"/v1/apps/{names['phone']}")["public"] and "New secret" not in window.text()
+
+    begin_adding(window, names["bot"])
+    tick(window, "Bot")
+    window.type("dialog [name=account]", robot)
+    submit(window)
+    take_secret(window)
+    app = ask(server, "GET", f"/v1/apps/{names['bot']}")
+    assert (app["account"], app["stream"], app["everyone"]) == (robot, True, False)

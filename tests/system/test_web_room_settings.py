@@ -1,0 +1,157 @@
+"""Moderators, room options and the site's settings, as an admin changes them in Chromium."""
+
+import shutil
+
+import pytest
+from browser import Driver
+from herald_harness import Http, Server, eventually, new_name
+from herald_harness.released import RELEASED
+from test_web_admin import ask, fits, look, signed_in, with_admin
+from test_web_handouts import load, show, tick, user
+
+GENERAL = "ffffffff-ffff-ffff-ffff-ffffffffffff"
+PASSWORD = "chalk and board"
+
+
+@pytest.fixture(scope="module")
+def server(shared_server):
+    return with_admin(shared_server)
+
+
+@pytest.fixture(scope="module")
+def window(server):
+    with Driver() as driver:
+        yield signed_in(driver, server)
+
+
+@pytest.fixture
+def room(server):
+    """A group with a teacher and a pupil: its UUID and their logins."""
+    teacher, pupil, group = new_name("keller"), new_name("ida"), new_name("7b")
+    load(server, f"login,name,password,groups\n{teacher},Eva Keller,{PASSWORD},{group}\n{pupil},Ida Roth,{PASSWORD},{group}\n")
+    return ask(server, "GET", f"/v1/groups?name={group}")["uuid"], teacher, pupil
+
+
+def choose(window, label, option):
+    window.wait("""Array.from(document.querySelectorAll('label:has(select)')).some((one) => {
+        if (one.firstChild.textContent !== a[0]) return false;
+        one.control.value = Array.from(one.control.options).find(({ text }) => text === a[1]).value;
+        return ['input', 'change'].every((type) => one.control.dispatchEvent(new Event(type, { bubbles: true })));
+    })""", label, option)
+
+
+def post(server, login, uuid):
+    with Http(server) as http:
+        note = {"type": "Create", "object": {"type": "Note", "content": "Page 12"}}
+        return http.request("POST", f"/v1/activities?to={uuid}", note, user=(login, PASSWORD)).status
+
+
+def history(server, login, uuid):
+    with Http(server) as http:
+        return http.get(f"/v1/messages?to={uuid}", user=(login, PASSWORD)).json["messages"]
+
+
+def setting(server, key):
+    with Http(server) as http:
+        answer = http.get(f"/v1/settings/{key}", token=server.token)
+    return answer.body.decode() if answer.status == 200 else None
+
+
+def test_a_moderator_posts_in_a_read_only_room_without_a_helper_group(window, server, room):
+    uuid, teacher, pupil = room
+    groups = len(ask(server, "GET", "/v1/groups")["groups"])
+    show(window, f"groups?open={uuid}")
+    window.click(f"[aria-label='Make moderator: {teacher}']")
+    window.wait("document.activeElement.ariaLabel === a[0]", f"Remove moderator: {teacher}")
+    choose(window, "Who can post", "Only moderators (read-only room)")
+    window.reads("Saved.")
+    assert (post(server, teacher, uuid), post(server, pupil, uuid)) == (202, 403)
+    assert len(ask(server, "GET", "/v1/groups")["groups"]) == groups
+    look(window, "group")
+
+    window.press("Passwords or invitation links…")
+    tick(window, "Include users who already have a password")
+    window.reads("Create 1 password")  # The moderator is not included.
+    window.keys("Escape")
+
+    choose(window, "Members can read", "The whole history")
+    choose(window, "Delete old messages", "After 90 days")
+    window.press("Save history settings")
+    window.reads("Delete old messages?")
+    window.keys("Enter")  # Cancel has the focus.
+    window.wait("!document.querySelector('dialog')")
+    assert not ask(server, "GET", f"/v1/groups/{uuid}").get("max_age")
+    window.press("Save history settings")
+    window.press("Save and delete")
+    eventually(lambda: ask(server, "GET", f"/v1/groups/{uuid}").get("max_age") == "90d", "the limit is saved")
+    assert ask(server, "GET", f"/v1/groups/{uuid}")["past"] == "all"
+
+    assert len(history(server, pupil, uuid)) == 1
+    window.press("Delete all messages…")
+    window.keys(ask(server, "GET", f"/v1/groups/{uuid}")["name"], "Enter")
+    window.reads("Messages deleted.")
+    assert history(server, pupil, uuid) == []
+
+
+def test_the_site_is_named_and_its_chat_is_configured(window, server):
+    show(window, "settings")
+    window.type("[name=name]", "Harbour <b>School")
+    assert "Turn both on" not in window.text()
+    choose(window, "Direct messages", "Only between members of a group")
+    choose(window, "Storage for all messages", "512 MiB")
+    window.press("Save")
+    window.press("Save and delete")
+    window.wait("document.title === `Settings · ${a[0]}` && document.getElementById('place').textContent === a[0]",
+                "Harbour <b>School")
+    assert [setting(server, f"herald.{key}") for key in ("direct", "history.size", "history.age", "general")] == [
+        "shared", "512MiB", None, None]
+    look(window, "settings")
+    choose(window, "Storage for all messages", "1 GiB (default)")
+    window.press("Save")
+    eventually(lambda: setting(server, "herald.history.size") is None, "the default is restored")
+
+
+@pytest.mark.long
+def test_an_upgraded_site_offers_to_turn_on_general_and_direct_messages(window, tmp_path):
+    shutil.copytree(RELEASED / "f3cb9a8" / "stopped" / "data", tmp_path / "data", ignore=shutil.ignore_patterns("*.xz"))
+    upgraded = Server(tmp_path / "data")
+    try:
+        other = signed_in(window.driver, with_admin(upgraded))
+        other.press("Settings")
+        other.reads("General and direct messages are off.")
+        look(other, "settings-upgraded")
+        other.press("Turn both on")
+        other.wait("document.querySelector('[name=general]').checked && !document.querySelector('.admin .note')")
+        assert (setting(upgraded, "herald.general"), setting(upgraded, "herald.direct")) == ("on", "anyone")
+        other.close()
+    finally:
+        upgraded.finish()
+
+
+@pytest.mark.long
+def test_general_gets_a_moderator(window, server, room):
+    _, teacher, _ = room
+    show(window, "groups")
+    window.click(f".keys [href$='{GENERAL}']")
+    window.reads("No moderators yet.")
+    window.click("aside [type=search]")
+    window.paste(teacher)
+    window.click(f"[aria-label='Add: {teacher}']")
+    window.find(f"[aria-label='Remove moderator: {teacher}']")
+    members = ask(server, "GET", f"/v1/groups/{GENERAL}/members")["members"]
+    assert [one["uuid"] for one in members if one.get("moderator")] == [user(server, teacher)["uuid"]]
+    look(window, "general")
+    fits(window)
+    window.click(f"[aria-label='Remove moderator: {teacher}']")
+    window.reads("No moderators yet.")
+
+
+@pytest.mark.long
+def test_the_settings_of_the_site_and_of_a_room_fit_every_screen(window, room):
+    for place, loaded in (("settings", "[name=size]"), (f"groups?open={room[0]}", ".members a")):
+        show(window, place)
+        window.find(loaded)
+        fits(window)
+        window.look(320, 1500, dark=True)
+        look(window, f"{place[:6]}-phone")
+        window.look(1440)
