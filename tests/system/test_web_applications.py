@@ -1,11 +1,11 @@
 """The Applications tab in Chromium."""
 
-import base64
+from urllib.parse import parse_qs, urlencode, urlsplit
 
 import pytest
 from browser import Driver
 from herald_harness import Http, new_name
-from test_web_admin import ask, fits, look, signed_in, with_admin
+from test_web_admin import ADMIN, ask, fits, look, signed_in, with_admin
 from test_web_handouts import show, tick
 
 VALUES = """Object.fromEntries(Array.from(document.querySelectorAll(`${a[0]} dt`),
@@ -48,11 +48,15 @@ def take_secret(window):
     return secret
 
 
-def secret_works(server, name, secret):
+def oauth(server, endpoint, name, secret, **fields):
+    """Sends a form to an OAuth endpoint as the application."""
     with Http(server) as http:
-        basic = base64.b64encode(f"{name}:{secret}".encode()).decode()
-        return http.request("POST", "/oauth/introspect", b"token=none", authorization=f"Basic {basic}",
-                            content_type="application/x-www-form-urlencoded", check=False).status == 200
+        body = urlencode(fields | {"client_id": name, "client_secret": secret}).encode()
+        return http.request("POST", f"/oauth/{endpoint}", body, content_type="application/x-www-form-urlencoded", check=False)
+
+
+def secret_works(server, name, secret):
+    return oauth(server, "introspect", name, secret, token="none").status == 200
 
 
 def test_an_application_is_added_edited_given_a_new_secret_and_deleted(window, server):
@@ -107,6 +111,30 @@ def test_an_application_is_added_edited_given_a_new_secret_and_deleted(window, s
     window.keys(name, "Enter")
     window.wait("!document.querySelector('aside')")
     assert name not in [one["name"] for one in ask(server, "GET", "/v1/apps")["apps"]]
+
+
+@pytest.mark.long
+def test_a_user_revokes_a_sign_in_to_an_application(window, server):
+    name, redirect = new_name("wiki"), "https://wiki.example.org/cb"
+    with Http(server) as http:
+        app = {"name": name, "redirect_uris": [redirect], "everyone": True}
+        secret = http.request("POST", "/v1/apps", app, user=ADMIN).json["client_secret"]
+        cookie = http.request("POST", "/v1/sessions", {"login": ADMIN[0], "password": ADMIN[1]}).header("set-cookie")
+        query = urlencode({"client_id": name, "redirect_uri": redirect, "response_type": "code", "scope": "openid"})
+        location = http.get(f"/oauth/authorize?{query}", cookie=cookie.split(";")[0], check=False).header("location")
+    code = parse_qs(urlsplit(location).query)["code"][0]
+    tokens = oauth(server, "token", name, secret, grant_type="authorization_code", code=code, redirect_uri=redirect).json
+
+    def active():
+        return oauth(server, "introspect", name, secret, token=tokens["access_token"]).json["active"]
+
+    assert active()
+    show(window, "apps")
+    window.click("#me [popovertarget]")
+    window.press("Sessions…")
+    window.click(f"[aria-label='Revoke: Application {name}']")
+    window.wait("!document.querySelector('dialog').innerText.includes(a[0])", name)
+    assert not active()
 
 
 @pytest.mark.long

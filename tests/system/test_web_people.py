@@ -186,7 +186,7 @@ def test_a_person_is_changed_by_the_keyboard_alone(window, roll):
 def test_ticks_say_what_is_saved_or_refused_and_ask_before_an_admin_is_made(window, roll):
     uuid, gone = roll.uuid("tom"), roll.ask("POST", "/v1/groups", {"name": "Gone"})["uuid"]
     window.show(f"people?open={uuid}")
-    window.find("aside .tick")
+    window.find("aside fieldset .tick")
     roll.ask("DELETE", f"/v1/groups/{gone}")
     tick = "Array.from(document.querySelectorAll('.tick')).find((one) => one.innerText.startsWith(a[0])).firstChild"
     window.run(f"const a = arguments; {tick}.click()", "Admin")
