@@ -17,7 +17,8 @@ interface Failure<Item> { item: Item; why: Error }
 interface App {
   name: string; client_id: string; issuer: string; redirect_uris: string[]; after_logout_uris: string[]; groups: string[];
   account: string | null; everyone: boolean; public: boolean; stream: boolean; directory: boolean; require_pkce: boolean;
-  allow_http: boolean; second_factor: boolean; bind_dn?: string; ldap_url?: string; client_secret?: string; warnings: string[];
+  allow_http: boolean; second_factor: boolean; bind_dn?: string; ldap_base?: string; ldap_url?: string;
+  client_secret?: string; warnings: string[];
 }
 type AppType = "web" | "public" | "directory" | "bot";
 interface SigningKey { kid: string; signs_from: string; withdrawn_at: string | null; current: boolean }

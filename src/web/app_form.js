@@ -4,8 +4,8 @@ import { checkbox } from "./panel.js";
 
 /** @type {Record<AppType, [string, string]>} The label and the hint of each type. */
 export const TYPES = {
-  web: ["Web application", "Signs users in with OpenID Connect and keeps a secret on its server."],
-  public: ["Browser or mobile app", "Signs users in with OpenID Connect and PKCE, without a secret."],
+  web: ["Web application", "OpenID Connect, with a secret on its server."],
+  public: ["Browser or mobile app", "OpenID Connect with PKCE, without a secret."],
   directory: ["LDAP client", "Looks up users and groups, and checks passwords."],
   bot: ["Bot", "Reads and sends messages as one account."],
 };
@@ -44,7 +44,8 @@ function admission(about, groups, app) {
   const warning = make("p", "note small", "Registration is open, so anybody can create an account under any unused name and get in.");
   const update = () => {
     list.hidden = all.input.checked;
-    warning.hidden = !all.input.checked || about.registration !== "open";
+    // For a saved application, the server reports this warning itself.
+    warning.hidden = !all.input.checked || !!app?.everyone || about.registration !== "open";
   };
   update();
   return {
@@ -85,7 +86,7 @@ export function appForm(about, groups, app, send, ...more) {
   };
   showFields();
 
-  const nameField = { name: "name", label: "Name", hint: "Also the client ID. Lowercase letters, digits, dots, hyphens and underscores." };
+  const nameField = { name: "name", label: "Name", hint: "Also the client ID. Use a–z, 0–9, “.”, “-” and “_”." };
   return form([...app ? [] : [nameField, make("fieldset", {}, make("legend", {}, "Type"), ...types)], redirects.whole, account, admitted.whole, advanced],
     app ? "Save" : "Add application", (values) => {
       const who = admitted.read();

@@ -42,8 +42,7 @@ function openIdValues(app) {
 }
 
 /** @param {App} app */
-function ldapValues({ bind_dn: bind = "", ldap_url: url }) {
-  const base = bind.replace(/^cn=[^,]*,ou=apps,/, "");
+function ldapValues({ bind_dn: bind, ldap_base: base, ldap_url: url }) {
   return make("section", {}, make("h3", {}, "LDAP"),
     copyList([["Server", url], ["Bind DN", bind], ["Base DN", base], ["Users", `ou=people,${base}`], ["Groups", `ou=groups,${base}`],
       ["User filter", "(objectClass=inetOrgPerson)"], ["Username attribute", "uid"]]),
@@ -51,7 +50,8 @@ function ldapValues({ bind_dn: bind = "", ldap_url: url }) {
 }
 
 /** @param {App} app */
-const warningsOf = (app) => app.warnings.map((text) => make("p", "note small", `${text[0].toUpperCase()}${text.slice(1)}.`));
+const warningsOf = ({ warnings }) => warnings.length && make("ul", "note small form",
+  ...warnings.map((text) => make("li", {}, `${text[0].toUpperCase()}${text.slice(1)}.`)));
 
 // Shows a client secret, which the server does not keep.
 /** @param {App} app */
@@ -68,7 +68,7 @@ async function application({ herald, about }, id, on) {
   const [groups] = await Promise.all([allGroups(herald), entry.read()]);
   const app = () => /** @type {App} */ (entry.now);
   const values = make("div", "form");
-  const draw = () => fill(values, ...warningsOf(app()), typeOf(app()) !== "directory" && openIdValues(app()), app().directory && ldapValues(app()));
+  const draw = () => fill(values, warningsOf(app()), typeOf(app()) !== "directory" && openIdValues(app()), app().directory && ldapValues(app()));
 
   const settings = appForm(about, groups, app(), async (fields) => {
     await entry.save({}, {}, fields);
@@ -94,7 +94,7 @@ async function application({ herald, about }, id, on) {
   draw();
   const whole = panel(on.close, name(id), make("span", "mark", TYPES[typeOf(app())][0]));
   whole.append(values, make("section", {}, make("h3", {}, "Settings"), settings),
-    inRow(!app().public && make("button", { onclick: replaceSecret }, "New secret…"), make("span", "grow"), make("button", { className: "alarm", onclick: remove }, "Delete…")));
+    make("section", "row", !app().public && make("button", { onclick: replaceSecret }, "New secret…"), make("span", "grow"), make("button", { className: "alarm", onclick: remove }, "Delete…")));
   return whole;
 }
 
@@ -111,7 +111,7 @@ function keyList(keys) {
 /** @param {Herald} herald */
 async function signingKeys(herald) {
   const { keys } = await herald.request("GET", "/v1/keys");
-  const shown = make("div", { "aria-live": "polite" }, keys.length ? keyList(keys) : make("p", "soft", "The first key is created with the first application."));
+  const shown = make("div", { "aria-live": "polite" }, keys.length ? keyList(keys) : make("p", "soft", "The first key is created when an application needs it."));
   const now = checkbox("Replace the current key at once", "Only if it has leaked. Applications that cache keys may need a restart.");
   box("Signing keys", shown, keys.length && make("p", "soft", "A new key is published at once and signs after two days. The old key is withdrawn 30 days later."),
     keys.length ? form([now.whole], "Rotate keys", async () => {

@@ -136,7 +136,7 @@ export function form(fields, button, send, ...more) {
     const values = Object.fromEntries(inputs.map((one) => [one.name, one.type === "checkbox" ? one.checked : one.value]));
     // Phone keyboards append a space to a completed word, and logins never contain spaces.
     if (typeof values.login === "string") values.login = values.login.trim();
-    for (const input of inputs) input.removeAttribute("aria-invalid");
+    for (const control of whole.querySelectorAll("[aria-invalid]")) control.removeAttribute("aria-invalid");
     wrong.textContent = "";
     submit.disabled = true;
     const slow = setTimeout(() => (submit.textContent = `${button}…`), 300);
