@@ -174,7 +174,8 @@ def test_the_command_refuses_contradictory_usage(here):
 def test_only_an_admin_who_signed_in_recently_changes_applications(http, server, token, chief, home):
     name, user = add_app(server, everyone=True)["name"], make(http)[1]
     old_browser = browser(http, server, chief, 11)
-    for method, target, body in [("POST", "", {"name": app_name(), "groups": ["unknown"]}), ("PATCH", f"/{name}", {"stream": True}),
+    for method, target, body in [("POST", "", {"name": app_name(), "groups": ["unknown"]}),
+                                 ("PATCH", f"/{name}", {"stream": True}),
                                  ("POST", f"/{name}/secret", None), ("DELETE", f"/{name}", None)]:
         statuses = [http.request(method, "/v1/apps" + target, body, **who).status
                     for who in ({}, {"user": user}, {"token": token}, {"headers": old_browser})]
@@ -267,7 +268,8 @@ def test_modify_and_import_verify_addresses(server, http, token, home):
     run("modify", ann, "--email-verified", "no")
     assert not is_verified(ann)
     users = home / "users.csv"
-    users.write_text(f"login,email,email_verified\n{ann},{ann}@example.org,\n{bob},{bob}@example.org,\n{eve},{eve}@example.org,no\n")
+    users.write_text(f"login,email,email_verified\n{ann},{ann}@example.org,\n"
+                     f"{bob},{bob}@example.org,\n{eve},{eve}@example.org,no\n")
     assert run("import", users, "--update", "--email-verified", "yes").returncode == 0
     assert [is_verified(login) for login in (ann, bob, eve)] == [True, True, False]
 

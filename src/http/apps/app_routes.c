@@ -109,12 +109,12 @@ static bool permit_change(struct call *call) {
 static bool prepare(struct call *call, enum change_kind kind) {
     struct app_refusal refusal;
     struct err err;
-    const struct value *body = NULL;
     if (!permit_change(call) || !begin_write(call, kind)) return false;
     struct change *change = &call->edit->proposal.change;
     if (kind != CHANGE_APP_ADD && !call_if_match(call, change)) return false;
-    if (call->route->takes != TAKES_NOTHING &&
-        (body = value_read(call->worker->parser, call->request->body, &err)) == NULL) {
+    bool has_body = call->route->takes != TAKES_NOTHING;
+    const struct value *body = has_body ? value_read(call->worker->parser, call->request->body, &err) : NULL;
+    if (has_body && body == NULL) {
         call_problem(call, PROBLEM_JSON, err.text, NULL);
         return false;
     }
