@@ -1100,6 +1100,10 @@ paths:
           in: query
           schema: {type: boolean, default: false}
           description: "Return only moderators and muted members."
+        - name: online
+          in: query
+          schema: {type: boolean, default: false}
+          description: "Return only members who are subscribed to rooms right now. A page may be short while `next` is set."
         - name: Herald-Clock
           in: header
           schema: {type: string}
@@ -1115,6 +1119,8 @@ paths:
             application/json:
               schema: {$ref: '#/components/schemas/MemberPage'}
               example: {members: [{uuid: 3f2b8c1e-7a54-4d09-9b6e-2c81d5f0a437, login: alice, name: Alice Smith}], next: null}
+        "403":
+          $ref: '#/components/responses/Problem'
         "404":
           $ref: '#/components/responses/Problem'
         "400":
@@ -1298,6 +1304,10 @@ paths:
       responses:
         "202":
           description: Accepted.
+          headers:
+            Idempotency-Replayed: {$ref: '#/components/headers/Replayed'}
+            Herald-Copies: {$ref: '#/components/headers/Copies'}
+            Herald-Away: {$ref: '#/components/headers/Away'}
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Accepted'}
@@ -1548,6 +1558,8 @@ paths:
       responses:
         "101":
           description: Switching Protocols.
+        "404":
+          $ref: '#/components/responses/Problem'
         "426":
           $ref: '#/components/responses/Problem'
         "400":

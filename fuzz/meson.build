@@ -21,6 +21,7 @@ fuzzers = [
   ['oauth_form', oauth],
   ['oauth_token', oauth],
   ['proxy', net],
+  ['room_cursor', stream],
   ['rooms_file', stream],
   ['session', stream],
   ['since', wire],

@@ -153,7 +153,7 @@ static const char *const more[OPTION_COUNT] = {
         "fills, it grows to `reel_segments` times `reel_segment_size` bytes plus an index, in memory and in "
         "the file `reel` in the data directory. Its contents survive a restart and a change of size. A "
         "client that falls behind by about seven eighths of the buffer is disconnected as a slow consumer. "
-        "Room messages use a second ring buffer of the same size, in the file `rooms`.",
+        "Live-only rooms use a second ring buffer of the same size, which is only in memory.",
     [OPTION_reel_segment_size] =
         "A segment must be at least `max_message` plus 2048 bytes. 0 selects `max_message` plus 64 KiB, with "
         "a minimum of 1 MiB.",

@@ -117,7 +117,9 @@ static int put_request_body(struct buf *out, const struct route *route) {
 }
 
 static int put_answer(struct buf *out, const struct route *route, struct str status, struct str schema) {
-    bool problem = status.ptr[0] >= '4', repeats = status.ptr[0] == '2' && route->prepare != NULL;
+    bool problem = status.ptr[0] >= '4',
+         repeats = status.ptr[0] == '2' &&
+                   (route->prepare != NULL || text_has(route->headers, STR("Idempotency-Key")));
     int rc = buf_printf(out, "        \"%.*s\":\n", (int)status.len, status.ptr);
     if (problem) return rc | buf_append_text(out, "          $ref: '#/components/responses/Problem'\n");
     rc |=

@@ -123,11 +123,11 @@ static const struct route routes[] = {
      .summary = "Delete a group", .about = "Deletes the group. The accounts of its members are not deleted.",
      .gives = "204,404,412"},
     {METHOD_GET, GROUP "/members", WHO_KNOWN, TAKES_NOTHING, JSON_MAX, .handle = groups_members,
-     .limited = true, .query = "limit after flagged", .operation = "listMembers", .tag = "groups",
+     .limited = true, .query = "limit after flagged online", .operation = "listMembers", .tag = "groups",
      .summary = "List group members",
      .about = "Returns a page of members in the order in which they joined. Only members and admins can read "
               "the list.",
-     .gives = "200 MemberPage,404"},
+     .gives = "200 MemberPage,403,404"},
     {METHOD_PUT, MEMBER, WHO_MODERATOR, TAKES_JSON, JSON_MAX, .prepare = groups_put_member,
      .headers = "Idempotency-Key", .operation = "putMember", .tag = "groups",
      .summary = "Add or mute a group member",
@@ -179,7 +179,7 @@ static const struct route routes[] = {
      .about = "Opens a WebSocket on which each text message is one line of the client protocol. The client "
               "receives messages with cursors for resuming, and can publish with `ACTIVITY_MESSAGE` without "
               "a `secret` field.",
-     .gives = "101,426"},
+     .gives = "101,404,426"},
 
     {METHOD_GET, SETTINGS, WHO_READER, TAKES_NOTHING, JSON_MAX, .handle = settings_list,
      .query = "prefix limit after", .operation = "listSettings", .tag = "settings",

@@ -16,7 +16,7 @@
 #include "stream/ring/recent_keys.h"
 #include "stream/ring/reel.h"
 #include "stream/rooms/catch_up.h"
-#include "stream/rooms/live_ring.h"
+#include "stream/rooms/user_presence.h"
 #include "stream/settings.h"
 #include "tree/balance.h"
 
@@ -49,6 +49,7 @@ struct hub {
     struct str server_id;            // the origin in the names of this server's public messages
     struct recent_keys *recent_keys; // the idempotency keys of public messages
     struct live_ring live;           // room messages that are not stored
+    struct user_presence presence;
     struct catch_up_reader catch_up; // reads stored room messages for subscribers that are behind
     char roll
         [HUB_ROLL_SIZE]; // which one this is, for who asks for rooms: the cluster's name, or the server's; under company_lock

@@ -38,8 +38,8 @@ uint64_t publisher_count(struct publisher *publisher, enum command command) {
     return command == COMMAND_ACTIVITY_MESSAGE || command == COMMAND_ROOM_MESSAGE ? ++publisher->messages : 0;
 }
 
-enum publish_progress publish_conclude(const struct sender *sender, const struct message *request,
-                                       struct publish_result result) {
+enum publish_progress publish_report(const struct sender *sender, const struct message *request,
+                                     struct publish_result result) {
     struct publisher *publisher = sender->publisher;
     if (publisher->outstanding > 0) return PUBLISH_WAIT;
     if (result.reason == NULL) result.reason = publish_reason(result.status);
@@ -51,9 +51,9 @@ enum publish_progress publish_conclude(const struct sender *sender, const struct
     return PUBLISH_TAKEN;
 }
 
-enum publish_progress publish_refuse(const struct sender *sender, const struct message *request,
+enum publish_progress publish_finish(const struct sender *sender, const struct message *request,
                                      enum publish_status status) {
-    return publish_conclude(sender, request, (struct publish_result){.status = status});
+    return publish_report(sender, request, (struct publish_result){.status = status});
 }
 
 int publish_respond(const struct publisher *publisher, const struct subscriber *subscriber,
@@ -134,24 +134,24 @@ static enum publish_progress publish_public(struct shard *shard, const struct se
     struct key_claim claim = {0};
     // The protocol lets clients that did not ask for rooms send any extra field, even `to`.
     if (request->has_to && room_subscription_of(sender->subscriber) != NULL)
-        return publish_refuse(sender, request, PUBLISH_MISADDRESSED);
+        return publish_finish(sender, request, PUBLISH_MISADDRESSED);
     enum publish_status status = may_publish_publicly(shard, sender);
     buf_truncate(&shard->frame, 0);
     if (status == PUBLISH_DONE && activity_encode(shard->parser, request, sender->user, &shard->frame) != 0)
         status = PUBLISH_NO_MEMORY;
-    if (status != PUBLISH_DONE) return publish_refuse(sender, request, status);
+    if (status != PUBLISH_DONE) return publish_finish(sender, request, status);
     enum key_status key = request->key.len == 0
                               ? KEY_NEW
                               : recent_keys_claim(hub->recent_keys, &sender->account, request->key,
                                                   buf_str(&shard->frame), loop_now(shard->loop), &claim);
     if (key == KEY_PENDING) return PUBLISH_RETRY;
     if (key == KEY_REUSED || key == KEY_NO_MEMORY)
-        return publish_refuse(sender, request, key == KEY_REUSED ? PUBLISH_KEY_REUSED : PUBLISH_NO_MEMORY);
+        return publish_finish(sender, request, key == KEY_REUSED ? PUBLISH_KEY_REUSED : PUBLISH_NO_MEMORY);
     uint64_t sequence =
         key == KEY_NEW ? append_public(shard, sender, author_of(&sender->account)) : claim.sequence;
     if (key == KEY_NEW && request->key.len > 0) recent_keys_finish(hub->recent_keys, &claim, sequence);
     if (sequence == 0) return PUBLISH_RETRY;
-    return publish_conclude(
+    return publish_report(
         sender, request,
         (struct publish_result){.name = {hub->server_id, sequence}, .repeated = key != KEY_NEW});
 }
@@ -178,7 +178,7 @@ static enum publish_progress delete_public(struct shard *shard, const struct sen
         if (written && !busy) reel_take_back(hub->reel, &frame);
     }
     listeners_leave(&shard->listeners);
-    return busy ? PUBLISH_RETRY : publish_refuse(sender, request, status);
+    return busy ? PUBLISH_RETRY : publish_finish(sender, request, status);
 }
 
 // --- dispatching -------------------------------------------------------------------------------------------
@@ -210,14 +210,14 @@ enum publish_progress publish(struct shard *shard, const struct sender *sender,
 static enum publish_progress refuse_invalid(const struct sender *sender, const struct message *request,
                                             const struct err *err) {
     enum publish_status status = err->code == ERR_MEMORY ? PUBLISH_NO_MEMORY : PUBLISH_INVALID;
-    return publish_conclude(sender, request, (struct publish_result){.status = status, .reason = err->text});
+    return publish_report(sender, request, (struct publish_result){.status = status, .reason = err->text});
 }
 
 static enum publish_progress publish_checked(struct shard *shard, const struct sender *sender,
                                              const struct message *request, uint64_t *wait_ms) {
     const struct uuid *principal = uuid_is_nil(&sender->token) ? &sender->account : &sender->token;
     if (!uuid_is_nil(principal) && shard_has_ended(shard, principal, sender->as_of))
-        return publish_refuse(sender, request, PUBLISH_REVOKED);
+        return publish_finish(sender, request, PUBLISH_REVOKED);
     *wait_ms = shard_rest_ms(shard, *sender->paid_us);
     if (*wait_ms > 0) return PUBLISH_RETRY;
     bool ahead = sender->subscriber != NULL && subscriber_is_ahead(sender->subscriber);
@@ -258,7 +258,7 @@ enum publish_progress stream_publish(struct stream *stream, unsigned worker, con
     if (activity.ptr == NULL || parse_activity(shard, request, activity, &err) == 0)
         progress = publish_checked(shard, sender, request, wait_ms);
     else if (err.code == ERR_LIMIT)
-        progress = publish_refuse(sender, request, PUBLISH_TOO_LONG);
+        progress = publish_finish(sender, request, PUBLISH_TOO_LONG);
     else
         progress = refuse_invalid(sender, request, &err);
     parser_forget(shard->parser);
@@ -300,7 +300,7 @@ enum publish_progress stream_publish_line(struct stream *stream, unsigned worker
     struct message request;
     struct err err;
     if (line.len > shard->settings.max_message)
-        return publish_refuse(sender, &(struct message){.command = COMMAND_INVALID_MESSAGE},
+        return publish_finish(sender, &(struct message){.command = COMMAND_INVALID_MESSAGE},
                               PUBLISH_TOO_LONG);
     enum publish_progress progress = parse_line(shard, line, &named, &request, &err) == 0
                                          ? publish_checked(shard, &named, &request, wait_ms)

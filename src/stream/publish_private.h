@@ -6,9 +6,10 @@
 
 // Reports the result of a request that was decided at once. Returns PUBLISH_WAIT instead while the connection
 // has outstanding requests. `result` needs only the fields that do not come from the request.
-enum publish_progress publish_conclude(const struct sender *sender, const struct message *request,
-                                       struct publish_result result);
-enum publish_progress publish_refuse(const struct sender *sender, const struct message *request,
+enum publish_progress publish_report(const struct sender *sender, const struct message *request,
+                                     struct publish_result result);
+// Like publish_report, for a result that has only a status.
+enum publish_progress publish_finish(const struct sender *sender, const struct message *request,
                                      enum publish_status status);
 // Returns the value for publish_result.number, and counts the request.
 uint64_t publisher_count(struct publisher *publisher, enum command command);

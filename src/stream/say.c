@@ -22,6 +22,22 @@ enum subscribe_result stream_subscribe(struct stream *stream, unsigned worker, s
     return *subscriber != NULL ? SUBSCRIBE_DONE : SUBSCRIBE_FAILED;
 }
 
+// --- presence -------------------------------------------------------------------------------------------
+
+static void on_presence_wanted(struct mail *mail, void *context) {
+    struct stream *stream = context;
+    user_presence_refresh(&stream->hub.presence, (struct presence_wait *)mail, loop_now(stream->loop));
+}
+
+void stream_refresh_presence(struct stream *stream, struct presence_wait *wait) {
+    wait->mail.deliver = on_presence_wanted;
+    mailbox_post(stream->mailbox, &wait->mail);
+}
+
+bool stream_is_online(struct stream *stream, const struct uuid *account) {
+    return user_presence_is_online(&stream->hub.presence, account);
+}
+
 // --- metrics --------------------------------------------------------------------------------------------
 
 void stream_gauges(const struct stream *stream, struct stream_gauges *gauges) {

@@ -18,6 +18,11 @@ enum subscribe_result stream_subscribe(struct stream *stream, unsigned worker, s
                                        const struct room_selection *rooms, const struct uuid *account,
                                        uint64_t as_of, struct subscriber **subscriber);
 
+// Presence (rooms/user_presence.h), from any thread. The caller keeps `wait` until wait->done is delivered.
+struct presence_wait;
+void stream_refresh_presence(struct stream *stream, struct presence_wait *wait);
+bool stream_is_online(struct stream *stream, const struct uuid *account);
+
 // A member's server has connected to the members' port: its first words there, AUTHENTICATE and perhaps more, are no HTTP.
 // Takes `far`. False: nothing was taken. On the worker's thread.
 struct tls_tunnel_end;

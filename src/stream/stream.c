@@ -8,6 +8,7 @@
 
 #include "base/clock.h"
 #include "base/log.h"
+#include "cluster/member.h"
 #include "net/sock.h"
 #include "net/tls_tunnel.h"
 #include "stream/links/peer_cache.h"
@@ -166,7 +167,7 @@ static uint64_t least(uint64_t a, uint64_t b) {
 }
 
 static void stream_arm(struct stream *stream, uint64_t now_ms) {
-    uint64_t when = trunk_deadline(stream->trunk);
+    uint64_t when = least(trunk_deadline(stream->trunk), user_presence_tick(&stream->hub.presence, now_ms));
     if (!stream->draining)
         when = least(when, node_deadline(&stream->node));
     else if (stream->drained != NULL)
@@ -213,6 +214,7 @@ static int hub_open(struct stream *stream, struct workers *workers, struct err *
     secret_random(hub->key.bytes, sizeof hub->key.bytes);
     pthread_mutex_init(&hub->balance_lock, NULL);
     pthread_mutex_init(&hub->company_lock, NULL);
+    user_presence_init(&hub->presence, &hub->live);
     hub->core_mailbox = stream->mailbox;
     hub->core_wake = stream->wake;
     hub->desk = stream->desk;
@@ -350,6 +352,10 @@ void stream_accompany(struct stream *stream, const char *cluster, const struct m
     char others[CLUSTER_NODES_SIZE];
     struct hub *hub = &stream->hub;
     cluster_nodes_of(view, others);
+    hub->presence.other_nodes = 0;
+    // A node of an earlier release would close the link on which it is asked for presence.
+    for (size_t i = 0; i < view->roster.count && proposer_may(stream->proposer, CHANGE_MESSAGE); i++)
+        hub->presence.other_nodes += view->there[i] && strcmp(view->roster.members[i].id, view->self) != 0;
     pthread_mutex_lock(&hub->company_lock);
     (void)str_copy(str_of(others), hub->company, sizeof hub->company);
     (void)str_copy(str_of(cluster), hub->roll, sizeof hub->roll);
@@ -446,6 +452,7 @@ void stream_close(struct stream *stream) {
     wake_close(stream->wake);
     timer_close(stream->timer);
     if (stream->hub.balance != NULL) balance_close(stream->hub.balance);
+    user_presence_fini(&stream->hub.presence);
     live_ring_close(&stream->hub.live);
     recent_keys_close(stream->hub.recent_keys);
     known_close(&stream->hub.known);

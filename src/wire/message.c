@@ -267,7 +267,7 @@ static const struct {
 
 enum need { OPTIONAL, REQUIRED, NULLABLE }; // NULLABLE: it must be there, but may be null
 
-#define MOST_FIELDS 32
+#define MOST_FIELDS 36
 
 #define AT(member) offsetof(struct message, member)
 
@@ -318,6 +318,8 @@ static const struct field {
                                 {"id", AT(message_id), SEQUENCE, OPTIONAL},
                                 {"author", AT(author), ORIGIN, OPTIONAL},
                                 {"stored", AT(stored), STORED, OPTIONAL},
+                                {"group", AT(room_uuid), ORIGIN, OPTIONAL},
+                                {"peer", AT(room_uuid), ORIGIN, OPTIONAL},
                                 {"generation", AT(generation), SEQUENCE, OPTIONAL},
                                 {"activity", AT(activity), OBJECT, REQUIRED},
                                 {"clock", AT(clock), SEQUENCE, OPTIONAL},
@@ -358,7 +360,11 @@ static const struct field {
                         {"missed", AT(missed), MISSED, OPTIONAL},
                         {"gone", AT(gone), NAME, OPTIONAL},
                         {"rooms", AT(rooms), TEXT, OPTIONAL},
-                        {"clock", AT(clock), SEQUENCE, OPTIONAL},
+                        {"group", AT(room_uuid), ORIGIN, OPTIONAL},
+                        {"peer", AT(room_uuid), ORIGIN, OPTIONAL},
+                        {"read", AT(read), SEQUENCE, OPTIONAL},
+                        {"changed", AT(changed), ORIGIN, OPTIONAL},
+                        {"heartbeat", AT(heartbeat), FLAG, OPTIONAL},
                         {"roll", AT(roll), TEXT, OPTIONAL},
                         {"refused", AT(refused), TEXT, OPTIONAL},
                         {"code", AT(code), TEXT, OPTIONAL},
@@ -366,6 +372,7 @@ static const struct field {
                         {"stored", AT(stored), STORED, OPTIONAL},
                         {"key", AT(key), ORIGIN, OPTIONAL},
                         {"edited", AT(edited), NAME, OPTIONAL},
+                        {"name", AT(name), NAME, OPTIONAL},
                         {"message", AT(message_id), SEQUENCE, OPTIONAL},
                         {"to", AT(to), ORIGIN, OPTIONAL},
                         {"with", AT(with), ORIGIN, OPTIONAL},

@@ -68,7 +68,7 @@ int room_write_line(struct buf *out, const struct room_event *event, struct str 
     return json_line_end(&line);
 }
 
-int room_write_sse(struct buf *out, const struct room_event *event) {
+int room_format_sse(struct buf *out, const struct room_event *event) {
     struct json_line line = {.out = out, .start = out->len};
     switch (event->kind) {
     case ROOM_EVENT_MESSAGE:

@@ -37,7 +37,7 @@ struct room_event {
 // Appends the event as a line for TCP and WebSocket clients.
 int room_write_line(struct buf *out, const struct room_event *event, struct str cursor);
 // Appends the `event` and `data` fields of a Server-Sent Event, and the blank line that ends it.
-int room_write_sse(struct buf *out, const struct room_event *event);
+int room_format_sse(struct buf *out, const struct room_event *event);
 
 struct room_refusal {
     const char *reason, *code;

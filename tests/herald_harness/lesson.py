@@ -138,7 +138,7 @@ class Lesson:
         if visit is None or visit.closed or visit.outside or not visit.is_in or life.cursor is None:
             return
         after = [of[kind] for of in (visit.last, visit.said) for kind in {False, private} if kind in of]
-        self.words.append(Word(to, int(life.cursor.rpartition("-")[2], 16), after))
+        self.words.append(Word(to, self.clock, after))
         visit.said[private] = len(self.words) - 1
         kind = {"command": "ROOM_MESSAGE", "to": to} if private else {"command": "ACTIVITY_MESSAGE"}
         activity = {"n": len(self.words) - 1, "text": PRIVATE if private else "for all"}

@@ -204,7 +204,8 @@ def test_there_are_captures_and_every_block_of_exchanges_is_one():
 COMMANDS = dict(re.findall(r"X\((\w+), (\w+)\)", MESSAGE_H))  # command: the side that may send it
 TYPES = {"TEXT": "string", "PORT": "port", "LOAD": "load", "VERSION": "whole number", "OBJECT": "object",
          "OBJECT_OR_TEXT": "object or a string that holds one", "ORIGIN": "string", "SEQUENCE": "whole number",
-         "GREETING": "object", "HINTS": "array", "RUNS": "array", "FLAG": "boolean", "NAME": "array", "MISSED": "array"}
+         "GREETING": "object", "HINTS": "array", "RUNS": "array", "FLAG": "boolean", "NAME": "array", "MISSED": "array",
+         "STORED": "whole number or false"}
 
 
 def section(title, text):
@@ -239,7 +240,7 @@ def written():
     found = {}
     for name in re.findall(r"(?m)^int (message_write_\w+|room_write_\w+|activity_encode|activity_envelope)\(", MESSAGE_H):
         body = bodies[name]
-        for helper in ("put_identity", "put_anew", "json_line_runs", "end_with"):
+        for helper in ("put_identity", "put_anew", "json_line_runs", "put_message"):
             body = body.replace(f"{helper}(", bodies[helper])
         members = re.findall(r'line, "(\w+)"', body) + re.findall(r'\\"(\w+)\\":', body)
         commands = set(re.findall(r"COMMAND_([A-Z_]+)", body))
@@ -255,7 +256,8 @@ def test_the_source_is_read_rightly():
     """The following tests would prove nothing if the source were parsed wrongly."""
     assert len(COMMANDS) == MESSAGE_H.split("#define COMMANDS(X)")[1].split("enum command")[0].count("X(")
     assert set(decoded()) == set(COMMANDS) - {"LOGOUT"}
-    assert decoded()["LOGIN"] == {"username": ("string", "yes"), "secret": ("string", "no"), "since": ("string", "no")}
+    assert decoded()["LOGIN"] == {"username": ("string", "yes"), **dict.fromkeys(("secret", "since", "rooms", "to", "with"),
+                                                                                 ("string", "no"))}
     writers = written()
     assert len(writers) >= 10
     assert writers["message_write_authenticate"] == ({"AUTHENTICATE"}, {"secret", "herald", "version", "id", "resume"})

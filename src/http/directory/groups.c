@@ -8,6 +8,7 @@
 #include "http/fields.h"
 #include "http/handlers.h"
 #include "http/json_entries.h"
+#include "http/messaging/online.h"
 #include "http/signin/credentials.h"
 #include "store/directory.h"
 #include "store/rooms.h"
@@ -242,17 +243,34 @@ static bool see_members(struct call *call) {
     return see(call, found, &group, &err);
 }
 
+struct online_page {
+    struct page *page;
+    struct stream *stream;
+    unsigned left; // the number of members that still fit
+};
+
+static bool add_if_online(const struct account *account, const struct membership *membership, void *context) {
+    struct online_page *online = context;
+    online->page->last = membership->joined;
+    if (!stream_is_online(online->stream, &account->uuid)) return true;
+    return add_member(account, membership, online->page) && --online->left > 0;
+}
+
 void groups_members(struct call *call) {
     struct page page = {0};
     unsigned limit;
     struct err err;
-    bool flagged;
-    if (!call_switch(call, "flagged", &flagged) || !see_members(call) ||
+    bool flagged, online;
+    if (!call_switch(call, "flagged", &flagged) || !call_switch(call, "online", &online) ||
+        !see_members(call) || (online && !online_prepare(call)) ||
         !begin_page(call, "members", &page, &limit))
         return;
-    int count = (flagged ? store_flagged_members : store_members)(call->worker->store, &call->target,
-                                                                  page.last, limit, add_member, &page, &err);
-    end_page(call, &page, count, limit, &err);
+    struct online_page filtered = {.page = &page, .stream = call->worker->stream, .left = limit};
+    if (online) limit = ONLINE_SCAN_MAX;
+    int count = (flagged ? store_flagged_members : store_members)(
+        call->worker->store, &call->target, page.last, limit, online ? add_if_online : add_member,
+        online ? (void *)&filtered : &page, &err);
+    end_page(call, &page, count >= 0 && filtered.left == 0 ? (int)limit : count, limit, &err);
 }
 
 // --- writing ----------------------------------------------------------------------------------------------

@@ -53,7 +53,7 @@ static int write_gone(struct buf *out, const struct subscriber_thing *thing) {
 // subscriber_write
 static int write_event(struct buf *out, const struct subscriber_thing *thing) {
     int rc = buf_append_text(out, "id: ") | buf_append_str(out, thing->cursor) | buf_append_text(out, "\n");
-    if (thing->room_event != NULL) return rc | room_write_sse(out, thing->room_event);
+    if (thing->room_event != NULL) return rc | room_format_sse(out, thing->room_event);
     switch (thing->kind) {
     case SUBSCRIBER_PLACE: return rc | buf_append_text(out, "retry: 1000\n\n");
     case SUBSCRIBER_ACTIVITY: return rc | write_heard(out, thing);

@@ -4,6 +4,7 @@
 #include "http/call_answer.h"
 #include "http/call_read.h"
 #include "http/signin/credentials.h"
+#include "stream/rooms/room_lookup.h"
 
 static bool read_parameter(struct call *call, const char *parameter, struct room_name *name, bool *found) {
     struct str value;
@@ -35,12 +36,9 @@ bool room_name_read(struct call *call, struct room_name *name) {
 
 int room_name_find(const struct room_name *name, struct store *store, struct room_view *view,
                    struct err *err) {
-    struct room_ref room;
-    int found = name->direct ? store_peer_named(store, str_of(name->text), &room, err)
-                             : store_room_named(store, str_of(name->text), &room, err);
-    if (found == 1) found = store_room_view(store, &name->reader, &room, view, err);
-    // An empty conversation would prove that the other account exists.
-    return found == 1 ? view->number != ROOM_UNUSED || name->sees_directory : found;
+    struct str text = str_of(name->text), none = {0};
+    return room_lookup(store, &name->reader, name->direct ? none : text, text, !name->sees_directory, view,
+                       err);
 }
 
 void room_name_refuse(struct call *call, bool direct) {

@@ -359,6 +359,7 @@ static int shard_fill(struct shard *shard, struct err *err) {
     shard->rooms = (struct room_feed){.listeners = &shard->listeners,
                                       .proposer = shard->hub->proposer,
                                       .live = &shard->hub->live,
+                                      .presence = &shard->hub->presence,
                                       .catch_up = &shard->hub->catch_up,
                                       .mailbox = shard->mailbox,
                                       .settings = settings,

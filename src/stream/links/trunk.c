@@ -289,7 +289,8 @@ static bool cable_rooms(struct cable *cable, const struct message *message, uint
     enum live_result result =
         live_ring_receive(&stream->hub.live, cable->id, trunk->parser, message, &trunk->frame);
     cable->choked |= result == LIVE_NO_MEMORY;
-    trunk->appended |= result == LIVE_TAKEN;
+    trunk->appended |= result == LIVE_APPENDED;
+    if (result == LIVE_APPENDED) user_presence_receive(&stream->hub.presence, message, now_ms);
     return result != LIVE_BUSY;
 }
 

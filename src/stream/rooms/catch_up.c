@@ -13,8 +13,7 @@
 bool room_filter_selects(const struct room_filter *filter, const struct room_ref *room) {
     if (room->direct && filter->no_direct) return false;
     if (filter->single)
-        return room->direct == filter->room.direct &&
-               memcmp(&room->uuid, &filter->room.uuid, sizeof room->uuid) == 0;
+        return room->direct == filter->room.direct && uuid_equal(&room->uuid, &filter->room.uuid);
     return filter->scope == ROOMS_ALL || (!room->direct && !room_is_general(&room->uuid));
 }
 

@@ -74,7 +74,7 @@ static void fan_out(struct room_feed *feed, const struct room_event *event, cons
     } else if (!uuid_is_nil(&audience->group)) {
         offer_to_group(&broadcast, audience->clock);
     } else {
-        bool to_self = memcmp(&audience->pair[0], &audience->pair[1], sizeof *audience->pair) == 0;
+        bool to_self = uuid_equal(&audience->pair[0], &audience->pair[1]);
         for (unsigned side = to_self ? 1 : 0; side < 2; side++) {
             delivery_unref(broadcast.delivery);
             broadcast.delivery = NULL;

@@ -7,9 +7,9 @@
 
 #include "cluster/propose.h"
 #include "stream/rooms/catch_up.h"
-#include "stream/rooms/live_ring.h"
 #include "stream/rooms/rooms_seats.h"
 #include "stream/rooms/subscription.h"
+#include "stream/rooms/user_presence.h"
 #include "stream/settings.h"
 
 // A live message from another node waits this long for the database revision at which it was published.
@@ -20,6 +20,7 @@ struct room_feed {
     struct listeners *listeners;
     struct proposer *proposer;
     struct live_ring *live;
+    struct user_presence *presence;
     struct catch_up_reader *catch_up;
     struct mailbox *mailbox;
     const struct stream_settings *settings;

@@ -48,12 +48,12 @@ enum live_result live_ring_receive(struct live_ring *ring, uint32_t link, struct
                                    const struct message *message, struct buf *scratch) {
     struct live_header header;
     // A node of an earlier release keeps its room messages in its own file, and imports them when it is upgraded.
-    if (!room_read_live(message, &header) || header.run == ring->run) return LIVE_TAKEN;
+    if (!room_read_live(message, &header) || header.run == ring->run) return LIVE_DROPPED;
     uint64_t *latest = latest_sequence(ring, header.run);
-    if (message->sequence <= *latest) return LIVE_TAKEN;
+    if (message->sequence <= *latest) return LIVE_DROPPED;
     if (live_frame_write(scratch, &header, parser, message, activity_user(message)) != 0)
         return LIVE_NO_MEMORY;
-    if (scratch->len > ring->frame_max) return LIVE_TAKEN; // The sender's node has a larger max_message.
+    if (scratch->len > ring->frame_max) return LIVE_DROPPED; // The sender's node has a larger max_message.
     struct reel_frame frame = {.bytes = buf_str(scratch),
                                .source = link,
                                .origin = OTHER_ORIGIN,
@@ -61,7 +61,7 @@ enum live_result live_ring_receive(struct live_ring *ring, uint32_t link, struct
                                .at_ms = message->at_ms};
     if (reel_append(ring->reel, &frame) == REEL_BUSY) return LIVE_BUSY;
     *latest = message->sequence;
-    return LIVE_TAKEN;
+    return LIVE_APPENDED;
 }
 
 int live_frame_forward(void *context, struct buf *out, const struct link_output *way,

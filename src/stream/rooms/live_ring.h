@@ -34,8 +34,9 @@ int live_frame_write(struct buf *frame, const struct live_header *header, struct
 struct str live_frame_read(const struct reel_frame *frame, struct live_header *header);
 
 enum live_result {
-    LIVE_TAKEN, // The message was appended, or deliberately dropped.
-    LIVE_BUSY,  // Nothing happened; pass the same message again later.
+    LIVE_APPENDED,
+    LIVE_DROPPED, // The message is a duplicate, too long, or from an earlier release.
+    LIVE_BUSY,    // Nothing happened; pass the same message again later.
     LIVE_NO_MEMORY,
 };
 // Appends a ROOM_BROADCAST that arrived on a link to another node. Main thread only.

@@ -2,18 +2,18 @@
 #include "stream/rooms/room_lookup.h"
 
 int room_is_reachable(struct store *store, const struct uuid *account, const struct room_view *view,
-                      bool private_directory) {
+                      bool private_directory, struct err *err) {
     struct account user;
     if (!private_directory || !view->ref.direct || view->number != ROOM_UNUSED) return 1;
-    int found = store_find_uuid(store, account, &user, NULL, NULL);
+    int found = store_find_uuid(store, account, &user, NULL, err);
     return found == 1 ? user.admin : found;
 }
 
 int room_lookup(struct store *store, const struct uuid *account, struct str to, struct str with,
-                bool private_directory, struct room_view *view) {
+                bool private_directory, struct room_view *view, struct err *err) {
     struct room_ref room;
-    int found = to.ptr != NULL ? store_room_named(store, to, &room, NULL)
-                               : store_peer_named(store, with, &room, NULL);
-    if (found == 1) found = store_room_view(store, account, &room, view, NULL);
-    return found == 1 ? room_is_reachable(store, account, view, private_directory) : found;
+    int found =
+        to.ptr != NULL ? store_room_named(store, to, &room, err) : store_peer_named(store, with, &room, err);
+    if (found == 1) found = store_room_view(store, account, &room, view, err);
+    return found == 1 ? room_is_reachable(store, account, view, private_directory, err) : found;
 }

@@ -6,8 +6,8 @@
 
 // Finds a room that the account can read. `to` applies if its pointer is not NULL, and otherwise `with`.
 int room_lookup(struct store *store, const struct uuid *account, struct str to, struct str with,
-                bool private_directory, struct room_view *view);
+                bool private_directory, struct room_view *view, struct err *err);
 // If only admins may look up users (`private_directory`), only admins can start a direct conversation. Other
 // users could otherwise find out which accounts exist.
 int room_is_reachable(struct store *store, const struct uuid *account, const struct room_view *view,
-                      bool private_directory);
+                      bool private_directory, struct err *err);

@@ -109,7 +109,7 @@ static enum publish_progress submit(struct shard *shard, const struct sender *se
     struct publisher *publisher = sender->publisher;
     struct str key = request->key, value = change->value;
     struct pending_request *pending = malloc(sizeof *pending + key.len + value.len);
-    if (pending == NULL) return publish_refuse(sender, request, PUBLISH_NO_MEMORY);
+    if (pending == NULL) return publish_finish(sender, request, PUBLISH_NO_MEMORY);
     memset(pending, 0, sizeof *pending);
     if (key.len > 0) memcpy(pending->text, key.ptr, key.len);
     memcpy(pending->text + key.len, value.ptr, value.len);
@@ -168,7 +168,7 @@ static struct target check_in_database(struct shard *shard, const struct message
     if (found == 1) target.outcome = store_may_post(seats->store, change, &view, NULL);
     if (target.outcome == OUTCOME_DONE)
         found = room_is_reachable(seats->store, &change->message.author, &view,
-                                  shard->settings.private_directory);
+                                  shard->settings.private_directory, NULL);
     if (found != 1) target.outcome = found == 0 ? OUTCOME_ABSENT : OUTCOME_FAILED;
     seats_release(seats);
     room->direct = request->to.ptr == NULL;
@@ -205,14 +205,14 @@ static enum publish_progress post_live(struct shard *shard, const struct sender 
                                  .run = live->run};
     // Nodes of an earlier release would close the link on which such a message arrives.
     if (!proposer_may(shard->hub->proposer, CHANGE_MESSAGE))
-        return publish_conclude(sender, request,
-                                (struct publish_result){.status = PUBLISH_UNAVAILABLE, .reason = UPGRADING});
+        return publish_report(sender, request,
+                              (struct publish_result){.status = PUBLISH_UNAVAILABLE, .reason = UPGRADING});
     if (sender->publisher->outstanding > 0) return PUBLISH_WAIT;
     memcpy(shard->frame.data, &header, sizeof header);
     struct reel_frame frame = {.bytes = buf_str(&shard->frame), .at_ms = (uint64_t)clock_wall_ms()};
     if (reel_append(live->reel, &frame) == REEL_BUSY) return PUBLISH_RETRY;
     shard->appended = true;
-    return publish_conclude(sender, request, (struct publish_result){.status = PUBLISH_DONE});
+    return publish_report(sender, request, (struct publish_result){.status = PUBLISH_DONE});
 }
 
 // Encodes the request's activity into shard->frame, and makes it the change's value. Returns -1 if out of memory.
@@ -230,11 +230,11 @@ static enum publish_progress post(struct shard *shard, const struct sender *send
     bool allowed = target.outcome == OUTCOME_DONE || target.outcome == OUTCOME_LIVE_ONLY;
     // A retry gets the first result even if the sender has lost permission since, so only the log can refuse it.
     bool may_be_retry = request->key.len > 0 && target.exists && target.outcome != OUTCOME_FAILED;
-    if (!allowed && !may_be_retry) return publish_refuse(sender, request, status_of(change, target.outcome));
+    if (!allowed && !may_be_retry) return publish_finish(sender, request, status_of(change, target.outcome));
     if (set_activity(shard, sender, request, change) != 0)
-        return publish_refuse(sender, request, PUBLISH_NO_MEMORY);
+        return publish_finish(sender, request, PUBLISH_NO_MEMORY);
     bool stores = target.outcome != OUTCOME_LIVE_ONLY && change->value.len <= STORED_MESSAGE_MAX;
-    if (!allowed && !stores) return publish_refuse(sender, request, status_of(change, target.outcome));
+    if (!allowed && !stores) return publish_finish(sender, request, status_of(change, target.outcome));
     uint64_t paid_us = *sender->paid_us;
     publish_charge(shard, sender, change->value.len, target.members);
     if (stores) message_change_set_key(change, request->key);
@@ -249,8 +249,8 @@ static enum publish_progress post(struct shard *shard, const struct sender *send
 static enum publish_progress edit(struct shard *shard, const struct sender *sender,
                                   const struct message *request, struct change *change) {
     if (set_activity(shard, sender, request, change) != 0)
-        return publish_refuse(sender, request, PUBLISH_NO_MEMORY);
-    if (change->value.len > STORED_MESSAGE_MAX) return publish_refuse(sender, request, PUBLISH_TOO_LARGE);
+        return publish_finish(sender, request, PUBLISH_NO_MEMORY);
+    if (change->value.len > STORED_MESSAGE_MAX) return publish_finish(sender, request, PUBLISH_TOO_LARGE);
     publish_charge(shard, sender, change->value.len, UINT64_MAX);
     return submit(shard, sender, request, change);
 }
@@ -275,7 +275,7 @@ static enum publish_progress change_message(struct shard *shard, const struct se
                                             const struct message *request, struct change *change) {
     if (!message_change_set_name(change, request->name.id, request->name.last) ||
         (sender->no_direct && !covers_message(shard, &request->name)))
-        return publish_refuse(sender, request, PUBLISH_NO_MESSAGE);
+        return publish_finish(sender, request, PUBLISH_NO_MESSAGE);
     if (change->kind == CHANGE_EDIT) return edit(shard, sender, request, change);
     if (sender->admin && uuid_is_nil(&sender->token)) {
         change->person = sender->account;
@@ -286,26 +286,23 @@ static enum publish_progress change_message(struct shard *shard, const struct se
 }
 
 static enum publish_progress mark_read(struct shard *shard, const struct sender *sender,
-                                       const struct message *request, struct change *change) {
+                                       const struct message *request) {
     struct seats *seats = &shard->rooms.seats;
     struct read_marker marker = {.account = sender->account, .id = request->message_id};
     struct room_view view;
     bool direct = request->to.ptr == NULL;
-    if (seats_hold(seats) != 0) return publish_refuse(sender, request, PUBLISH_UNAVAILABLE);
+    if (seats_hold(seats) != 0) return publish_finish(sender, request, PUBLISH_UNAVAILABLE);
     int found = room_lookup(seats->store, &sender->account, request->to, request->with,
-                            shard->settings.private_directory, &view);
+                            shard->settings.private_directory, &view, NULL);
     seats_release(seats);
     if (found != 1)
-        return publish_refuse(sender, request,
+        return publish_finish(sender, request,
                               found < 0 ? PUBLISH_UNAVAILABLE
                               : direct  ? PUBLISH_NO_USER
                                         : PUBLISH_NO_GROUP);
     marker.room = view.ref;
-    buf_truncate(&shard->frame, 0);
-    if (read_marker_append(&shard->frame, &marker) != 0)
-        return publish_refuse(sender, request, PUBLISH_NO_MEMORY);
-    change->value = buf_str(&shard->frame);
-    return submit(shard, sender, request, change);
+    bool accepted = proposer_mark_read(shard->hub->proposer, &marker);
+    return publish_finish(sender, request, accepted ? PUBLISH_DONE : PUBLISH_UNAVAILABLE);
 }
 
 static enum change_kind kind_of(enum command command) {
@@ -324,16 +321,15 @@ enum publish_progress room_publish(struct shard *shard, const struct sender *sen
     struct change change;
     if (!may_propose(shard, sender->publisher)) return PUBLISH_WAIT;
     if (is_anonymous(sender) && !(kind == CHANGE_ERASE && sender->admin))
-        return publish_refuse(sender, request,
+        return publish_finish(sender, request,
                               names_message ? PUBLISH_NO_MESSAGE
                               : direct      ? PUBLISH_NO_USER
                                             : PUBLISH_NO_GROUP);
-    if (direct && sender->no_direct) return publish_refuse(sender, request, PUBLISH_FORBIDDEN);
+    if (direct && sender->no_direct) return publish_finish(sender, request, PUBLISH_FORBIDDEN);
     message_change_init(&change, (int)kind, clock_wall_us());
     change.message.author = sender->account;
     change.credential = sender->credential;
     change.admin = sender->token;
     if (names_message) return change_message(shard, sender, request, &change);
-    return kind == CHANGE_READ ? mark_read(shard, sender, request, &change)
-                               : post(shard, sender, request, &change);
+    return kind == CHANGE_READ ? mark_read(shard, sender, request) : post(shard, sender, request, &change);
 }

@@ -50,8 +50,7 @@ static bool queue_is_empty(const struct room_subscription *subscription) {
 }
 
 static bool is_own_message(const struct room_subscription *subscription, const struct room_event *event) {
-    return event->kind == ROOM_EVENT_MESSAGE &&
-           memcmp(&event->author, &subscription->filter.account, sizeof event->author) == 0;
+    return event->kind == ROOM_EVENT_MESSAGE && uuid_equal(&event->author, &subscription->filter.account);
 }
 
 static bool is_owed(const struct room_subscription *subscription, const struct room_event *event) {
@@ -366,6 +365,7 @@ static void detach(struct room_subscription *subscription) {
     if (person == NULL) return;
     DL_DELETE2(person->subscriptions, subscription, same_prev, same_next);
     DL_DELETE2(subscription->feed->all, subscription, prev, next_all);
+    user_presence_leave(subscription->feed->presence, &person->account);
     seats_leave(&subscription->feed->seats, person);
     subscription->person = NULL;
 }
@@ -392,7 +392,7 @@ static int select_room(struct room_subscription *subscription, const struct room
     struct room_view view;
     if (selection->to.ptr == NULL && selection->no_direct) return 0;
     int found = room_lookup(feed->seats.store, &subscription->filter.account, selection->to, selection->with,
-                            feed->settings->private_directory, &view);
+                            feed->settings->private_directory, &view, NULL);
     if (found == 1) subscription->filter.room = view.ref;
     return found;
 }
@@ -410,6 +410,7 @@ static enum subscribe_result attach(struct room_subscription *subscription,
         found = select_room(subscription, selection);
     if (found == 1 && feed->all == NULL && room_feed_start(feed, history, NULL) != 0) found = -1;
     seats_release(seats);
+    if (found == 1 && user_presence_enter(feed->presence, &person->account) != 0) found = -1;
     if (found != 1) return found == 0 ? SUBSCRIBE_NO_ROOM : SUBSCRIBE_FAILED;
     subscription->person = person;
     subscription->changes = seats->clock;
@@ -504,8 +505,7 @@ int room_subscription_switch(struct room_subscription *subscription, const struc
                              uint64_t as_of) {
     struct history_state history;
     subscription->as_of = as_of;
-    if (subscription->stopped || memcmp(account, &subscription->filter.account, sizeof *account) == 0)
-        return 0;
+    if (subscription->stopped || uuid_equal(account, &subscription->filter.account)) return 0;
     detach(subscription);
     queue_clear(subscription, true);
     subscription->filter.account = *account;

@@ -1,0 +1,42 @@
+// Prepares a request for the members of a room that are online. See online.h.
+#include "http/messaging/online.h"
+
+#include "http/call_answer.h"
+#include "store/rooms.h"
+#include "stream/rooms/user_presence.h"
+
+#include <stdlib.h>
+
+// Presence is private to a room, so an admin must also be a member.
+static bool permit_member(struct call *call) {
+    struct room_view view;
+    struct err err;
+    int member = call->asker != ASKER_ACCOUNT
+                     ? 0
+                     : store_room_view(worker_store(call->worker), &call->account.uuid,
+                                       &(struct room_ref){.uuid = call->target}, &view, &err);
+    if (member < 0) call_broken(call, &err);
+    if (member == 0)
+        call_problem(call, PROBLEM_FORBIDDEN,
+                     "only the members of a room can see who is online; join it first", "online");
+    return member == 1;
+}
+
+bool online_prepare(struct call *call) {
+    if (call->worker->draining) {
+        call_problem(call, PROBLEM_STOPPING, "use another server, or try again later", NULL);
+        return false;
+    }
+    if (!permit_member(call)) return false;
+    if (call->kept != NULL) return true;
+    struct presence_wait *wait = malloc(sizeof *wait);
+    if (wait == NULL) {
+        call_problem(call, PROBLEM_BUSY, "the server is out of memory; try again later", NULL);
+        return false;
+    }
+    *wait = (struct presence_wait){.home = call->worker->mailbox, .done = &call->mail};
+    call->kept = wait;
+    call->forget = free;
+    stream_refresh_presence(call->worker->stream, wait);
+    return false;
+}

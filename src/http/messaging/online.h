@@ -1,0 +1,10 @@
+// The parameter `online` of a group's member list, which shows presence (stream/rooms/user_presence.h).
+#pragma once
+
+#include "http/call.h"
+
+#define ONLINE_SCAN_MAX 10000u // members that are examined for one page
+
+// Checks that the client is a member of the room call->target, and brings presence up to date. Returns false if it
+// has responded, or if the request waits and its handler will run again.
+bool online_prepare(struct call *call);
