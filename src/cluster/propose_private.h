@@ -15,11 +15,11 @@ struct proposer {
     pthread_t thread;
 
     // Fields of the storage thread.
-    bool warming;                           // some accounts may not have been offered to the cache yet
     uint64_t warmed;                        // the accounts created up to this revision have been offered
     uint64_t tidy_us;                       // when to tidy the search index; UINT64_MAX if it is tidy
     uint64_t space_warning_us;              // earliest next warning about a shortage of space
     uint64_t together, pause_us, gather_us; // how long to wait for a larger batch; see gather
+    bool warming;                           // some accounts may not have been offered to the cache yet
     bool failing;                           // `trouble` is not empty
     bool refusing;                          // a failure of the local disk has been logged
 
@@ -27,14 +27,14 @@ struct proposer {
     pthread_cond_t filled; // signalled when `wanted` is reached, and for `news` and `closing`
     struct propose_queue queue;
     struct marker_queue markers;
-    uint64_t wanted; // number of proposals that the storage thread waits for; 0 if it is not waiting
-    bool closing, news;
+    uint64_t wanted;     // number of proposals that the storage thread waits for; 0 if it is not waiting
     struct task *task;   // work for the storage thread that another thread waits for, or NULL
     pthread_cond_t done; // signalled when the task has ended
     char trouble[240];
     char older[PROPOSER_WHY]; // names the node that limits `level`; empty if there is none or it is unknown
-    atomic_bool congested;    // a copy of queue_is_congested
-    _Atomic uint64_t outcomes[OUTCOME_UNKNOWN + 1];
+    bool closing, news;
+    atomic_bool congested; // a copy of queue_is_congested
     _Atomic uint8_t level;
+    _Atomic uint64_t outcomes[OUTCOME_UNKNOWN + 1];
     _Atomic uint64_t log_bytes; // see proposer_note_log_size
 };

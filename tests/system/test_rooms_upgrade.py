@@ -1,0 +1,227 @@
+"""Upgrading from the release that kept room messages in the ring buffer file `rooms`.
+
+The quick tests use the data that this release left in tests/released. The long ones build and run it."""
+
+import itertools
+import lzma
+import shutil
+import sqlite3
+import struct
+import threading
+
+import pytest
+from herald_harness import binary, eventually
+from herald_harness.cluster import Cluster, needs_etcd
+from herald_harness.earlier import LEVEL_4, earlier
+from herald_harness.places import Volume
+from herald_harness.released import RELEASED
+from herald_harness.room_requests import await_texts, history, path_of, publish, request, settled, texts
+from herald_harness.rooms import Person, Pupil, School
+from test_cluster_stream import await_tree
+from test_cluster_upgrade import upgrade
+
+BOB, CAROL = Person("bob", "bob-password", ""), Person("carol", "carol-password", "")
+RECORDED = ["room one", "room two", "room three"]
+IMPORTED = "imported the room messages of the previous release"
+REJECTED = "cannot import some room messages of the previous release; their file is no longer used"
+FLOOR_AT = 192  # the offset in the file's header of the position before which frames belong to an earlier generation
+
+
+def recorded(data):
+    """Copies the recorded data directory, and returns the contents of its file `rooms`."""
+    source = RELEASED / "f3cb9a8" / "stopped" / "data"
+    data.mkdir(mode=0o700, exist_ok=True)
+    shutil.copy(source / "state.db", data)
+    rooms = lzma.decompress((source / "rooms.xz").read_bytes())
+    (data / "rooms").write_bytes(rooms)
+    return rooms
+
+
+def contents(server):
+    return [message["activity"]["object"]["content"] for message in history(server, CAROL, "to=7b")]
+
+
+def test_messages_are_imported_once_with_their_names_and_authors(start, tmp_path):
+    """The directory is a copy, and the server has other options than the one that wrote it."""
+    data = tmp_path / "data"
+    rooms = recorded(data)
+    server = start(data=data)
+    messages = history(server, CAROL, "to=7b")
+    assert contents(server) == RECORDED and not list(data.glob("rooms*"))
+    assert all(message["name"][0].endswith(".rooms") and message["name"][0] != "log.rooms" for message in messages)
+    assert request(server, CAROL, "DELETE", path_of(messages[1]["name"]))[0] == 404
+    assert request(server, BOB, "DELETE", path_of(messages[1]["name"]))[0] == 204
+    server.kill()
+    (data / "rooms.import").write_bytes(rooms)  # The server was killed before it had removed the file.
+    assert history(start(data=data), CAROL, "to=7b") == [messages[0], messages[2]] and not list(data.glob("rooms*"))
+
+
+def damage_frame(data, rooms):
+    (data / "rooms").write_bytes(rooms.replace(b"room two", b"room tw0"))
+
+
+def truncate(data, rooms):
+    (data / "rooms").write_bytes(rooms[:rooms.index(b"room three")])
+
+
+def damage_header(data, rooms):
+    (data / "rooms").write_bytes(b"x" + rooms[1:])
+
+
+def start_new_epoch(data, _rooms):
+    database = sqlite3.connect(data / "state.db", isolation_level=None)
+    database.execute("UPDATE meta SET epoch = epoch + 1")
+    database.close()
+
+
+@pytest.mark.parametrize("harm, expected, cause", [
+    (damage_frame, ["room one", "room three"], "1 messages are damaged"),
+    (truncate, RECORDED[:2], "1 messages are damaged"),
+    (damage_header, [], "header is damaged"),
+    (start_new_epoch, [], "before a restore or a recovery"),
+], ids=lambda value: getattr(value, "__name__", ""))
+def test_what_cannot_be_imported_is_reported_and_its_file_is_kept(start, tmp_path, harm, expected, cause):
+    data = tmp_path / "data"
+    harm(data, recorded(data))
+    before = (data / "rooms").read_bytes()
+    server = start(data=data)
+    server.wait_log(cause, msg=REJECTED)
+    assert contents(server) == expected
+    assert [file.name for file in data.glob("rooms*")] == ["rooms.rejected"] and (data / "rooms.rejected").read_bytes() == before
+
+
+def test_frames_of_an_earlier_generation_are_skipped(start, tmp_path):
+    data = tmp_path / "data"
+    rooms = bytearray(recorded(data))
+    struct.pack_into("=Q", rooms, FLOOR_AT, 1 << 32 | 1)  # just after the start of the first frame
+    (data / "rooms").write_bytes(rooms)
+    assert contents(start(data=data)) == RECORDED[1:]
+
+
+def test_an_import_waits_for_disk_space(start, tmp_path):
+    volume = start.keep(Volume(tmp_path / "data", "64m"))
+    data = volume.inside()
+    recorded(data)
+    (data / "filler").write_bytes(bytes(shutil.disk_usage(data).free - (6 << 20)))
+    server = start(data=volume.directory, under=volume.under)
+    server.wait_log("cannot import the room messages of the previous release yet")
+    assert contents(server) == [] and (data / "rooms.import").exists()
+    volume.empty()
+    server.wait_log(msg=IMPORTED, seconds=30)
+    assert contents(server) == RECORDED
+
+
+@needs_etcd
+def test_the_first_start_after_the_upgrade_can_bootstrap_a_cluster(start, tmp_path):
+    recorded(tmp_path / "member0")
+    node = Cluster(start, tmp_path).found()
+    node.wait_log(msg=IMPORTED)
+    assert contents(node) == RECORDED
+
+
+# --- with the released program ---------------------------------------------------------------------------------------
+
+def post_to_old(server, person, text):
+    assert settled(server, person, "POST", "/v1/activities?to=team", {"text": text})[0] == 202
+
+
+def names_at_old(server, person, count):
+    """Returns the names of the last messages by their texts, from a node of the old release."""
+    pupil = Pupil.staying(server, person, "1h")
+    names = {}
+    while len(names) < count:
+        line = pupil.receive()
+        if line["command"] == "ROOM_BROADCAST":
+            names[line["activity"]["text"]] = line["name"]
+    pupil.close()
+    return names
+
+
+@pytest.mark.long
+def test_a_ring_buffer_that_has_wrapped_is_imported_with_its_deletions_and_permissions(start, monkeypatch):
+    current, small = binary(), {"max_message": "1KiB", "reel_segments": 8, "reel_segment_size": "4KiB"}
+    monkeypatch.setenv("HERALDD", str(earlier(LEVEL_4)))
+    old = start(**small)
+    school = School(old, {"team": ["ann", "bob", "gone"]}, "newcomer")
+    for number in range(400):
+        post_to_old(old, school["ann"], f"flood {number}")
+    school.put("newcomer", "team")
+    for author, text in (("ann", "deleted before a restart"), ("gone", "of a deleted account"), ("ann", "deleted")):
+        post_to_old(old, school[author], text)
+    names = names_at_old(old, school["newcomer"], 3)
+    school.ask("DELETE", f"/v1/identities/{school['gone'].uuid}")
+    school.ask("DELETE", path_of(names["deleted before a restart"]))
+    old.stop()
+    old = school.server = start.restart(old, **small)
+    school.ask("DELETE", path_of(names["deleted"]))
+    post_to_old(old, school["bob"], "last")
+    old.kill()
+
+    monkeypatch.setenv("HERALDD", str(current))
+    new = start.restart(old)
+    assert texts(new, school["newcomer"]) == ["of a deleted account", "last"]
+    flood = texts(new, school["bob"])[:-2]
+    assert len(flood) > 150 and flood == [f"flood {number}" for number in range(400 - len(flood), 400)]
+
+
+class Publisher(threading.Thread):
+    """Publishes at the nodes in turn, without keys as an old client does, and records what was acknowledged."""
+
+    def __init__(self, cluster, person):
+        super().__init__(daemon=True)
+        self.cluster, self.person = cluster, person
+        self.acknowledged, self.stopping = [], threading.Event()
+        self.start()
+
+    def run(self):
+        for number in itertools.count():
+            if self.stopping.wait(0.02):
+                return
+            living, text = self.cluster.living(), f"{self.person.login} {number}"
+            if request(living[number % len(living)], self.person, "POST", "/v1/activities?to=team", {"text": text})[0] == 202:
+                self.acknowledged.append(text)
+
+    def await_more(self):
+        wanted = len(self.acknowledged) + 10
+        eventually(lambda: len(self.acknowledged) >= wanted, "more messages are acknowledged", 60)
+
+    def close(self):
+        self.stopping.set()
+        self.join()
+
+
+@needs_etcd
+@pytest.mark.long
+def test_a_rolling_upgrade_loses_no_acknowledged_message(start, tmp_path, monkeypatch):
+    current = binary()
+    monkeypatch.setenv("HERALDD", str(earlier(LEVEL_4)))
+    cluster = Cluster.of_three(start, tmp_path)
+    await_tree(cluster)
+    school = School(cluster.members[2], {"team": ["ann", "bob"]})
+    cluster.await_same()
+    post_to_old(cluster.members[0], school["bob"], "deleted during the upgrade")
+    name = names_at_old(cluster.members[2], school["bob"], 1)["deleted during the upgrade"]
+    publisher = start.keep(Publisher(cluster, school["ann"]))
+    monkeypatch.setenv("HERALDD", str(current))
+    for number in (0, 1):
+        publisher.await_more()
+        new = upgrade(cluster, number)
+        for method, path in (("POST", "/v1/activities?to=team"), ("DELETE", path_of(name))):
+            eventually(lambda new=new, method=method, path=path: "upgrade it" in str(
+                request(new, school["bob"], method, path, {"text": "refused"} if method == "POST" else None)[1]),
+                "an upgraded node refuses, and names the remedy")
+        assert (new.directory / "rooms.import").exists()
+    school.ask("DELETE", path_of(name))  # Only the last old node learns of this deletion.
+    publisher.await_more()
+    upgrade(cluster, 2)
+    for server in cluster.members:
+        server.wait_log(msg=IMPORTED, seconds=60)
+    publisher.await_more()
+    publisher.close()
+    publish(cluster.members[0], school["bob"], "the end")
+    stored = texts(cluster.members[0], school["bob"])
+    assert [text for text in stored if text in publisher.acknowledged] == publisher.acknowledged
+    assert len(set(stored)) == len(stored) and not {"deleted during the upgrade", "refused"} & set(stored)
+    for server in cluster.members:
+        await_texts(server, school["bob"], stored)
+        assert not list(server.directory.glob("rooms*"))
