@@ -123,11 +123,12 @@ def pretend(condition):
     """Returns an edit after which the server acknowledges the changes that meet the condition without applying them."""
     fake = "*answer = (struct answer){.outcome = OUTCOME_DONE, .kind = change->kind, .clock = step->last, " \
            ".message = change->message.now_us}"
-    return APPLY, lambda call: f"({condition}) ? ({fake}, OUTCOME_DONE) : {call[0]}"
+    return APPLY, lambda call: f"({condition}) ? ({fake}).outcome : {call[0]}"
 
 
 BROKEN = {
-    "lost": ("cluster/order_replica", pretend("change->kind == CHANGE_MESSAGE && change->message.key.digest[0] < 32")),
+    "lost": ("cluster/order_replica",
+             pretend('change->kind == CHANGE_MESSAGE && memmem(change->value.ptr, change->value.len, "cat-", 4)')),
     "came back": ("cluster/order_replica", pretend("change->kind == CHANGE_ERASE")),
     "leaked": ("cluster/order_replica", pretend("change->kind == CHANGE_MEMBER_REMOVE")),
     "doubled": ("cluster/propose", (r"proposal->err = \(struct err\)\{0\};",
