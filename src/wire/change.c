@@ -376,6 +376,7 @@ static void fields(struct coder *coder, struct change *change) {
     unsigned who = later ? code_who(coder, change) : 0;
     code_kind(coder, change, secret, later);
     if (who & WHO_ROOM) room_change_code(coder, change);
+    coder_require(coder, ((who & WHO_ROOM) != 0) == change_has_room_fields(change));
     if (who & WHO_SIGNIN) signin_code_fields(coder, change);
     coder_require(coder, change->kind != CHANGE_GROUP_MODIFY || change->sets || change->room.sets);
     coder_require(coder, coder->status != 0 || later == change_is_later(change));

@@ -144,7 +144,6 @@ void room_change_code(struct coder *coder, struct change *change) {
                                  room->sets == ROOM_BY_MODERATOR);
     else
         coder_require(coder, room->sets <= (change->kind == CHANGE_MEMBER_REMOVE ? 0u : ROOM_SETS_OPTIONS));
-    coder_require(coder, change_has_room_fields(change));
     if (room->sets & ROOM_SETS_HISTORY) room->options.live_only = code_flag(coder, room->options.live_only);
     if (room->sets & ROOM_SETS_PAST) room->options.past_all = code_flag(coder, room->options.past_all);
     if (room->sets & ROOM_SETS_MAX_AGE) {

@@ -177,6 +177,17 @@ def test_a_search_without_a_room_covers_only_the_users_own_rooms(site):
     assert admin_user.history(f"q={word}") == [f"general {word}"]
 
 
+def test_a_backends_access_token_does_not_cover_direct_messages(site):
+    word = new_name("word")
+    site.ann.post(f"with={site.bob.login}", f"direct {word}")
+    site.ann.post("to=@general", f"general {word}")
+    backend = control(site.server, command="token_add", label="backend", act_for_everyone=True)["token"]
+    token = site.http.post(f"/v1/identities/{site.bob.uuid}/tokens", {}, token=backend).json["access_token"]
+    assert contents(site.http.get(f"/v1/messages?q={word}", token=token).json) == [f"general {word}"]
+    assert not any("with" in room for room in site.http.get("/v1/read", token=token).json["rooms"])
+    assert site.http.get(f"/v1/messages?with={site.ann.login}", token=token).status == 403
+
+
 def test_conversations_have_unread_counts_and_markers_only_advance(site):
     _, room = site.room()
     first, second = site.ann.post(room, "1"), site.ann.post(room, "2")

@@ -230,8 +230,7 @@ static const char *const schemas[] = {
     "      required: [general, direct, rooms]",
     "      properties:",
     "        general: {type: boolean, description: \"Whether General is on (`herald.general`).\"}",
-    "        direct: {enum: [anyone, shared, 'off'], description: \"The value of `herald.direct` in "
-    "effect.\"}",
+    "        direct: {enum: [anyone, shared, 'off'], description: \"The value of `herald.direct`.\"}",
     "        rooms: {type: array, items: {$ref: '#/components/schemas/Conversation'}}",
     NULL,
 };
