@@ -3674,7 +3674,7 @@ components:
       required: [general, direct, rooms]
       properties:
         general: {type: boolean, description: "Whether General is on (`herald.general`)."}
-        direct: {enum: [anyone, shared, 'off'], description: "The value of `herald.direct` in effect."}
+        direct: {enum: [anyone, shared, 'off'], description: "The value of `herald.direct`."}
         rooms: {type: array, items: {$ref: '#/components/schemas/Conversation'}}
     Problem:
       description: "An error with its cause and remedy (RFC 9457)."
