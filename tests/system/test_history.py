@@ -317,6 +317,27 @@ def test_history_survives_a_crash_and_a_restore_without_deleted_text(own_site, s
     assert [message["id"] for message in site.bob.get("/v1/messages?to=@general")["messages"]] == [kept]
 
 
+def test_an_export_carries_room_options_and_moderators_but_no_messages(own_site, home, tmp_path):
+    def run(site, *words):
+        return herald_run(home, *words, HERALD_SERVERS=url(site.server), HERALD_TOKEN=site.token)
+    here, there, file = own_site(), own_site(), tmp_path / "all.jsonl"
+    path, room = here.room(past="all", max_age="90d")
+    here.ann.post(room, "confidential")
+    here.admin("PATCH", path, {"history": False}, 200)
+    for group in (path, f"/v1/groups/{GENERAL}"):
+        here.admin("PUT", f"{group}/members/{here.ann.uuid}", {"moderator": True})
+    assert run(here, "export", file, "--settings", "--with-secrets").returncode == 0
+    assert not re.search("confidential|General|ffffffff", file.read_text())
+    assert run(there, "import", file).returncode == 0
+    here.ann.site = there
+    moved = here.ann.conversation(room)
+    assert [moved[field] for field in ("history", "past", "max_age", "moderator")] == [False, "all", "90d", True]
+    there.admin("PATCH", f"/v1/groups/{moved['group']}", {"max_age": "1d"}, 200)
+    assert "other room options" in run(there, "import", file).stderr
+    assert run(there, "import", file, "--update").returncode == 0
+    assert here.ann.conversation(room)["max_age"] == "90d"
+
+
 @pytest.mark.long
 @needs_etcd
 def test_all_nodes_return_the_same_history_and_markers(own_site, start, tmp_path):

@@ -1,4 +1,4 @@
-// Exports and imports muted members, posting restrictions and empty groups. See group_settings.h.
+// Exports and imports muted members, moderators, room options, speakers and empty groups. See group_settings.h.
 #include "cli/manage/group_settings.h"
 
 #include "base/clock.h"
@@ -42,8 +42,25 @@ bool group_settings_may_exist(struct api *api) {
 struct group_entry {
     char uuid[UUID_TEXT_SIZE], speakers[UUID_TEXT_SIZE]; // `speakers`: group that may post; "" for all
     char name[sizeof((struct login *)0)->name];
+    char options[96]; // the JSON fields of the room options that differ from the defaults
     bool empty;
 };
+
+// Reads `history`, `past` and `max_age` from a JSON object. Returns false if `max_age` is not a plain duration.
+static bool take_options(const struct value *object, struct group_entry *group) {
+    const struct value *history = value_member(object, "history");
+    struct str age = value_member_text(object, "max_age");
+    uint64_t ms;
+    bool live_only = value_kind(history) == VALUE_BOOL && !value_is_true(history);
+    bool past_all = str_equal_text(value_member_text(object, "past"), "all");
+    if (age.len > 0 && (age.len > 24 || !text_parse_duration(age, &ms))) return false;
+    int len = snprintf(group->options, sizeof group->options, "%s%s", live_only ? ",\"history\":false" : "",
+                       past_all ? ",\"past\":\"all\"" : "");
+    if (age.len > 0)
+        (void)snprintf(group->options + len, sizeof group->options - (size_t)len, ",\"max_age\":\"%.*s\"",
+                       (int)age.len, age.ptr);
+    return true;
+}
 
 static int add_entry(void *context, struct buf *out, const struct value *group) {
     struct group_entry entry = {.empty = str_equal_text(value_member_text(group, "members"), "0")};
@@ -51,19 +68,25 @@ static int add_entry(void *context, struct buf *out, const struct value *group) 
     str_copy(value_member_text(group, "uuid"), entry.uuid, sizeof entry.uuid);
     str_copy(value_member_text(group, "speakers"), entry.speakers, sizeof entry.speakers);
     str_copy(value_member_text(group, "name"), entry.name, sizeof entry.name);
+    (void)take_options(group, &entry);
     return buf_append(context, &entry, sizeof entry);
 }
 
-// Appends one group_settings line to the export. If `field` is NULL, the line only names the group.
+// Appends one group_settings line to the export.
 static int add_line(struct buf *out, const struct group_entry *group, const char *field, struct str value) {
     return buf_append_text(out, "{\"group_settings\":") || value_write_text(out, str_of(group->name)) ||
-           (field && (buf_printf(out, ",\"%s\":", field) || value_write_text(out, value))) ||
-           buf_append_text(out, "}\n");
+           buf_printf(out, ",\"%s\":", field) || value_write_text(out, value) || buf_append_text(out, "}\n");
 }
 
-static int add_mute(void *context, struct buf *out, const struct value *member) {
-    if (!value_is_true(value_member(member, "muted"))) return 0;
-    return add_line(out, context, "muted", value_member_text(member, "login"));
+static int add_options(struct buf *out, const struct group_entry *group) {
+    return buf_append_text(out, "{\"group_settings\":") || value_write_text(out, str_of(group->name)) ||
+           buf_printf(out, "%s}\n", group->options);
+}
+
+static int add_flags(void *context, struct buf *out, const struct value *member) {
+    struct str login = value_member_text(member, "login");
+    return (value_is_true(value_member(member, "muted")) && add_line(out, context, "muted", login)) ||
+           (value_is_true(value_member(member, "moderator")) && add_line(out, context, "moderator", login));
 }
 
 static const char *name_of(const struct buf *entries, const char *uuid) {
@@ -80,8 +103,8 @@ static enum exits export_group(struct api *api, int fd, const struct buf *entrie
     int status = 0;
     if (group->speakers[0])
         status = add_line(&line, group, "speakers", str_of(name_of(entries, group->speakers)));
-    else if (group->empty)
-        status = add_line(&line, group, NULL, (struct str){0});
+    if (!status && (group->options[0] || (group->empty && !group->speakers[0])))
+        status = add_options(&line, group);
     if (status || say_raw(fd, buf_str(&line))) {
         say("cannot write the settings of the groups: %s", strerror(status ? ENOMEM : errno));
         buf_free(&line);
@@ -95,7 +118,7 @@ static enum exits export_group(struct api *api, int fd, const struct buf *entrie
                                 .fd = fd,
                                 .where = "the file",
                                 .patient = true,
-                                .add = add_mute,
+                                .add = add_flags,
                                 .context = group};
     return group->empty ? EXIT_DONE : pages_write(&pages);
 }
@@ -161,6 +184,7 @@ static enum exits find_or_create(struct applying *applying, const char *name, st
     const struct value *value = api_value(applying->api, &applying->ask);
     str_copy(value_member_text(value, "uuid"), group->uuid, sizeof group->uuid);
     str_copy(value_member_text(value, "speakers"), group->speakers, sizeof group->speakers);
+    (void)take_options(value, group);
     return value ? EXIT_DONE : EXIT_REFUSED;
 }
 
@@ -183,6 +207,18 @@ static enum exits set_speakers(struct applying *applying, const struct group_ent
     return send_field(applying, "PATCH", path, "speakers", speakers.uuid);
 }
 
+static enum exits set_options(struct applying *applying, const struct group_entry *group,
+                              const char *options) {
+    char path[128], body[sizeof group->options + 2];
+    if (strcmp(group->options, options) == 0) return EXIT_DONE;
+    if (group->options[0] && !applying->api->args->update)
+        return refuse(applying, "the group already has other room options; --update sets those of the file");
+    (void)snprintf(path, sizeof path, GROUPS "/%s", group->uuid);
+    (void)snprintf(body, sizeof body, "{%s}", options + 1); // Skip the leading comma.
+    return settle(applying,
+                  request(applying->api, &applying->ask, "PATCH", path, (struct str){0}, str_of(body)));
+}
+
 static bool is_in(const struct value *identity, const struct login *group) {
     struct value_walk walk = value_walk(value_member(identity, "groups"));
     const struct value *name;
@@ -193,41 +229,47 @@ static bool is_in(const struct value *identity, const struct login *group) {
     return false;
 }
 
-// Mutes a user only if the user is already a member, because the mute request would also add the user to the
+// Sets the flag "muted" or "moderator" only for a member, because the request would also add the user to the
 // group. If the import rejected the user's account line, the login may belong to someone else.
-static enum exits mute(struct applying *applying, const struct group_entry *group, const struct login *name,
-                       const char *login) {
-    char path[128], uuid[UUID_TEXT_SIZE] = "";
+static enum exits set_flag(struct applying *applying, const struct group_entry *group,
+                           const struct login *name, const char *flag, const char *login) {
+    char path[128], text[64], uuid[UUID_TEXT_SIZE] = "";
     unsigned status = get(applying->api, &applying->ask, "/v1/identities?groups=true&login=", str_of(login));
     if (status != 200) return settle(applying, status);
     const struct value *identity = api_value(applying->api, &applying->ask);
-    if (!is_in(identity, name)) return refuse(applying, "the muted user is not a member of the group");
+    (void)snprintf(text, sizeof text, "the %s is not a member of the group",
+                   strcmp(flag, "muted") == 0 ? "muted user" : flag);
+    if (!is_in(identity, name)) return refuse(applying, text);
     str_copy(value_member_text(identity, "uuid"), uuid, sizeof uuid);
     (void)snprintf(path, sizeof path, GROUPS "/%s/members/%s", group->uuid, uuid);
-    return settle(applying, request(applying->api, &applying->ask, "PUT", path, (struct str){0},
-                                    STR("{\"muted\":true}")));
+    (void)snprintf(text, sizeof text, "{\"%s\":true}", flag);
+    return settle(applying,
+                  request(applying->api, &applying->ask, "PUT", path, (struct str){0}, str_of(text)));
 }
 
 enum exits group_settings_import(struct api *api, uint64_t line, struct str text) {
     struct applying applying = {.api = api, .line = line};
-    struct group_entry group = {0};
-    struct login name, speakers = {0}, muted = {0};
+    struct group_entry group = {0}, wanted = {0};
+    struct login name, speakers = {0}, flagged = {0};
     struct err err;
     const struct value *object = value_read(api->parser, text, &err);
-    const struct value *restricted = value_member(object, "speakers"),
-                       *member = value_member(object, "muted");
+    const char *flag = value_member(object, "moderator") ? "moderator" : "muted";
+    const struct value *restricted = value_member(object, "speakers"), *member = value_member(object, flag);
     if (!api->is_admin) return refuse(&applying, "only an admin can import the settings of a group");
     if (restricted && value_kind(restricted) != VALUE_TEXT)
         return refuse(&applying, "speakers must be a group's name");
     if (group_name_parse(value_member_text(object, "group_settings"), &name, &err) != 0 ||
         (value_text(restricted).len > 0 && group_name_parse(value_text(restricted), &speakers, &err) != 0) ||
-        (member && login_parse(value_text(member), &muted, &err) != 0))
+        (member && login_parse(value_text(member), &flagged, &err) != 0))
         return refuse(&applying, err.text);
+    if (!take_options(object, &wanted)) return refuse(&applying, "max_age must be a duration such as 90d");
     if (api->args->dry_run) return EXIT_DONE;
     bool restricts = restricted != NULL; // Read now: later requests reuse the parser.
     enum exits outcome = find_or_create(&applying, name.name, &group);
     if (outcome == EXIT_DONE && restricts) outcome = set_speakers(&applying, &group, speakers.name);
-    if (outcome == EXIT_DONE && muted.name[0]) outcome = mute(&applying, &group, &name, muted.name);
+    if (outcome == EXIT_DONE && wanted.options[0]) outcome = set_options(&applying, &group, wanted.options);
+    if (outcome == EXIT_DONE && flagged.name[0])
+        outcome = set_flag(&applying, &group, &name, flag, flagged.name);
     ask_fini(&applying.ask);
     buf_free(&applying.body);
     return outcome;

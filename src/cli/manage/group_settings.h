@@ -3,6 +3,8 @@
 //   {"group_settings":"next year"}                 The group exists, although it has no members.
 //   {"group_settings":"news","speakers":"leads"}   Only members of "leads" may post. "" stands for a deleted group.
 //   {"group_settings":"7b","muted":"ann"}          This member may not post.
+//   {"group_settings":"7b","moderator":"bob"}      This member is a moderator.
+//   {"group_settings":"7b","past":"all"}           The room options that differ from their defaults.
 #pragma once
 
 #include "cli/manage/api.h"

@@ -239,8 +239,11 @@ static void a_newer_schema_is_refused(void **state) {
     struct scratch *scratch = *state;
     store_close(open_writer(scratch));
     sql(scratch, "PRAGMA user_version = 99");
-    assert_refused(scratch, ERR_VERSION, "newer Herald (schema 99, this version supports 5)");
-    sql(scratch, "PRAGMA user_version = 5");
+    char text[64];
+    snprintf(text, sizeof text, "newer Herald (schema 99, this version supports %d)", STORE_SCHEMA_VERSION);
+    assert_refused(scratch, ERR_VERSION, text);
+    snprintf(text, sizeof text, "PRAGMA user_version = %d", STORE_SCHEMA_VERSION);
+    sql(scratch, text);
     store_close(open_writer(scratch));
 }
 
