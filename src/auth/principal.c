@@ -41,7 +41,7 @@ static bool match_key(const struct stored_key *key, void *context) {
     return !search->found;
 }
 
-// Whoever has a leaked key can forge tokens, so withdrawing the key must also close their connections.
+// An attacker with a leaked key can forge tokens, so withdrawing the key must also close their connections.
 static int check_key(const struct principal *principal, struct store *store, int64_t now_ms,
                      struct err *err) {
     struct key_search search = {.id = &principal->key};

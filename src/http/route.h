@@ -36,6 +36,8 @@ enum takes {
     TAKES_BYTES,    // any media type
 };
 
+// Each row of a route table gives the first five fields by position, so their order matters more than padding.
+// NOLINTNEXTLINE(clang-analyzer-optin.performance.Padding)
 struct route {
     enum http_method method;
     const char *path; // "{key}" matches the rest of the path. Any other "{...}" matches one segment.

@@ -35,7 +35,7 @@ static void code_token(struct coder *coder, struct oauth_token *token) {
     code_version(coder);
     uint64_t origin = code_natural(coder, token->origin, 1);
     coder_require(coder, origin <= OAUTH_FROM_BACKEND);
-    token->origin = (enum oauth_origin)origin;
+    if (origin <= OAUTH_FROM_BACKEND) token->origin = (enum oauth_origin)origin;
     token->scopes = code_scopes(coder, token->scopes);
     code_uuid(coder, &token->account);
     token->credential_version = code_natural(coder, token->credential_version, 8);

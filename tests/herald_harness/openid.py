@@ -99,7 +99,8 @@ class Provider:
 
     def add_user(self, login=None, **fields):
         login, password = login or new_name(), new_secret()
-        return User(self.manage("POST", "/v1/identities", {"login": login, "password": password} | fields)["uuid"], login, password)
+        made = self.manage("POST", "/v1/identities", {"login": login, "password": password} | fields)
+        return User(made["uuid"], login, password)
 
     def add_admin(self):
         user = self.add_user()
@@ -177,7 +178,8 @@ class Provider:
         """Posts a form. A confidential client authenticates with Basic, and a public client names itself."""
         user = (quote_plus(app.name), quote_plus(app.secret)) if app and app.secret else None
         own = {"client_id": app.name} if app and not app.secret else {}
-        return self.request("POST", path, encode(own | parameters).encode(), user=user, headers={"Content-Type": FORM} | dict(headers))
+        return self.request("POST", path, encode(own | parameters).encode(), user=user,
+                            headers={"Content-Type": FORM} | dict(headers))
 
     def redeem(self, app, code, **parameters):
         usual = {"grant_type": "authorization_code", "code": code, "redirect_uri": app.redirect,

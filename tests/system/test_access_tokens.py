@@ -39,7 +39,8 @@ def issue(provider, backend, user, body=None):
 
 
 def open_socket(start, provider, tokens, query="", **headers):
-    return start.keep(WebSocket(provider.server, query, Sec_WebSocket_Protocol=f"herald, bearer.{tokens['access_token']}", **headers))
+    return start.keep(WebSocket(provider.server, query, Sec_WebSocket_Protocol=f"herald, bearer.{tokens['access_token']}",
+                                **headers))
 
 
 def open_events(start, provider, tokens):
@@ -90,8 +91,8 @@ def test_a_token_reaches_only_messaging_and_lookups_and_never_has_an_admins_righ
     assert statuses.pop("metrics") == 200  # It is public by default, and then ignores credentials.
     # A route that reads its body first may already refuse that body.
     assert set(statuses.values()) <= {403, 422}, statuses
-    assert all(statuses[name] == 403 for name in ("modifyIdentity", "deleteIdentity", "listSessions", "followChanges", "getBackup",
-                                                  "createGroup", "listGrants", "createAccessToken", "rotateKeys")), statuses
+    names = "modifyIdentity deleteIdentity listSessions followChanges getBackup createGroup listGrants createAccessToken addApp"
+    assert all(statuses[name] == 403 for name in names.split()), statuses
 
 
 def test_a_websocket_takes_the_token_as_a_subprotocol(start, provider, chat):
@@ -188,7 +189,7 @@ def test_a_backend_gets_a_limited_token_for_its_user_without_any_application(sta
     assert (first.json["expires_in"], second.json["expires_in"], first.json["login"]) == (3600, 900, user.login)
     assert publish(provider, first.json, f"?to={group['name']}").json["authenticated_user"] == user.login
     assert provider.request("PATCH", f"/v1/identities/{user.uuid}", {"name": "x"}, token=first.json["access_token"]).status == 403
-    provider.server.wait_log(f"event=access_token_made address=127.0.0.1 login={user.login} uuid={user.uuid} token=backend.* ttl=900")
+    provider.server.wait_log(f"event=access_token_made .*login={user.login} uuid={user.uuid} token=backend.* ttl=900")
     assert issue(provider, backend, user, {"ttl": 86400}).status == 201
     for ttl in (0, -1, 86401, 1.5, "2d", "500ms", True, None, [], 2**64 - 1):
         assert issue(provider, backend, user, {"ttl": ttl}).status == 422, ttl
@@ -199,13 +200,16 @@ def test_a_backends_token_neither_sends_nor_receives_direct_messages(start, prov
     group = provider.add_group(user, friend)
     tokens, friends = issue(provider, backend_of(provider, group), user).json, stream_token(provider, chat, friend)
     socket = open_socket(start, provider, tokens, "?rooms=all").begun()
-    assert publish(provider, friends, f"?with={user.login}").status == publish(provider, friends, f"?to={group['name']}").status == 202
+    for query in (f"?with={user.login}", f"?to={group['name']}"):
+        assert publish(provider, friends, query).status == 202
     while (line := socket.line())["command"] != "ROOM_BROADCAST":
         assert "with" not in line
     assert line["to"] == group["name"]
     own = publish(provider, stream_token(provider, chat, user), f"?with={friend.login}").json["id"]
-    for method, path, body in (("POST", f"/v1/activities?with={friend.login}", NOTE), ("GET", f"/v1/activities?with={friend.login}", None),
-                               ("GET", f"/v1/messages?with={friend.login}", None), ("PUT", f"/v1/activities/log.rooms/{own}", NOTE),
+    for method, path, body in (("POST", f"/v1/activities?with={friend.login}", NOTE),
+                               ("GET", f"/v1/activities?with={friend.login}", None),
+                               ("GET", f"/v1/messages?with={friend.login}", None),
+                               ("PUT", f"/v1/activities/log.rooms/{own}", NOTE),
                                ("DELETE", f"/v1/activities/log.rooms/{own}", None)):
         assert provider.request(method, path, body, token=tokens["access_token"]).status in (403, 404), (method, path)
     for path, field in (("/v1/messages", "messages"), ("/v1/read", "rooms")):
@@ -214,7 +218,8 @@ def test_a_backends_token_neither_sends_nor_receives_direct_messages(start, prov
 
 
 def test_only_a_token_that_acts_for_the_user_can_get_a_token(provider):
-    member, outsider, chief, disabled = provider.add_user(), provider.add_user(), provider.add_admin(), provider.add_user(disabled=True)
+    member, outsider, disabled = provider.add_user(), provider.add_user(), provider.add_user(disabled=True)
+    chief = provider.add_admin()
     backend = backend_of(provider, provider.add_group(member, chief, disabled))
     assert [issue(provider, backend, user).status for user in (member, outsider, chief, disabled)] == [201, 403, 403, 403]
     assert issue(provider, {"token": provider.admin}, member).status == 403

@@ -94,7 +94,8 @@ def test_an_issuer_with_plain_http_is_refused_except_on_loopback(start):
     "javascript:alert(1)", None, [REDIRECT, REDIRECT], f"{REDIRECT}\n{REDIRECT}"], ids=repr)
 def test_a_redirect_uri_must_match_byte_for_byte(provider, app, cookie, uri):
     response = provider.authorize(app, cookie, redirect_uri=uri)
-    assert (response.status, response.header("location"), response.header("content-type")) == (400, None, "text/html; charset=utf-8")
+    assert (response.status, response.header("location")) == (400, None)
+    assert response.header("content-type") == "text/html; charset=utf-8"
 
 
 def test_the_error_page_shows_what_was_sent_and_a_command_that_is_safe_to_paste(provider, app):
@@ -103,7 +104,8 @@ def test_the_error_page_shows_what_was_sent_and_a_command_that_is_safe_to_paste(
                             ("wiki", ["add", "wiki", "--redirect", uri, "--group", "GROUP"])):
         response = provider.authorize(app, client_id=client, redirect_uri=uri)
         page = response.body.decode()
-        assert response.status == 400 and "<script" not in page and "default-src 'none'" in response.header("content-security-policy")
+        assert response.status == 400 and "<script" not in page
+        assert "default-src 'none'" in response.header("content-security-policy")
         assert f'"{client}" and the redirect URI "{uri}"' in html.unescape(page)
         assert shlex.split(html.unescape(re.search("<pre>(.*)</pre>", page)[1])) == ["herald", "app", *command]
 
@@ -141,8 +143,10 @@ def test_codes_and_tokens_stop_working_when_the_user_loses_access(provider, even
     app, cookie = provider.add_app(groups=[group["name"]]), provider.sign_in(user)
     tokens, code = provider.tokens(app, cookie, scope="openid groups offline_access"), provider.code(app, cookie)
     assert provider.userinfo(tokens).json["groups"] == [group["name"]]
-    if event in ("removed", "deleted"):
-        provider.manage("DELETE", f"/v1/groups/{group['uuid']}/members/{user.uuid}" if event == "removed" else f"/v1/identities/{user.uuid}")
+    if event == "removed":
+        provider.manage("DELETE", f"/v1/groups/{group['uuid']}/members/{user.uuid}")
+    elif event == "deleted":
+        provider.manage("DELETE", f"/v1/identities/{user.uuid}")
     elif event == "new password":
         provider.change_user(user, password="another password")
     elif event == "second factor required":
@@ -196,7 +200,8 @@ def test_require_pkce_applies_to_a_confidential_client(provider, cookie):
 def test_a_code_is_bound_to_its_client_redirect_uri_and_challenge(provider, app, public, cookie):
     code, plain = provider.code(app, cookie, **pkce()), provider.code(app, cookie)
     refused = [provider.redeem(app, code), provider.redeem(app, code, code_verifier=VERIFIER + "x"),
-               provider.redeem(app, code, code_verifier=pkce()["code_challenge"]), provider.redeem(app, plain, code_verifier=VERIFIER),
+               provider.redeem(app, code, code_verifier=pkce()["code_challenge"]),
+               provider.redeem(app, plain, code_verifier=VERIFIER),
                provider.redeem(app, provider.code(app, cookie, **pkce("short")), code_verifier="short"),
                provider.redeem(app, plain, redirect_uri=REDIRECT + "/"), provider.redeem(app, plain, redirect_uri=None),
                provider.redeem(public, code, redirect_uri=REDIRECT), provider.redeem(app, tampered(plain))]
@@ -222,7 +227,8 @@ def test_a_code_stays_used_after_its_grant_was_evicted(provider, user, cookie):
 
 
 def test_a_wrong_client_secret_is_401_and_is_audited(provider, app):
-    attempts = [provider.post("/oauth/token", replace(app, secret="wrong")), provider.post("/oauth/token", replace(app, name="nobody")),
+    attempts = [provider.post("/oauth/token", replace(app, secret="wrong")),
+                provider.post("/oauth/token", replace(app, name="nobody")),
                 provider.post("/oauth/token", client_id=app.name), provider.post("/oauth/token"),
                 provider.post("/oauth/introspect", client_id=app.name, client_secret="wrong"),
                 provider.post("/oauth/revoke", headers={"Authorization": "Basic !"}),
@@ -284,7 +290,8 @@ def test_some_requests_need_a_confirmation(provider, cookie, settings, prompt):
 def test_the_longest_request_passes_through_the_login_page(provider, cookie):
     app, state = provider.add_app(REDIRECT + "x" * (2048 - len(REDIRECT))), "s" * 2048
     request = provider.pending(provider.authorize(app, state=state, nonce="n" * 512, login_hint="l" * 256))
-    assert provider.redeem(app, provider.returned(app, provider.proceed(request, cookie)["location"], state)["code"]).status == 200
+    code = provider.returned(app, provider.proceed(request, cookie)["location"], state)["code"]
+    assert provider.redeem(app, code).status == 200
     assert "2048" in provider.returned(app, provider.authorize(app, state=state + "s"), None)["error_description"]
 
 
@@ -359,7 +366,8 @@ def test_users_list_and_end_only_their_own_grants(provider, app, user, cookie):
     for credentials in ({"Cookie": cookie}, {"token": provider.admin}):  # An admin token has no power over an admin.
         assert provider.request("GET", path, **credentials).status == 403
         assert provider.request("DELETE", f"{path}/{grant['id']}", headers=SAME_ORIGIN, **credentials).status == 403
-    assert provider.request("DELETE", f"/v1/identities/{user.uuid}/grants/{grant['id']}", headers=SAME_ORIGIN, Cookie=cookie).status == 404
+    assert provider.request("DELETE", f"/v1/identities/{user.uuid}/grants/{grant['id']}", headers=SAME_ORIGIN,
+                            Cookie=cookie).status == 404
     assert provider.accepts(tokens)
     assert [provider.request("DELETE", f"{path}/{name}", headers=SAME_ORIGIN, Cookie=owners).status
             for name in (grant["id"], grant["id"], "nonsense")] == [204, 404, 404]
@@ -426,7 +434,8 @@ def test_any_other_logout_asks_first_and_a_bad_hint_never_redirects(provider, ap
         request = provider.pending(provider.visit("/oauth/logout", cookie, **parameters))
         assert provider.proceed(request, cookie, confirm=True)["step"] == "sign_out" and provider.is_signed_in(cookie)
         expected = f"{AFTER_LOGOUT}?state=s" if returns else None
-        assert provider.proceed(request).get("location") == provider.visit("/oauth/logout", **parameters).header("location") == expected
+        assert provider.proceed(request).get("location") == expected
+        assert provider.visit("/oauth/logout", **parameters).header("location") == expected
 
 
 def test_other_routes_still_refuse_the_cookie_from_another_site(provider, cookie):
@@ -438,7 +447,8 @@ def test_other_routes_still_refuse_the_cookie_from_another_site(provider, cookie
 def test_a_client_introspects_and_revokes_only_its_own_tokens(provider, app, public, user, cookie, kind):
     tokens = provider.tokens(app, cookie)
     described = provider.post("/oauth/introspect", app, token=tokens[kind], token_type_hint="access_token").json
-    assert described.pop("exp") - described.pop("iat") in ((HOUR,) if kind == "access_token" else range(30 * DAY - 30, 30 * DAY + 1))
+    lifetime = described.pop("exp") - described.pop("iat")
+    assert lifetime == HOUR if kind == "access_token" else 29 * DAY < lifetime <= 30 * DAY
     assert described.pop("token_type", "Bearer") == "Bearer"
     assert described == {"active": True, "iss": provider.issuer, "client_id": app.name, "sub": user.uuid, "username": user.login,
                          "scope": "openid"}
@@ -464,7 +474,8 @@ def test_cors_is_open_for_metadata_and_otherwise_only_for_browser_applications(p
     for origin, expected in (("https://spa.example:8443", True), ("https://chat.example", True), ("https://spa.example", False),
                              ("https://wiki.example", False), ("null", False)):
         assert {allowed(origin, "POST", "/oauth/token"), allowed(origin, "GET", "/v1/about"),
-                allowed(origin, "OPTIONS", "/oauth/userinfo", Access_Control_Request_Method="GET")} == {origin if expected else None}
+                allowed(origin, "OPTIONS", "/oauth/userinfo",
+                        Access_Control_Request_Method="GET")} == {origin if expected else None}
     with_cookie = provider.request("GET", "/v1/sessions/self", headers=CROSS_SITE, Origin="https://chat.example", Cookie=cookie)
     assert with_cookie.status == 401
     provider.control("app_delete", name=chat.name)
@@ -495,7 +506,8 @@ def test_a_new_key_is_published_at_once_signs_after_two_days_and_replaces_the_ol
     assert timed.request("POST", "/v1/keys", {"now": "yes"}, user=(chief.login, chief.password)).status == 422
     listed = timed.request("POST", "/v1/keys", user=(chief.login, chief.password)).json["keys"]
     new = listed[0]["kid"]
-    assert [(key["kid"], key["current"], key["withdrawn_at"] is None) for key in listed] == [(new, False, True), (old, True, False)]
+    states = [(key["kid"], key["current"], key["withdrawn_at"] is None) for key in listed]
+    assert states == [(new, False, True), (old, True, False)]
     assert timed.manage("GET", "/v1/keys")["keys"] == listed
     timed.server.wait_log(f"event=keys_rotated .*by={chief.login} .*kid={new} now=no")
     for seconds, published in ((2 * DAY - 60, [old, new]), (2 * DAY + 60, [new, old]), (31 * DAY, [new, old]), (33 * DAY, [new])):

@@ -35,8 +35,9 @@ def test_discovery_describes_every_endpoint_and_feature(provider):
     response = provider.request("GET", "/.well-known/openid-configuration")
     assert (response.status, response.header("content-type")) == (200, "application/json")
     methods = ["client_secret_basic", "client_secret_post", "none"]
-    endpoints = {"authorization_endpoint": "authorize", "token_endpoint": "token", "userinfo_endpoint": "userinfo", "jwks_uri": "jwks",
-                 "introspection_endpoint": "introspect", "revocation_endpoint": "revoke", "end_session_endpoint": "logout"}
+    endpoints = {"authorization_endpoint": "authorize", "token_endpoint": "token", "userinfo_endpoint": "userinfo",
+                 "introspection_endpoint": "introspect", "revocation_endpoint": "revoke", "end_session_endpoint": "logout",
+                 "jwks_uri": "jwks"}
     document = response.json
     assert set(document.pop("claims_supported")) >= {"sub", "name", "preferred_username", "email", "email_verified", "groups"}
     assert document == {name: f"{provider.issuer}/oauth/{path}" for name, path in endpoints.items()} | {
@@ -123,7 +124,8 @@ def test_the_authorization_endpoint_also_takes_a_post(provider, app, cookie):
     ({"request": "eyJhbGciOiJub25lIn0.e30."}, "request_not_supported"),
     ({"request_uri": "urn:example:request"}, "request_uri_not_supported"), ({"registration": "{}"}, "registration_not_supported"),
     ({"scope": ["openid", "email"]}, "invalid_request"), ({"nonce": "a\nb"}, "invalid_request"),
-    ({"nonce": "n" * 513}, "invalid_request"), ({"max_age": "-1"}, "invalid_request"), ({"prompt": "none login"}, "invalid_request"),
+    ({"nonce": "n" * 513}, "invalid_request"), ({"max_age": "-1"}, "invalid_request"),
+    ({"prompt": "none login"}, "invalid_request"),
     ({"id_token_hint": "not.a.token"}, "invalid_request")], ids=lambda value: str(value)[:40])
 def test_an_invalid_request_is_reported_to_the_application(provider, app, cookie, parameters, error):
     returned = provider.returned(app, provider.authorize(app, cookie, **parameters))
@@ -205,7 +207,8 @@ def test_each_scope_adds_its_claims_to_userinfo_and_to_the_id_token(provider, ap
 
 def test_userinfo_takes_the_token_in_the_header_or_in_a_form(provider, app, user, cookie):
     token = provider.tokens(app, cookie)["access_token"]
-    for response in (provider.request("POST", "/oauth/userinfo", token=token), provider.post("/oauth/userinfo", access_token=token)):
+    for response in (provider.request("POST", "/oauth/userinfo", token=token),
+                     provider.post("/oauth/userinfo", access_token=token)):
         assert (response.json, response.header("cache-control")) == ({"sub": user.uuid}, "no-store")
     both = provider.request("POST", "/oauth/userinfo", encode({"access_token": token}).encode(), token=token, Content_Type=FORM)
     assert error_of(both) == "invalid_request"

@@ -45,7 +45,8 @@ def test_a_user_signs_in_confirms_is_refused_and_signs_out_without_the_web_ui(st
                state="xyz", **more)
 
     def arrival():
-        return eventually(lambda: (url := window.ask("GET", "/url")).startswith(site) and url, "the browser is back at the application")
+        return eventually(lambda: (url := window.ask("GET", "/url")).startswith(site) and url,
+                          "the browser is back at the application")
 
     with Driver() as driver:
         window = driver.open(site, width=390)
