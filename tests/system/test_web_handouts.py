@@ -162,6 +162,7 @@ def test_a_password_that_was_chosen_in_the_meantime_is_kept(window, server):
     window.press("Close anyway")
 
 
+@pytest.mark.long
 def test_an_invitation_link_works_in_an_open_page_and_only_once(window, server, tmp_path):
     login = new_name("ann")
     load(server, f"login,name\n{login},Ann Lee\n")

@@ -93,6 +93,7 @@ def test_a_moderator_posts_in_a_read_only_room_without_a_helper_group(window, se
     assert history(server, pupil, uuid) == []
 
 
+@pytest.mark.long
 def test_the_site_is_named_and_its_chat_is_configured(window, server):
     show(window, "settings")
     window.type("[name=name]", "Harbour <b>School")
