@@ -21,7 +21,7 @@ def http(shared):
 
 def files(http):
     """Each that the page needs, by its address: what index.html names, and what that asks for."""
-    found, waiting = {}, ["/"]
+    found, waiting = {}, ["/", "/signin"]
     while waiting:
         path = waiting.pop()
         if path in found:
