@@ -18,6 +18,10 @@
  * @typedef {object} Listener The callbacks of a subscription.
  * @property {(message: Heard) => void} [message] Receives public messages.
  * @property {(message: Word) => void} [room] Receives the user's room messages, which are requested only if this is set.
+ * @property {"all"} [rooms] Adds General and direct messages to the rooms of the user's groups.
+ * @property {(message: Word) => void} [edited] A room message has new content.
+ * @property {(marker: {group?: string, peer?: string, read: number}) => void} [read] A read marker moved (only with `rooms`).
+ * @property {() => void} [changed] The user's rooms or permissions changed (only with `rooms`).
  * @property {() => void} [missedRooms] Some room messages may be missing.
  * @property {(lost: {id: string, count?: number}[]) => void} [missed] Reports lost public messages, counted by server.
  * @property {(name: [string, number]) => void} [deleted] The message with this ID was deleted.
@@ -325,11 +329,11 @@ export class Herald {
       if (rooms && this.me && !this.#basic && this.#cookies.size === 0) {
         const session = await this.#fetch("GET", "/v1/sessions/self", undefined, {}, line.signal);
         if (!session.ok) throw await refusal(session);
-        await session.text();
+        if ((await session.json()).uuid !== this.me?.uuid) throw new Refused(401, { detail: "Another user has signed in." }, 0);
       }
       const again = this.#names.heard.size + this.#names.room.size > 0;
       const query = at.place ? `since=${encodeURIComponent(at.place)}` : `last=${again ? NAMES : 50}`;
-      const response = await this.#fetch("GET", `/v1/activities?${query}${rooms ? "&rooms=true" : ""}`, undefined, {}, line.signal);
+      const response = await this.#fetch("GET", `/v1/activities?${query}${rooms ? `&rooms=${on.rooms || true}` : ""}`, undefined, {}, line.signal);
       if (!response.ok || !response.body) throw await refusal(response);
       const now = Date.parse(response.headers.get("date") || "");
       well();
@@ -344,6 +348,7 @@ export class Herald {
         else if (event === "missed" && said === "rooms") on.missedRooms?.();
         else if (event === "missed") on.missed?.(said);
         else if (event === "room") this.#heard("room", said, now, on);
+        else if (event === "edited" || event === "read" || event === "changed") on[event]?.(said);
         else if (!event && said) this.#heard("heard", said, now, on);
         if (event !== "missed" || said.length > 0) continue;
         at.place = "";

@@ -2,14 +2,15 @@
 import { box, button, closer, day, form, hour, inRow, make, name, toast } from "./dom.js";
 import { called, shield } from "./avatar.js";
 
-/** @param {Page} page */
-async function realName({ herald }) {
+/** @param {AppPage} page */
+async function realName({ herald, checkSession }) {
   const path = `/v1/identities/${herald.me?.uuid}`;
   const { name } = await herald.request("GET", path);
   const dialog = box("Full name", form([{ name: "name", label: "Full name", value: name, required: false, autocomplete: "name", autocapitalize: "words" }],
     "Save", async (values) => {
       await herald.request("PATCH", path, values);
       dialog.close();
+      checkSession();
       toast("Name saved.");
     }, closer("Cancel")));
 }
@@ -91,10 +92,10 @@ function appearance() {
 }
 
 // Returns the avatar button and the menu that it opens.
-/** @param {Page} page */
+/** @param {AppPage} page */
 export function account(page) {
   const login = page.herald.me?.login || "";
-  /** @param {string} text @param {(page: Page) => Promise<void>} open */
+  /** @param {string} text @param {(page: AppPage) => Promise<void>} open */
   const entry = (text, open) => make("button", { className: "bare", onclick: () => {
     /** @type {any} */ (menu).hidePopover();
     open(page).catch((why) => toast(why.message));
@@ -103,5 +104,5 @@ export function account(page) {
     entry("Full name…", realName), entry("Change password…", newPassword), entry("Sessions…", whereSignedIn),
     appearance(), entry("Sign out", page.signOut));
   return [make("button", { type: "button", className: "bare", popovertarget: "account" },
-    shield(login), make("span", { className: "cut-short wide", "aria-hidden": "true" }, called(login)), make("span", "unseen", `${login}: your account`)), menu];
+    shield(login, page.fullName), make("span", { className: "cut-short wide", "aria-hidden": "true" }, called(page.fullName || login)), make("span", "unseen", `${login}: your account`)), menu];
 }

@@ -23,11 +23,13 @@ const isObject = (value) => value !== null && typeof value === "object" && !Arra
 /** @param {Value} object @param {string[]} members Field names. The first non-empty value is returned. */
 const first = (object, ...members) => members.map((one) => textOf(object?.[one])).find(Boolean) || "";
 
-// Escapes control characters and limits runs of combining marks to eight.
+// Escapes control characters and limits runs of combining marks to eight. The first line keeps its indentation.
 /** @param {string} text */
-const plain = (text) => text
+const printable = (text) => text
   .replace(/[\u0000-\u0008\u000b-\u001f\u007f-\u009f]/g, (one) => one === "\r" ? "" : `\\u${one.charCodeAt(0).toString(16).padStart(4, "0")}`)
-  .replace(/(\p{M}{8})\p{M}+/gu, "$1").trim();
+  .replace(/(\p{M}{8})\p{M}+/gu, "$1").replace(/^\s*\n/, "").trimEnd();
+/** @param {string} text */
+const plain = (text) => printable(text).trimStart();
 // Like plain(), but also collapses whitespace into single spaces.
 /** @param {string} text */
 const flat = (text) => plain(text.replace(/\s+/g, " "));
@@ -75,7 +77,7 @@ function contentOf(object) {
   if (summary && object.sensitive === true) return `${plain(textOfHtml(summary))} […]`;
   const content = inLanguage(object, "content");
   const isHtml = !content || /^(text\/html)?$/i.test(first(object, "mediaType"));
-  return plain(isHtml ? textOfHtml(content || summary) : content);
+  return isHtml ? plain(textOfHtml(content || summary)) : printable(content);
 }
 
 /** @param {Value} object */

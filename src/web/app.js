@@ -3,12 +3,13 @@
 import { account } from "./account.js";
 import { byId, icon, make, pause, siteName } from "./dom.js";
 import { gate, signInAgain } from "./signin.js";
-import { Herald, Refused } from "./herald.js";
+import { Refused } from "./herald.js";
+import { SessionClient } from "./session.js";
 
 /** @type {{id: string, title: string, all?: true, under?: string, load: () => Promise<{open: Tab}>}[]}
  * `id` also names the icon in index.html. `all` shows the tab to non-admins. `under` is the parent tab of a view without its own tab. */
 const TABS = [
-  { id: "stream", title: "Chat", all: true, load: () => import("./stream.js") },
+  { id: "stream", title: "Chat", all: true, load: () => import("./chat.js") },
   { id: "people", title: "Users", load: () => import("./users.js") },
   { id: "import", title: "Import", under: "people", load: () => import("./import.js") },
   { id: "groups", title: "Groups", load: () => import("./groups.js") },
@@ -19,7 +20,7 @@ const TABS = [
   { id: "health", title: "Health", load: () => import("./health.js") },
 ];
 
-const herald = new Herald(new URL("..", import.meta.url).href); // A reverse proxy may serve the page under a path.
+const herald = new SessionClient(new URL("..", import.meta.url).href); // A reverse proxy may serve the page under a path.
 
 // Retries a request until it succeeds or fails with a client error, because the server may still be starting.
 /** @template T @param {() => Promise<T>} ask @returns {Promise<T>} */
@@ -35,68 +36,140 @@ async function insist(ask) {
   }
 }
 
+// Loads the page again without anything that belongs to its user, because somebody else has signed in.
+function restart() {
+  document.body.replaceChildren();
+  history.replaceState(null, "", location.pathname);
+  location.reload();
+}
+
+/**
+ * Keeps the account menu and the session current: it asks for the password when the session ends, and follows sign-ins and
+ * sign-outs in other tabs. Returns a function that reads the session and the user's names again.
+ * @param {AppPage} page @param {() => void} forget Closes the user's pages after a sign-out. @param {AbortSignal} left
+ */
+function watchSession(page, forget, left) {
+  /** @type {Promise<boolean> | null} */
+  let asking = null;
+  // Closes the password dialog, because the user has signed in from another tab.
+  let dismiss = () => {};
+  // True after the user chose "Not now". From then on only the Sign in button reopens the dialog.
+  let later = false;
+  const again = () => (asking ??= new Promise((done) => {
+    signInAgain(page).then(done);
+    const dialog = /** @type {HTMLDialogElement} */ (document.body.lastElementChild);
+    dismiss = () => (done(true), dialog.close());
+  }).then((well) => {
+    later = !well;
+    drawMe();
+    return well;
+  }).finally(() => (asking = null)));
+  const drawMe = () => left.aborted || byId("me").replaceChildren(...(herald.me && !later ? account(page)
+    : [make("button", { className: "main", onclick: herald.me ? again : page.signIn }, "Sign in")]));
+
+  // Returns the owner of the cookie if that is still this page's user, null if there is no session, and otherwise undefined.
+  const verify = async () => {
+    const owner = await herald.cookieOwner().catch(() => undefined);
+    if (left.aborted) return undefined;
+    if (!owner || owner.uuid === herald.me?.uuid) return owner;
+    restart();
+    return new Promise(() => {}); // Nothing more may happen as the previous user.
+  };
+  const check = async () => {
+    const owner = await verify(), { me } = herald;
+    if (!owner || !me) return;
+    if (owner.admin !== me.admin) return location.reload();
+    const user = await herald.request("GET", `/v1/identities/${me.uuid}`).catch(() => null);
+    if (!user || (user.login === me.login && user.name === page.fullName)) return;
+    [me.login, page.fullName] = [user.login, user.name];
+    drawMe();
+  };
+  herald.signedOut = async () => {
+    const { me } = herald;
+    if (later) return false;
+    if (!asking && (await verify()) === null) herald.announce("expired");
+    return !left.aborted && (herald.me !== me || again());
+  };
+  herald.announced = async (news) => {
+    if (news === "signedOut") return void (herald.me && forget());
+    const owner = await verify();
+    if (owner === null && herald.me && !asking) herald.signedOut();
+    if (!owner || news !== "signedIn") return;
+    [herald.me, later] = [owner, false];
+    dismiss();
+    drawMe();
+  };
+  document.addEventListener("visibilitychange", () => document.hidden || check(), { signal: left });
+  drawMe();
+  (async () => {
+    for (; !left.aborted && herald.me?.admin; await pause(3000)) if (!document.hidden && !later) await (await import("./server_status.js")).glance();
+  })();
+  if (herald.me) check();
+  return check;
+}
+
 // Shows the tabs. Resolves when the user signs out or a guest chooses to sign in.
 /** @param {About} about @returns {Promise<void>} */
 function stay(about) {
-  const tabs = TABS.filter(({ all }) => all || herald.me?.admin);
+  const tabs = TABS.filter(({ all }) => all || herald.me?.admin), left = new AbortController();
   /** @type {Map<string, {root: HTMLElement, opened: Promise<Opened>}>} */
   const open = new Map();
+  let current = tabs[0], status = { room: "", unread: "" };
+  const drawTitle = () => {
+    if (left.signal.aborted) return;
+    document.title = `${status.unread && `(${status.unread}) `}${(current === tabs[0] && status.room) || current.title} · ${siteName(about)}`;
+    byId("tabs").classList.toggle("has-unread", status.unread !== "" && current !== tabs[0]);
+  };
   return new Promise((done) => {
-    /** @type {Page} */
-    const page = {
-      herald, about, signIn: () => leave(),
-      signOut: async () => {
-        await herald.signOut();
-        sessionStorage.clear();
-        leave();
-      },
-    };
-    const show = async () => {
-      const [id, query] = location.hash.slice(1).split("?");
-      const tab = tabs.find((one) => one.id === id) || tabs[0];
-      let here = open.get(tab.id);
-      if (!here) {
-        const root = make("div");
-        here = { root, opened: tab.load().then((module) => module.open(root, page)) };
-        open.set(tab.id, here);
-        byId("page").append(root);
-      }
-      for (const [, { root }] of open) root.hidden = root !== here.root;
-      byId("tabs").replaceChildren(...tabs.filter(({ under }) => !under).map((one) => make("a", { href: `#${one.id}`, "aria-current": one.id === (tab.under || tab.id) ? "page" : undefined }, icon(one.id), one.title)));
-      document.title = `${tab.title} · ${siteName(about)}`;
-      (await here.opened).shown?.(new URLSearchParams(query));
-    };
-    let left = false;
-    const guard = async () => {
-      for (; !left && herald.me?.admin; await pause(3000)) if (!document.hidden && !later) await (await import("./server_status.js")).glance();
-    };
     const leave = async () => {
-      left = true;
-      removeEventListener("hashchange", show);
+      left.abort();
       for (const [, { opened }] of open) (await opened).close?.();
-      byId("me").replaceChildren();
+      for (const dialog of document.querySelectorAll("dialog")) dialog.close();
+      for (const id of ["me", "toasts"]) byId(id).replaceChildren();
       byId("tabs").hidden = true;
       done();
     };
-
-    /** @type {Promise<boolean> | null} */
-    let asking = null;
-    // True after the user chose "Not now". From then on only the Sign in button reopens the dialog.
-    let later = false;
-    const again = () => (asking ??= signInAgain(page).then((well) => {
-      later = !well;
-      drawMe();
-      return well;
-    }).finally(() => (asking = null)));
-    const drawMe = () => byId("me").replaceChildren(...(herald.me && !later ? account(page)
-      : [make("button", { className: "main", onclick: herald.me ? again : page.signIn }, "Sign in")]));
-    herald.signedOut = async () => !later && again();
+    const forget = () => {
+      herald.me = null;
+      sessionStorage.clear();
+      history.replaceState(null, "", location.pathname);
+      leave();
+    };
+    /** @type {AppPage} */
+    const page = {
+      herald, about, fullName: "", signIn: leave, checkSession: () => checkSession(),
+      signOut: async () => {
+        await herald.signOut();
+        herald.announce("signedOut");
+        forget();
+      },
+      setStatus: (room, unread) => {
+        status = { room, unread };
+        drawTitle();
+      },
+    };
+    /** @param {typeof current} tab */
+    const load = (tab) => {
+      const root = make("div", { hidden: true }), here = { root, opened: tab.load().then((module) => module.open(root, page)) };
+      open.set(tab.id, here);
+      byId("page").append(root);
+      return here;
+    };
+    const show = async () => {
+      const [id, query] = location.hash.slice(1).split("?");
+      const tab = (current = tabs.find((one) => one.id === id) || tabs[0]), here = open.get(tab.id) ?? load(tab);
+      // The chat also runs behind the other tabs, to count unread messages and to notify.
+      if (!open.has(tabs[0].id)) load(tabs[0]);
+      for (const [, { root }] of open) root.hidden = root !== here.root;
+      byId("tabs").replaceChildren(...tabs.filter(({ under }) => !under).map((one) => make("a", { href: `#${one.id}`, "aria-current": one.id === (tab.under || tab.id) ? "page" : undefined }, icon(one.id), one.title)));
+      drawTitle();
+      (await here.opened).shown?.(new URLSearchParams(query));
+    };
+    const checkSession = watchSession(page, forget, left.signal);
     byId("page").replaceChildren();
-    drawMe();
     byId("tabs").hidden = tabs.length < 2;
-    addEventListener("hashchange", show);
+    addEventListener("hashchange", show, { signal: left.signal });
     show();
-    guard();
   });
 }
 
@@ -124,8 +197,10 @@ async function start() {
   // Remove the reset link's token from the address bar and the browser history.
   if (secret) history.replaceState(null, "", location.pathname);
   const owner = secret ? await linkOwner(secret) : null;
-  if (!owner) herald.me = await insist(() => herald.request("GET", "/v1/sessions/self")).catch(() => null);
+  if (!owner) herald.me = await insist(() => herald.cookieOwner()).catch(() => null);
   for (let link = owner ? secret : ""; ; link = "") {
+    // The sign-in form is pointless once another tab has signed in.
+    herald.announced = (news) => news === "signedIn" && !link && location.reload();
     if (!herald.me) await gate({ herald, about, signIn: () => {}, signOut: async () => {} }, link, owner?.login);
     await stay(about);
     document.title = siteName(about);

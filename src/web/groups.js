@@ -16,7 +16,7 @@ const GENERAL = "ffffffff-ffff-ffff-ffff-ffffffffffff";
 const NO_GROUP = "00000000-0000-0000-0000-000000000001";
 
 /** @param {Person} one @param {Node} called @param {Node[]} tools */
-const line = ({ login, name: real, muted, moderator }, called, ...tools) => make("li", "row", shield(login),
+const line = ({ login, name: real, muted, moderator }, called, ...tools) => make("li", "row", shield(login, real),
   make("span", "grow", called, ...marks({ muted, moderator }), make("span", "soft small line", name(real))), ...tools);
 
 // Returns all members of a group.

@@ -1,7 +1,5 @@
 // Types shared by the web UI's modules. This file is only for the type checker and is not served.
 type Herald = import("./herald.js").Herald;
-type Heard = import("./herald.js").Heard;
-type Word = import("./herald.js").Word;
 type Activity = import("./herald.js").Activity;
 type Me = import("./herald.js").Me;
 type Refused = import("./herald.js").Refused;
@@ -14,7 +12,15 @@ interface Page {
   signOut: () => Promise<void>;
 }
 type About = Page["about"];
-type Tab = (root: HTMLElement, page: Page) => Opened;
+// The context of the main page, which the sign-in page for applications does not have.
+interface AppPage extends Page {
+  fullName: string;
+  // Reads the session and the user's names again.
+  checkSession: () => void;
+  // Sets the open room and the unread count for the page's title.
+  setStatus: (room: string, unread: string) => void;
+}
+type Tab = (root: HTMLElement, page: AppPage) => Opened;
 interface Opened {
   // Called each time the tab is shown.
   shown?: (query: URLSearchParams) => void;
@@ -48,13 +54,6 @@ interface Read {
 }
 // A load sample: `at` and the metrics that GET /v1/load names.
 interface Step { [number: string]: number }
-
-// A chat row, or a separator if `login` is empty.
-interface Row {
-  item: HTMLLIElement; login: string; as: string; kind: string;
-  // Newest first. Consecutive messages of the same type from one sender share a row.
-  said: { text: string; at: number; name: string }[];
-}
 
 // A setting's value. `bytes` is null if the setting does not exist, and `text` is null if it is not UTF-8.
 interface Stored { bytes: BlobPart | null; text: string | null; tag: string }

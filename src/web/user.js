@@ -68,7 +68,7 @@ export async function person({ herald }, uuid, groups, on) {
   const entry = new Entry(herald, path);
   const [{ groups: theirs }, [places, end]] = await Promise.all([herald.request("GET", `${path}/groups?limit=1000`), signedIn(herald, uuid), entry.read()]);
   const whole = panel(on.close);
-  const draw = () => whole.querySelector("h2")?.replaceChildren(shield(entry.now.login), called(entry.now.login));
+  const draw = () => whole.querySelector("h2")?.replaceChildren(shield(entry.now.login, entry.now.name), called(entry.now.login));
   const changed = () => {
     disabled.input.checked = !!entry.now.disabled;
     draw();

@@ -103,7 +103,7 @@ export const open = (root, page) => {
   };
   const row = (/** @type {Person} */ one) => {
     const link = make("a", { href: here({ open: one.uuid }), "aria-current": one.uuid === at.open ? "true" : undefined },
-      shield(one.login), make("span", {}, called(one.login), ...marks(one), make("span", "narrow soft small", name(one.name))));
+      shield(one.login, one.name), make("span", {}, called(one.login), ...marks(one), make("span", "narrow soft small", name(one.name))));
     link.dataset.uuid = one.uuid;
     return make("tr", {}, make("td", "pick", make("label", {}, selection.checkbox(one))), make("td", "who", link), make("td", "wide", name(one.name)),
       make("td", "wide soft", name((one.groups || []).sort(byName).join(", "))));

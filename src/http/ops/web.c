@@ -9,9 +9,10 @@
 #include <string.h>
 
 // Security headers: no resources or scripts from other origins, no inline scripts, and no conversion of
-// strings to HTML (Trusted Types).
+// strings to HTML (Trusted Types). The icon with the unread count is a data: URL.
 #define POLICY                                                                                               \
-    "Content-Security-Policy: default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; "     \
+    "Content-Security-Policy: default-src 'none'; script-src 'self'; style-src 'self'; "                     \
+    "img-src 'self' data:; manifest-src 'self'; "                                                            \
     "connect-src 'self'; form-action 'self'; base-uri 'none'; frame-ancestors 'none'; "                      \
     "require-trusted-types-for 'script'; trusted-types 'none'\r\n"                                           \
     "X-Content-Type-Options: nosniff\r\n"                                                                    \

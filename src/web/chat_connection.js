@@ -1,0 +1,179 @@
+// Shares one subscription among all tabs of a browser, which allows only six connections to a server.
+//
+//   server ──SSE──► leading tab ──BroadcastChannel──► other tabs
+//
+// The tabs elect the leader themselves, because Web Locks need HTTPS and some phones lack shared workers:
+//
+// - A follower pings the leader regularly. If no leader responds, it takes over with a higher term.
+// - Of two leaders, the one with the lower term steps down. Random numbers decide between equal terms.
+// - A leader resigns when its tab is closed or frozen, so that another tab takes over at once.
+//
+// Browsers slow down the timers of hidden tabs but not their events, so a hidden leader still responds and forwards promptly.
+
+const PING_INTERVAL_MS = 3000;
+// A new tab waits this long for a leader. A needless claim is harmless, because a leader with a higher term overrules it.
+const FIRST_ANSWER_MS = 150;
+const ANSWER_MS = 2000;
+// The number of messages without history that are kept for tabs that open later.
+const BACKLOG = 400;
+
+/**
+ * @typedef {{type: "ping", hello: boolean} | {type: "resign"} | {type: "event", event: ChatEvent}
+ *   | {type: "leader", rank: number, connected: boolean | null, backlog?: WireMessage[]}} TabMessage
+ * The integer part of a rank is the term, and its fraction is the random number.
+ */
+
+export class SharedConnection {
+  /** @type {(() => unknown) | null} Ends the subscription. It is set while this tab leads. */
+  #unsubscribe = null;
+  #rank = 0;
+  #highestRank = 0;
+  /** @type {boolean | null} Null until the first attempt to connect has ended. */
+  #connected = null;
+  #greeted = false;
+  /** @type {Map<string, WireMessage>} */
+  #backlog = new Map();
+  /** @type {ReturnType<typeof setTimeout> | undefined} */
+  #timer;
+  #closed = new AbortController();
+  #herald;
+  #deliver;
+  #channel;
+
+  /** @param {Herald} herald @param {(event: ChatEvent) => void} deliver Receives the events in every tab. */
+  constructor(herald, deliver) {
+    this.#herald = herald;
+    this.#deliver = deliver;
+    this.#channel = new BroadcastChannel(`chat ${herald.address} ${herald.me?.uuid}`);
+    this.#channel.onmessage = ({ data }) => this.#receive(data);
+    const { signal } = this.#closed;
+    addEventListener("pagehide", () => this.#resign(), { signal });
+    document.addEventListener("freeze", () => this.#resign(), { signal });
+    document.addEventListener("resume", () => this.#wake(), { signal });
+    addEventListener("pageshow", ({ persisted }) => persisted && this.#wake(), { signal });
+    this.#ping(FIRST_ANSWER_MS);
+  }
+
+  get leads() {
+    return this.#unsubscribe !== null;
+  }
+
+  // Sends an event to the other tabs only.
+  /** @param {ChatEvent} event */
+  share(event) {
+    this.#post({ type: "event", event });
+  }
+
+  close() {
+    this.#resign();
+    this.#closed.abort();
+    this.#channel.close();
+  }
+
+  /** @param {TabMessage} message */
+  #post(message) {
+    if (!this.#closed.signal.aborted) this.#channel.postMessage(message);
+  }
+
+  /** @param {number} ms @param {() => void} action Replaces the scheduled action. */
+  #schedule(ms, action) {
+    clearTimeout(this.#timer);
+    this.#timer = setTimeout(action, ms);
+  }
+
+  /** @param {number} patience */
+  #ping(patience) {
+    this.#post({ type: "ping", hello: !this.#greeted });
+    this.#schedule(patience, () => this.#lead());
+  }
+
+  // A frozen tab has missed events, so it starts again like a new tab.
+  #wake() {
+    if (this.leads) return;
+    this.#greeted = false;
+    this.#connected = null;
+    this.#ping(FIRST_ANSWER_MS);
+  }
+
+  /** @param {TabMessage} message */
+  #receive(message) {
+    if (message.type === "event") this.#apply(message.event);
+    else if (message.type === "leader") this.#meetLeader(message);
+    else if (message.type === "ping" && this.leads) this.#announce(message.hello);
+    // The random delay lets one follower claim first. Visible tabs are preferred, because browsers do not freeze them.
+    else if (message.type === "resign" && !this.leads) this.#schedule((document.hidden ? 100 : 0) + Math.random() * 100, () => this.#lead());
+  }
+
+  /** @param {TabMessage & {type: "leader"}} leader */
+  #meetLeader({ rank, connected, backlog }) {
+    this.#highestRank = Math.max(this.#highestRank, rank);
+    if (this.leads && this.#rank > rank) return this.#announce(true);
+    this.#stop();
+    if (backlog && !this.#greeted) {
+      this.#greeted = true;
+      this.#apply({ type: "backlog", messages: backlog });
+    }
+    if (connected !== null && connected !== this.#connected) this.#apply(connected ? { type: "connected", resumed: false } : { type: "disconnected" });
+    this.#schedule(PING_INTERVAL_MS, () => this.#ping(ANSWER_MS));
+  }
+
+  /** @param {boolean} withBacklog */
+  #announce(withBacklog) {
+    this.#post({ type: "leader", rank: this.#rank, connected: this.#connected, backlog: withBacklog ? [...this.#backlog.values()] : undefined });
+  }
+
+  #lead() {
+    this.#highestRank = this.#rank = Math.floor(this.#highestRank) + 1 + Math.random();
+    this.#announce(false);
+    /** @param {ChatEvent} event */
+    const emit = (event) => {
+      this.share(event);
+      this.#apply(event);
+    };
+    let resumed = false;
+    const rooms = this.#herald.me && {
+      rooms: /** @type {const} */ ("all"),
+      room: (/** @type {WireMessage} */ message) => emit({ type: "message", message }),
+      edited: (/** @type {WireMessage} */ message) => emit({ type: "edited", message }),
+      read: (/** @type {RoomFields & {read: number}} */ marker) => emit({ type: "read", marker }),
+      changed: () => emit({ type: "changed" }),
+      missedRooms: () => emit({ type: "missedRooms" }),
+    };
+    this.#unsubscribe = this.#herald.subscribe({
+      ...rooms,
+      message: (message) => emit({ type: "message", message }),
+      deleted: (name) => emit({ type: "deleted", key: name.join("/") }),
+      missed: (lost) => emit({ type: "missedPublic", count: lost.reduce((sum, { count }) => sum + (count || 0), 0) }),
+      disconnected: () => emit({ type: "disconnected" }),
+      connected: () => {
+        emit({ type: "connected", resumed });
+        resumed = true;
+      },
+    });
+  }
+
+  #stop() {
+    clearTimeout(this.#timer);
+    this.#unsubscribe?.();
+    this.#unsubscribe = null;
+  }
+
+  #resign() {
+    if (this.leads) this.#post({ type: "resign" });
+    this.#stop();
+  }
+
+  /** @param {ChatEvent} event */
+  #apply(event) {
+    if (event.type === "connected" || event.type === "disconnected") this.#connected = event.type === "connected";
+    if (event.type === "deleted") this.#backlog.delete(event.key);
+    for (const message of event.type === "backlog" ? event.messages : event.type === "message" ? [event.message] : []) {
+      if (!message.id) this.#backlog.set(message.name.join("/"), message);
+    }
+    for (const oldest of this.#backlog.keys()) {
+      if (this.#backlog.size <= BACKLOG) break;
+      this.#backlog.delete(oldest);
+    }
+    this.#deliver(event);
+  }
+}

@@ -1,0 +1,86 @@
+// A cache of users' names. History pages and member lists fill it, and other users are looked up when they are first shown.
+
+// Lookups beyond this many at a time are dropped, so that a flood from many senders causes no flood of requests.
+const LOOKUPS_MAX = 50;
+
+// Folds text for comparisons that ignore case and accents.
+/** @param {string} text */
+export const fold = (text) => text.normalize("NFD").replace(/\p{M}/gu, "").toLowerCase();
+
+/** @param {ChatUser} user */
+export const displayName = ({ name, login }) => name || login;
+
+// Returns whether the username, the full name or one of its words starts with `text`.
+/** @param {ChatUser} user @param {string} text */
+export const matchesUser = ({ login, name }, text) => [login, name, ...name.split(/\s+/)].some((word) => fold(word).startsWith(fold(text)));
+
+export class People {
+  /** @type {Map<string, ChatUser>} */
+  #byUuid = new Map();
+  /** @type {Map<string, ChatUser>} */
+  #byLogin = new Map();
+  /** @type {Map<string, Set<string>>} The UUIDs of the users who have each folded full name. */
+  #byName = new Map();
+  /** @type {Set<string>} */
+  #lookedUp = new Set();
+  #lookups = Promise.resolve();
+  #waiting = 0;
+  // This number increases whenever a name is added or changed.
+  version = 0;
+  #herald;
+  #changed;
+
+  /** @param {Herald} herald @param {() => void} changed */
+  constructor(herald, changed) {
+    this.#herald = herald;
+    this.#changed = changed;
+  }
+
+  /** @param {ChatUser} user */
+  learn({ uuid, login, name = "" }) {
+    const before = this.#byUuid.get(uuid), user = { uuid, login, name };
+    if (before?.login === login && before.name === name) return;
+    if (before) {
+      this.#byLogin.delete(before.login.toLowerCase());
+      this.#byName.get(fold(before.name))?.delete(uuid);
+    }
+    this.#byUuid.set(uuid, user);
+    this.#byLogin.set(login.toLowerCase(), user);
+    if (name) this.#byName.set(fold(name), (this.#byName.get(fold(name)) ?? new Set()).add(uuid));
+    this.version++;
+    this.#changed();
+  }
+
+  get all() {
+    return [...this.#byUuid.values()];
+  }
+
+  /** @param {string} login */
+  named(login) {
+    return this.#byLogin.get(login.toLowerCase());
+  }
+
+  // Returns whether another known user has the same full name, in which case the username must be shown too.
+  /** @param {ChatUser} user */
+  hasNamesake({ name }) {
+    return (this.#byName.get(fold(name))?.size ?? 0) > 1;
+  }
+
+  // Returns a message's author. Room messages are matched by UUID, so that a reused username does not inherit them.
+  /** @param {{author: string, login: string}} message @returns {ChatUser} */
+  authorOf({ author, login }) {
+    const known = author ? this.#byUuid.get(author) : this.named(login);
+    if (!known && login && login !== "anonymous") this.#lookUp(author ? `/${author}` : `?login=${encodeURIComponent(login)}`);
+    return known ?? { uuid: author, login, name: "" };
+  }
+
+  /** @param {string} selector */
+  #lookUp(selector) {
+    if (this.#lookedUp.has(selector) || this.#waiting >= LOOKUPS_MAX) return;
+    this.#lookedUp.add(selector);
+    this.#waiting++;
+    // If the directory is private or the user was deleted, the username is shown instead.
+    this.#lookups = this.#lookups.then(() => this.#herald.request("GET", `/v1/identities${selector}`))
+      .then((user) => this.learn(user), () => {}).finally(() => this.#waiting--);
+  }
+}

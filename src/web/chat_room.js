@@ -1,0 +1,96 @@
+// One conversation: General, a group's room, a direct conversation or the public stream. It knows its unread count and its
+// newest messages, but nothing about the DOM.
+import { read } from "./activity.js";
+
+export const GENERAL = "ffffffff-ffff-ffff-ffff-ffffffffffff";
+export const PUBLIC = "room=public";
+// The server stops counting unread messages here.
+export const UNREAD_MAX = 100;
+// The number of live messages that a room keeps. For the public stream and live-only rooms, they are the only history.
+const RECENT_MAX = 400;
+
+// Returns the key of a room, which is also its query in the URL fragment. Keys hold UUIDs, because a name could refer to a
+// different room by the time a message is sent.
+/** @param {RoomFields} fields */
+export const roomKey = ({ group, peer }) => (group ? `room=${group}` : peer ? `with=${peer}` : PUBLIC);
+
+// Returns the query that names the room in API requests.
+/** @param {string} key */
+export const roomQuery = (key) => (key === PUBLIC ? "" : key.replace(/^room/, "to"));
+
+/** @param {WireMessage} wire @returns {ChatMessage} */
+export function toMessage({ activity, name, at = Date.now(), id = 0, author = "", edited_at: editedAt = 0 }) {
+  const login = String(activity.authenticated_user ?? "");
+  const { kind, text, as: actor } = read(activity, login, at);
+  return { key: name.join("/"), id, order: id || at * 1000, at, editedAt, author, login, activity, text, kind, actor };
+}
+
+// Merges lists of messages into one sorted list. Of two messages with the same key, the one with the later edit wins.
+/** @param {ChatMessage[][]} lists */
+export function merge(...lists) {
+  /** @type {Map<string, ChatMessage>} */
+  const byKey = new Map();
+  for (const message of lists.flat()) {
+    if (message.editedAt >= (byKey.get(message.key)?.editedAt ?? 0)) byKey.set(message.key, message);
+  }
+  return [...byKey.values()].sort((a, b) => a.order - b.order);
+}
+
+export class Room {
+  /** @type {RoomInfo | null} The server's latest description. It is null for the public stream and for a room that is not the user's. */
+  info = null;
+  /** @type {ChatMessage[]} The messages that arrived live, oldest first. */
+  recent = [];
+  // The read marker, which can be ahead of the server's.
+  read = 0;
+  // Whether messages that are not stored have arrived unread. They have no count, because devices could not agree on it.
+  hasActivity = false;
+  /** @type {Set<number>} The IDs of the messages that are known to mention the user. */
+  mentions = new Set();
+  // The history has been searched for mentions up to this ID.
+  mentionsCheckedTo = 0;
+  #me;
+
+  /** @param {string} key @param {Me | null} me */
+  constructor(key, me) {
+    const [kind, uuid] = key.split("=");
+    this.key = key;
+    this.uuid = uuid;
+    this.query = roomQuery(key);
+    this.href = `#stream?${key}`;
+    this.isPublic = key === PUBLIC;
+    this.isDirect = kind === "with";
+    this.isGeneral = uuid === GENERAL;
+    this.#me = me;
+  }
+
+  get title() {
+    if (this.isPublic) return "Public stream";
+    return this.info ? this.info.name || "Deleted user" : "Unavailable room";
+  }
+
+  // The ID of the newest stored message.
+  get last() {
+    return this.recent.reduce((last, { id }) => Math.max(last, id), this.info?.last ?? 0);
+  }
+
+  // The server's count, plus the messages that arrived after it counted.
+  get unread() {
+    if (!this.info) return 0;
+    const { last, unread } = this.info, from = Math.max(last, this.read);
+    const later = this.recent.filter(({ id, author }) => id > from && author !== this.#me?.uuid);
+    return Math.min(UNREAD_MAX, (this.read < last ? unread : 0) + later.length);
+  }
+
+  get unreadMentions() {
+    return [...this.mentions].filter((id) => id > this.read).length;
+  }
+
+  /** @param {ChatMessage} message */
+  add(message) {
+    // Messages that are not stored keep their order of arrival, whatever the clocks of their servers say.
+    if (!message.id) message.order = Math.max(message.order, (this.recent.at(-1)?.order ?? 0) + 1);
+    this.recent.push(message);
+    if (this.recent.length > RECENT_MAX) this.recent.shift();
+  }
+}

@@ -1,0 +1,63 @@
+// Types of the chat view. This file is only for the type checker and is not served.
+
+// A user as the chat shows them. `uuid` is empty for guests and for senders of the public stream who were not looked up.
+interface ChatUser { uuid: string; login: string; name: string }
+interface ChatMember extends ChatUser { muted?: boolean; moderator?: boolean }
+
+// The fields with which the API names a room: `group` for General and groups, and `peer` for direct messages.
+interface RoomFields { to?: string; group?: string; with?: string; peer?: string }
+
+// An entry of GET /v1/read.
+interface RoomInfo extends RoomFields {
+  name: string; read: number; last: number; unread: number; members?: number;
+  can_post: boolean; muted: boolean; moderator: boolean; speakers?: string; history: boolean; past: string; max_age: string | null;
+}
+
+// A message as the API returns it. Only stored messages have an `id`, and only room messages have an `author`.
+interface WireMessage extends RoomFields {
+  activity: Activity; name: [string, number]; at?: number; id?: number; author?: string; edited_at?: number;
+}
+
+interface ChatMessage {
+  // The message's name as a path, such as "log.rooms/1796000704364021".
+  key: string;
+  // The ID of a stored message, or 0.
+  id: number;
+  // The sort key: the ID, or the time in microseconds if the message is not stored.
+  order: number;
+  at: number; editedAt: number; author: string; login: string; activity: Activity;
+  // The text to show, the activity type (empty for a note), and the claimed actor if that is not the sender.
+  text: string; kind: string; actor: string;
+}
+
+// An event of the subscription, as the leading tab passes it to all tabs.
+type ChatEvent =
+  | { type: "message" | "edited"; message: WireMessage }
+  | { type: "deleted"; key: string }
+  | { type: "read"; marker: RoomFields & { read: number } }
+  | { type: "changed" | "missedRooms" | "disconnected" }
+  | { type: "missedPublic"; count: number }
+  // `resumed` is false for a new subscription, before which events may have been missed.
+  | { type: "connected"; resumed: boolean }
+  // The recent messages that the server does not store, for a tab that has just opened.
+  | { type: "backlog"; messages: WireMessage[] }
+  // Another tab shows this message to the user, so it needs no notification.
+  | { type: "seen"; key: string };
+
+// A message in the outbox. `error` is the reason why the server refused it.
+interface PendingMessage { room: string; activity: Activity; state: "queued" | "sending" | "sent" | "failed"; error?: string }
+
+type Room = import("./chat_room.js").Room;
+type ChatState = import("./chat_state.js").ChatState;
+type People = import("./chat_people.js").People;
+type Outbox = import("./chat_outbox.js").Outbox;
+
+// The actions that the parts of the chat view offer to the user. chat.js implements them.
+interface ChatActions {
+  showProfile: (user: ChatUser) => void;
+  reply: (message: ChatMessage) => void;
+  edit: (message: ChatMessage) => void;
+  remove: (message: ChatMessage) => void;
+  // Moves an unsent message back to the composer.
+  takeBack: (pending: PendingMessage) => void;
+}

@@ -1,0 +1,148 @@
+"""The chat view in a browser, as its tests use it: a server with a small team, and a window with chat actions."""
+
+import base64
+import json
+
+from herald_harness import Http, control, reserve_port
+from herald_harness.rooms import School
+
+GENERAL = "ffffffff-ffff-ffff-ffff-ffffffffffff"
+FIELD = ".composer textarea"
+TEXTS = "Array.from(document.querySelectorAll('.message:not(.pending) .message-text'), (one) => one.innerText)"
+ROW = "Array.from(document.querySelectorAll('.message')).find((one) => one.querySelector('.message-text').innerText.includes(a[0]))"
+COUNTS = """Object.fromEntries(Array.from(document.querySelectorAll('.sidebar li'), (one) =>
+    [one.querySelector('.room-name').textContent, parseInt(one.querySelector('.count')?.textContent ?? 0)]))"""
+SET_HIDDEN = """Object.defineProperty(document, 'hidden', { value: arguments[0], configurable: true });
+                document.dispatchEvent(new Event('visibilitychange'));"""
+NAMES = {"ann": "Ann Lee", "bob": "Bob Stone", "mara": "Mara Keller", "root": "Rita Root"}
+
+
+class Team(School):
+    """ann, bob and the moderator mara are in the rooms 7b and 10a. root is an admin, and is in 7b."""
+
+    def __init__(self, server, address=None):
+        super().__init__(server, {"7b": list(NAMES), "10a": ["ann", "bob", "mara"]})
+        self.address = address or f"http://127.0.0.1:{server.http_port}/"
+        self.groups["General"] = GENERAL
+        self.cookies = {}
+        for login, name in NAMES.items():
+            self.change(login, name=name)
+        self.ask("PUT", f"/v1/groups/{self.groups['7b']}/members/{self['mara'].uuid}", {"moderator": True})
+        assert control(server, command="admin_add", login="root")["ok"]
+
+    @classmethod
+    def restartable(cls, start, **options):
+        options |= {"listen": f"127.0.0.1:{reserve_port()}", "http": f"127.0.0.1:{reserve_port()}"}
+        team = cls(start(**options))
+        team.start, team.options = start, options
+        return team
+
+    def restart(self):
+        self.server = self.start.restart(self.server, **self.options)
+        assert self.server.http_port
+
+    def key(self, room):
+        """Returns the room's query in the URL fragment. The room is a group, a login or "public"."""
+        return f"with={self[room].uuid}" if room in self.people else f"room={self.groups.get(room, room)}"
+
+    def request(self, login, method, path, body=None):
+        with Http(self.server) as http:
+            answer = http.request(method, path, body, user=self[login].user)
+        assert answer.status < 300, answer
+        return answer.json if answer.body else None
+
+    def query(self, room):
+        return "" if room == "public" else self.key(room).replace("room=", "to=")
+
+    def post(self, login, room, *texts):
+        """Returns the response to the last text."""
+        credentials = {"Authorization": "Basic " + base64.b64encode(":".join(self[login].user).encode()).decode()}
+        with Http(self.server) as http:
+            for text in texts:
+                note = {"object": {"type": "Note", "mediaType": "text/plain", "content": text}}
+                answer = http.request("POST", f"/v1/activities?{self.query(room)}".rstrip("?"), note, credentials, check=False)
+                assert answer.status == 202, answer
+        return json.loads(answer.body)
+
+    def history(self, login, room):
+        """Returns the author and text of each stored message, oldest first."""
+        messages = self.request(login, "GET", f"/v1/messages?{self.query(room)}&limit=1000")["messages"]
+        return [(one["activity"]["authenticated_user"], one["activity"]["object"]["content"]) for one in reversed(messages)]
+
+    def unread(self, login):
+        return {room["name"]: room["unread"] for room in self.request(login, "GET", "/v1/read")["rooms"]}
+
+
+class Chat:
+    """Adds the chat's actions to a browser window."""
+
+    def __init__(self, window, team):
+        self.window, self.team = window, team
+
+    def __getattr__(self, name):
+        return getattr(self.window, name)
+
+    def visit(self, login, room=None):
+        self.go(self.team.address + (f"#stream?{self.team.key(room)}" if room else ""))
+        return self.sign_in(login)
+
+    def sign_in(self, login):
+        self.type("[name=login]", login)
+        self.type("[name=password]", self.team[login].secret)
+        self.run("document.querySelector('[name=password]').form.requestSubmit()")
+        return self.ready()
+
+    def ready(self):
+        self.wait("document.querySelector('.timeline-start, .message, .chat-unavailable')")
+        return self
+
+    def enter(self, room):
+        self.click(f".sidebar a[href$='{self.team.key(room)}']")
+        self.wait("document.querySelector('.sidebar [aria-current]').href.endsWith(a[0])", self.team.key(room))
+        self.ready()
+
+    def write(self, text):
+        self.wait("!document.querySelector(a[0]).focus() && document.activeElement.matches(a[0])", FIELD)
+        self.paste(text)
+
+    def send(self, text=""):
+        if text:
+            self.write(text)
+        self.run("document.querySelector('.composer form').requestSubmit()")
+
+    def draft(self):
+        return self.run("return document.querySelector(arguments[0]).value", FIELD)
+
+    def texts(self):
+        return self.run(f"return {TEXTS}")
+
+    def shows(self, *texts):
+        """Waits until these are all the messages, and none is pending."""
+        self.wait(f"JSON.stringify({TEXTS}) === JSON.stringify(a[0]) && !document.querySelector('.pending')", texts)
+
+    def receives(self, text):
+        self.wait(f"{TEXTS}.includes(a[0])", text)
+
+    def counts(self, **unread):
+        """Waits for these unread counts, and for none in any other room. Underscores stand for spaces, or are dropped at the start."""
+        wanted = {name.lstrip("_").replace("_", " "): count for name, count in unread.items()}
+        self.wait(f"Object.entries({{...a[0], ...{COUNTS}}}).every(([name]) => {COUNTS}[name] === (a[0][name] ?? 0))", wanted)
+
+    def actions(self, text):
+        return self.wait(f"{ROW} && [Array.from({ROW}.querySelectorAll('.message-actions button'), (one) => one.title)]", text)[0]
+
+    def act(self, text, action):
+        self.wait(f"!{ROW}.focus() && {ROW}.querySelector(`[title=${{a[1]}}]`)", text, action)
+        self.click(f".message:focus-within [title={action}]")
+
+    def hide(self, hidden=True):
+        self.run(SET_HIDDEN, hidden)
+
+    def new_tab(self, address):
+        tab = self.ask("POST", "/window/new", {"type": "tab"})["handle"]
+        self.switch(tab)
+        self.go(address)
+        return tab
+
+    def switch(self, tab):
+        self.ask("POST", "/window", {"handle": tab})
