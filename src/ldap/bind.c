@@ -224,6 +224,7 @@ static void on_caught_up(struct proposal *proposal, void *context) {
     struct pending_bind *bind = (struct pending_bind *)proposal;
     struct ldap_conn *conn = bind->conn;
     bind->caught_up = true;
+    if (!conn->worker->draining) ldap_worker_snapshot(conn->worker);
     proceed(bind);
     ldap_conn_settle(conn);
 }

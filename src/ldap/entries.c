@@ -185,10 +185,9 @@ static void emit_name(struct value_sink *sink, const struct account *account) {
     emit(sink, name);
 }
 
-static bool on_group_of_user(const struct group *group, const struct membership *membership, void *context) {
-    (void)membership;
+static bool on_group_of_user(struct str name, void *context) {
     struct value_sink *sink = context;
-    emit_dn(sink, DN_GROUP, str_of(group->name));
+    emit_dn(sink, DN_GROUP, name);
     return !sink->done;
 }
 
@@ -204,8 +203,8 @@ static void emit_of_user(struct value_sink *sink, const struct account *account)
         if (account->verified) emit(sink, str_of(account->email));
         break;
     case ATTRIBUTE_memberOf:
-        (void)view_found(view, store_groups_of(view->store, &account->uuid, 0, ACCOUNT_GROUPS_MOST,
-                                               on_group_of_user, sink, &view->err));
+        (void)view_found(view,
+                         store_group_names_of(view->store, account, on_group_of_user, sink, &view->err));
         break;
     default: emit_operational(sink, &account->uuid, account->created_ms, account->modified_ms); break;
     }
@@ -235,11 +234,11 @@ static void emit_of_server(struct value_sink *sink, enum dn_kind kind) {
         break;
     case ATTRIBUTE_cn: emit(sink, STR("subschema")); break;
     case ATTRIBUTE_attributeTypes:
-        for (enum attribute each = 0; each < ATTRIBUTE_UNKNOWN; each++)
+        for (enum attribute each = 0; each < ATTRIBUTE_UNKNOWN && !sink->done; each++)
             emit_built(sink, attribute_describe(each, &view->value));
         break;
     case ATTRIBUTE_objectClasses:
-        for (unsigned i = 0; i < object_class_count(); i++)
+        for (unsigned i = 0; i < object_class_count() && !sink->done; i++)
             emit_built(sink, object_class_describe(i, &view->value));
         break;
     default:
@@ -286,15 +285,13 @@ static bool is_mismatch(struct value_sink *sink, struct str value) {
 // Tests `memberOf` of a user or `member` of a group with a lookup, however many values the attribute has.
 static bool is_linked(struct view *view, const struct entry *entry, struct str dn) {
     struct dn_target target = dn_locate(view->base, dn);
-    struct membership membership;
     struct entry other;
     if (target.kind != (entry->kind == DN_USER ? DN_GROUP : DN_USER) || !entry_find(view, &target, &other))
         return false;
     const struct entry *user = entry->kind == DN_USER ? entry : &other;
     const struct entry *group = entry->kind == DN_USER ? &other : entry;
     if (user == &other && !entry_is_visible(view, user)) return false;
-    return view_found(view, store_membership(view->store, &group->group.uuid, &user->account.uuid,
-                                             &membership, &view->err));
+    return view_found(view, store_is_member(view->store, &group->group.uuid, &user->account, &view->err));
 }
 
 bool entry_satisfies(struct view *view, const struct entry *entry, const struct filter *filter,

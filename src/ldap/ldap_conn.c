@@ -6,7 +6,9 @@
 
 #include "base/log.h"
 #include "base/timing.h"
-#include "cluster/propose.h"
+
+#define SCRATCH_KEPT                                                                                         \
+    ((size_t)1024 * 1024) // The output buffer is freed when a large group has made it larger.
 
 static bool is_open(const struct ldap_conn *conn) {
     return conn->transport.phase == CONNECTION_OPEN && !conn->doomed && !conn->closed;
@@ -190,13 +192,10 @@ static bool serve_next(struct ldap_conn *conn, struct str *input, uint64_t until
     return true;
 }
 
-// Serves requests from *input for one slice, in one database snapshot.
+// Serves requests from *input for one slice.
 static void serve_slice(struct ldap_conn *conn, struct str *input) {
-    struct ldap_worker *worker = conn->worker;
-    struct proposer *proposer = worker->server->on.proposer;
     uint64_t until_us = timing_now_us() + LDAP_SLICE_US;
-    worker->commits = proposer_commits(proposer);
-    bool held = store_hold(worker->view.store, proposer_clock(proposer), NULL) == 0;
+    ldap_worker_snapshot(conn->worker);
     while (is_open(conn) && conn->bind == NULL && (conn->search != NULL || input->len > 0)) {
         if (conn->search != NULL && is_abandoned(conn, *input)) end_search(conn);
         conn->yielded = connection_is_backlogged(&conn->transport) || timing_now_us() >= until_us;
@@ -206,7 +205,6 @@ static void serve_slice(struct ldap_conn *conn, struct str *input) {
         else if (!serve_next(conn, input, until_us))
             break;
     }
-    if (held) store_release(worker->view.store);
 }
 
 // Serves the held input followed by `fresh`, and holds what remains.
@@ -269,8 +267,10 @@ static void settle(struct ldap_conn *conn, struct str fresh) {
     if (is_open(conn)) serve(conn, fresh);
     // A client that has closed its side still gets the responses to its complete requests.
     if (is_open(conn) && conn->transport.eof && conn->bind == NULL && !conn->yielded) finish(conn);
-    if (conn->closed || connection_flush(&conn->transport) != 0 || conn->doomed || arm(conn) != 0)
-        ldap_conn_close(conn);
+    if (!conn->closed && connection_flush(&conn->transport) != 0) conn->doomed = true;
+    struct buf *scratch = &conn->worker->connections.scratch;
+    if (scratch->cap > SCRATCH_KEPT) buf_free(scratch);
+    if (conn->closed || conn->doomed || arm(conn) != 0) ldap_conn_close(conn);
 }
 
 void ldap_conn_settle(struct ldap_conn *conn) {

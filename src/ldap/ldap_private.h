@@ -31,8 +31,9 @@ struct ldap_worker {
     struct timer *timer; // checks deadlines while there are connections
     bool draining;
     struct codec *codec;
-    struct view view;           // of the connection that is being served; see bind_view
-    uint64_t commits;           // proposer_commits before the current database snapshot
+    struct view view; // of the connection that is being served; see bind_view
+    uint64_t commits; // proposer_commits before the current database snapshot
+    bool has_snapshot;
     struct account user;        // what view.user points to
     struct buf name, text;      // scratch space for a request's normalized DN and for a response's DN
     struct ldap_search *search; // an unused search whose memory the next one reuses, or NULL
@@ -73,6 +74,8 @@ struct ldap_conn {
 };
 
 // --- server.c ---------------------------------------------------------------------------------------------
+// Makes view.store include every acknowledged write. Connections share the snapshot until the loop iteration ends.
+void ldap_worker_snapshot(struct ldap_worker *worker);
 void ldap_worker_release(struct ldap_worker *worker, struct ldap_conn *conn); // Frees a closed connection.
 
 // --- ldap_conn.c ------------------------------------------------------------------------------------------

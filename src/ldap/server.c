@@ -15,6 +15,21 @@
 
 // --- on the worker threads --------------------------------------------------------------------------------
 
+static void end_snapshot(void *context) {
+    struct ldap_worker *worker = context;
+    if (worker->has_snapshot) store_release(worker->view.store);
+    worker->has_snapshot = false;
+}
+
+void ldap_worker_snapshot(struct ldap_worker *worker) {
+    struct proposer *proposer = worker->server->on.proposer;
+    uint64_t commits = proposer_commits(proposer);
+    if (worker->has_snapshot && worker->commits == commits) return;
+    end_snapshot(worker);
+    worker->commits = commits;
+    worker->has_snapshot = store_hold(worker->view.store, proposer_clock(proposer), NULL) == 0;
+}
+
 static void on_tick(void *context) {
     struct ldap_worker *worker = context;
     struct connection *late;
@@ -115,6 +130,7 @@ static void close_worker(struct ldap_worker *worker) {
     mailbox_close(worker->mailbox); // This delivers the last connections and the results of binds.
     while (worker->connections.all != NULL) ldap_conn_close((struct ldap_conn *)worker->connections.all);
     timer_close(worker->timer);
+    end_snapshot(worker);
     store_close(worker->view.store);
     view_free(&worker->view);
     ldap_search_close(worker->search);
@@ -136,6 +152,8 @@ static int start(struct ldap_server *server, const struct ldap_settings *setting
     if (server->listener == NULL ||
         listener_trust(server->listener, &settings->proxy_from, settings->request_timeout_ms, err) != 0)
         return -1;
+    for (unsigned i = 0; i < server->worker_count; i++)
+        workers_on_turn(server->on.workers, i, end_snapshot, &server->workers[i]);
     listener_address(server->listener, &address);
     address_format(&address, text);
     server->port = address_port(&address);

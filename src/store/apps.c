@@ -63,10 +63,32 @@ int store_has_apps(struct store *store, struct err *err) {
 
 // --- admission ---------------------------------------------------------------------------------------------
 
-static int is_member(struct store *store, const struct uuid *group, const struct account *account,
-                     struct err *err) {
-    struct membership membership;
-    return store_membership(store, group, &account->uuid, &membership, err);
+int store_is_member(struct store *store, const struct uuid *group, const struct account *account,
+                    struct err *err) {
+    struct row row = row_begin(store, STATEMENT_IS_MEMBER);
+    row_put_natural(&row, account->created);
+    row_put_bytes(&row, group->bytes, sizeof group->bytes);
+    int found = row_next(&row, err);
+    row_end(&row);
+    return found;
+}
+
+int store_group_names_of(struct store *store, const struct account *account,
+                         bool (*each)(struct str name, void *context), void *context, struct err *err) {
+    struct row row = row_begin(store, STATEMENT_GROUP_NAMES_OF);
+    struct str name;
+    int count = 0, more;
+    row_put_natural(&row, account->created);
+    while ((more = row_next(&row, err)) == 1) {
+        if (!row_str(&row, 0, &name)) {
+            more = row_damaged(&row, err);
+            break;
+        }
+        count++;
+        if (!each(name, context)) break;
+    }
+    row_end(&row);
+    return more < 0 ? -1 : count;
 }
 
 int store_app_admits(struct store *store, const struct app *app, const struct account *account,
@@ -76,7 +98,7 @@ int store_app_admits(struct store *store, const struct app *app, const struct ac
     int admits = (settings->flags & APP_EVERYONE) != 0 ||
                  memcmp(&settings->account, &account->uuid, sizeof account->uuid) == 0;
     for (unsigned i = 0; i < settings->group_count && admits == 0; i++)
-        admits = is_member(store, &settings->groups[i], account, err);
+        admits = store_is_member(store, &settings->groups[i], account, err);
     return admits;
 }
 
@@ -231,7 +253,7 @@ int store_token_acts_for(struct store *store, const struct uuid *token, const st
     if (account->admin || account->disabled) return 0;
     int found = store_token_scope(store, token, &scope, err);
     if (found != 1 || scope.everyone) return found;
-    return uuid_is_nil(&scope.group) ? 0 : is_member(store, &scope.group, account, err);
+    return uuid_is_nil(&scope.group) ? 0 : store_is_member(store, &scope.group, account, err);
 }
 
 int token_scope_follow(struct store *store, const struct change *change, struct err *err) {

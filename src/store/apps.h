@@ -26,6 +26,12 @@ int store_apps(struct store *store, uint64_t after, unsigned limit,
 // Returns 1 if any application exists, 0 if none does, and -1 on error.
 int store_has_apps(struct store *store, struct err *err);
 
+// Cheaper forms of store_membership and store_groups_of, for an account that was read from this database.
+int store_is_member(struct store *store, const struct uuid *group, const struct account *account,
+                    struct err *err);
+int store_group_names_of(struct store *store, const struct account *account,
+                         bool (*each)(struct str name, void *context), void *context, struct err *err);
+
 // Returns 1 if the application admits the account, 0 if not, and -1 on error. A disabled account is never
 // admitted. Other accounts are admitted by APP_EVERYONE, by a group, or as the application's own account.
 int store_app_admits(struct store *store, const struct app *app, const struct account *account,

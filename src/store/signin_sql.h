@@ -85,6 +85,11 @@
     X(APP_NAMED, true, "SELECT " APP_ROW "WHERE name = ?1")                                                  \
     X(APPS, true, "SELECT " APP_ROW "WHERE created > ?1 ORDER BY created LIMIT ?2")                          \
     X(APPS_FLAGGED, true, "SELECT " APP_ROW "WHERE flags & ?1")                                              \
+    X(IS_MEMBER, true,                                                                                       \
+      "SELECT 1 FROM membership WHERE account = ?1 AND grp = (SELECT created FROM groups WHERE uuid = ?2)")  \
+    X(GROUP_NAMES_OF, true,                                                                                  \
+      "SELECT name FROM membership JOIN groups ON created = grp WHERE account = ?1 AND grp > 0 ORDER BY "    \
+      "grp")                                                                                                 \
     X(APPS_ANY, true, "SELECT 1 FROM apps LIMIT 1")                                                          \
     X(APPS_COUNT, false, "SELECT count(*) FROM apps")                                                        \
     X(APP_ADD, false,                                                                                        \
