@@ -96,7 +96,8 @@ static const char *const more[OPTION_COUNT] = {
         "parent. After losing the link, the server retries from the top of the list, with a backoff of up to "
         "10 s. Flags replace the list in the file.",
     [OPTION_tls] =
-        "Only TLS 1.3 is supported. TLS and plaintext share the same ports, and the server detects TLS from "
+        "Only TLS 1.3 is supported, except on the `ldap` port. TLS and plaintext share the same ports, and "
+        "the server detects TLS from "
         "the first bytes. With `auto`, the server creates `tls_key.pem` and `tls_certificate.pem` in the "
         "data directory at its first start, reuses them later, and prints the fingerprint. The certificate "
         "covers the host name, `localhost`, the loopback addresses, `advertise` and `listen`. With `file`, "
