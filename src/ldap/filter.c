@@ -40,7 +40,8 @@ static uint32_t node_count(const struct filter *filter) {
 }
 
 static struct filter_node *node_at(struct filter *filter, uint32_t index) {
-    return (struct filter_node *)(void *)filter->nodes.data + index;
+    struct filter_node *nodes = (void *)filter->nodes.data;
+    return nodes + index;
 }
 
 // The node's value is what was appended to filter->values since `value_at`.

@@ -233,8 +233,10 @@ static bool wants_input(const struct ldap_conn *conn) {
 static struct str receive(struct ldap_conn *conn) {
     struct connection *transport = &conn->transport;
     struct str input = {0};
-    switch (is_open(conn) ? connection_receive(transport, &conn->worker->server->security, &input)
-                          : connection_discard(transport)) {
+    enum connection_event event = is_open(conn)
+                                      ? connection_receive(transport, &conn->worker->server->security, &input)
+                                      : connection_discard(transport);
+    switch (event) {
     case CONNECTION_MORE:
     case CONNECTION_ENDED: break;
     case CONNECTION_TLS_ERROR: finish(conn); break;

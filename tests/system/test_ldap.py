@@ -285,7 +285,8 @@ def test_filters(directory, app):
         "(&(uid=*)(!(givenName=*)))": ["bob", ODD_RDN], "(&)": USERS, "(|)": [], "(!(objectClass=computer))": USERS,
         "(modifyTimestamp>=20000101000000Z)": USERS, "(modifyTimestamp<=2000010100+0130)": [],
         "(modifyTimestamp>=00000101000000Z)": USERS, "(modifyTimestamp<=99991231235959-1200)": USERS,
-        f"(&(uid=ann)(modifyTimestamp={modified[:-1]}.0+0000))": ["ann"], f"(&(uid=ann)(modifyTimestamp>={modified[:-1]}.5Z))": [],
+        f"(&(uid=ann)(modifyTimestamp={modified[:-1]}.0+0000))": ["ann"],
+        f"(&(uid=ann)(modifyTimestamp>={modified[:-1]}.5Z))": [],
         f"(&(uid=ann)(modifyTimestamp>={modified[:-1]}+0100)(modifyTimestamp<={modified[:-1]}-0100))": ["ann"]}
     for undefined in "(x=1)", "(x=*)", "(cn;binary=ann)", "(uid:=ann)", "(memberOf=*a*)", "(entryUUID=1)", "(uid=\\ff)", \
                      "(modifyTimestamp>=today)":
@@ -337,7 +338,8 @@ def test_size_limits_and_paging_errors(app):
 def test_metrics_count_connections_results_and_entries(directory, app):
     def metrics():
         with Http(directory.server) as http:
-            return {name: int(value) for name, value in re.findall(r"(?m)^herald_ldap_(\S+) (\d+)$", http.get("/metrics").body.decode())}
+            text = http.get("/metrics").body.decode()
+        return {name: int(value) for name, value in re.findall(r"(?m)^herald_ldap_(\S+) (\d+)$", text)}
 
     before = metrics()
     app.search("(uid=*)", size_limit=2)

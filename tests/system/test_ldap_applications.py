@@ -122,7 +122,8 @@ class Applications:
 
     def wiki_admits(self, login, password):
         with closing(http.client.HTTPConnection("127.0.0.1", self.apache.port, timeout=patience())) as browser:
-            browser.request("GET", "/wiki", headers={"Authorization": b"Basic " + base64.b64encode(f"{login}:{password}".encode())})
+            credentials = base64.b64encode(f"{login}:{password}".encode())
+            browser.request("GET", "/wiki", headers={"Authorization": b"Basic " + credentials})
             return {200: True, 401: False}[browser.getresponse().status]
 
     def mail_admits(self, login, password):
@@ -190,7 +191,8 @@ def test_applications_work_through_a_load_balancer_while_a_node_is_killed(folder
             cluster.back(victim, **each[victim])
             cluster.await_ready()
     cluster.await_ready()
-    disable = "PATCH", f"/v1/identities/{directory.users['Ann']}", {"disabled": True}, {"Authorization": f"Bearer {directory.token}"}
+    headers = {"Authorization": f"Bearer {directory.token}"}
+    disable = "PATCH", f"/v1/identities/{directory.users['Ann']}", {"disabled": True}, headers
     eventually(lambda: ask(cluster.living()[0], *disable)[0] == 200, "the two remaining nodes accept a write")
     cluster.await_same()
     assert [applications.sign_in("ann") for _ in range(3)] == [REFUSED] * 3
