@@ -50,7 +50,27 @@ void __wrap_member_client_close(struct member_client *ask);
 int __wrap_member_client_ask(struct member_client *ask, const char *method, const char *path, struct str body,
                              size_t most, struct buf *answer, unsigned *status, struct member_whole *whole,
                              struct err *err);
+int __wrap_proposer_take_image(struct proposer *proposer, const char *path, struct err *err);
+void __wrap_member_report(struct member *member, struct proposer *proposer, uint64_t now_ms);
 // NOLINTEND(bugprone-reserved-identifier)
+
+static atomic_uint reports;
+static atomic_bool reported_while_installing;
+
+void __wrap_member_report(struct member *member, struct proposer *proposer, uint64_t now_ms) {
+    (void)member, (void)proposer, (void)now_ms;
+    reports++;
+}
+
+// The installation lasts until the node has reported once more.
+int __wrap_proposer_take_image(struct proposer *proposer, const char *path, struct err *err) {
+    uint64_t end_ms = clock_monotonic_ms() + WAIT_MS;
+    unsigned before = reports;
+    (void)proposer, (void)path, (void)err;
+    while (reports == before && clock_monotonic_ms() < end_ms) (void)poll(NULL, 0, 1);
+    reported_while_installing = reports > before;
+    return 0;
+}
 
 static _Atomic uint64_t later_ms;
 
@@ -276,6 +296,15 @@ static void a_snapshot_that_lacks_messages_of_the_requester_is_replaced(void **s
     assert_int_not_equal(ask_beside(0), first);
 }
 
+static void a_node_keeps_reporting_while_it_installs_a_snapshot(void **state) {
+    struct member *node = &world.taker.member;
+    (void)state;
+    node->etcd = (struct etcd *)&world; // It is only compared with NULL.
+    node->moves = true;                 // Any log revision will do.
+    member_fetch_image(node, world.giver.member.proposer);
+    assert_true(reported_while_installing);
+}
+
 // While a cluster is renewed member by member, the old ones cannot read what the new ones have.
 static void a_roll_that_cannot_be_read_is_taken_from_another_member(void **state) {
     struct state *known = &world.taker.member.state;
@@ -308,6 +337,7 @@ int main(void) {
         cmocka_unit_test_setup_teardown(who_is_further_than_an_image_gets_another, setup, teardown),
         cmocka_unit_test_setup_teardown(a_snapshot_that_lacks_messages_of_the_requester_is_replaced, setup,
                                         teardown),
+        cmocka_unit_test_setup_teardown(a_node_keeps_reporting_while_it_installs_a_snapshot, setup, teardown),
         cmocka_unit_test_setup_teardown(a_roll_that_cannot_be_read_is_taken_from_another_member, setup,
                                         teardown),
     };
