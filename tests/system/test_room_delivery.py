@@ -226,7 +226,8 @@ def test_unknown_and_forbidden_rooms_get_the_same_refusal(start):
             assert start.keep(WebSocket(school.server, f"?{field}={name}", Authorization=basic(school["z"]))).status == 404
             client = Connection(socket.create_connection((school.server.host, school.server.port)))
             client.herald = True
-            client.send(json.dumps({"command": "LOGIN", "username": "z", "secret": school["z"].secret, field: name}).encode() + TABS)
+            login = {"command": "LOGIN", "username": "z", "secret": school["z"].secret, field: name}
+            client.send(json.dumps(login).encode() + TABS)
             client.expect("LOGIN_SUCCESS")
             details.add(client.expect_refusal("HERALD", code=code)["refused"])
         assert len(details) == 1
@@ -276,7 +277,7 @@ def test_an_old_cursor_keeps_its_public_half_and_heartbeats_refresh_the_new_one(
 def test_a_subscriber_that_stops_reading_catches_up_without_a_gap(school):
     x, y = Subscriber(school.server, school["x"]), Subscriber(school.server, school["y"], with_="z")
     for first in range(0, 400, 100):  # Ten megabytes fill the socket and then the subscriber's queue.
-        y.send(*(message(n, to="7b", key=f"k{n}") | {"activity": {"n": n, "fill": "f" * 25000}} for n in range(first, first + 100)))
+        y.send(*(y.line(n, "7b", fill="f" * 25000) | {"key": f"k{n}"} for n in range(first, first + 100)))
         assert all("stored" in y.receive() for _ in range(100))
     y.send(*(message(n, to="7b") for n in range(400, 600)))
     assert numbers(x, 600) == list(range(600))
@@ -399,6 +400,16 @@ def test_a_cluster_shares_live_messages_and_presence_also_without_quorum(cluster
     assert len({posted(school, "x", "to=7b", "once", server=node, Idempotency_Key="k")["id"] for node in cluster.members}) == 1
     assert x.hears("once", "7b")["id"] == y.hears("once", "7b")["id"]
     assert online(school, "x", school.groups["7b"]) == ["x", "y"]
+    database = sqlite3.connect(third.directory / "state.db", isolation_level=None)
+    database.execute("BEGIN IMMEDIATE")  # The third node cannot apply the removal until this connection is closed.
+    school.take_out("y", "ticker")
+    x.tells("now that y is gone", "ticker")
+    for _ in range(2):  # The second public message crosses the link behind the live one.
+        x.tells("public")
+        y.hears("public")
+    database.close()
+    x.tells("later", "7b")
+    y.hears("later", "7b")
     cluster.kill(1)
     cluster.kill(2)
     x.send(message("keyed", to="7b", key="k2"))

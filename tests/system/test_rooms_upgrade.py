@@ -16,7 +16,7 @@ from herald_harness.earlier import LEVEL_4, earlier
 from herald_harness.places import Volume
 from herald_harness.released import RELEASED
 from herald_harness.room_requests import await_texts, history, path_of, publish, request, settled, texts
-from herald_harness.rooms import Person, Pupil, School
+from herald_harness.rooms import ANONYMOUS, Person, Pupil, School
 from test_cluster_stream import await_tree
 from test_cluster_upgrade import upgrade
 
@@ -211,6 +211,7 @@ def test_a_rolling_upgrade_loses_no_acknowledged_message(start, tmp_path, monkey
                 request(new, school["bob"], method, path, {"text": "refused"} if method == "POST" else None)[1]),
                 "an upgraded node refuses, and names the remedy")
         assert (new.directory / "rooms.import").exists()
+        assert "roll" not in Pupil.staying(new, ANONYMOUS).place, "Without `roll`, libherald tries an old node."
     school.ask("DELETE", path_of(name))  # Only the last old node learns of this deletion.
     publisher.await_more()
     upgrade(cluster, 2)

@@ -20,6 +20,8 @@ static void on_report(struct publisher *publisher, const struct publish_result *
     struct client *client = client_of(publisher);
     struct buf line = {0};
     int rc = publish_respond(publisher, client->listen, result, &line);
+    if (rc == 0 && line.len > 0 && client->phase == CLIENT_OPEN)
+        rc = buf_append_str(client_lane(client), buf_str(&line));
     if (result->status == PUBLISH_IN_DOUBT) {
         client->resets = true;
         shard_doom(client->shard, client, CLOSE_REFUSED);
@@ -27,9 +29,6 @@ static void on_report(struct publisher *publisher, const struct publish_result *
         shard_doom(client->shard, client, CLOSE_MEMORY);
     } else if (rc > 0) {
         client->fatal_refusal = result->status;
-    } else if (line.len > 0 && client->phase == CLIENT_OPEN &&
-               buf_append_str(client_lane(client), buf_str(&line)) != 0) {
-        shard_doom(client->shard, client, CLOSE_MEMORY);
     }
     buf_free(&line);
     if (result->status == PUBLISH_NO_MESSAGE) pause_client(client, FAILED_DELETE_PAUSE_MS);

@@ -60,8 +60,9 @@ static int remember_frames(struct reel *reel, struct losses *losses, struct wate
     return 0;
 }
 
-int link_output_recall(struct reel *reel, struct losses *losses, struct watermarks_list *list,
-                       uint64_t ended) {
+// Writes the last sequence numbers of each server into `list`, which indexes servers as the ring buffer does.
+static int link_output_recall(struct reel *reel, struct losses *losses, struct watermarks_list *list,
+                              uint64_t ended) {
     struct str id;
     struct watermarks last;
     reel_pos tail = reel_enter(reel, 0, 0);

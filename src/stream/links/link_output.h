@@ -24,8 +24,7 @@ struct loss {
     reel_pos at;
     uint32_t source, origin; // the link that it came from, and the publishing server
     uint64_t after, until;
-    bool quietly;   // do not tell clients, who may have received the messages without IDs
-    uint64_t clock; // for chat rooms: the highest database revision of the lost messages
+    bool quietly; // do not tell clients, who may have received the messages without IDs
 };
 
 struct losses {
@@ -48,10 +47,6 @@ uint64_t losses_from(const struct losses *losses, reel_pos pos);
 // this server assigned before the restart, or 0 if it is unknown or will be learned from other servers.
 // Returns -1 if out of memory.
 int link_output_remember(struct reel *reel, struct losses *losses, struct node *node, uint64_t ended);
-// Like link_output_remember, but writes the last sequence numbers of each server into `list`, which must
-// index servers in the same way as the ring buffer.
-int link_output_recall(struct reel *reel, struct losses *losses, struct watermarks_list *list,
-                       uint64_t ended);
 
 // --- a link's read position --------------------------------------------------------------------------------
 

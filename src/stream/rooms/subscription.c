@@ -468,7 +468,7 @@ enum subscribe_result room_subscription_open(struct room_feed *feed, struct subs
                                              const struct room_selection *selection,
                                              const struct uuid *account, uint64_t as_of) {
     struct room_subscription *subscription = malloc(sizeof *subscription);
-    struct history_state history;
+    struct history_state history = {0};
     bool single = selection->to.ptr != NULL || selection->with.ptr != NULL;
     if (subscription == NULL) return SUBSCRIBE_FAILED;
     *subscription = (struct room_subscription){.hooks = {.half = on_half, .more = on_more, .end = on_end},

@@ -17,7 +17,7 @@ struct room_subscription {
     struct room_cursor sent; // the position after the last event that left the queue
     uint64_t cursor_id;      // the ID in the last cursor that was written
     uint64_t queued_id;      // No row up to this ID is queued from now on.
-    uint64_t reported_loss;  // The client was told about losses up to this ID.
+    uint64_t reported_loss;  // Losses up to this ID have been reported.
     struct buf queue;        // struct queued_event, from index `next` on
     size_t next, queued_bytes;
     unsigned owed; // the number of queued acknowledgements and own messages

@@ -30,7 +30,9 @@ static struct online_user *find_user(const struct user_presence *presence, const
 // Returns NULL if out of memory.
 static struct online_user *find_or_add_user(struct user_presence *presence, const struct uuid *account) {
     struct online_user *user = find_user(presence, account);
-    if (user != NULL || (user = calloc(1, sizeof *user)) == NULL) return user;
+    if (user != NULL) return user;
+    user = calloc(1, sizeof *user);
+    if (user == NULL) return NULL;
     user->account = *account;
     HASH_ADD(hh, presence->users, account, sizeof user->account, user);
     if (user->hh.tbl != NULL) return user;
