@@ -137,7 +137,9 @@ class Lesson:
         visit, person, private = life.visit, life.person, to is not None
         if visit is None or visit.closed or visit.outside or not visit.is_in or life.cursor is None:
             return
-        after = [of[kind] for of in (visit.last, visit.said) for kind in {False, private} if kind in of]
+        # At another node of a cluster, a room message can overtake a public one.
+        kinds = {private} if len(self.members) > 1 else {False, private}
+        after = [of[kind] for of in (visit.last, visit.said) for kind in kinds if kind in of]
         self.words.append(Word(to, self.clock, after))
         visit.said[private] = len(self.words) - 1
         kind = {"command": "ROOM_MESSAGE", "to": to} if private else {"command": "ACTIVITY_MESSAGE"}

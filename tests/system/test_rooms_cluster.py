@@ -1,7 +1,7 @@
 """Rooms among the members of a cluster, with real processes."""
 
 import pytest
-from herald_harness import eventually, new_id
+from herald_harness import Http, eventually, new_id
 from herald_harness.cluster import ask, needs_etcd
 from herald_harness.faults import Spread
 from herald_harness.later import later
@@ -128,8 +128,8 @@ def test_members_have_one_roll_and_take_back_each_other_s_words(cluster):
 
 @needs_etcd
 @pytest.mark.long
-def test_what_was_said_by_one_roll_is_not_heard_by_another(start, tmp_path):
-    """One member goes on alone, x leaves there, and y says something. When it is back it has the others' roll, where x is in."""
+def test_a_user_removed_during_a_partition_does_not_receive_the_merged_messages(start, tmp_path):
+    """One node continues alone, x is removed there, and y posts. The other nodes still have x as a member."""
     with network(3) as machines:
         cluster = Surviving.founded(start, tmp_path, machines)
         school = School(cluster.members[0], {"7b": ["x", "y"], "bell": ["x", "y"]})
@@ -146,10 +146,17 @@ def test_what_was_said_by_one_roll_is_not_heard_by_another(start, tmp_path):
         await_tree(cluster)
         cluster.await_same()
         x.close()
-        x, y = Pupil.staying(other, school["x"], x.cursor), Pupil.staying(alone, school["y"], y.cursor)
-        y.misses()
-        y.says("bell", "bell")
-        for pupil in (x, y, Pupil.staying(cluster.members[2], school["x"], "5m")):
+        Pupil.staying(alone, school["y"], y.cursor).misses()
+
+        def is_merged():
+            with Http(other, host=other.host) as http:
+                return http.get("/v1/messages?to=7b", user=school["y"].user).json.get("messages")
+
+        eventually(is_merged, "the message is merged", 60)
+        y = Pupil.staying(other, school["y"], "5m")
+        y.hears("now that x is gone", "7b")
+        y.tells("bell", "bell")
+        for pupil in (Pupil.staying(other, school["x"], x.cursor), Pupil.staying(cluster.members[2], school["x"], "5m")):
             while (heard := pupil.receive()).get("missed") == "rooms":
                 pass
             assert heard["activity"]["n"] == "bell"
