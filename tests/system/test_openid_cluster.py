@@ -17,6 +17,7 @@ pytestmark = needs_etcd
 def three(start, tmp_path):
     """Returns the cluster, and the provider as it is reached through each node."""
     cluster = Cluster.of_three(lambda **options: start(address=ISSUER, **options), tmp_path)
+    cluster.await_ready()  # A node can be without quorum for a moment while it becomes a voter.
     first = Provider(cluster.members[0], ISSUER)
     return cluster, [first.at(node) for node in cluster.members]
 

@@ -74,7 +74,10 @@ static void finish_creation(struct key_creation *creation, bool succeeded) {
     struct call *waiting = creation->waiting, *call, *next;
     provider->creation = NULL;
     provider->creation_error = creation->proposal.err;
-    if (!succeeded) provider->retry_at_ms = loop_now(creation->worker->loop) + CREATION_RETRY_MS;
+    if (!succeeded) {
+        provider->retry_at_ms = loop_now(creation->worker->loop) + CREATION_RETRY_MS;
+        log_warn(L_MSG("cannot create the keys for tokens"), L_STR("why", provider->creation_error.text));
+    }
     buf_wipe(&creation->private_key);
     secret_wipe(creation, sizeof *creation);
     free(creation);
@@ -99,6 +102,8 @@ static void on_generated(struct mail *mail, void *context) {
     (void)context;
     struct key_creation *creation = (struct key_creation *)mail;
     if (!creation->generated || creation->worker->draining) {
+        err_set(&creation->proposal.err, ERR_BUSY,
+                "the server is stopping, or OpenSSL could not generate a key");
         finish_creation(creation, false);
         return;
     }
@@ -127,8 +132,9 @@ static enum step_result require_keys(struct call *call, enum key_order order) {
     if (keyring_current(provider->keys, KEY_ENCRYPTION, now_ms) != NULL &&
         (order == KEYS_FIRST_ENCRYPTION || keyring_current(provider->keys, KEY_SIGNING, now_ms) != NULL))
         return STEP_DONE;
-    if (steps_catch_up(call)) return STEP_WAITING;
-    bool may_wait = call->tries++ < CREATIONS_MAX && !worker->draining && !steps_lack_quorum(call);
+    enum step_result result = steps_confirm_absence(call);
+    if (result != STEP_DONE) return result;
+    bool may_wait = call->tries++ < CREATIONS_MAX && !worker->draining;
     if (may_wait && provider->creation == NULL && loop_now(worker->loop) >= provider->retry_at_ms)
         start_creation(worker, order);
     if (may_wait && provider->creation != NULL) {
