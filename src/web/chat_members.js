@@ -122,7 +122,11 @@ export class MemberList {
   /** @param {ChatUser} user */
   showProfile(user) {
     const { herald, direct } = this.#state, { me } = herald, room = this.#room, own = user.uuid === me?.uuid;
-    const member = this.members.find(({ uuid }) => uuid === user.uuid), presence = this.presence(user.uuid);
+    const member = this.members.find(({ uuid }) => uuid === user.uuid), status = make("span");
+    const drawStatus = () => {
+      const presence = this.presence(user.uuid);
+      Object.assign(status, { textContent: presence, hidden: !presence, className: presence === "Online" ? "status online" : "status" });
+    };
     // Without access to General's member list, a moderator cannot see who is muted, so both actions are offered.
     const moderates = user.uuid && !own && !room.isDirect && room.info && (me?.admin || room.info.moderator) && (member || room.isGeneral);
     /** @param {string} text @param {Record<string, boolean>} flags @param {string} result */
@@ -137,8 +141,7 @@ export class MemberList {
       location.hash = `#stream?with=${user.uuid}`;
     };
     const dialog = box(displayName(user), shield(user.login, user.name),
-      make("p", "profile-details", user.login === "anonymous" ? "A guest without an account" : called(`@${user.login}`),
-        presence && make("span", presence === "Online" ? "status online" : "status", presence),
+      make("p", "profile-details", user.login === "anonymous" ? "A guest without an account" : called(`@${user.login}`), status,
         member?.moderator && make("span", "role", "Moderator"), member?.muted && make("span", "role", "Muted")),
       inRow(me && user.uuid && !own && direct !== "off" && make("button", { className: "main", onclick: message }, "Send message"),
         moderates && !member?.muted && change("Mute", { muted: true }, "is muted in this room."),
@@ -148,5 +151,7 @@ export class MemberList {
         closer("Close")));
     dialog.classList.add("profile");
     dialog.setAttribute("closedby", "any");
+    drawStatus();
+    this.loadPresence().then(drawStatus);
   }
 }

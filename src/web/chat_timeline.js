@@ -209,6 +209,9 @@ export class Timeline {
 
   /** @param {string} key */
   delete(key) {
+    // The text for screen readers may be that of the deleted message.
+    this.#announcer.textContent = "";
+    this.#unannounced = this.#unannounced.filter((message) => message.key !== key);
     this.#messages = this.#messages.filter((message) => message.key !== key);
     for (const [id, original] of this.#originals) if (original?.key === key) this.#originals.set(id, null);
   }

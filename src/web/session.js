@@ -3,8 +3,6 @@ import { Herald, Refused } from "./herald.js";
 
 const SELF = "/v1/sessions/self";
 
-/** @typedef {"signedIn" | "signedOut" | "expired"} SessionNews */
-
 /** A client that never acts as another user, even if somebody else has signed in from another tab. */
 export class SessionClient extends Herald {
   #channel = new BroadcastChannel(`session ${this.address}`);

@@ -12,6 +12,8 @@ interface Page {
   signOut: () => Promise<void>;
 }
 type About = Page["about"];
+// What a tab reports to the other tabs of its browser.
+type SessionNews = "signedIn" | "signedOut" | "expired";
 // The context of the main page, which the sign-in page for applications does not have.
 interface AppPage extends Page {
   fullName: string;

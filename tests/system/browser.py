@@ -4,7 +4,7 @@
         window = driver.open("http://127.0.0.1:3781/", width=390)
         window.type("[name=login]", "carol")
         window.press("Sign in")
-        window.wait("document.querySelector('.stream')")
+        window.wait("document.querySelector('.chat')")
 
 Each window is a browser with a profile of its own. What is awaited is an expression that becomes true in the page."""
 
@@ -23,11 +23,13 @@ from herald_harness.server import ROOT, reserve_port
 
 ELEMENT = "element-6066-11e4-a52e-4f735466cecf"  # the standard's name of the member that has an element's id
 KEYS = {"Enter": "\ue007", "Tab": "\ue004", "Escape": "\ue00c", "Shift": "\ue008", "End": "\ue010", "Home": "\ue011",
-        "PageUp": "\ue00e", "Down": "\ue015", "Backspace": "\ue003", "Space": " ", "Control": "\ue009"}
+        "PageUp": "\ue00e", "Down": "\ue015", "Up": "\ue013", "Alt": "\ue00a",
+        "Backspace": "\ue003", "Space": " ", "Control": "\ue009"}
 # No sandbox: root has none, and all pages are ours. No GPU, no traffic of the browser's own.
 FLAGS = ["--headless=new", "--no-sandbox", "--disable-gpu", "--disable-dev-shm-usage", "--no-first-run",
          "--disable-background-networking", "--disable-component-update", "--disable-sync", "--no-proxy-server", "--lang=en-GB",
-         "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1, EXCLUDE localhost"]
+         # plain.test is loopback under a name that browsers do not treat as a secure context.
+         "--host-resolver-rules=MAP plain.test 127.0.0.1, MAP * ~NOTFOUND, EXCLUDE 127.0.0.1, EXCLUDE localhost"]
 
 
 # What is seen, and reaches beyond the page to a side, whether that scrolls or not; but for what scrolls in a box of its own.
@@ -216,7 +218,7 @@ class Window:
         """On the keyboard, wherever the focus is: "Tab", "Shift+Tab", or a text."""
         steps = []
         for key in keys:
-            held, last = key.split("+") if key.startswith(("Shift+", "Control+")) else (None, key)
+            held, last = key.split("+") if key.startswith(("Shift+", "Control+", "Alt+")) else (None, key)
             letters = [KEYS[last]] if last in KEYS else list(last)
             steps += [{"type": "keyDown", "value": KEYS[held]}] if held else []
             steps += [{"type": kind, "value": letter} for letter in letters for kind in ("keyDown", "keyUp")]

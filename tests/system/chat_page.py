@@ -2,14 +2,16 @@
 
 import base64
 import json
+import re
 
-from herald_harness import Http, control, reserve_port
+from herald_harness import Http, control, eventually, reserve_port
 from herald_harness.rooms import School
 
 GENERAL = "ffffffff-ffff-ffff-ffff-ffffffffffff"
 FIELD = ".composer textarea"
 TEXTS = "Array.from(document.querySelectorAll('.message:not(.pending) .message-text'), (one) => one.innerText)"
-ROW = "Array.from(document.querySelectorAll('.message')).find((one) => one.querySelector('.message-text').innerText.includes(a[0]))"
+ROW = """Array.from(document.querySelectorAll('.message'))
+    .find((one) => one.querySelector('.message-text').innerText.includes(a[0]))"""
 COUNTS = """Object.fromEntries(Array.from(document.querySelectorAll('.sidebar li'), (one) =>
     [one.querySelector('.room-name').textContent, parseInt(one.querySelector('.count')?.textContent ?? 0)]))"""
 SET_HIDDEN = """Object.defineProperty(document, 'hidden', { value: arguments[0], configurable: true });
@@ -24,7 +26,6 @@ class Team(School):
         super().__init__(server, {"7b": list(NAMES), "10a": ["ann", "bob", "mara"]})
         self.address = address or f"http://127.0.0.1:{server.http_port}/"
         self.groups["General"] = GENERAL
-        self.cookies = {}
         for login, name in NAMES.items():
             self.change(login, name=name)
         self.ask("PUT", f"/v1/groups/{self.groups['7b']}/members/{self['mara'].uuid}", {"moderator": True})
@@ -69,6 +70,14 @@ class Team(School):
         messages = self.request(login, "GET", f"/v1/messages?{self.query(room)}&limit=1000")["messages"]
         return [(one["activity"]["authenticated_user"], one["activity"]["object"]["content"]) for one in reversed(messages)]
 
+    @staticmethod
+    def subscriptions(server):
+        with Http(server) as http:
+            return int(re.search(r"(?m)^herald_stream_listeners (\d+)", http.request("GET", "/metrics").body.decode())[1])
+
+    def await_subscriptions(self, count):
+        eventually(lambda: self.subscriptions(self.server) == count, f"exactly {count} subscriptions")
+
     def unread(self, login):
         return {room["name"]: room["unread"] for room in self.request(login, "GET", "/v1/read")["rooms"]}
 
@@ -82,14 +91,15 @@ class Chat:
     def __getattr__(self, name):
         return getattr(self.window, name)
 
-    def visit(self, login, room=None):
+    def visit(self, login, room=None, keep=False):
         self.go(self.team.address + (f"#stream?{self.team.key(room)}" if room else ""))
-        return self.sign_in(login)
+        return self.sign_in(login, keep)
 
-    def sign_in(self, login):
-        self.type("[name=login]", login)
-        self.type("[name=password]", self.team[login].secret)
-        self.run("document.querySelector('[name=password]').form.requestSubmit()")
+    def sign_in(self, login, keep=False):
+        self.find("[name=password]")
+        self.run("""const { form } = document.querySelector('[name=password]');
+            [form.login.value, form.password.value, form.keep.checked] = arguments;
+            form.requestSubmit();""", *self.team[login].user, keep)
         return self.ready()
 
     def ready(self):
@@ -123,13 +133,20 @@ class Chat:
     def receives(self, text):
         self.wait(f"{TEXTS}.includes(a[0])", text)
 
+    def in_view(self, text):
+        """Returns whether the message with exactly this text is within the visible part of the list."""
+        return self.run("""const view = document.querySelector('.timeline-scroller').getBoundingClientRect();
+            const box = Array.from(document.querySelectorAll('.message-text')).find((one) => one.innerText === arguments[0])
+                ?.getBoundingClientRect();
+            return Boolean(box && box.bottom > view.top && box.top < view.bottom);""", text)
+
     def counts(self, **unread):
-        """Waits for these unread counts, and for none in any other room. Underscores stand for spaces, or are dropped at the start."""
+        """Waits for these unread counts, and for none elsewhere. An underscore stands for a space, except at the start."""
         wanted = {name.lstrip("_").replace("_", " "): count for name, count in unread.items()}
-        self.wait(f"Object.entries({{...a[0], ...{COUNTS}}}).every(([name]) => {COUNTS}[name] === (a[0][name] ?? 0))", wanted)
+        self.wait(f"Object.keys({{...a[0], ...{COUNTS}}}).every((name) => {COUNTS}[name] === (a[0][name] ?? 0))", wanted)
 
     def actions(self, text):
-        return self.wait(f"{ROW} && [Array.from({ROW}.querySelectorAll('.message-actions button'), (one) => one.title)]", text)[0]
+        return self.wait(f"[Array.from({ROW}.querySelectorAll('.message-actions button'), (one) => one.title)]", text)[0]
 
     def act(self, text, action):
         self.wait(f"!{ROW}.focus() && {ROW}.querySelector(`[title=${{a[1]}}]`)", text, action)

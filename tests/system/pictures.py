@@ -4,22 +4,21 @@
 from browser import Driver
 from herald_harness import Http, admin, control
 from herald_harness.cluster import Cluster
+from herald_harness.rooms import Person, Pupil
 from herald_harness.server import ROOT
 
 PEOPLE = {"ada": "Ada Anchor", "bo": "Bo Buoy", "carl": "Carl Capstan", "dora": "Dora Deck", "emil": "Emil Ebb",
           "fay": "Fay Ferry", "gil": "Gil Gull", "harbour": "Harbour Office"}
-GROUPS = {"7b": ("ada", "carl", "dora", "harbour"), "Boats": ("ada", "bo", "carl"), "Choir": ("carl", "fay")}
+GROUPS = {"7b": ("ada", "carl", "dora", "emil", "gil", "harbour"), "Boats": ("ada", "bo", "carl"), "Choir": ("carl", "fay")}
 SECRET = "made up for a picture"
-SAID = [
-    ("harbour", "Good morning! High water is at 11:40 today."), ("tide-gauge", 3.38), ("tide-gauge", 3.41), ("tide-gauge", 3.42),
-    ("ada", "The north gate opens at six."), ("ada", "Bring the long ladder, please."), ("bo", "Boats leave at ten, then?"),
-    ("ada", "At ten. The tide table: https://harbour.example/tides"), ("anonymous", "Thank you!")]
 IN_ROOMS = [
-    ("7b", "harbour", "Good morning, 7b! We begin with the tide table on page 12."),
+    ("7b", "harbour", "Good morning, 7b! We begin with the **tide table** on page 12."),
     ("7b", "dora", "Is high water at 11:40 or at 12:40? My table says both."),
     ("7b", "harbour", "At 11:40. The other column has summer time."), ("Boats", "bo", "The blue one has a new rope."),
-    ("7b", "ada", "Boats leave at ten, then. Who takes what?"), ("7b", "ada", "The list: https://harbour.example/7b/outing"),
-    ("Boats", "ada", "Thank you, Bo."), ("7b", "dora", "I take the oars.")]
+    ("7b", "ada", "Boats leave at ten, then. The list: https://harbour.example/7b/outing"),
+    ("Boats", "ada", "Thank you, Bo."), ("7b", "dora", "I take the oars. @carl, can you bring the long ladder?")]
+# This message replies to the one before it, and is the last that Carl has read.
+REPLY = 2
 
 
 def test_the_pictures_of_the_page(start, tmp_path):
@@ -41,16 +40,19 @@ def test_the_pictures_of_the_page(start, tmp_path):
         uuid = uuids[group] = ask("POST", "/v1/groups", {"name": group})["uuid"]
         for login in logins:
             ask("PUT", f"/v1/groups/{uuid}/members/{uuids[login]}", {})
-    talker = first.anonymous()
-    for login, what in SAID:
-        activity = {"object": {"type": "Note", "mediaType": "text/plain", "content": what}} if isinstance(what, str) else \
-            {"type": "Update", "object": {"name": f"Water level {what} m"}}
-        if login == "anonymous":
-            talker.publish(activity)
-        else:
-            ask("POST", "/v1/activities", activity, user=(login, SECRET))
-    for room, login, text in IN_ROOMS:
-        ask("POST", f"/v1/activities?to={room}", {"object": {"type": "Note", "content": text}}, user=(login, SECRET))
+    ask("PUT", f"/v1/groups/{uuids['7b']}/members/{uuids['harbour']}", {"moderator": True})
+    ask("PUT", "/v1/settings/herald.name", b"Harbour School")
+    ids = []
+    for number, (room, login, text) in enumerate(IN_ROOMS):
+        note = {"type": "Note", "content": text} | ({"inReplyTo": f"log.rooms/{ids[-1]}"} if number == REPLY else {})
+        ids.append(ask("POST", f"/v1/activities?to={room}", {"object": note}, user=(login, SECRET))["id"])
+    ask("PUT", "/v1/read?to=7b", {"id": ids[REPLY]}, user=("carl", SECRET))
+    for login in ("bo", "fay"):
+        sent = ask("POST", "/v1/activities?with=carl", {"object": {"type": "Note", "content": "Hello"}}, user=(login, SECRET))
+        if login == "bo":
+            ask("PUT", "/v1/read?with=bo", {"id": sent["id"]}, user=("carl", SECRET))
+    for login in ("ada", "dora", "harbour"):
+        start.keep(Pupil.staying(first, Person(login, SECRET, uuids[login])))
 
     with Driver() as driver:
         def sign_in(login, place="", **more):
@@ -58,15 +60,16 @@ def test_the_pictures_of_the_page(start, tmp_path):
             window.type("[name=login]", login)
             window.type("[name=password]", SECRET)
             window.press("Sign in")
-            window.find(".write textarea")
+            window.find(".composer textarea")
             return window
 
         def take(window, name):
             window.run("document.documentElement.style.overflow = 'hidden'")  # no bar to scroll by
             window.picture(ROOT / "docs" / "pictures" / f"{name}.webp")
-        window = sign_in("carl", f"stream?room={uuids['7b']}", width=1280, height=620)
+        window = sign_in("carl", f"stream?room={uuids['7b']}", width=1280, height=680)
         window.reads("I take the oars.")
-        window.type(".write textarea", "I take the ")
+        window.reads("Online · 4")
+        window.type(".composer textarea", "Yes, I will")
         take(window, "stream")
         window = sign_in("harbour", width=1280, height=720)
         window.press("Users")

@@ -201,7 +201,7 @@ def test_the_web_ui_works_in_a_browser(site, window):
     window.go(f"{site.url}#stream?room={site.school.groups['orders']}")
     window.type("[name=login]", "ida")
     submit_password(window, site.school["ida"].secret)
-    window.find(".write textarea")
+    window.find(".composer textarea")
     (cookie,) = window.ask("GET", "/cookie")
     assert (cookie["path"], cookie["secure"], cookie["httpOnly"]) == (site.proxy.prefix + "/", True, True)
     window.reads(site.publish())
@@ -218,7 +218,7 @@ def test_the_web_ui_works_in_a_browser(site, window):
     window.go("about:blank")
     window.go(json.loads(link.body)["address"])
     submit_password(window, new_secret())
-    window.find(".write textarea")
+    window.find(".composer textarea")
     window.run("location.hash = 'texts?open=logo'")
     assert window.wait("document.querySelector('a[download=logo]').href") == f"{site.url}/v1/settings/logo"
     requested = "performance.getEntriesByType('resource').map(({ name }) => name)"

@@ -28,7 +28,7 @@ def files(http):
             continue
         found[path] = http.request("GET", path, check=False)
         assert found[path].status == 200, path
-        text = found[path].body.decode()
+        text = found[path].body.decode(errors="replace")
         waiting += ["/" + name for name in re.findall(r'(?:src|href)="(web/[^"]*)"', text)]
         waiting += ["/web/" + name for name in re.findall(r'"\./([^"]+\.(?:js|css))"', text)]
     return found

@@ -12,8 +12,6 @@ from herald_harness.cluster import Cluster, needs_etcd
 from herald_harness.server import reserve_port
 
 ADMIN = ("mara", "harbour")
-BIN = """Array.from(document.querySelectorAll('.say'),
-         (one) => one.innerText.includes(a[0]) && one.querySelector('.bin')).find(Boolean)"""
 MARKED = """getComputedStyle(document.querySelector('#tabs [href="#servers"]'), '::after').content.includes('!')"""
 
 
@@ -247,43 +245,3 @@ def test_the_last_hour_is_told_in_steps(driver, start):
     window.wait(f"/ at [0-9][0-9]:/.test({chart}.innerText) || {chart}.querySelector('input').max === '0'")
     assert not [line for line in window.log() if "Security" in line]
     window.close()
-
-
-# --- the stream -------------------------------------------------------------------------------------------------------
-def test_a_line_is_deleted_by_who_said_it_and_by_admins(driver, window, roll):
-    """One's own lines have a bin; for admins, all."""
-    login = new_name("pupil")
-    ask(roll, "POST", "/v1/identities", {"login": login, "password": ADMIN[1]})
-    with Http(roll) as http:
-        assert http.request("POST", "/v1/activities", {"content": "The gate is shut."}, user=ADMIN).status == 202
-    pupil = driver.open(f"http://127.0.0.1:{roll.http_port}/")
-    sign_in(pupil, login, ".write textarea")
-    window.press("Chat")
-
-    def say(text):
-        pupil.type(".write textarea", text)
-        pupil.press("Post")
-        pupil.wait(f"document.querySelector('[role=log]').innerText.includes(a[0]) && {BIN}", text)
-
-    def delete(where, text):
-        where.wait(f"{BIN}?.click() || 1", text)
-        where.press("Delete")
-        for one in (pupil, window):
-            one.wait("!document.body.innerText.includes(a[0])", text)
-    pupil.reads("The gate is shut.")
-    assert not pupil.run(f"const a = arguments; return {BIN}", "The gate is shut.")
-    say("Bo is a goat.")
-    window.reads("Bo is a goat.")
-    delete(window, "Bo is a goat.")
-    say("Me too.")
-    window.reads("Me too.")
-    delete(pupil, "Me too.")
-    window.press("Pause")
-    say("Nor this.")
-    window.reads("1 new")
-    delete(pupil, "Nor this.")
-    window.press("Go on")
-    say("But this.")
-    window.reads("But this.")
-    assert "Nor this." not in window.text()
-    pupil.close()

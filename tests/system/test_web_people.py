@@ -406,7 +406,7 @@ def test_the_sign_in_form_takes_a_verified_address_and_ignores_spaces_around_it(
     window.type("[name=login]", " z@example.org ")
     window.type("[name=password]", "a secret")
     window.press("Sign in")
-    window.find(".stream")
+    window.find(".chat")
     window.close()
 
 
@@ -416,7 +416,7 @@ def test_only_admins_are_shown_these_pages(browser, roll):
     window.type("[name=login]", "pupil")
     window.type("[name=password]", "a secret")
     window.press("Sign in")
-    window.find(".stream")
+    window.find(".chat")
     assert window.run("return document.querySelector('.admin, #tabs:not([hidden])')") is None
     window.close()
 

@@ -1,4 +1,4 @@
-"""Rooms on the page, in Chromium, and in examples/herald.js and herald.py."""
+"""Rooms in examples/herald.js and herald.py."""
 
 import base64
 import json
@@ -10,15 +10,11 @@ from types import SimpleNamespace
 from urllib.request import Request, urlopen
 
 import pytest
-from browser import Driver
+from chat_page import TEXTS
 from herald_harness import Deadline, Http, admin, control, reserve_port
 from herald_harness.server import ROOT
 
 SECRET = "her password"
-SAID = "Array.from(document.querySelectorAll('[role=log] .say p'), (one) => one.innerText)"
-ROOMS = "Array.from(document.querySelectorAll('.rooms li'), (one) => Array.from(one.firstChild.children, (a) => a.textContent))"
-LOOK = """Object.defineProperty(document, 'hidden', { value: !arguments[0], configurable: true });
-          document.dispatchEvent(new Event('visibilitychange'));"""
 
 
 class School:
@@ -78,27 +74,6 @@ def school(start):
     return School(start)
 
 
-@pytest.fixture(scope="module")
-def browsers():
-    with Driver() as driver:
-        yield {login: driver.open("about:blank") for login in ("mara", "carol")}
-
-
-@pytest.fixture
-def visit(browsers):
-    """Signs somebody in, in their browser, at the address of a room."""
-    def go(school, login, group=None):
-        window = browsers[login]
-        window.look(1440)
-        window.go(f"{school.address}/#stream" + (f"?room={school.uuids[group]}" if group else ""))
-        sign_in(window, login)
-        speaks_to(window, group or "everybody")
-        return window
-    yield go
-    for window in browsers.values():
-        window.go("about:blank")
-
-
 def sign_in(window, login):
     window.type("[name=login]", login)
     window.type("[name=password]", SECRET)
@@ -106,193 +81,12 @@ def sign_in(window, login):
 
 
 def speaks_to(window, whom, draft=""):
-    area = "document.querySelector('.write textarea')"
-    window.wait(f"{area}?.placeholder === a[0] && {area}.value === a[1]", f"Say something to {whom}", draft)
-
-
-def enter(window, school, group, called=None, draft=""):
-    window.click(f".rooms a[href$='{school.uuids[group] if group else '#stream'}']")
-    speaks_to(window, called or group or "everybody", draft)
-
-
-def post(window, text=""):
-    """Also from under a box that is over the page."""
-    if text:
-        window.type(".write textarea", text)
-    window.run("document.querySelector('form.write').requestSubmit()")
+    area = "document.querySelector('.composer textarea')"
+    window.wait(f"{area}?.placeholder === a[0] && {area}.value === a[1]", f"Message {whom}", draft)
 
 
 def shows(window, *texts):
-    window.wait(f"JSON.stringify({SAID}) === JSON.stringify(a[0])", texts)
-
-
-def lists(window, *rooms):
-    window.wait(f"{ROOMS}.map((one) => one.join(': ')).join() === a[0]", ",".join(rooms))
-
-
-# --- the page ---------------------------------------------------------------------------------------------------
-
-
-@pytest.mark.long
-def test_a_class_talks_by_itself_and_sees_what_is_new_elsewhere(school, visit):
-    carol, mara = visit(school, "carol"), visit(school, "mara", "7b")
-    lists(carol, "Everybody", "7b", "10a")
-    school.say("The marks are ready.", "Teachers")
-    post(mara, "Page 12, please.")
-    post(mara, "Bo is a goat.")
-    school.say("Good morning!")
-    lists(carol, "Everybody", "7b: 2 new", "10a")
-    shows(carol, "Good morning!")
-    shows(mara, "Page 12, please.", "Bo is a goat.")
-    mara.click(".say:last-child .bin")
-    mara.press("Delete")
-    lists(carol, "Everybody", "7b: 1 new", "10a")
-    enter(carol, school, "7b")
-    post(carol, "I have it.")
-    shows(mara, "Page 12, please.", "Deleted.", "I have it.")
-    school.say("Boats leave at ten.", "10a")
-    carol.reload()  # the address tells the room; what was read is not new again
-    shows(carol, "Page 12, please.", "I have it.")
-    lists(carol, "Everybody", "7b", "10a: 1 new")
-    assert school.of_carol() == [("7b", "I have it.")]
-
-
-def test_rooms_come_and_go_and_each_keeps_what_was_typed_for_it(school, visit):
-    carol = visit(school, "carol", "7b")
-    carol.type(".write textarea", "for 7b")
-    enter(carol, school, None)
-    carol.type(".write textarea", "for all")
-    school.member("PUT", "Teachers", "carol")
-    school.member("DELETE", "10a", "carol")
-    school.member("DELETE", "7b", "carol")
-    lists(carol, "Everybody", "7b", "Teachers")  # 7b has a draft
-    carol.reload()
-    speaks_to(carol, "everybody", "for all")
-    enter(carol, school, "7b", "this room", "for 7b")
-    carol.reads("You are not in this room.")
-    post(carol)
-    carol.reads("Not posted at")
-    speaks_to(carol, "this room", "for 7b")
-    school.member("PUT", "7b", "carol")
-    post(carol)
-    shows(carol, "for 7b")
-    for place in ("room=7b", "room="):  # an address that is not the page's own leads neither by a name nor to everybody
-        carol.go(f"{school.address}/#stream?{place}")
-        carol.reload()
-        post(carol, "lost")
-        carol.reads("Not posted at")
-    assert school.of_carol() == [("7b", "for 7b")]
-
-
-@pytest.mark.long
-def test_what_waits_is_said_in_its_room_whatever_happens_meanwhile(school, visit):
-    """The server is killed, the session ends, two groups change names with each other, the page is loaded anew."""
-    carol = visit(school, "carol", "7b")
-    school.server.kill()
-    carol.reads("Not connected since")
-    post(carol, "for 7b")
-    enter(carol, school, "10a")
-    post(carol, "for 10a")
-    enter(carol, school, None)
-    assert "take back" not in carol.text()
-    carol.go("about:blank")
-    school.restart()
-    school.ask("DELETE", f"/v1/identities/{school.uuids['carol']}/sessions")
-    for group, name in (("7b", "between"), ("10a", "7b"), ("7b", "10a")):
-        school.rename(group, name)
-    carol.go(school.address)
-    sign_in(carol, "mara")  # at the same computer: it is not hers to say, nor to see
-    school.say("Good morning!")
-    shows(carol, "Good morning!")
-    enter(carol, school, "7b", "10a")
-    assert "for 7b" not in carol.text()
-    school.ask("DELETE", f"/v1/identities/{school.uuids['mara']}/sessions", user=("mara", SECRET))
-    carol.reload()
-    sign_in(carol, "carol")
-    shows(carol, "for 7b")
-    carol.type(".write textarea", "once more")
-    school.ask("DELETE", f"/v1/identities/{school.uuids['carol']}/sessions")
-    post(carol)
-    carol.type("dialog [name=password]", SECRET)
-    carol.click("dialog .main")
-    shows(carol, "for 7b", "once more")
-    assert school.of_carol() == [("7b", "for 7b"), ("10a", "for 10a"), ("7b", "once more")]
-
-
-def test_who_may_not_speak_is_told_why_and_keeps_what_was_typed(start, visit):
-    school = School(start, speakers="Teachers")
-    carol, mara = visit(school, "carol"), visit(school, "mara", "7b")
-
-    def is_refused(whom, why, text=""):
-        post(carol, text)
-        carol.wait("document.querySelector('.talk .wrong').checkVisibility()")
-        carol.reads(why)
-        speaks_to(carol, whom, "Me!")
-    is_refused("everybody", "Not posted at", "Me!")
-    enter(carol, school, "7b")
-    mara.press("Only I speak")
-    mara.reads("Only you speak in this room.")
-    lists(mara, "Everybody", "7b", "10a", "Teachers")
-    post(mara, "Quiet, please.")
-    shows(carol, "Quiet, please.")
-    is_refused("7b", "Only others speak in this room", "Me!")
-    mara.press("Let all speak")
-    mara.reads("Only I speak")
-    mara.press("Mute…")
-    mara.click("[aria-label='Mute: carol']")
-    mara.find("[aria-label='Unmute: carol']")
-    is_refused("7b", "You are muted in this room")
-    mara.click("[aria-label='Unmute: carol']")
-    mara.find("[aria-label='Mute: carol']")
-    post(carol)
-    shows(mara, "Quiet, please.", "Me!")
-    assert "Only I speak" not in carol.text()
-    assert school.of_carol() == [("7b", "Me!")]
-
-
-def test_that_words_may_be_missing_is_told_in_rooms_alone(start, visit):
-    school = School(start, reel_segments=4, reel_segment_size="4KiB", max_message="1KiB")
-    carol = visit(school, "carol", "7b")
-    school.say("before", "7b")
-    shows(carol, "before")
-    carol.run(LOOK, False)
-    for _ in range(40):
-        school.say("x" * 700, "Teachers")
-    school.say("after", "7b")
-    carol.run(LOOK, True)
-    shows(carol, "before", "after")
-    carol.reads("Some of what was said in your rooms may be missing.")
-    enter(carol, school, None)
-    assert "missing" not in carol.text()
-
-
-@pytest.mark.long
-def test_rooms_are_reached_by_the_keyboard_and_on_a_phone(school, visit):
-    long = "<img/src=x>" + "W" * 50
-    mara = visit(school, "mara")
-    school.rename("10a", long)
-    school.ask("POST", "/v1/activities?to=7b", {"object": {"type": "Note", "content": "Here!"}}, user=("carol", SECRET))
-    mara.run(LOOK, False)
-    mara.run(LOOK, True)
-    lists(mara, "Everybody", long, "7b: 1 new", "Teachers")
-    mara.look(320, 568)
-    for _ in range(20):
-        if not mara.run("return document.activeElement.hash?.endsWith(arguments[0])", school.uuids["10a"]):
-            mara.keys("Shift+Tab")
-    mara.keys("Enter")
-    speaks_to(mara, long)
-    mara.keys("By keyboard.", "Enter")
-    shows(mara, "By keyboard.")
-    mara.press("Only I speak")
-    mara.reads("Only you speak")
-    for width, dark in ((320, False), (390, True), (900, False), (1440, True)):
-        mara.look(width, dark=dark)
-        assert (mara.beyond(), mara.barriers()) == ([], [])
-    mara.look(320, 568)
-    enter(mara, school, "7b")
-    mara.press("Mute…")
-    mara.find("[aria-label='Mute: carol']")
-    assert (mara.beyond(), mara.barriers()) == ([], [])
+    window.wait(f"JSON.stringify({TEXTS}) === JSON.stringify(a[0])", texts)
 
 
 # --- the examples -----------------------------------------------------------------------------------------------
