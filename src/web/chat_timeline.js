@@ -391,7 +391,7 @@ export class Timeline {
       if (room.hasActivity) this.#changed();
       [this.#arrived, room.hasActivity] = [0, false];
     }
-    if (room.last <= room.read) return;
+    if (!this.#messages.some(({ id }) => id > room.read)) return;
     const keys = this.#visibleRows(top, bottom).map((row) => row.dataset.key);
     const seen = this.#messages.filter(({ key }) => keys.includes(key));
     // A search result far below the first unread message does not mean that the user has read what lies between.

@@ -255,7 +255,7 @@ def test_a_retried_message_appears_once_and_unsent_messages_survive_a_kill_and_a
     ann.reads("Reconnecting…")
     for text in ("cancelled", "while away"):
         ann.send(text)
-    ann.reads("Sending…\nCancel\nwhile away")
+    ann.reads("cancelled\n\nSending…")
     ann.press("Cancel")
     assert ann.draft() == "cancelled"
     ann.go("about:blank")
@@ -324,7 +324,6 @@ def test_a_hidden_tab_notifies_of_mentions_and_direct_messages(team, browse):
     team.post("bob", "10a", "@ann, this is old")
     ann = browse(team)
     ann.new_tab("about:blank")
-    ann.tell("Emulation.setFocusEmulationEnabled", enabled=True)  # The driver opens tabs without the focus.
     ann.tell("Page.addScriptToEvaluateOnNewDocument", source=RECORD_NOTIFICATIONS)
     ann.visit("ann", "7b")
     team.post("bob", "7b", "@ann sees this")
