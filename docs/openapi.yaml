@@ -483,7 +483,7 @@ paths:
       tags: [sessions]
       summary: Sign in
       description: >-
-        Signs in from a browser and sets the session cookie that authenticates later requests.
+        Signs in from a browser and sets the session cookie that authenticates later requests. If the user has an authenticator app and `code` is missing, the response is 401 `code_required`.
       security: []
       parameters:
         - name: Herald-Clock
@@ -515,6 +515,10 @@ paths:
             application/json:
               schema: {$ref: '#/components/schemas/Session'}
               example: {uuid: 3f2b8c1e-7a54-4d09-9b6e-2c81d5f0a437, login: alice, admin: false, until: '2026-01-31T21:30:00.000Z'}
+        "409":
+          $ref: '#/components/responses/Problem'
+        "422":
+          $ref: '#/components/responses/Problem'
         "400":
           $ref: '#/components/responses/Problem'
         "401":
@@ -530,8 +534,6 @@ paths:
         "413":
           $ref: '#/components/responses/Problem'
         "415":
-          $ref: '#/components/responses/Problem'
-        "422":
           $ref: '#/components/responses/Problem'
   /v1/sessions/self:
     get:
@@ -2835,6 +2837,263 @@ paths:
           $ref: '#/components/responses/Problem'
         "503":
           $ref: '#/components/responses/Problem'
+  /v1/challenges:
+    post:
+      operationId: createChallenge
+      tags: [sessions]
+      summary: Create a challenge
+      description: >-
+        Starts a sign-in with a passkey (`sign_in`, without authentication), or the setup of a passkey or an authenticator app. A challenge works once, for five minutes (`totp`: ten).
+      security: [{}, {session: []}]
+      parameters:
+        - name: Herald-Clock
+          in: header
+          schema: {type: string}
+          description: "A database revision (EPOCH.CLOCK) from an earlier response. The server waits until it has reached this revision."
+        - name: Herald-Consistency
+          in: header
+          schema: {enum: [local, causal, linearizable]}
+          description: "The consistency level for reads."
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: '#/components/schemas/NewChallenge'}
+            example: {kind: sign_in}
+      responses:
+        "201":
+          description: Created.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Challenge'}
+              example: {challenge: q0Zr8yT1, rp_id: id.example.org}
+        "401":
+          $ref: '#/components/responses/Problem'
+        "403":
+          $ref: '#/components/responses/Problem'
+        "409":
+          $ref: '#/components/responses/Problem'
+        "422":
+          $ref: '#/components/responses/Problem'
+        "400":
+          $ref: '#/components/responses/Problem'
+        "401":
+          $ref: '#/components/responses/Problem'
+        "403":
+          $ref: '#/components/responses/Problem'
+        "429":
+          $ref: '#/components/responses/Problem'
+        "503":
+          $ref: '#/components/responses/Problem'
+        "411":
+          $ref: '#/components/responses/Problem'
+        "413":
+          $ref: '#/components/responses/Problem'
+        "415":
+          $ref: '#/components/responses/Problem'
+  /v1/identities/{uuid}/credentials:
+    get:
+      operationId: listCredentials
+      tags: [sessions]
+      summary: List second factors and app passwords
+      description: >-
+        Returns the user's credentials, oldest first and without their secrets.
+      security: [{account: []}, {session: []}, {admin: []}]
+      parameters:
+        - name: uuid
+          in: path
+          required: true
+          schema: {$ref: '#/components/schemas/Uuid'}
+          description: "The UUID of the user or group."
+        - name: Herald-Clock
+          in: header
+          schema: {type: string}
+          description: "A database revision (EPOCH.CLOCK) from an earlier response. The server waits until it has reached this revision."
+        - name: Herald-Consistency
+          in: header
+          schema: {enum: [local, causal, linearizable]}
+          description: "The consistency level for reads."
+      responses:
+        "200":
+          description: OK.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Credentials'}
+              example: {credentials: [{id: 5d1f0c0e-7f1b-4c55-9a0e-2b6f3c8d4e71, kind: app_password, label: Phone, created_at: '2026-03-02T09:30:00.000Z'}], recovery_codes_left: 0}
+        "404":
+          $ref: '#/components/responses/Problem'
+        "400":
+          $ref: '#/components/responses/Problem'
+        "401":
+          $ref: '#/components/responses/Problem'
+        "403":
+          $ref: '#/components/responses/Problem'
+        "429":
+          $ref: '#/components/responses/Problem'
+        "503":
+          $ref: '#/components/responses/Problem'
+    post:
+      operationId: addCredential
+      tags: [sessions]
+      summary: Add a second factor or an app password
+      description: >-
+        Only the account itself can add a credential, within ten minutes of signing in, and with a second factor if it has one. Adding `totp` ends the user's other sessions and all connections.
+      security: [{account: []}, {session: []}, {admin: []}]
+      parameters:
+        - name: uuid
+          in: path
+          required: true
+          schema: {$ref: '#/components/schemas/Uuid'}
+          description: "The UUID of the user or group."
+        - name: Herald-Clock
+          in: header
+          schema: {type: string}
+          description: "A database revision (EPOCH.CLOCK) from an earlier response. The server waits until it has reached this revision."
+        - name: Herald-Consistency
+          in: header
+          schema: {enum: [local, causal, linearizable]}
+          description: "The consistency level for reads."
+        - name: Herald-Write-Concern
+          in: header
+          schema: {type: string, default: majority}
+          description: "How many nodes must have the write on disk before the response: `majority`, `all` (every online node) or a number."
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: '#/components/schemas/NewCredential'}
+            example: {kind: app_password, label: Phone}
+      responses:
+        "201":
+          description: Created.
+          headers:
+            Idempotency-Replayed: {$ref: '#/components/headers/Replayed'}
+            Herald-Copies: {$ref: '#/components/headers/Copies'}
+            Herald-Away: {$ref: '#/components/headers/Away'}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Credential'}
+              example: {id: 5d1f0c0e-7f1b-4c55-9a0e-2b6f3c8d4e71, kind: app_password, label: Phone, created_at: '2026-03-02T09:30:00.000Z', password: herald_app_5f1c}
+        "404":
+          $ref: '#/components/responses/Problem'
+        "409":
+          $ref: '#/components/responses/Problem'
+        "422":
+          $ref: '#/components/responses/Problem'
+        "400":
+          $ref: '#/components/responses/Problem'
+        "401":
+          $ref: '#/components/responses/Problem'
+        "403":
+          $ref: '#/components/responses/Problem'
+        "429":
+          $ref: '#/components/responses/Problem'
+        "503":
+          $ref: '#/components/responses/Problem'
+        "411":
+          $ref: '#/components/responses/Problem'
+        "413":
+          $ref: '#/components/responses/Problem'
+        "415":
+          $ref: '#/components/responses/Problem'
+    delete:
+      operationId: resetSecondFactors
+      tags: [sessions]
+      summary: Reset second factors
+      description: >-
+        Removes the user's authenticator app, recovery codes and passkeys. App passwords stay.
+      security: [{account: []}, {session: []}, {admin: []}]
+      parameters:
+        - name: uuid
+          in: path
+          required: true
+          schema: {$ref: '#/components/schemas/Uuid'}
+          description: "The UUID of the user or group."
+        - name: Herald-Clock
+          in: header
+          schema: {type: string}
+          description: "A database revision (EPOCH.CLOCK) from an earlier response. The server waits until it has reached this revision."
+        - name: Herald-Consistency
+          in: header
+          schema: {enum: [local, causal, linearizable]}
+          description: "The consistency level for reads."
+        - name: Herald-Write-Concern
+          in: header
+          schema: {type: string, default: majority}
+          description: "How many nodes must have the write on disk before the response: `majority`, `all` (every online node) or a number."
+      responses:
+        "204":
+          description: No Content.
+          headers:
+            Idempotency-Replayed: {$ref: '#/components/headers/Replayed'}
+            Herald-Copies: {$ref: '#/components/headers/Copies'}
+            Herald-Away: {$ref: '#/components/headers/Away'}
+        "404":
+          $ref: '#/components/responses/Problem'
+        "400":
+          $ref: '#/components/responses/Problem'
+        "401":
+          $ref: '#/components/responses/Problem'
+        "403":
+          $ref: '#/components/responses/Problem'
+        "429":
+          $ref: '#/components/responses/Problem'
+        "503":
+          $ref: '#/components/responses/Problem'
+        "422":
+          $ref: '#/components/responses/Problem'
+  /v1/identities/{uuid}/credentials/{credential}:
+    delete:
+      operationId: removeCredential
+      tags: [sessions]
+      summary: Remove a credential
+      description: >-
+        Removing the authenticator app also removes the recovery codes. Removing an app password closes the user's connections.
+      security: [{account: []}, {session: []}, {admin: []}]
+      parameters:
+        - name: uuid
+          in: path
+          required: true
+          schema: {$ref: '#/components/schemas/Uuid'}
+          description: "The UUID of the user or group."
+        - name: credential
+          in: path
+          required: true
+          schema: {type: string, format: uuid}
+          description: "The credential's ID."
+        - name: Herald-Clock
+          in: header
+          schema: {type: string}
+          description: "A database revision (EPOCH.CLOCK) from an earlier response. The server waits until it has reached this revision."
+        - name: Herald-Consistency
+          in: header
+          schema: {enum: [local, causal, linearizable]}
+          description: "The consistency level for reads."
+        - name: Herald-Write-Concern
+          in: header
+          schema: {type: string, default: majority}
+          description: "How many nodes must have the write on disk before the response: `majority`, `all` (every online node) or a number."
+      responses:
+        "204":
+          description: No Content.
+          headers:
+            Idempotency-Replayed: {$ref: '#/components/headers/Replayed'}
+            Herald-Copies: {$ref: '#/components/headers/Copies'}
+            Herald-Away: {$ref: '#/components/headers/Away'}
+        "404":
+          $ref: '#/components/responses/Problem'
+        "400":
+          $ref: '#/components/responses/Problem'
+        "401":
+          $ref: '#/components/responses/Problem'
+        "403":
+          $ref: '#/components/responses/Problem'
+        "429":
+          $ref: '#/components/responses/Problem'
+        "503":
+          $ref: '#/components/responses/Problem'
+        "422":
+          $ref: '#/components/responses/Problem'
   /v1/messages:
     get:
       operationId: listMessages
@@ -3212,12 +3471,13 @@ components:
     SignIn:
       type: object
       additionalProperties: false
-      required: [password]
-      oneOf: [{required: [login]}, {required: [link]}]
+      oneOf: [{required: [login, password]}, {required: [link, password]}, {required: [passkey]}]
       properties:
         login: {$ref: '#/components/schemas/Login'}
         link: {type: string, description: "The text after `#link=` in a password reset link. The request then sets the password."}
         password: {type: string}
+        code: {type: string, description: "A code from the authenticator app, or a recovery code."}
+        passkey: {$ref: '#/components/schemas/Passkey'}
         keep: {type: boolean, default: false, description: "If true, the session lasts 30 days and survives closing the browser. Otherwise it lasts at most 12 hours."}
     Session:
       type: object
@@ -3227,6 +3487,7 @@ components:
         uuid: {$ref: '#/components/schemas/Uuid'}
         login: {$ref: '#/components/schemas/Login'}
         admin: {type: boolean}
+        needs_second_factor: {const: true, description: "The user is an admin, but has admin rights only after a sign-in with a second factor."}
         until: {$ref: '#/components/schemas/Time'}
     Link:
       type: object
@@ -3609,6 +3870,67 @@ components:
       properties:
         login: {type: string}
         name: {type: string}
+    NewChallenge:
+      type: object
+      additionalProperties: false
+      required: [kind]
+      properties:
+        kind: {enum: [sign_in, passkey, totp]}
+    Challenge:
+      type: object
+      additionalProperties: false
+      required: [challenge]
+      properties:
+        challenge: {type: string, description: "In base64url. Decode it for the browser's WebAuthn API."}
+        rp_id: {type: string, description: "The relying party ID, for `sign_in` and `passkey`."}
+        user_handle: {type: string, description: "The `user.id` of a new passkey, in base64url."}
+        exclude: {type: array, items: {type: string}, description: "The IDs of the user's passkeys, in base64url."}
+        secret: {type: string, description: "The TOTP seed in base 32."}
+        uri: {type: string, description: "The otpauth URI of the seed."}
+        qr_code: {type: array, items: {type: string}, description: "The URI as a QR code without a margin. In each row, 1 is a dark module."}
+    Passkey:
+      type: object
+      description: The result of `PublicKeyCredential.toJSON()`. Binary values are in base64url.
+      required: [id, response]
+      properties:
+        id: {type: string}
+        response:
+          type: object
+          required: [clientDataJSON, authenticatorData]
+          properties:
+            clientDataJSON: {type: string}
+            authenticatorData: {type: string}
+            publicKey: {type: string, description: "Required for a new passkey."}
+            signature: {type: string, description: "Required for signing in."}
+            userHandle: {type: string, description: "Required for signing in."}
+    NewCredential:
+      type: object
+      additionalProperties: false
+      required: [kind]
+      properties:
+        kind: {enum: [totp, passkey, recovery_codes, app_password]}
+        label: {type: string, description: "At most 128 bytes. An app password requires it."}
+        challenge: {type: string, description: "For `totp`, the challenge that came with the seed."}
+        code: {type: string, description: "For `totp`, the app's current code."}
+        passkey: {$ref: '#/components/schemas/Passkey'}
+    Credential:
+      type: object
+      additionalProperties: false
+      required: [kind, created_at]
+      properties:
+        id: {$ref: '#/components/schemas/Uuid'}
+        kind: {enum: [totp, passkey, recovery_codes, app_password]}
+        label: {type: string}
+        created_at: {$ref: '#/components/schemas/Time'}
+        password: {type: string, description: "A new app password. It is never shown again."}
+        recovery_codes: {type: array, items: {type: string}, description: "They replace all earlier codes, and are never shown again."}
+    Credentials:
+      type: object
+      additionalProperties: false
+      required: [credentials, recovery_codes_left]
+      properties:
+        credentials: {type: array, items: {$ref: '#/components/schemas/Credential'}}
+        recovery_codes_left: {type: integer}
     StoredMessage:
       type: object
       additionalProperties: false
@@ -3695,6 +4017,7 @@ components:
             - header_invalid
             - credentials_missing
             - credentials_wrong
+            - code_required
             - forbidden
             - not_a_speaker
             - no_such_resource
@@ -3704,6 +4027,7 @@ components:
             - session_absent
             - activity_absent
             - app_absent
+            - credential_absent
             - reservation_absent
             - not_in_a_cluster
             - member_absent
@@ -3713,6 +4037,8 @@ components:
             - email_taken
             - group_taken
             - app_taken
+            - credential_taken
+            - passkeys_unavailable
             - last_admin
             - full
             - uuid_taken

@@ -129,6 +129,17 @@ static void audit_app(enum audit_event event, const struct change *change, const
     audit(event, &what);
 }
 
+static void audit_credential(const struct change *change, const struct answer *answer, struct audit what) {
+    char text[UUID_TEXT_SIZE];
+    struct uuid id = change->uuid;
+    bool adds = change->kind == CHANGE_CREDENTIAL_ADD;
+    if (adds) add_detail(&what, L_STR("kind", credential_kind_name(change->signin.credential_kind)));
+    if (adds && change->label[0] != '\0') add_detail(&what, L_STR("label", change->label));
+    if (!adds && change->value.len == sizeof id) memcpy(&id, change->value.ptr, sizeof id);
+    add_detail(&what, uuid_field("id", &id, text));
+    audit_account(adds ? AUDIT_credential_added : AUDIT_credential_removed, change, &answer->account, what);
+}
+
 static void audit_bulk_deletion(const struct message_change *erase, struct audit what) {
     char group[UUID_TEXT_SIZE];
     if (erase->scope != ERASE_ROOM) what.uuid = &erase->author;
@@ -178,6 +189,9 @@ void audit_change(const struct change *change, const struct answer *answer, stru
     case CHANGE_APP_MODIFY: audit_app(AUDIT_app_changed, change, answer, what); break;
     case CHANGE_APP_SECRET: audit_app(AUDIT_app_secret_replaced, change, answer, what); break;
     case CHANGE_APP_DELETE: audit_app(AUDIT_app_deleted, change, answer, what); break;
+    case CHANGE_CREDENTIAL_ADD:
+    case CHANGE_CREDENTIAL_REMOVE: audit_credential(change, answer, what); break;
+    case CHANGE_CREDENTIAL_RESET: audit_account(AUDIT_factors_reset, change, &answer->account, what); break;
     case CHANGE_LOGIN_RELEASE: audit_account(AUDIT_login_released, change, &answer->account, what); break;
     default: break;
     }

@@ -24,6 +24,10 @@
     X(account_deleted, "account deleted")                                                                    \
     X(link_made, "password reset link created")                                                              \
     X(sessions_ended, "sessions ended")                                                                      \
+    X(credential_added, "credential added")                                                                  \
+    X(credential_removed, "credential removed")                                                              \
+    X(recovery_code_used, "recovery code used")                                                              \
+    X(factors_reset, "second factors reset")                                                                 \
     X(client_refused, "application's credentials refused")                                                   \
     X(grant_made, "user signed in to an application")                                                        \
     X(grant_ended, "grant ended")                                                                            \

@@ -44,43 +44,14 @@ static struct throttle *throttle_of(const struct request *request) {
     return request->shared_address ? request->desk->shared_throttle : request->desk->throttle;
 }
 
-// 1 found, 0 not there, -1 the database failed.
-static int desk_look_up(struct desk *desk, struct request *request) {
-    struct err err;
-    request->as_of = proposer_clock(desk->proposer); // before: what is found is then no older
-    int found = store_find(desk->store, request->login.fold, &request->account, &request->credential, &err);
-    int admitted =
-        found > 0 && request->directory ? store_directory_admits(desk->store, &request->account, &err) : 1;
-    request->barred = request->account.disabled || admitted != 1;
-    if (admitted < 0) found = -1;
-    if (found < 0) log_error(L_MSG("cannot look up an account"), L_STR("why", err.text));
-    request->looked_up = found > 0;
-    return found;
-}
-
-// Sets request->login from the username. Over HTTP, a verified e-mail address that is not a login stands for its account's
-// login, so both share one failure count. The stream protocol takes logins only: its clients recognize their own messages by
-// the username, and are redirected to servers that do not know the address.
-static void desk_resolve(struct desk *desk, struct request *request) {
-    struct str username = buf_str(&request->username);
-    struct account account;
-    struct email email;
-    // An invalid login is treated like any unknown login.
-    if (login_parse(username, &request->login, NULL) != 0) memset(&request->login, 0, sizeof request->login);
-    if (request->kind != REQUEST_VERIFY || request->directory ||
-        email_parse_stored(username, &email, NULL) != 0)
-        return;
-    if (store_find(desk->store, request->login.fold, &account, NULL, NULL) == 0 &&
-        store_find_verified(desk->store, email.fold, &account, NULL) == 1)
-        (void)login_parse(str_of(account.login), &request->login, NULL);
-}
-
 static void desk_count(atomic_uint_fast64_t *counter) {
     atomic_fetch_add_explicit(counter, 1, memory_order_relaxed);
 }
 
 static void desk_login_ok(struct desk *desk, struct request *request) {
-    throttle_login_succeeded(throttle_of(request), address_key(&request->from), request->login.fold);
+    // An app password must not reset the count of failed guesses at the real password.
+    if (uuid_is_nil(&request->app_password))
+        throttle_login_succeeded(throttle_of(request), address_key(&request->from), request->login.fold);
     if (!request->looked_up && desk_look_up(desk, request) <= 0) { // one by a lock has just become an account
         desk_busy(request);
         return;
@@ -128,10 +99,10 @@ static void on_caught_up(struct proposal *proposal, void *context) {
     desk->catching_up--;
     request->certain = true;
     desk_resolve(desk, request);
-    bool changed =
-        desk_look_up(desk, request) > 0 &&
-        (!known || memcmp(&before.uuid, &request->account.uuid, sizeof before.uuid) != 0 ||
-         before.credential_version != request->account.credential_version || barred != request->barred);
+    bool changed = desk_look_up(desk, request) > 0 &&
+                   (!known || memcmp(&before.uuid, &request->account.uuid, sizeof before.uuid) != 0 ||
+                    before.credential_version != request->account.credential_version ||
+                    barred != request->barred || !uuid_is_nil(&request->app_password));
     if (changed && !desk->stopping)
         desk_login_account(desk, request);
     else
@@ -208,6 +179,10 @@ static void desk_login_account(struct desk *desk, struct request *request) {
     if (found < 0) {
         desk_answer(request, VERDICT_BUSY, "",
                     "the server cannot read its account database; try again later");
+        return;
+    }
+    if (!uuid_is_nil(&request->app_password)) {
+        desk_login_ok(desk, request);
         return;
     }
     if (found == 0 || request->barred || request->credential.hash[0] == '\0') {

@@ -46,6 +46,11 @@ static inline struct request *job_request(struct job *job) {
     return (struct request *)((char *)job - offsetof(struct request, job));
 }
 
+// --- login_lookup.c
+void desk_resolve(struct desk *desk, struct request *request);
+// Loads the account of request->login. Returns 1 if found, 0 if not, and -1 after it has logged an error.
+int desk_look_up(struct desk *desk, struct request *request);
+
 // --- verify.c
 void verify_work(struct job *job); // on the pool: fills `verified`, `worked`, `renewed`, `foreign_ms`
 // How long it waits to be told that it was wrong.

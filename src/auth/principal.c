@@ -1,11 +1,13 @@
 // The revocation check that all protocols share. See principal.h.
 #include "auth/principal.h"
 
+#include "auth/request.h"
 #include "auth/signed_in.h"
 #include "cluster/propose.h"
 #include "store/apps.h"
 #include "store/grants.h"
 #include "store/keys.h"
+#include "store/user_credentials.h"
 
 struct principal principal_of_account(enum principal_method method, const struct account *account,
                                       uint64_t as_of) {
@@ -13,6 +15,33 @@ struct principal principal_of_account(enum principal_method method, const struct
                               .id = account->uuid,
                               .credential_version = account->credential_version,
                               .as_of = as_of};
+}
+
+struct principal principal_of_login(const struct request *request) {
+    struct principal principal = principal_of_account(PRINCIPAL_PASSWORD, &request->account, request->as_of);
+    if (uuid_is_nil(&request->app_password)) return principal;
+    principal.method = PRINCIPAL_APP_PASSWORD;
+    principal.limits = PRINCIPAL_MESSAGING_ONLY;
+    principal.source = request->app_password;
+    return principal;
+}
+
+static bool admins_need_factor(struct store *store) {
+    struct setting setting;
+    struct buf value = {0};
+    struct str text, line;
+    int found = store_setting(store, ADMIN_FACTOR_SETTING, &setting, &value, NULL);
+    text = buf_str(&value);
+    bool needed = found < 0 || (text_line(&text, &line) && str_equal_text(line, "on"));
+    buf_free(&value);
+    return needed;
+}
+
+bool principal_restrict(const struct principal *principal, struct store *store, struct account *account) {
+    if ((principal->limits & PRINCIPAL_MESSAGING_ONLY) != 0) account->admin = false;
+    if (!account->admin || principal->factors != 0 || !admins_need_factor(store)) return false;
+    account->admin = false;
+    return true;
 }
 
 static bool account_holds(const struct principal *principal, const struct account *account) {
@@ -26,6 +55,12 @@ static int check_account(const struct principal *principal, struct store *store,
                          struct err *err) {
     int found = store_find_uuid(store, &principal->id, account, NULL, err);
     return found == 1 ? account_holds(principal, account) : found;
+}
+
+static int check_app_password(const struct principal *principal, struct store *store, struct account *account,
+                              struct err *err) {
+    int valid = check_account(principal, store, account, err);
+    return valid == 1 ? store_credential(store, &principal->source, NULL, err) : valid;
 }
 
 // --- access tokens ----------------------------------------------------------------------------------------
@@ -93,6 +128,7 @@ static int check_proof(const struct principal *principal, struct store *store, s
     switch (principal->method) {
     case PRINCIPAL_ANONYMOUS: return 1;
     case PRINCIPAL_PASSWORD: return check_account(principal, store, account, err);
+    case PRINCIPAL_APP_PASSWORD: return check_app_password(principal, store, account, err);
     case PRINCIPAL_SESSION:
         return signed_in_find(sessions, store, &principal->session, now_ms, &session, account, err);
     case PRINCIPAL_ADMIN_TOKEN: return store_knows_token(store, &principal->id, err);
@@ -108,7 +144,8 @@ int principal_check(const struct principal *principal, struct store *store, stru
     if (principal_has_expired(principal, now_ms)) return 0;
     int valid = check_proof(principal, store, sessions, now_ms, account, err);
     if (valid == 1 && !uuid_is_nil(&principal->key)) valid = check_key(principal, store, now_ms, err);
-    if (valid == 1 && (principal->limits & PRINCIPAL_MESSAGING_ONLY) != 0) account->admin = false;
+    if (valid == 1 && principal->method != PRINCIPAL_ANONYMOUS && principal->method != PRINCIPAL_ADMIN_TOKEN)
+        (void)principal_restrict(principal, store, account);
     return valid;
 }
 

@@ -14,13 +14,17 @@
 #include "store/store.h"
 
 #define PRINCIPAL_POLL_MS 5000u
+// While this setting is "on", an admin who has presented no second factor has the rights of an ordinary user.
+#define ADMIN_FACTOR_SETTING "herald.admin_second_factor"
 
 struct ended;
+struct request;
 struct signed_in;
 
 enum principal_method {
     PRINCIPAL_ANONYMOUS,
     PRINCIPAL_PASSWORD,
+    PRINCIPAL_APP_PASSWORD,
     PRINCIPAL_SESSION, // a session cookie, or a password reset link
     PRINCIPAL_ADMIN_TOKEN,
     PRINCIPAL_GRANT_TOKEN,   // an access token from a user's sign-in to an application
@@ -43,7 +47,8 @@ struct principal {
     uint64_t as_of;               // the database revision at which the principal was last known to be valid
     int64_t expires_ms;           // wall clock time, or 0 if the principal does not expire
     struct secret_digest session; // PRINCIPAL_SESSION: the digest of the session's token
-    struct uuid source;           // the grant or admin token that an access token ends with, or nil
+    struct uuid source;           // the app password, grant or admin token that it ends with, or nil
+    unsigned factors;             // PRINCIPAL_SESSION: the second factors that the user presented
 
     // The remaining fields are only for access tokens.
     struct uuid key;         // the key that encrypted the token
@@ -55,10 +60,15 @@ struct principal {
 // Returns the principal of a user who was authenticated at database revision `as_of`.
 struct principal principal_of_account(enum principal_method method, const struct account *account,
                                       uint64_t as_of);
+// Returns the principal of a login request whose verdict is VERDICT_OK.
+struct principal principal_of_login(const struct request *request);
+// Clears account->admin if the principal is limited, or lacks the second factor that admins need. Returns true
+// in the second case. A database error counts as needing the factor.
+bool principal_restrict(const struct principal *principal, struct store *store, struct account *account);
 
 // Checks the principal against the database. Returns 1 if it is valid, 0 if it was revoked or has expired, and
-// -1 with `err`. On 1, `account` has the current state of the user, if the principal is one, with `admin`
-// cleared for a limited principal. `sessions` is needed only for PRINCIPAL_SESSION. `store` must not hold an
+// -1 with `err`. On 1, `account` has the current state of the user, if the principal is one, after
+// principal_restrict. `sessions` is needed only for PRINCIPAL_SESSION. `store` must not hold an
 // older snapshot, because writes to sessions do not advance the database revision.
 int principal_check(const struct principal *principal, struct store *store, struct signed_in *sessions,
                     int64_t now_ms, struct account *account, struct err *err);

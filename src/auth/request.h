@@ -35,8 +35,12 @@ struct request {
     // application admits fails exactly like a disabled one.
     bool directory;
     bool shared_address; // VERIFY: many users share `from`, so failures count only per login
+    // VERIFY: the caller asks for the second factor afterwards, and accepts no app password. In all other
+    // requests, the password of an account with TOTP fails exactly like a wrong one.
+    bool opens_session;
 
     // the answer
+    struct uuid app_password; // the ID of the app password that was presented, or nil
     enum verdict verdict;
     uint64_t wait_ms;
     uint64_t as_of;                 // LOGIN, VERIFY: no older than the event clock that it was looked up at
@@ -52,7 +56,7 @@ struct request {
     uint64_t foreign_ms;          // what their hash took
     struct job job;
     bool looked_up, verified, worked;
-    bool barred;     // The account that was looked up may not log in.
+    bool barred;     // The account that was looked up may not log in with its password.
     bool certain;    // LOGIN, VERIFY: all that other members had acknowledged before is looked up, too
     uint64_t due_ms; // held back until
     struct request *next, *prev;

@@ -107,7 +107,8 @@ int signed_in_hold(struct signed_in *all, const struct change *change) {
                                            .kind = change->session,
                                            .account = change->member,
                                            .made_ms = change->at_ms,
-                                           .lasts_ms = change->lasts_ms};
+                                           .lasts_ms = change->lasts_ms,
+                                           .factors = change->signin.factors};
     memcpy(held.session.client, change->label, sizeof held.session.client);
     memcpy(held.session.address, change->created_from, sizeof held.session.address);
     return hold(all, &held);

@@ -56,6 +56,7 @@ struct call {
     enum asker asker;
     struct account account;           // ASKER_ACCOUNT
     struct stored_session session;    // by which they are signed in, with CREDENTIALS_COOKIE
+    bool lacks_factor;                // An admin has no admin rights, for lack of a second factor.
     bool lapsed;                      // they were, and are no more
     char label[CHANGE_LABEL_MAX + 1]; // ASKER_ADMIN: the label of the token
     bool saw;                         // something of the roll,

@@ -4,6 +4,7 @@
 #include "base/hash_text.h"
 #include "cluster/member.h"
 #include "http/apps/app_routes.h"
+#include "http/factors/credential_routes.h"
 #include "http/json_entries.h"
 #include "http/proto/problem.h"
 #include "http/proto/reverse_proxy.h"
@@ -309,7 +310,9 @@ static enum problem absent(const struct call *call, enum change_kind kind) {
 }
 
 void call_changed(struct call *call, const struct answer *answer) {
-    if (sessions_changed(call, answer->outcome) || apps_changed(call, answer)) return;
+    if (sessions_changed(call, answer->outcome) || apps_changed(call, answer) ||
+        credentials_changed(call, answer))
+        return;
     switch (answer->outcome) {
     case OUTCOME_DONE:
     case OUTCOME_REPEATED: answer_done(call, answer); break;

@@ -1,4 +1,5 @@
 wslay = meson.get_compiler('c').find_library('wslay', has_headers: 'wslay/wslay.h') # says nothing to pkgconf
+qrencode = dependency('libqrencode')
 http_lib = static_library('herald-http',
   files(
     'call_answer.c',
@@ -21,6 +22,10 @@ http_lib = static_library('herald-http',
     'directory/import.c',
     'directory/import_update.c',
     'directory/settings.c',
+    'factors/challenges.c',
+    'factors/credential_routes.c',
+    'factors/enrolment.c',
+    'factors/second_factor.c',
     'internal/control.c',
     'internal/control_apps.c',
     'internal/node_port.c',
@@ -63,5 +68,5 @@ http_lib = static_library('herald-http',
     'signin/sessions.c',
   ) + [web_packed],
   include_directories: src,
-  dependencies: [stream, lists, oauth, dependency('libllhttp'), wslay])
-http = declare_dependency(link_with: http_lib, include_directories: src, dependencies: [stream, lists, oauth, dependency('libllhttp'), wslay])
+  dependencies: [stream, lists, oauth, dependency('libllhttp'), qrencode, wslay])
+http = declare_dependency(link_with: http_lib, include_directories: src, dependencies: [stream, lists, oauth, dependency('libllhttp'), qrencode, wslay])

@@ -3,6 +3,7 @@
 
 #include "http/api_section.h"
 #include "http/apps/app_routes.h"
+#include "http/factors/credential_routes.h"
 #include "http/handlers.h"
 #include "http/messaging/history.h"
 #include "http/oauth/oauth_routes.h"
@@ -76,8 +77,9 @@ static const struct route routes[] = {
 
     {METHOD_POST, SESSIONS, WHO_SIGNS_IN, TAKES_JSON, JSON_MAX, .prepare = sessions_create,
      .steps = sign_in_steps, .operation = "signIn", .tag = "sessions", .summary = "Sign in",
-     .about = "Signs in from a browser and sets the session cookie that authenticates later requests.",
-     .body = "SignIn", .gives = "201 Session"},
+     .about = "Signs in from a browser and sets the session cookie that authenticates later requests. If the "
+              "user has an authenticator app and `code` is missing, the response is 401 `code_required`.",
+     .body = "SignIn", .gives = "201 Session,409,422"},
     {METHOD_GET, SESSIONS "/self", WHO_SESSION, TAKES_NOTHING, JSON_MAX, .handle = sessions_self,
      .operation = "getSession", .tag = "sessions", .summary = "Get the current session",
      .about = "Returns the user that the session cookie belongs to.", .gives = "200 Session"},
@@ -266,7 +268,7 @@ static const struct api_section core_api = {routes, sizeof routes / sizeof *rout
                                             core_schemas, core_examples};
 
 static const struct api_section *const sections[] = {
-    &core_api, &oauth_api, &apps_api, &link_check_api, &history_api, &read_markers_api,
+    &core_api, &oauth_api, &apps_api, &link_check_api, &credentials_api, &history_api, &read_markers_api,
 };
 #define SECTIONS (sizeof sections / sizeof sections[0])
 

@@ -154,13 +154,14 @@ const char *const core_schemas[] = {
     "    SignIn:",
     "      type: object",
     "      additionalProperties: false",
-    "      required: [password]",
-    "      oneOf: [{required: [login]}, {required: [link]}]",
+    "      oneOf: [{required: [login, password]}, {required: [link, password]}, {required: [passkey]}]",
     "      properties:",
     "        login: {$ref: '#/components/schemas/Login'}",
     ("        link: {type: string, description: \"The text after `#link=` in a password reset link. The "
      "request then sets the password.\"}"),
     "        password: {type: string}",
+    "        code: {type: string, description: \"A code from the authenticator app, or a recovery code.\"}",
+    "        passkey: {$ref: '#/components/schemas/Passkey'}",
     ("        keep: {type: boolean, default: false, description: \"If true, the session lasts 30 days and "
      "survives closing the browser. Otherwise it lasts at most 12 hours.\"}"),
     "    Session:",
@@ -171,6 +172,8 @@ const char *const core_schemas[] = {
     "        uuid: {$ref: '#/components/schemas/Uuid'}",
     "        login: {$ref: '#/components/schemas/Login'}",
     "        admin: {type: boolean}",
+    ("        needs_second_factor: {const: true, description: \"The user is an admin, but has admin rights "
+     "only after a sign-in with a second factor.\"}"),
     "        until: {$ref: '#/components/schemas/Time'}",
     "    Link:",
     "      type: object",

@@ -76,7 +76,7 @@ static int start(struct http_server *server, struct err *err) {
     server->drain_mails = calloc(server->worker_count, sizeof *server->drain_mails);
     server->signed_in = signed_in_open();
     if (server->workers == NULL || server->drain_mails == NULL || server->signed_in == NULL ||
-        http_server_openapi(&server->document) != 0)
+        second_factors_init(&server->second_factors) != 0 || http_server_openapi(&server->document) != 0)
         return err_set(err, ERR_MEMORY, "out of memory");
     if (backups_init(&server->backups, on->directory, err) != 0) return -1;
     if (history_pool_open(&server->history, on->directory, err) != 0) return -1;
@@ -204,6 +204,7 @@ void http_server_close(struct http_server *server) {
     for (unsigned i = 0; i < server->workers_open; i++) worker_close(&server->workers[i]);
     control_close(server->control);
     signed_in_close(server->signed_in);
+    second_factors_fini(&server->second_factors);
     if (server->mailbox != NULL) mailbox_close(server->mailbox);
     buf_free(&server->document);
     free(server->drain_mails);

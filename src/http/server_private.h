@@ -3,6 +3,7 @@
 #pragma once
 
 #include "auth/serving.h"
+#include "http/factors/second_factor.h"
 #include "http/messaging/history_pool.h"
 #include "http/ops/backups.h"
 #include "http/proto/conn.h"
@@ -24,6 +25,7 @@ struct http_server {
     struct conn_ops node_port_ops;
     struct control *control;
     struct signed_in *signed_in;
+    struct second_factors second_factors;
     struct load *load;
     struct backups backups;
     struct history_pool history;

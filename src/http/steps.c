@@ -336,6 +336,7 @@ static enum step_result ask(struct call *call, enum request_kind kind, struct st
         call_problem(call, PROBLEM_BUSY, "the server is out of memory; try again later", NULL);
         return STEP_OVER;
     }
+    request->opens_session = call->route->who == WHO_SIGNS_IN;
     call->asked_us = timing_now_us();
     desk_ask(worker->server->on.desk, request, worker->mailbox, on_told, call);
     return STEP_WAITING;
@@ -385,7 +386,8 @@ static enum step_result step_password(struct call *call) {
     if (call->told->verdict == VERDICT_OK) {
         call->asker = ASKER_ACCOUNT;
         call->account = call->told->account;
-        call->principal = principal_of_account(PRINCIPAL_PASSWORD, &call->account, call->told->as_of);
+        call->principal = principal_of_login(call->told);
+        credentials_restrict(call);
     }
     return take_verdict(call, "too many failed logins from your address; wait for the time in Retry-After");
 }

@@ -139,7 +139,7 @@ static void on_verdict(struct request *request) {
     struct ldap_conn *conn = bind->conn;
     switch (request->verdict) {
     case VERDICT_OK:
-        conn->user = principal_of_account(PRINCIPAL_PASSWORD, &request->account, request->as_of);
+        conn->user = principal_of_login(request);
         finish(bind, CODE_SUCCESS, NULL);
         break;
     case VERDICT_WRONG: finish(bind, CODE_INVALID_CREDENTIALS, WRONG); break;

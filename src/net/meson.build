@@ -22,6 +22,7 @@ openssl = dependency('openssl', version: '>=3.0')
 net_tls_lib = static_library('herald-net-tls',
   files(
     'rsa.c',
+    'signature.c',
     'tls.c',
     'tls_authority.c',
     'tls_certificate.c',

@@ -23,6 +23,15 @@ bool change_is_of_signin(int kind) {
     return kind >= CHANGE_APP_ADD && kind <= CHANGE_LOGIN_RELEASE;
 }
 
+const char *credential_kind_name(int kind) {
+    switch (kind) {
+    case CREDENTIAL_TOTP: return "totp";
+    case CREDENTIAL_PASSKEY: return "passkey";
+    case CREDENTIAL_RECOVERY_CODE: return "recovery_codes";
+    default: return "app_password";
+    }
+}
+
 bool change_has_signin_fields(const struct change *change) {
     const struct signin_fields *signin = &change->signin;
     bool proves = signin->factors != 0 || !uuid_is_nil(&signin->once);

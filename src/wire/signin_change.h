@@ -127,6 +127,9 @@ bool change_is_of_credential(int kind);
 bool change_is_of_grant(int kind);
 bool change_is_of_signin(int kind); // any of SIGNIN_CHANGE_KINDS
 
+// Returns the name of an enum credential_kind in the API and in the audit log.
+const char *credential_kind_name(int kind);
+
 // Returns whether a change of an earlier kind sets one of the fields above, and so needs batch level 6.
 bool change_has_signin_fields(const struct change *change);
 

@@ -38,7 +38,7 @@ DOORS = {
     "expat.h": "lists", "minizip/unzip.h": "lists",
     "yyjson.h": "wire", "uv.h": "net", "liburing.h": "net",
     "sqlite3.h": "store", "raft.h": "cluster", "llhttp.h": "http", "wslay/wslay.h": "http",
-    "lber.h": "ldap", "ini.h": "daemon", "ares.h": "client", "histedit.h": "cli", "editline/readline.h": "cli",
+    "qrencode.h": "http", "lber.h": "ldap", "ini.h": "daemon", "ares.h": "client", "histedit.h": "cli", "editline/readline.h": "cli",
 }
 DOOR_FOLDERS = {"openssl/": {"net"}, "curl/": {"net"}, "nghttp2/": {"bench"}}
 

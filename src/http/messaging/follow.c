@@ -124,7 +124,8 @@ static bool is_revoked(struct follow *follow, uint64_t now) {
     if (!principal_needs_polling(&follow->principal) || now - follow->looked_ms < PRINCIPAL_POLL_MS)
         return false;
     follow->looked_ms = now;
-    return credentials_check(follow->conn->worker, &follow->principal, &account, NULL) == 0;
+    int valid = credentials_check(follow->conn->worker, &follow->principal, &account, NULL);
+    return valid == 0 || (valid == 1 && follow->admin && !account.admin);
 }
 
 void follow_tick(struct http_worker *worker) {

@@ -12,6 +12,7 @@
     X(HEADER, "header_invalid", 400, "Invalid header")                                                       \
     X(CREDENTIALS_MISSING, "credentials_missing", 401, "Missing credentials")                                \
     X(CREDENTIALS_WRONG, "credentials_wrong", 401, "Invalid credentials")                                    \
+    X(CODE_REQUIRED, "code_required", 401, "Second factor required")                                         \
     X(FORBIDDEN, "forbidden", 403, "Permission denied")                                                      \
     X(NO_SPEAKER, "not_a_speaker", 403, "No permission to post in this room")                                \
     X(NO_ROUTE, "no_such_resource", 404, "Resource not found")                                               \
@@ -21,6 +22,7 @@
     X(NO_SESSION, "session_absent", 404, "Session not found")                                                \
     X(NO_ACTIVITY, "activity_absent", 404, "Message not found")                                              \
     X(NO_APP, "app_absent", 404, "Application not found")                                                    \
+    X(NO_CREDENTIAL, "credential_absent", 404, "Credential not found")                                       \
     X(NO_RESERVATION, "reservation_absent", 404, "Reserved login not found")                                 \
     X(ALONE, "not_in_a_cluster", 404, "This server is not part of a cluster")                                \
     X(NO_MEMBER, "member_absent", 404, "Cluster node not found")                                             \
@@ -30,6 +32,8 @@
     X(EMAIL, "email_taken", 409, "E-mail address already in use")                                            \
     X(GROUP_TAKEN, "group_taken", 409, "Group name already taken")                                           \
     X(APP_TAKEN, "app_taken", 409, "Application name already taken")                                         \
+    X(CREDENTIAL_TAKEN, "credential_taken", 409, "Credential already exists")                                \
+    X(NO_PASSKEYS, "passkeys_unavailable", 409, "Passkeys are not available on this server")                 \
     X(LAST_ADMIN, "last_admin", 409, "Cannot remove the last admin")                                         \
     X(FULL, "full", 409, "Limit reached")                                                                    \
     X(UUID, "uuid_taken", 409, "UUID already in use")                                                        \

@@ -7,6 +7,7 @@
 #include "base/clock.h"
 #include "http/call_answer.h"
 #include "http/call_read.h"
+#include "http/factors/credential_routes.h"
 #include "http/handlers.h"
 #include "http/oauth/access_tokens.h"
 #include "http/oauth/oauth_routes.h"
@@ -14,6 +15,7 @@
 #include "http/signin/cookie.h"
 #include "http/signin/token.h"
 #include "store/rooms.h"
+#include "store/user_credentials.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -180,6 +182,11 @@ bool credentials_admin(struct call *call) {
     return true;
 }
 
+void credentials_restrict(struct call *call) {
+    call->lacks_factor = call->account.admin &&
+                         principal_restrict(&call->principal, worker_store(call->worker), &call->account);
+}
+
 int credentials_check(struct http_worker *worker, const struct principal *principal, struct account *account,
                       struct err *err) {
     if (principal_needs_polling(principal))
@@ -296,6 +303,10 @@ static bool may(const struct call *call) {
     return false;
 }
 
+#define LACKS_FACTOR                                                                                         \
+    "this server requires a second factor for admins; set up an authenticator app or a passkey, and sign "   \
+    "in with it"
+
 static const char *cure(const struct call *call) {
     static const char *const cures[] = {
         [WHO_ANYONE] = "",
@@ -313,6 +324,7 @@ static const char *cure(const struct call *call) {
         [WHO_ADMIN] =
             "send an admin token (Bearer); to create one, run on the server: herald admin token add LABEL",
     };
+    if (call->lacks_factor) return LACKS_FACTOR;
     if (call->lapsed) return "your session has ended; sign in again";
     if (call->route->who == WHO_READER && call->worker->settings.directory == DIRECTORY_ADMIN)
         return "users can look up only their own account on this server; send an admin token (Bearer)";
@@ -327,8 +339,20 @@ static bool targets_admin(struct call *call) {
     return found < 0 || (found == 1 && target.admin);
 }
 
-// A token has no power over admins, and that includes their sessions.
+static bool changes_admin_policy(const struct call *call) {
+    return call->edit != NULL && strcmp(call->edit->proposal.change.setting, ADMIN_FACTOR_SETTING) == 0;
+}
+
+// A token has no power over admins, and that includes their sessions and second factors.
 static bool permit_token(struct call *call) {
+    if (call->asker == ASKER_ADMIN &&
+        (changes_admin_policy(call) ||
+         (api_section_of(call->route) == &credentials_api && targets_admin(call)))) {
+        call_problem(call, PROBLEM_FORBIDDEN,
+                     "an admin token cannot manage the second factors of admins; sign in as an admin",
+                     "Authorization");
+        return false;
+    }
     bool of_sessions = call->route->handle == sessions_list || call->route->handle == grants_list ||
                        (call->edit != NULL && call->edit->proposal.change.kind == CHANGE_SESSION_END);
     if (call->asker != ASKER_ADMIN || !of_sessions || !targets_admin(call)) return true;
@@ -338,14 +362,18 @@ static bool permit_token(struct call *call) {
     return false;
 }
 
+// A new e-mail address counts, because a reset link can be mailed to it.
+static bool sets_password(const struct change *change) {
+    return (change->kind == CHANGE_MODIFY && change->sets & (CHANGE_SETS_SECRET | CHANGE_SETS_EMAIL)) ||
+           (change->kind == CHANGE_SESSION_ADD && change->session == SESSION_LINK);
+}
+
 // Returns whether the change would let the holder of a cookie choose the password of the signed-in account. An admin could
 // also do that indirectly: through a link, or through another admin account.
 static bool gives_control(struct call *call) {
     const struct change *change = &call->edit->proposal.change;
     if (change->is_admin) return call->account.admin;
-    bool sets_password = (change->kind == CHANGE_MODIFY && change->sets & CHANGE_SETS_SECRET) ||
-                         (change->kind == CHANGE_SESSION_ADD && change->session == SESSION_LINK);
-    return sets_password && (is_account(call, &call->target) || targets_admin(call));
+    return sets_password(change) && (is_account(call, &call->target) || targets_admin(call));
 }
 
 static bool has_old_cookie(const struct call *call) {
@@ -363,11 +391,27 @@ bool permit_recent(struct call *call) {
     return false;
 }
 
+bool permit_credential_change(struct call *call) {
+    struct err err;
+    if (!permit_recent(call)) return false;
+    if (!is_account(call, &call->target) || call->principal.factors != 0) return true;
+    int factors = store_factors(worker_store(call->worker), &call->target, &err);
+    if (factors < 0) call_broken(call, &err);
+    if (factors > 0)
+        call_problem(call, PROBLEM_CREDENTIALS_MISSING,
+                     "this request needs a sign-in with your second factor; sign in again with your passkey",
+                     "Authorization");
+    return factors == 0;
+}
+
 // An unattended browser must not be enough to take over its account, or to copy the account database.
 bool permit_cookie(struct call *call) {
+    if (call->edit != NULL && is_account(call, &call->target) && sets_password(&call->edit->proposal.change))
+        return permit_credential_change(call);
     if (!has_old_cookie(call)) return true;
     bool copies = call->route->handle == cluster_token || call->route->handle == backup_get;
-    return !(copies || (call->edit != NULL && gives_control(call))) || permit_recent(call);
+    return !(copies || changes_admin_policy(call) || (call->edit != NULL && gives_control(call))) ||
+           permit_recent(call);
 }
 
 bool permit_call(struct call *call) {
@@ -395,7 +439,10 @@ bool permit_call(struct call *call) {
         return false;
     }
     if (member == NULL) return true;
-    call_problem(call, problem, "only admins may send this field; omit it, or send an admin token (Bearer)",
+    call_problem(call, problem,
+                 call->lacks_factor
+                     ? LACKS_FACTOR
+                     : "only admins may send this field; omit it, or send an admin token (Bearer)",
                  member);
     return false;
 }

@@ -14,6 +14,8 @@ bool credentials_find_subprotocol(const struct call *call, const char *prefix, s
 bool credentials_admin(struct call *call);
 // Returns false if the Bearer token is not in this node's database. Never sends a response.
 bool credentials_is_admin(struct call *call);
+// Calls principal_restrict for a user who has just been authenticated. Never sends a response.
+void credentials_restrict(struct call *call);
 // Calls principal_check with a current snapshot of the worker's database. Never sends a response.
 int credentials_check(struct http_worker *worker, const struct principal *principal, struct account *account,
                       struct err *err);
@@ -39,6 +41,8 @@ bool call_is_admins(const struct call *call);
 bool permit_private(const struct call *call, const struct uuid *account);
 // Refuses a cookie from a sign-in more than ten minutes ago. Returns false after it has sent an error response.
 bool permit_recent(struct call *call);
+// Like permit_recent. If users change their own account and it has a second factor, they must also have used it.
+bool permit_credential_change(struct call *call);
 // Returns 1 and fills `account` if `text` is the verified e-mail address of the authenticated user. Returns 0 if it is not,
 // or -1 with `err`.
 int call_find_by_own_address(const struct call *call, struct str text, struct account *account,

@@ -1,6 +1,6 @@
 // Browser sign-in, sessions and password reset links.
 //
-//   POST /v1/sessions ──► verify password ──► SESSION_ADD ──► Set-Cookie: herald_3781=SECRET; HttpOnly; SameSite=Lax
+//   POST /v1/sessions ──► password and code, or passkey ──► SESSION_ADD ──► Set-Cookie: herald_3781=SECRET; HttpOnly
 //   later request with the cookie ──► guard_cookie ──► signed_in_find ──► authenticated as that user
 #include "http/signin/sessions.h"
 #include "auth/signed_in.h"
@@ -9,11 +9,13 @@
 #include "http/call_audit.h"
 #include "http/call_read.h"
 #include "http/directory/edit.h"
+#include "http/factors/second_factor.h"
 #include "http/fields.h"
 #include "http/handlers.h"
 #include "http/json_entries.h"
 #include "http/server_private.h"
 #include "http/signin/cookie.h"
+#include "http/signin/credentials.h"
 #include "http/signin/token.h"
 #include "store/grants.h"
 
@@ -46,6 +48,8 @@ enum step_result sessions_find(struct call *call, enum session_kind kind, bool *
     call->asker = ASKER_ACCOUNT;
     call->principal = principal_of_account(PRINCIPAL_SESSION, &call->account, worker->held_clock);
     call->principal.session = call->credentials.token;
+    call->principal.factors = call->session.factors;
+    credentials_restrict(call);
     return STEP_DONE;
 }
 
@@ -122,6 +126,7 @@ static enum step_result step_new_session(struct call *call) {
     char from[ADDRESS_TEXT_SIZE];
     change->kind = CHANGE_SESSION_ADD;
     change->session = SESSION_BROWSER;
+    change->signin.factors = (uint8_t)call->principal.factors;
     change->lasts_ms = edit->keeps ? SIGNED_IN_KEEP_MS : SIGNED_IN_MS;
     uuid_random(&change->uuid);
     token_make(edit->secret);
@@ -153,17 +158,29 @@ static bool take_link(struct call *call, struct str link, struct str password) {
 }
 
 bool sessions_create(struct call *call) {
-    enum { LOGIN, PASSWORD, KEEP, LINK, FIELDS };
+    enum { LOGIN, PASSWORD, KEEP, LINK, CODE, PASSKEY, FIELDS };
     struct field fields[FIELDS] = {[LOGIN] = {.name = "login"},
-                                   [PASSWORD] = {.name = "password", .required = true},
+                                   [PASSWORD] = {.name = "password"},
                                    [KEEP] = {.name = "keep", .is_bool = true},
-                                   [LINK] = {.name = "link"}};
+                                   [LINK] = {.name = "link"},
+                                   [CODE] = {.name = "code"},
+                                   [PASSKEY] = {.name = "passkey", .any_kind = true}};
     if (!edit_new(call, CHANGE_SESSION_ADD) || !fields_read(call, fields, FIELDS)) return false;
     const struct value *login = fields[LOGIN].value, *link = fields[LINK].value;
     struct str password = value_text(fields[PASSWORD].value);
     // Ignore Idempotency-Key. The session token is not stored, so the response could not be replayed.
     call->edit->proposal.change.request.key[0] = '\0';
     call->edit->keeps = value_is_true(fields[KEEP].value);
+    if (!second_factor_read(call, fields[CODE].value, fields[PASSKEY].value)) return false;
+    if (fields[PASSKEY].value != NULL) {
+        if (login == NULL && link == NULL && fields[PASSWORD].value == NULL) return true;
+        call_problem(call, PROBLEM_FIELD, "send a passkey without login, link and password", "passkey");
+        return false;
+    }
+    if (fields[PASSWORD].value == NULL) {
+        call_problem(call, PROBLEM_FIELD, "a required field is missing", "password");
+        return false;
+    }
     if ((login == NULL) == (link == NULL)) {
         call_problem(call, PROBLEM_FIELD,
                      login != NULL ? "send either login or link, not both" : "a required field is missing",
@@ -206,11 +223,14 @@ static const struct step new_session_steps[] = {
 
 static const struct step reset_link_steps[] = {
     STEP(step_find_link),
+    STEP(step_code),
     STEP(step_hash),
     STEP(step_propose), // Sets the new password.
     STEP_OR(step_password_set, write_result_steps),
     STEP_GOTO(new_session_steps),
 };
+
+static const struct step passkey_steps[] = {STEP(step_passkey), STEP_GOTO(new_session_steps)};
 
 const struct step sign_in_steps[] = {
     STEP(step_request),
@@ -218,7 +238,9 @@ const struct step sign_in_steps[] = {
     STEP(step_clock),
     STEP(step_change), // Reads the body, with sessions_create.
     STEP_OR(step_has_link, reset_link_steps),
+    STEP_OR(step_has_passkey, passkey_steps),
     STEP(step_who), // Verifies the password.
+    STEP(step_code),
     STEP_GOTO(new_session_steps),
 };
 
@@ -230,6 +252,7 @@ static void give(struct call *call, unsigned status, int64_t until_ms) {
     if ((buf_printf(out, "{\"uuid\":\"%s\",\"login\":", uuid) |
          value_write_text(out, str_of(account->login)) |
          buf_printf(out, ",\"admin\":%s", account->admin ? "true" : "false") |
+         buf_append_text(out, call->lacks_factor ? ",\"needs_second_factor\":true" : "") |
          time_write(out, "until", until_ms) | buf_append_text(out, "}")) != 0)
         call->conn->doomed = true;
     call->secret = true;
@@ -453,6 +476,10 @@ bool sessions_changed(struct call *call, enum outcome outcome) {
     struct signed_in *signed_in = call->worker->server->signed_in;
     const struct edit *edit = call->edit;
     const struct change *change = &edit->proposal.change;
+    if (outcome == OUTCOME_TAKEN && call->route->who == WHO_SIGNS_IN) {
+        second_factor_refuse_reuse(call); // Another node accepted the same code or challenge first.
+        return true;
+    }
     if (change->kind == CHANGE_MODIFY && call->credentials.kind == CREDENTIALS_LINK &&
         outcome == OUTCOME_CREDENTIAL) {
         sessions_refuse_link(call); // The reset link became invalid during password hashing.
@@ -470,6 +497,9 @@ bool sessions_changed(struct call *call, enum outcome outcome) {
     if (change->kind == CHANGE_SESSION_ADD) {
         if (outcome != OUTCOME_DONE && (!is_unwritten(outcome) || signed_in_hold(signed_in, change) != 0))
             return false;
+        // The account was last restricted before its second factor was known.
+        call->account.admin |= call->lacks_factor;
+        credentials_restrict(call);
         call_fresh(call);
         cookie_set(call, edit->secret, edit->keeps ? change->lasts_ms : 0);
         give(call, 201, change->at_ms + (int64_t)change->lasts_ms);

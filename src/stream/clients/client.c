@@ -430,7 +430,8 @@ static void client_answered(struct client *client, const struct request *request
     client->request = NULL;
     client->account = request->account.uuid;
     client->credential = request->account.credential_version;
-    client->created = request->account.created;
+    // Other servers of a tree know neither app passwords nor second factors, so only nodes may take the client.
+    client->created = uuid_is_nil(&request->app_password) ? request->account.created : BALANCE_ROOMS;
     client->as_of = request->as_of;
     if (ok && shard_has_ended(client->shard, &client->account, client->as_of))
         client_ended(client);

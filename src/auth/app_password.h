@@ -1,0 +1,14 @@
+// App passwords stand in for the account's password where a second factor cannot be entered: TCP LOGIN, HTTP
+// Basic and LDAP binds. They have 256 random bits, so only a fast digest is stored.
+#pragma once
+
+#include "store/store.h"
+
+#define APP_PASSWORD_PREFIX "herald_app_"
+#define APP_PASSWORD_SIZE   (sizeof APP_PASSWORD_PREFIX + 64) // with the terminator
+
+// The caller wipes `text` after use.
+void app_password_make(char text[APP_PASSWORD_SIZE], struct secret_digest *digest);
+// Returns 1 and sets *id if `text` is an app password of the account, 0 if it is not, and -1 on error.
+int app_password_find(struct store *store, const struct uuid *account, struct str text, struct uuid *id,
+                      struct err *err);

@@ -1,0 +1,56 @@
+// Finds the account that a login request names, and decides which of its credentials the request may use.
+#include "auth/desk_private.h"
+
+#include "auth/app_password.h"
+#include "base/log.h"
+#include "store/apps.h"
+#include "store/directory.h"
+#include "store/user_credentials.h"
+
+#include <string.h>
+
+// Sets request->barred and request->app_password for the account that was found. Returns -1 on error.
+static int check_access(struct store *store, struct request *request, struct err *err) {
+    const struct account *account = &request->account;
+    if (account->disabled) return 0;
+    int admitted = request->directory ? store_directory_admits(store, account, err) : 1;
+    if (admitted != 1) return admitted;
+    int needs_code = 0;
+    if (!request->opens_session) {
+        int found =
+            app_password_find(store, &account->uuid, buf_str(&request->secret), &request->app_password, err);
+        if (found < 0) return -1;
+        if (found == 0) needs_code = store_totp(store, &account->uuid, NULL, err);
+    }
+    request->barred = needs_code != 0;
+    return needs_code < 0 ? -1 : 0;
+}
+
+int desk_look_up(struct desk *desk, struct request *request) {
+    struct err err;
+    request->as_of = proposer_clock(desk->proposer); // Read it first, so that the account is at least as new.
+    request->barred = true;
+    request->app_password = (struct uuid){0};
+    int found = store_find(desk->store, request->login.fold, &request->account, &request->credential, &err);
+    if (found > 0 && check_access(desk->store, request, &err) != 0) found = -1;
+    if (found < 0) log_error(L_MSG("cannot look up an account"), L_STR("why", err.text));
+    request->looked_up = found > 0;
+    return found;
+}
+
+// Sets request->login from the username. Over HTTP, a verified e-mail address that is not a login stands for its account's
+// login, so both share one failure count. The stream protocol takes logins only: its clients recognize their own messages by
+// the username, and are redirected to servers that do not know the address.
+void desk_resolve(struct desk *desk, struct request *request) {
+    struct str username = buf_str(&request->username);
+    struct account account;
+    struct email email;
+    // An invalid login is treated like any unknown login.
+    if (login_parse(username, &request->login, NULL) != 0) memset(&request->login, 0, sizeof request->login);
+    if (request->kind != REQUEST_VERIFY || request->directory ||
+        email_parse_stored(username, &email, NULL) != 0)
+        return;
+    if (store_find(desk->store, request->login.fold, &account, NULL, NULL) == 0 &&
+        store_find_verified(desk->store, email.fold, &account, NULL) == 1)
+        (void)login_parse(str_of(account.login), &request->login, NULL);
+}

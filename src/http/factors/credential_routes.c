@@ -1,0 +1,224 @@
+// Lists and removes credentials, and describes the routes for second factors. See credential_routes.h.
+#include "http/factors/credential_routes.h"
+
+#include "http/call_answer.h"
+#include "http/directory/edit.h"
+#include "http/factors/challenges.h"
+#include "http/signin/credentials.h"
+#include "store/user_credentials.h"
+#include "wire/json_writer.h"
+
+// --- listing ----------------------------------------------------------------------------------------------
+
+struct credential_listing {
+    struct json_writer json;
+    int64_t recovery_codes;
+};
+
+static bool put_credential(const struct stored_credential *credential, void *context) {
+    struct credential_listing *listing = context;
+    struct json_writer *json = &listing->json;
+    if (credential->kind == CREDENTIAL_RECOVERY_CODE) {
+        listing->recovery_codes++;
+        return true;
+    }
+    json_begin_object(json, NULL);
+    json_put_uuid(json, "id", &credential->id);
+    json_put_text(json, "kind", credential_kind_name((int)credential->kind));
+    json_put_text(json, "label", credential->label);
+    json_put_time(json, "created_at", credential->created_ms);
+    json_end_object(json);
+    return true;
+}
+
+static void list_credentials(struct call *call) {
+    struct store *store = worker_store(call->worker);
+    struct account account;
+    struct err err;
+    int found = store_find_uuid(store, &call->target, &account, NULL, &err);
+    if (found == 0) {
+        call_problem(call, PROBLEM_NO_IDENTITY, "the user does not exist; it may have been deleted", NULL);
+        return;
+    }
+    call_fresh(call);
+    struct credential_listing listing = {.json = json_begin(&call->worker->body)};
+    json_begin_array(&listing.json, "credentials");
+    if (found < 0 || store_credentials(store, &call->target, put_credential, &listing, &err) < 0) {
+        call_broken(call, &err);
+        return;
+    }
+    json_end_array(&listing.json);
+    json_put_int(&listing.json, "recovery_codes_left", listing.recovery_codes);
+    if (json_end(&listing.json) != 0) call->conn->doomed = true;
+    call->secret = true;
+    call_json(call, 200);
+}
+
+// --- removing ---------------------------------------------------------------------------------------------
+
+static bool begin_removal(struct call *call, enum change_kind kind) {
+    if (!permit_credential_change(call) || !edit_new(call, kind)) return false;
+    call->edit->proposal.change.request.key[0] = '\0'; // Removing is already idempotent.
+    call->edit->proposal.change.member = call->target;
+    return true;
+}
+
+static bool reset_factors(struct call *call) {
+    return begin_removal(call, CHANGE_CREDENTIAL_RESET);
+}
+
+// An invalid ID stays nil, which names no credential.
+static bool remove_credential(struct call *call) {
+    if (!begin_removal(call, CHANGE_CREDENTIAL_REMOVE)) return false;
+    if (!uuid_parse(call->conn->params[1], &call->member)) call->member = (struct uuid){0};
+    call->edit->proposal.change.value = (struct str){(const char *)&call->member, sizeof call->member};
+    return true;
+}
+
+bool credentials_changed(struct call *call, const struct answer *answer) {
+    enum change_kind kind = call->edit->proposal.change.kind;
+    if (kind == CHANGE_CREDENTIAL_ADD && answer->outcome == OUTCOME_DONE)
+        enrolment_respond(call, answer);
+    else if (kind == CHANGE_CREDENTIAL_ADD && answer->outcome == OUTCOME_TAKEN)
+        call_problem(call, PROBLEM_CREDENTIAL_TAKEN,
+                     answer->refusal != NULL ? answer->refusal : "this challenge has been used; start again",
+                     NULL);
+    else if (kind == CHANGE_CREDENTIAL_REMOVE && answer->outcome == OUTCOME_ABSENT)
+        call_problem(call, PROBLEM_NO_CREDENTIAL, "the user has no such credential; it may have been removed",
+                     NULL);
+    else
+        return false;
+    return true;
+}
+
+// --- the API ----------------------------------------------------------------------------------------------
+
+// The node catches up first, because the permission depends on the factors that the account has right now.
+static const struct step change_steps[] = {
+    STEP(step_request),      STEP(step_started),
+    STEP(step_clock),        STEP(step_session),
+    STEP(step_who),          STEP(step_may),
+    STEP(step_current_keys), STEP(step_change),
+    STEP(step_propose),      STEP_GOTO(write_result_steps),
+};
+
+#define CREDENTIALS "/v1/identities/{uuid}/credentials"
+
+static const struct route routes[] = {
+    {METHOD_POST, "/v1/challenges", WHO_VISITOR, TAKES_JSON, JSON_MAX, .steps = challenge_steps,
+     .operation = "createChallenge", .tag = "sessions", .summary = "Create a challenge",
+     .about =
+         "Starts a sign-in with a passkey (`sign_in`, without authentication), or the setup of a passkey or "
+         "an authenticator app. A challenge works once, for five minutes (`totp`: ten).",
+     .body = "NewChallenge", .gives = "201 Challenge,401,403,409,422"},
+    {METHOD_GET, CREDENTIALS, WHO_OWNER, TAKES_NOTHING, JSON_MAX, .handle = list_credentials,
+     .operation = "listCredentials", .tag = "sessions", .summary = "List second factors and app passwords",
+     .about = "Returns the user's credentials, oldest first and without their secrets.",
+     .gives = "200 Credentials,404"},
+    {METHOD_POST, CREDENTIALS, WHO_OWNER, TAKES_JSON, JSON_MAX, .prepare = enrolment_prepare,
+     .steps = change_steps, .operation = "addCredential", .tag = "sessions",
+     .summary = "Add a second factor or an app password",
+     .about =
+         "Only the account itself can add a credential, within ten minutes of signing in, and with a second "
+         "factor if it has one. Adding `totp` ends the user's other sessions and all connections.",
+     .body = "NewCredential", .gives = "201 Credential,404,409,422"},
+    {METHOD_DELETE, CREDENTIALS, WHO_OWNER, TAKES_NOTHING, JSON_MAX, .prepare = reset_factors,
+     .steps = change_steps, .operation = "resetSecondFactors", .tag = "sessions",
+     .summary = "Reset second factors",
+     .about = "Removes the user's authenticator app, recovery codes and passkeys. App passwords stay.",
+     .gives = "204,404"},
+    {METHOD_DELETE, CREDENTIALS "/{credential}", WHO_OWNER, TAKES_NOTHING, JSON_MAX,
+     .prepare = remove_credential, .steps = change_steps, .operation = "removeCredential", .tag = "sessions",
+     .summary = "Remove a credential",
+     .about =
+         "Removing the authenticator app also removes the recovery codes. Removing an app password closes "
+         "the user's connections.",
+     .gives = "204,404"},
+};
+
+static const struct openapi_parameter parameters[] = {
+    {"credential", "path", "{type: string, format: uuid}", "The credential's ID."},
+    {NULL},
+};
+
+#define OBJECT  "      type: object", "      additionalProperties: false"
+#define TEXT    "{type: string, description: "
+#define STRINGS "{type: array, items: {type: string}, description: "
+#define KIND    "        kind: {enum: [totp, passkey, recovery_codes, app_password]}"
+
+static const char *const schemas[] = {
+    "    NewChallenge:",
+    OBJECT,
+    "      required: [kind]",
+    "      properties:",
+    "        kind: {enum: [sign_in, passkey, totp]}",
+    "    Challenge:",
+    OBJECT,
+    "      required: [challenge]",
+    "      properties:",
+    ("        challenge: " TEXT "\"In base64url. Decode it for the browser's WebAuthn API.\"}"),
+    ("        rp_id: " TEXT "\"The relying party ID, for `sign_in` and `passkey`.\"}"),
+    ("        user_handle: " TEXT "\"The `user.id` of a new passkey, in base64url.\"}"),
+    ("        exclude: " STRINGS "\"The IDs of the user's passkeys, in base64url.\"}"),
+    ("        secret: " TEXT "\"The TOTP seed in base 32.\"}"),
+    ("        uri: " TEXT "\"The otpauth URI of the seed.\"}"),
+    ("        qr_code: " STRINGS
+     "\"The URI as a QR code without a margin. In each row, 1 is a dark module.\"}"),
+    "    Passkey:",
+    "      type: object",
+    "      description: The result of `PublicKeyCredential.toJSON()`. Binary values are in base64url.",
+    "      required: [id, response]",
+    "      properties:",
+    "        id: {type: string}",
+    "        response:",
+    "          type: object",
+    "          required: [clientDataJSON, authenticatorData]",
+    "          properties:",
+    "            clientDataJSON: {type: string}",
+    "            authenticatorData: {type: string}",
+    ("            publicKey: " TEXT "\"Required for a new passkey.\"}"),
+    ("            signature: " TEXT "\"Required for signing in.\"}"),
+    ("            userHandle: " TEXT "\"Required for signing in.\"}"),
+    "    NewCredential:",
+    OBJECT,
+    "      required: [kind]",
+    "      properties:",
+    KIND,
+    ("        label: " TEXT "\"At most 128 bytes. An app password requires it.\"}"),
+    ("        challenge: " TEXT "\"For `totp`, the challenge that came with the seed.\"}"),
+    ("        code: " TEXT "\"For `totp`, the app's current code.\"}"),
+    "        passkey: {$ref: '#/components/schemas/Passkey'}",
+    "    Credential:",
+    OBJECT,
+    "      required: [kind, created_at]",
+    "      properties:",
+    "        id: {$ref: '#/components/schemas/Uuid'}",
+    KIND,
+    "        label: {type: string}",
+    "        created_at: {$ref: '#/components/schemas/Time'}",
+    ("        password: " TEXT "\"A new app password. It is never shown again.\"}"),
+    ("        recovery_codes: " STRINGS "\"They replace all earlier codes, and are never shown again.\"}"),
+    "    Credentials:",
+    OBJECT,
+    "      required: [credentials, recovery_codes_left]",
+    "      properties:",
+    "        credentials: {type: array, items: {$ref: '#/components/schemas/Credential'}}",
+    "        recovery_codes_left: {type: integer}",
+    NULL,
+};
+
+#define PHONE                                                                                                \
+    "id: 5d1f0c0e-7f1b-4c55-9a0e-2b6f3c8d4e71, kind: app_password, label: Phone, "                           \
+    "created_at: '2026-03-02T09:30:00.000Z'"
+
+static const struct openapi_example examples[] = {
+    {"NewChallenge", NULL, "{kind: sign_in}"},
+    {"Challenge", NULL, "{challenge: q0Zr8yT1, rp_id: id.example.org}"},
+    {"NewCredential", NULL, "{kind: app_password, label: Phone}"},
+    {"Credential", NULL, "{" PHONE ", password: herald_app_5f1c}"},
+    {"Credentials", NULL, "{credentials: [{" PHONE "}], recovery_codes_left: 0}"},
+    {0},
+};
+
+const struct api_section credentials_api = {routes, sizeof routes / sizeof *routes, parameters, schemas,
+                                            examples};

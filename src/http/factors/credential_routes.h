@@ -1,0 +1,16 @@
+// The routes that manage an account's second factors and app passwords.
+#pragma once
+
+#include "http/api_section.h"
+#include "http/call.h"
+
+extern const struct api_section credentials_api;
+
+// Responds to the outcome of one of these routes' writes. Returns false if the standard response applies.
+bool credentials_changed(struct call *call, const struct answer *answer);
+
+// --- enrolment.c ------------------------------------------------------------------------------------------
+// Verifies the body of POST .../credentials and prepares its write. The keys must be loaded.
+bool enrolment_prepare(struct call *call);
+// Responds with the new credential and its secrets, which are shown only this once.
+void enrolment_respond(struct call *call, const struct answer *answer);

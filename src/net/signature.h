@@ -1,0 +1,15 @@
+// The cryptography of second factors: passkey signatures, and the HMAC of one-time passwords.
+#pragma once
+
+#include "base/text.h"
+
+#define SIGNATURE_SHA1_SIZE 20
+
+// A public key is a SubjectPublicKeyInfo in DER. Its type determines the algorithm: ES256 for P-256, RS256 for
+// RSA with 2,048 to 4,096 bits, and Ed25519. No other key is supported.
+bool signature_key_supported(struct str public_key);
+// Returns false if the signature is wrong, the key is not supported, or memory ran out.
+bool signature_verify(struct str public_key, struct str message, struct str signature);
+
+// Returns false if memory ran out.
+bool signature_hmac_sha1(struct str key, struct str message, uint8_t mac[SIGNATURE_SHA1_SIZE]);
