@@ -11,7 +11,7 @@
 // the messages that did not come back.
 
 /** @typedef {Record<string, any>} Activity */
-/** @typedef {{login: string, uuid: string, admin: boolean, until: string}} Me */
+/** @typedef {{login: string, uuid: string, admin: boolean, until: string, needs_second_factor?: true}} Me */
 /** @typedef {{activity: Activity, at: number, name: [string, number]}} Heard A message; `at` is in ms since 1970, `name` is its ID. */
 /** @typedef {Heard & {to: string, group: string}} Word A room message, with the group's current name and UUID. */
 /**
@@ -221,21 +221,30 @@ export class Herald {
   /**
    * Signs in. An open subscription then reconnects from its cursor, as this user. A page on another origin gets no session:
    * it keeps the password in memory until it signs out or is closed, `keep` has no effect, and `until` is empty.
-   * @param {string} login @param {string} password @param {boolean} [keep] Keep the session for 30 days. @returns {Promise<Me>}
+   * @param {string} login @param {string} password @param {boolean} [keep] Keep the session for 30 days.
+   * @param {string} [code] The second factor, if the first attempt was refused with `code_required`. @returns {Promise<Me>}
    */
-  async signIn(login, password, keep = false) {
+  async signIn(login, password, keep = false, code = "") {
     const page = globalThis.location;
-    if (page && new URL(this.address, page.href).origin !== page.origin) {
-      const Authorization = `Basic ${btoa(String.fromCharCode(...new TextEncoder().encode(`${login}:${password}`)))}`;
-      const user = await this.request("GET", `/v1/identities?login=${encodeURIComponent(login)}`, undefined, { Authorization });
-      this.#basic = Authorization;
-      this.me = { login: user.login, uuid: user.uuid, admin: Boolean(user.admin), until: "" };
-    } else {
-      this.me = await this.request("POST", "/v1/sessions", { login, password, keep });
-    }
+    if (!page || new URL(this.address, page.href).origin === page.origin) return this.openSession({ login, password, keep, ...code && { code } });
+    const Authorization = `Basic ${btoa(String.fromCharCode(...new TextEncoder().encode(`${login}:${password}`)))}`;
+    const user = await this.request("GET", `/v1/identities?login=${encodeURIComponent(login)}`, undefined, { Authorization });
+    this.#basic = Authorization;
+    return this.#become({ login: user.login, uuid: user.uuid, admin: Boolean(user.admin), until: "" });
+  }
+
+  // Signs in with any body that POST /v1/sessions accepts, such as a passkey or a password reset link.
+  /** @param {Record<string, unknown>} body @returns {Promise<Me>} */
+  async openSession(body) {
+    return this.#become(await this.request("POST", "/v1/sessions", body));
+  }
+
+  /** @param {Me} me */
+  #become(me) {
+    this.me = me;
     this.#resubscribe();
     this.#post();
-    return /** @type {Me} */ (this.me);
+    return me;
   }
 
   async signOut() {

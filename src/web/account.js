@@ -16,11 +16,14 @@ async function realName({ herald, checkSession }) {
 }
 
 /** @param {Page} page */
-async function newPassword({ herald }) {
-  const { uuid, login } = /** @type {Me} */ (herald.me);
+async function newPassword(page) {
+  const { herald } = page, { uuid, login } = /** @type {Me} */ (herald.me);
+  /** @type {{credentials: {kind: string}[]}} */
+  const { credentials } = await herald.request("GET", `/v1/identities/${uuid}/credentials`);
+  if (credentials.some(({ kind }) => kind !== "app_password")) return (await import("./account_factors.js")).changePasswordWithFactor(page);
   const fields = [{ name: "old", label: "Current password", type: "password", autocomplete: "current-password" },
     { name: "password", label: "New password", type: "password", autocomplete: "new-password" }];
-  const dialog = box("Change password", make("p", "soft", "Changing your password signs you out on all other devices."),
+  const dialog = box("Change password", make("p", "soft", "Changing your password signs you out on all other devices.", credentials.length > 0 && " It also removes your app passwords."),
     form(fields, "Save", async ({ old, password }) => {
       const secret = btoa(String.fromCharCode(...new TextEncoder().encode(`${login}:${old}`)));
       const ask = herald.signedOut;
@@ -102,6 +105,7 @@ export function account(page) {
   } }, text);
   const menu = make("div", { id: "account", popover: "auto", role: "group", "aria-label": "Your account" },
     entry("Full name…", realName), entry("Change password…", newPassword), entry("Sessions…", whereSignedIn),
+    entry("Account security", async () => void (location.hash = "account")),
     appearance(), entry("Sign out", page.signOut));
   return [make("button", { type: "button", className: "bare", popovertarget: "account" },
     shield(login, page.fullName), make("span", { className: "cut-short wide", "aria-hidden": "true" }, called(page.fullName || login)), make("span", "unseen", `${login}: your account`)), menu];

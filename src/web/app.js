@@ -18,6 +18,7 @@ const TABS = [
   { id: "texts", title: "Key-value settings", under: "settings", load: () => import("./settings.js") },
   { id: "servers", title: "Servers", load: () => import("./servers.js") },
   { id: "health", title: "Health", load: () => import("./health.js") },
+  { id: "account", title: "Account", all: true, under: "account", load: () => import("./account_page.js") },
 ];
 
 const herald = new SessionClient(new URL("..", import.meta.url).href); // A reverse proxy may serve the page under a path.
@@ -111,7 +112,7 @@ function watchSession(page, forget, left) {
 // Shows the tabs. Resolves when the user signs out or a guest chooses to sign in.
 /** @param {About} about @returns {Promise<void>} */
 function stay(about) {
-  const tabs = TABS.filter(({ all }) => all || herald.me?.admin), left = new AbortController();
+  const tabs = TABS.filter(({ all, under }) => (all ? !under || herald.me : herald.me?.admin)), left = new AbortController();
   /** @type {Map<string, {root: HTMLElement, opened: Promise<Opened>}>} */
   const open = new Map();
   let current = tabs[0], status = { room: "", unread: "" };
@@ -167,7 +168,7 @@ function stay(about) {
     };
     const checkSession = watchSession(page, forget, left.signal);
     byId("page").replaceChildren();
-    byId("tabs").hidden = tabs.length < 2;
+    byId("tabs").hidden = !herald.me?.admin;
     addEventListener("hashchange", show, { signal: left.signal });
     show();
   });
@@ -202,6 +203,7 @@ async function start() {
     // The sign-in form is pointless once another tab has signed in.
     herald.announced = (news) => news === "signedIn" && !link && location.reload();
     if (!herald.me) await gate({ herald, about, signIn: () => {}, signOut: async () => {} }, link, owner?.login);
+    if (herald.me?.needs_second_factor) history.replaceState(null, "", "#account");
     await stay(about);
     document.title = siteName(about);
   }

@@ -1,11 +1,13 @@
 // The Settings admin page: the site's name, General, direct messages and retention. Each control edits one
 // `herald.*` setting. settings.js edits all settings as keys and values.
+import { section } from "./account_section.js";
 import { button, byId, fill, form, inRow, make, siteName, toast, when } from "./dom.js";
 import { checkbox } from "./panel.js";
 import { ageOf, AGES, confirmDeletion, dropDown } from "./room_options.js";
 import { readText, writeText } from "./settings.js";
 
-const KEYS = { name: "herald.name", general: "herald.general", direct: "herald.direct", age: "herald.history.age", size: "herald.history.size" };
+const KEYS = { name: "herald.name", general: "herald.general", direct: "herald.direct", age: "herald.history.age", size: "herald.history.size",
+  factor: "herald.admin_second_factor" };
 /** @typedef {Record<keyof KEYS, string>} Values */
 
 const DEFAULT_SIZE = "1GiB";
@@ -25,16 +27,13 @@ function bytesOf(text) {
 /** @param {Page} page @returns {Promise<[Values, string[]]>} */
 async function load({ herald, about }) {
   // The defaults of General and direct messages depend on the database's origin, so the server reports the values in force.
-  const [{ site_name: name }, now, general, direct, age, size] = await Promise.all([herald.request("GET", "/v1/about"), herald.request("GET", "/v1/read"),
-    ...[KEYS.general, KEYS.direct, KEYS.age, KEYS.size].map((key) => readText(herald, key))]);
+  const [{ site_name: name }, now, general, direct, age, size, factor] = await Promise.all([herald.request("GET", "/v1/about"), herald.request("GET", "/v1/read"),
+    ...[KEYS.general, KEYS.direct, KEYS.age, KEYS.size, KEYS.factor].map((key) => readText(herald, key))]);
   about.site_name = name;
   byId("place").textContent = siteName(about);
-  const values = { name: name || "", general: now.general ? "on" : "off", direct: now.direct, age, size: size === DEFAULT_SIZE ? "" : size };
+  const values = { name: name || "", general: now.general ? "on" : "off", direct: now.direct, age, size: size === DEFAULT_SIZE ? "" : size, factor: factor === "on" ? factor : "" };
   return [values, [...general ? [] : ["general"], ...direct ? [] : ["direct"]]];
 }
-
-/** @param {string} title @param {Content} content */
-const section = (title, ...content) => make("section", "sheet form", make("h2", {}, title), ...content);
 
 /** @param {About} about */
 function serverOptions(about) {
@@ -54,10 +53,12 @@ function settingsForm(about, saved, save) {
   const direct = dropDown("direct", "Direct messages", DIRECT, saved.direct);
   const age = dropDown("age", "Delete old messages", [["", "Never"], ...AGES], saved.age, "Also applies to General and direct messages. A group can set its own limit.");
   const size = dropDown("size", "Storage for all messages", SIZES, saved.size, "When it is full, the user who has written most loses their oldest messages.");
+  const factor = checkbox("Require a second factor for admins", "An admin who signs in with only a password has no admin rights until they set one up. This includes you.",
+    { name: "factor", checked: saved.factor === "on" });
   const changes = () => Object.fromEntries(Object.entries({ name: title.value.trim(), general: general.input.checked ? "on" : "off", direct: direct.input.value,
-    age: age.input.value, size: size.input.value }).filter(([key, value]) => value !== saved[/** @type {keyof Values} */ (key)]));
+    age: age.input.value, size: size.input.value, factor: factor.input.checked ? "on" : "" }).filter(([key, value]) => value !== saved[/** @type {keyof Values} */ (key)]));
   return when(form([section("Site", make("label", {}, "Site name", title, make("small", {}, "Shown in the header, on the sign-in page and on printed passwords."))),
-    section("Chat", general.whole, direct.whole), section("Message history", age.whole, size.whole)], "Save", async () => {
+    section("Chat", general.whole, direct.whole), section("Message history", age.whole, size.whole), section("Security", factor.whole)], "Save", async () => {
     const shrinks = ageOf(age.input.value) < ageOf(saved.age) || bytesOf(size.input.value) < bytesOf(saved.size);
     if (!shrinks || await confirmDeletion("Messages beyond the new limit will be deleted.")) await save(changes());
   }), () => Object.keys(changes()).length > 0);
@@ -73,6 +74,7 @@ export const open = (root, page) => {
   /** @param {Partial<Values>} changes */
   const save = async (changes) => {
     for (const [key, value] of Object.entries(changes)) await writeText(page.herald, KEYS[/** @type {keyof Values} */ (key)], value);
+    if (changes.factor && (await page.herald.request("GET", "/v1/sessions/self")).needs_second_factor) return location.reload();
     await draw();
     document.title = `Settings · ${siteName(page.about)}`;
     heading.focus({ preventScroll: true });

@@ -54,6 +54,30 @@ function tick(entry, label, hint, is, checked, set) {
   return { input, whole: make("label", "tick", input, make("span", {}, label, make("small", "soft", hint), wrong)) };
 }
 
+// Summarizes a user's second factors, and offers to reset them.
+/** @param {Herald} herald @param {Entry} entry @param {string} path */
+async function secondFactors(herald, entry, path) {
+  const summary = make("p", "soft");
+  const reset = make("button", { onclick: () => {
+    const dialog = box("Reset second factors?", make("p", {}, "This removes the authenticator app, recovery codes and passkeys of ", name(entry.now.login),
+      ". The password alone will then sign in, so make sure that the request really comes from this user."), form([], "Reset", async () => {
+      await herald.request("DELETE", path);
+      dialog.close();
+      await draw();
+      toast("Second factors reset.");
+    }, closer("Cancel")));
+  } }, "Reset second factors");
+  const draw = async () => {
+    /** @type {{credentials: {kind: string}[]}} */
+    const { credentials } = await herald.request("GET", path);
+    const [totp, passkeys] = ["totp", "passkey"].map((wanted) => credentials.filter(({ kind }) => kind === wanted).length);
+    summary.textContent = [totp && "Authenticator app", passkeys && `${passkeys} ${passkeys > 1 ? "passkeys" : "passkey"}`].filter(Boolean).join(", ") || "None";
+    reset.hidden = !totp && !passkeys;
+  };
+  await draw();
+  return make("div", {}, make("h3", {}, "Second factors"), inRow(summary, make("span", "grow"), reset));
+}
+
 export const VERIFIED = { name: "verified", label: "Email address is verified", type: "checkbox",
   hint: "Only a verified address works for signing in and is passed to applications." };
 const FIELDS = { login: "username", name: "full name", email: "email" };
@@ -66,7 +90,8 @@ export async function person({ herald }, uuid, groups, on) {
   const path = `/v1/identities/${uuid}`;
   const self = uuid === herald.me?.uuid;
   const entry = new Entry(herald, path);
-  const [{ groups: theirs }, [places, end]] = await Promise.all([herald.request("GET", `${path}/groups?limit=1000`), signedIn(herald, uuid), entry.read()]);
+  const [{ groups: theirs }, [places, end], factors] = await Promise.all([herald.request("GET", `${path}/groups?limit=1000`), signedIn(herald, uuid),
+    secondFactors(herald, entry, `${path}/credentials`), entry.read()]);
   const whole = panel(on.close);
   const draw = () => whole.querySelector("h2")?.replaceChildren(shield(entry.now.login, entry.now.name), called(entry.now.login));
   const changed = () => {
@@ -142,7 +167,7 @@ export async function person({ herald }, uuid, groups, on) {
   draw();
   whole.append(fields, make("fieldset", {}, make("legend", {}, "Permissions"), admin.whole, disabled.whole),
     make("fieldset", {}, make("legend", {}, "Groups"), make("div", "ticks", ...ticks), ticks.length ? "" : make("a", { href: "#groups" }, "Create the first group")),
-    make("div", {}, make("h3", {}, "Sessions"), places, end),
+    factors, make("div", {}, make("h3", {}, "Sessions"), places, end),
     inRow(make("p", "soft small grow", `Created ${date(entry.now.created_at)}${entry.now.created_from && ` from ${entry.now.created_from}`}`),
       make("button", { className: "alarm", onclick: remove, hidden: self }, "Delete…")),
     make("code", { className: "soft small", translate: false }, uuid));
