@@ -119,7 +119,7 @@ def test_malformed_requests_are_refused(school):
 
 @pytest.mark.parametrize("end", ["logout", "end of input", "close frame"])
 def test_an_orderly_close_follows_the_commit_and_all_results(start, school, end):
-    lines = [message(n, to="7b" if n % 50 else "nowhere", key=f"k{n}") for n in range(1, 201)]
+    lines = [message(n, to="7b" if n % 50 else "nowhere", key=f"k{n}") for n in range(1, 241)]
     if end == "close frame":
         web = web_socket(start, school, "x", "?rooms=true")
         send(web, *lines)
@@ -131,7 +131,7 @@ def test_an_orderly_close_follows_the_commit_and_all_results(start, school, end)
         x.sock.shutdown(socket.SHUT_WR)
         replies = [json.loads(line) for line in x.read_to_close()]
     school.server.kill()
-    stored = [n for n in range(1, 201) if n % 50]
+    stored = [n for n in range(1, 241) if n % 50]
     assert [line["key"] for line in replies if "stored" in line] == [f"k{n}" for n in stored]
     assert [line["number"] for line in replies if "refused" in line] == [50, 100, 150, 200]
     assert numbers(Subscriber(start.restart(school.server), school["y"], "5m"), len(stored)) == stored
@@ -219,6 +219,7 @@ def test_unknown_and_forbidden_rooms_get_the_same_refusal(start):
     for field, names, code in (("to", ("7b", "nowhere"), "group_absent"), ("with", ("x", "nobody"), "identity_absent")):
         details = set()
         for name in names:
+            assert request(school, "z", "HEAD", f"/v1/activities?{field}={name}").status == 404
             for answer in (request(school, "z", "GET", f"/v1/activities?{field}={name}"), post(school, "z", f"{field}={name}", 1),
                            post(school, "z", f"{field}={name}", 1, Idempotency_Key="k")):
                 assert (answer.status, answer.code) == (404, code)
@@ -247,7 +248,7 @@ def test_a_token_from_a_backend_does_not_cover_direct_messages(start, school):
     posted(school, None, "to=7b", "group", token=token)
     assert reader.event()[1]["activity"]["n"] == "group"
     assert post(school, None, "with=y", 1, token=token).code == "forbidden"
-    assert request(school, None, "GET", "/v1/activities?with=y", token=token).status == 404
+    assert request(school, None, "HEAD", "/v1/activities?with=y", token=token).status == 404
     for method, body in (("PUT", {}), ("DELETE", None)):
         assert request(school, None, method, f"/v1/activities/log.rooms/{own}", body, token=token).status == 404
 
