@@ -7,7 +7,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
     char text[ROOM_CURSOR_SIZE];
-    struct room_cursor cursor, again;
+    struct room_position cursor, again;
     if (!room_cursor_parse((struct str){(const char *)data, size}, &cursor)) return 0;
     assert(room_cursor_parse(room_cursor_format(&cursor, text), &again));
     assert(again.generation == cursor.generation && again.id == cursor.id && again.last == cursor.last);

@@ -39,8 +39,8 @@ struct catch_up_page {
     void *owner; // for the caller
     // The request:
     struct room_filter filter;
-    struct room_cursor start; // Afterwards, `last` is resolved into `id`.
-    int64_t since_ms;         // Older rows are skipped.
+    struct room_position start; // Afterwards, `last` is resolved into `id`.
+    int64_t since_ms;           // Older rows are skipped.
     // The page ends before the first row that was written after this database revision. The worker may not know
     // yet that such a revision has revoked the subscriber's credentials.
     uint64_t clock;

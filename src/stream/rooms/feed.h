@@ -42,7 +42,7 @@ struct room_feed {
     uint64_t due_ms;               // The next live message stops waiting at this time, or it is 0.
     uint64_t overdue_clock;        // Live messages that need this revision or a later one no longer wait.
     char cursor[ROOM_CURSOR_SIZE]; // The text of `formatted`. Most subscribers ask for the same one.
-    struct room_cursor formatted;
+    struct room_position formatted;
 };
 
 void room_feed_fini(struct room_feed *feed); // No subscription may be left.

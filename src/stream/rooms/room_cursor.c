@@ -25,14 +25,14 @@ static bool take_next_number(struct str *text, uint64_t *number) {
     return take_number(text, number);
 }
 
-bool room_cursor_parse(struct str text, struct room_cursor *cursor) {
-    *cursor = (struct room_cursor){0};
+bool room_cursor_parse(struct str text, struct room_position *cursor) {
+    *cursor = (struct room_position){0};
     if (!take_number(&text, &cursor->generation) || !take_next_number(&text, &cursor->id)) return false;
     if (text.len > 0 && !take_next_number(&text, &cursor->last)) return false;
     return text.len == 0 && cursor->generation != 0;
 }
 
-struct str room_cursor_format(const struct room_cursor *cursor, char text[ROOM_CURSOR_SIZE]) {
+struct str room_cursor_format(const struct room_position *cursor, char text[ROOM_CURSOR_SIZE]) {
     if (cursor->generation == 0) return STR("x");
     int len = snprintf(text, ROOM_CURSOR_SIZE, "%" PRIx64 "-%" PRIx64, cursor->generation, cursor->id);
     if (cursor->last != 0)

@@ -13,12 +13,12 @@
 #define ROOM_CURSOR_SIZE 52 // three numbers, two dashes and a terminator
 #define ROOM_CURSOR_NONE "0"
 
-struct room_cursor {
+struct room_position {
     uint64_t generation; // generation.tag, or 0 for an invalid cursor
     uint64_t id, last;
 };
 
 // Returns false for any text but the first two forms, which includes the cursors of earlier releases.
-bool room_cursor_parse(struct str text, struct room_cursor *cursor);
+bool room_cursor_parse(struct str text, struct room_position *cursor);
 // Returns the text, which it writes to `text`.
-struct str room_cursor_format(const struct room_cursor *cursor, char text[ROOM_CURSOR_SIZE]);
+struct str room_cursor_format(const struct room_position *cursor, char text[ROOM_CURSOR_SIZE]);

@@ -278,7 +278,7 @@ static struct delivery_encoding *encoding_for(struct delivery *delivery, subscri
 // Appends the event to the subscriber's output. Subscribers with equal cursors reuse the same bytes.
 static int send_event(struct room_subscription *subscription, struct delivery *delivery) {
     struct subscriber *subscriber = subscription->subscriber;
-    const struct room_cursor *position = &subscription->sent;
+    const struct room_position *position = &subscription->sent;
     bool shares = subscriber->way.lists == NULL && position->last == 0;
     reel_pos public_position = subscriber->ask.rooms_only ? 0 : subscriber->way.cursor;
     struct delivery_encoding *encoding = encoding_for(delivery, subscriber->ask.write);
@@ -414,7 +414,7 @@ static enum subscribe_result attach(struct room_subscription *subscription,
     if (found != 1) return found == 0 ? SUBSCRIBE_NO_ROOM : SUBSCRIBE_FAILED;
     subscription->person = person;
     subscription->changes = seats->clock;
-    subscription->sent = (struct room_cursor){.generation = seats->generation, .id = history->last_id};
+    subscription->sent = (struct room_position){.generation = seats->generation, .id = history->last_id};
     subscription->queued_id = history->last_id;
     subscription->behind = false;
     DL_APPEND2(person->subscriptions, subscription, same_prev, same_next);
@@ -426,7 +426,7 @@ static enum subscribe_result attach(struct room_subscription *subscription,
 static void start_at_cursor(struct room_subscription *subscription, struct str text,
                             const struct history_state *history) {
     struct cursor cursor;
-    struct room_cursor position;
+    struct room_position position;
     bool readable = cursor_read(text, &cursor) == 0;
     struct str half = cursor.behind;
     cursor_free(&cursor);

@@ -14,11 +14,11 @@ struct room_subscription {
     uint64_t as_of;        // the database revision at which the account was authenticated
     uint64_t changes;      // The client knows of the membership changes up to this revision.
 
-    struct room_cursor sent; // the position after the last event that left the queue
-    uint64_t cursor_id;      // the ID in the last cursor that was written
-    uint64_t queued_id;      // No row up to this ID is queued from now on.
-    uint64_t reported_loss;  // Losses up to this ID have been reported.
-    struct buf queue;        // struct queued_event, from index `next` on
+    struct room_position sent; // the position after the last event that left the queue
+    uint64_t cursor_id;        // the ID in the last cursor that was written
+    uint64_t queued_id;        // No row up to this ID is queued from now on.
+    uint64_t reported_loss;    // Losses up to this ID have been reported.
+    struct buf queue;          // struct queued_event, from index `next` on
     size_t next, queued_bytes;
     unsigned owed; // the number of queued acknowledgements and own messages
 
