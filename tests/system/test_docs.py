@@ -134,7 +134,8 @@ def test_every_folder_is_described():
 @pytest.mark.parametrize("page", ["ARCHITECTURE.md", "docs/limits.md"])
 def test_functions_that_are_named_exist(page):
     """Every function and constant that the page names occurs in the source."""
-    words = {word for path in (ROOT / "src").rglob("*.[ch]") for word in re.findall(r"\w+", path.read_text())}
+    sources = [*(ROOT / "src").rglob("*.[ch]"), *(ROOT / "src").rglob("*.js")]
+    words = {word for path in sources for word in re.findall(r"\w+", path.read_text())}
     text = re.sub(r"[\w.]+/[\w./]+|\b\w+\.(?:c|h|py|md|conf)\b", "", (ROOT / page).read_text())
     for name in set(re.findall(r"\b(?!test_)[a-z]+(?:_[a-z]+)+\b", text)):  # The next test checks test names.
         assert name in words
