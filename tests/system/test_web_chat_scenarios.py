@@ -7,7 +7,7 @@ from contextlib import closing
 import pytest
 from browser import Driver
 from chat_page import FIELD, ROW, TEXTS, Chat, Team
-from herald_harness import eventually, patience
+from herald_harness.clock import eventually, patience
 from herald_harness.cluster import needs_etcd
 from herald_harness.places import WallClock
 from herald_harness.proxies import Proxy, replaced
