@@ -21,7 +21,8 @@ export const roomQuery = (key) => (key === PUBLIC ? "" : key.replace(/^room/, "t
 /** @param {WireMessage} wire @returns {ChatMessage} */
 export function toMessage({ activity, name, at = Date.now(), id = 0, author = "", edited_at: editedAt = 0 }) {
   const login = String(activity.authenticated_user ?? "");
-  const { kind, text, as: actor } = read(activity, login, at);
+  // A room shows only the server's time. The claimed time would be appended to the text if the sender's clock is wrong.
+  const { kind, text, as: actor } = read(author ? { ...activity, published: undefined } : activity, login, at);
   return { key: name.join("/"), id, order: id || at * 1000, at, editedAt, author, login, activity, text, kind, actor };
 }
 

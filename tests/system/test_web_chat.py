@@ -324,6 +324,7 @@ def test_a_hidden_tab_notifies_of_mentions_and_direct_messages(team, browse):
     team.post("bob", "10a", "@ann, this is old")
     ann = browse(team)
     ann.new_tab("about:blank")
+    ann.tell("Emulation.setFocusEmulationEnabled", enabled=True)  # The driver opens tabs without the focus.
     ann.tell("Page.addScriptToEvaluateOnNewDocument", source=RECORD_NOTIFICATIONS)
     ann.visit("ann", "7b")
     team.post("bob", "7b", "@ann sees this")

@@ -226,7 +226,7 @@ def test_a_flood_in_the_public_stream_moves_nothing_under_a_reader(start, browse
 
 
 def test_live_only_rooms_bulk_deletion_limits_and_a_private_directory(start, browse):
-    team = Team(start(directory="admin", registration="admin", max_message="2KiB"))
+    team = Team(start("--directory", "admin", registration="admin", max_message="2KiB"))
     team.change_group("10a", history=False)
     ann, root = browse(team).visit("ann", "10a"), browse(team).visit("root", "7b")
     ann.reads("This room keeps no history.")
@@ -336,7 +336,7 @@ def test_every_screen_fits_and_passes_axe(start, browse, width, dark):
     chat = browse(team, width=width, height=700, dark=dark).visit("root", "7b")
 
     def check():
-        assert (chat.beyond(), chat.barriers()) == ([], [])
+        assert not (problems := chat.beyond() + chat.barriers()), "\n".join(problems)
     chat.act("see this", "Reply")
     chat.keys("@")
     chat.find(".suggestions li")
