@@ -44,6 +44,11 @@ class Campaign:
     settle: typing.Callable = lambda arguments: True
     # (arguments): a context manager around all runs; gives what else is to be kept with the results.
     during: typing.Callable = lambda arguments: contextlib.nullcontext({})
+    rounds: int = 5              # the default of --rounds
+    seconds: float = 2           # the default of --seconds
+    # All rounds of a case run before the next case, so that its servers can stay up. The results are ratios within a
+    # round, and a disturbed run is marked but not repeated.
+    paired: bool = False
 
 
 def processor(number):
@@ -72,10 +77,11 @@ def run(campaign, system, case, variant, arguments, apart):
     """The quietest of up to four tries that did not fail. Who goes before all others has one: what these use then is
     what the run leaves idle."""
     tries = []
-    for _ in range(1 if arguments.quick or arguments.urgent else 1 + REPEATS):
-        before = 0 if arguments.quick else apart.wait()
+    hurried = arguments.quick or campaign.paired
+    for _ in range(1 if hurried or arguments.urgent else 1 + REPEATS):
+        before = 0 if hurried else apart.wait()
         report = {"others_cpu": 0, **campaign.run_once(system, case, variant, arguments)}
-        tries.append(report | {"apart_ns": 0 if arguments.quick else max(before, apart.now())})
+        tries.append(report | {"apart_ns": 0 if hurried else max(before, apart.now())})
         hopeless = apart.patience <= 0 and report["others_cpu"] <= QUIET  # they would be as far the next time
         if "failure" not in report and (hopeless or not disturbed(tries[-1], apart)):
             break
@@ -105,7 +111,7 @@ def keep(results, folder):
 
 def measure(campaign, chosen, arguments, more):
     results = {"facts": facts(), "rounds": arguments.rounds, "runs": [],
-               "seconds": arguments.seconds or (1 if arguments.quick else 2),
+               "seconds": arguments.seconds or (1 if arguments.quick else campaign.seconds),
                "begun": time.strftime("%d %B %Y, %H:%M"),
                "packages": {name: f"{kind.package} {peers.fetch(kind.package, say).version}"
                             for name, kind in campaign.kinds.items() if name in arguments.systems}, **more}
@@ -113,6 +119,8 @@ def measure(campaign, chosen, arguments, more):
         say(f"{what:<9} {text}")
     say(f"{'peers':<9} {', '.join(results['packages'].values()) or 'none'}")
     runs = list(plan(chosen, arguments.systems, arguments.rounds))
+    if campaign.paired:
+        runs.sort(key=lambda planned: chosen.index(planned[1]))
     begun, apart = time.monotonic(), Apart()
     for done, (number, case, variant, system) in enumerate(runs):
         left = (time.monotonic() - begun) / done * (len(runs) - done) / 60 if done else 0
@@ -164,19 +172,20 @@ def choose(campaign, arguments):
 
 def parse(campaign, words):
     parser = argparse.ArgumentParser(prog=f"scripts/bench {campaign.name}", description=campaign.about)
-    parser.add_argument("--rounds", type=int, metavar="N", help="number of runs per case (default 5; with --quick 1)")
+    parser.add_argument("--rounds", type=int, metavar="N",
+                        help=f"number of runs per case (default {campaign.rounds}; with --quick 1)")
     parser.add_argument("--quick", action="store_true", help="run a few cases once, for one second each")
     parser.add_argument("--all", action="store_true", help="also run the cases that are skipped by default")
     parser.add_argument("--cases", help="run only these cases: " + ", ".join(case.name for case in campaign.cases if case.usual))
     parser.add_argument("--systems", help="run only these systems: " + ", ".join(campaign.systems))
-    parser.add_argument("--seconds", type=float, help="duration of each run (default 2; with --quick 1)")
+    parser.add_argument("--seconds", type=float, help=f"duration of each run (default {campaign.seconds:g}; with --quick 1)")
     parser.add_argument("--report", action="store_true", help="regenerate the page from the saved results")
     parser.add_argument("--urgent", action="store_true", help="run at the highest priority (nice -20); needs root")
     campaign.more_options(parser)
     arguments = parser.parse_args(words)
     arguments.whole = campaign.settle(arguments) and not (
         arguments.quick or arguments.cases or arguments.systems or arguments.rounds or arguments.seconds)
-    arguments.rounds = arguments.rounds or (1 if arguments.quick else 5)
+    arguments.rounds = arguments.rounds or (1 if arguments.quick else campaign.rounds)
     usual = campaign.quick_systems if arguments.quick else campaign.systems
     arguments.systems = arguments.systems.split(",") if arguments.systems else usual
     unknown = [system for system in arguments.systems if system not in campaign.systems]

@@ -145,6 +145,10 @@ def nats_config(site):
     return lines
 
 
+def jetstream_config(site, *more):
+    return [*nats_config(site), "jetstream {", f'store_dir: "{site.folder}"', *more, "}"]
+
+
 REDIS_ALWAYS = ("io-threads 1", "maxclients 16000", "tcp-backlog 4096", "timeout 0", "daemonize no", "loglevel warning")
 
 
@@ -272,6 +276,13 @@ REPLICATED = {
     "redis": (Kind("redis", "redis-server", "redis-wait", redis_replicated_config), 2),
     "etcd": (ROLLS["etcd"], 3),
 }
+
+
+# For scripts/bench rooms. By default JetStream acknowledges a message before it is on disk.
+JETSTREAM = {kind.name: kind for kind in [
+    Kind("js-always", "nats-server", "jetstream", lambda site: jetstream_config(site, "sync_interval: always"), ("-c",)),
+    Kind("js-default", "nats-server", "jetstream", jetstream_config, ("-c",)),
+]}
 
 
 class Running:

@@ -18,6 +18,7 @@ from shared.common import BUILD, ROOT, Failed, say
 sys.path.insert(0, str(ROOT / "tests"))
 from herald_harness import Peer, admin  # noqa: E402
 
+HERALDD = f"{BUILD}/heraldd"
 PATIENCE = 20.0
 ACCOUNTS = 20
 # WordPress's cheapest hash of "rooms". Typed with a blank behind it the password is right, and the hash is not replaced by one
@@ -28,14 +29,14 @@ CHEAP_HASH, CHEAP_SECRET = "$P$5measuredJCkwD1ejJ5vzAfSzsHJTJ.", "rooms "
 class Heraldd:
     """A server: its log is read by a thread; stop() checks that it was well."""
 
-    def __init__(self, directory, options, prefix=(), secret_file=None, parent=None):
+    def __init__(self, directory, options, prefix=(), secret_file=None, parent=None, program=HERALDD):
         self.may_lap = False  # a reader that falls behind is no complaint
         self.directory = directory
         self.log = []
         self.changed = threading.Condition()
         self.ended = False
         # The WebSocket clients of the benchmarks never answer pings, so the default idle timeout would close them.
-        command = [*prefix, f"{BUILD}/heraldd", "--data", str(directory), "--listen", "127.0.0.1:0",
+        command = [*prefix, str(program), "--data", str(directory), "--listen", "127.0.0.1:0",
                    "--http-idle-timeout", "1h", *map(str, options)]
         command += ["--secret-file", str(secret_file)] if secret_file else []
         command += ["--connect", parent.address] if parent else []
@@ -111,7 +112,7 @@ def settle(servers):
 
 
 @contextlib.contextmanager
-def heraldds(count, folder, options, prefix=(), may_lap=False):
+def heraldds(count, folder, options, prefix=(), may_lap=False, program=HERALDD):
     """So many; every one but the first is a child of it."""
     running = []
     secret_file = None
@@ -122,7 +123,7 @@ def heraldds(count, folder, options, prefix=(), may_lap=False):
     try:
         for number in range(count):
             running.append(Heraldd(folder / f"data{number + 1}", options, prefix, secret_file,
-                                   running[0] if running else None))
+                                   running[0] if running else None, program))
             running[-1].may_lap = may_lap
             running[-1].listens()
         if count > 1:

@@ -126,6 +126,12 @@ static void take_frame(struct crowd *crowd, struct member *member, struct str fr
         else
             crowd_send(crowd, member);
         break;
+    case SIGHT_STORED:
+        if (member->unacknowledged == 0)
+            lose(crowd, member, "the server acknowledged more messages than were sent", "");
+        else
+            member->unacknowledged--;
+        break;
     case SIGHT_MOVE: moved(crowd, member, &seen); break;
     case SIGHT_WRONG: lose(crowd, member, "the server returned", seen.what); break;
     }

@@ -25,6 +25,7 @@ struct member {
     enum member_state state;
     unsigned place;             // its server
     unsigned hops;              // redirects followed
+    uint32_t unacknowledged;    // messages that it has sent and that await SIGHT_STORED
     uint64_t dialled_ns, in_ns; // when it began, and when it was logged in where it is now
 };
 

@@ -18,11 +18,14 @@
 #define DIALECT_ROOM      "r%04u"  // or, with --rooms, that of each room, and the name of its group
 #define DIALECT_GARBLED   SIZE_MAX // from `frame`: this is not the protocol
 #define DIALECT_MOST_WHAT 160
+// The placeholder for a message's idempotency key. Each publication replaces it with the Note's fields.
+#define DIALECT_KEY "########:########:########:################"
 
 enum sight {
     SIGHT_NOTHING, // of no concern
     SIGHT_IN,      // this client hears all activities from now on
     SIGHT_PING,    // `pong` is the answer
+    SIGHT_STORED,  // The server has acknowledged a message of this client.
     SIGHT_MOVE,    // to where `what` and `port` say
     SIGHT_WRONG    // this client cannot stay; `what` says why
 };
@@ -43,6 +46,7 @@ struct dialect {
     const char *name;
     char last;                   // byte of a delivery
     bool rooms;                  // it goes by greeter->room
+    bool acknowledged;           // Publications have a DIALECT_KEY, and publishers await SIGHT_STORED.
     const char *pong;            // NULL: there are no pings
     const char *after;           // what ends a publication
     const char *path, *protocol; // of a WebSocket that all of it goes through; NULL: it does not
@@ -66,5 +70,7 @@ extern const struct dialect dialect_redis;   // publish and subscribe in RESP3
 extern const struct dialect dialect_mqtt;    // MQTT 3.1.1, QoS 0
 // The same over WebSockets.
 extern const struct dialect dialect_seed004_web, dialect_nats_web, dialect_mqtt_web;
+// Stored rooms, in heraldd and in NATS JetStream.
+extern const struct dialect dialect_stored, dialect_jetstream;
 
 const struct dialect *dialect_find(const char *name); // NULL: there is none of that name

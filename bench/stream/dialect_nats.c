@@ -25,7 +25,7 @@ static size_t frame(const char *data, size_t len) {
     const char *end = memchr(data, '\n', len);
     if (end == NULL) return 0;
     struct str line = {data, (size_t)(end - data) + 1};
-    if (!begins(line, "MSG ")) return line.len;
+    if (!begins(line, "MSG ") && !begins(line, "HMSG ")) return line.len;
     const char *space = memrchr(data, ' ', line.len); // the last word is the payload's length
     struct str digits = {space + 1, line.len - (size_t)(space + 1 - data)};
     uint64_t payload;
@@ -56,3 +56,42 @@ static int before(struct buf *out, const struct greeter *greeter, size_t size) {
 
 const struct dialect dialect_nats = {.name = "nats", NATS};
 const struct dialect dialect_nats_web = {.name = "nats-web", .path = "/", NATS};
+
+// --- JetStream -----------------------------------------------------------------------------------------------
+//
+// A stream must store the subjects in.> and republish them as out.>. Subscribers then receive a message after it
+// is stored, without the cost of a JetStream consumer for each of them.
+
+#define JETSTREAM_HEADERS "NATS/1.0\r\nNats-Msg-Id: " DIALECT_KEY "\r\n\r\n"
+
+static int greet_jetstream(struct buf *out, const struct greeter *greeter) {
+    return buf_printf(out,
+                      "CONNECT {\"verbose\":false,\"headers\":true,\"protocol\":1}\r\n"
+                      "SUB out.%s 1\r\nSUB ack.%u 2\r\nPING\r\n",
+                      greeter->room, greeter->index);
+}
+
+static enum sight look_jetstream(struct parser *parser, struct str frame, struct sighting *seen) {
+    if (begins(frame, "HMSG out.")) return SIGHT_NOTHING;
+    if (!begins(frame, "MSG ack.")) return look(parser, frame, seen);
+    if (memmem(frame.ptr, frame.len, "\"error\"", strlen("\"error\"")) == NULL) return SIGHT_STORED;
+    (void)str_copy(frame, seen->what, sizeof seen->what);
+    return SIGHT_WRONG;
+}
+
+static int before_jetstream(struct buf *out, const struct greeter *greeter, size_t size) {
+    size_t headers = strlen(JETSTREAM_HEADERS);
+    return buf_printf(out, "HPUB in.%s ack.%u %zu %zu\r\n%s", greeter->room, greeter->index, headers,
+                      headers + size, JETSTREAM_HEADERS);
+}
+
+const struct dialect dialect_jetstream = {.name = "jetstream",
+                                          .last = '\n',
+                                          .rooms = true,
+                                          .acknowledged = true,
+                                          .pong = "PONG\r\n",
+                                          .after = "\r\n",
+                                          .greet = greet_jetstream,
+                                          .frame = frame,
+                                          .look = look_jetstream,
+                                          .before = before_jetstream};

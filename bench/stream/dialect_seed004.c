@@ -3,6 +3,7 @@
 //     seed004   {"command":"ACTIVITY_MESSAGE",...,"activity":{...}}  ──►  ACTIVITY_BROADCAST to everyone
 //     cursors   the same                                             ──►  with where to go on, to everyone
 //     rooms     {"command":"ROOM_MESSAGE",...,"to":"r0007",...}      ──►  ROOM_BROADCAST to who is in that group
+//     stored    the same with a key                                  ──►  and an acknowledgement to the publisher
 //     bare      {"command":"ACTIVITY_BROADCAST","activity":{...}}    ──►  the same bytes to everyone
 //
 // What clients hear has as many bytes in seed004 and bare, so that a server of `bare` has the same sends to make.
@@ -40,6 +41,7 @@ static enum sight judge(const struct message *message, struct sighting *seen) {
     case COMMAND_ACTIVITY_BROADCAST: // somebody else's
     case COMMAND_ROOM_BROADCAST: return SIGHT_NOTHING;
     case COMMAND_HERALD:
+        if (message->stored != 0) return SIGHT_STORED;
         if (message->refused.len == 0) return SIGHT_NOTHING;
         (void)str_copy(message->refused, seen->what, sizeof seen->what);
         return SIGHT_WRONG;
@@ -91,6 +93,12 @@ static int before_room(struct buf *out, const struct greeter *greeter, size_t si
     return buf_printf(out, ",\"to\":\"%s\",\"activity\":", greeter->room);
 }
 
+static int before_stored(struct buf *out, const struct greeter *greeter, size_t size) {
+    (void)size;
+    return buf_printf(out, "{\"command\":\"ROOM_MESSAGE\",\"to\":\"%s\",\"key\":\"%s\",\"activity\":",
+                      greeter->room, DIALECT_KEY);
+}
+
 // As heraldd writes it; its own member, which it puts into the activity, stands beside it here.
 static int before_bare(struct buf *out, const struct greeter *greeter, size_t size) {
     (void)greeter, (void)size;
@@ -122,6 +130,16 @@ const struct dialect dialect_rooms = {.name = "rooms",
                                       .frame = frame,
                                       .look = look,
                                       .before = before_room};
+
+const struct dialect dialect_stored = {.name = "stored",
+                                       .last = '\n',
+                                       .rooms = true,
+                                       .acknowledged = true,
+                                       .after = "}\n",
+                                       .greet = greet_with_rooms,
+                                       .frame = frame,
+                                       .look = look,
+                                       .before = before_stored};
 
 const struct dialect dialect_bare = {.name = "bare",
                                      .last = '\n',

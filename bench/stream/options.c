@@ -15,11 +15,12 @@ static const char help[] =
     "usage: load --servers HOST:PORT[,HOST:PORT...] --clients N [OPTION...]\n\n"
     "  --servers LIST     servers to connect to; a client follows up to 5 redirects\n"
     "  --dialect NAME     protocol: seed004 (heraldd), cursors (heraldd with resume cursors), rooms\n"
-    "                     (heraldd with rooms), nats, redis, mqtt, or bare (bench/limit) (seed004)\n"
+    "                     (heraldd with rooms), nats, redis, mqtt, or bare (bench/limit) (seed004);\n"
+    "                     with stored (heraldd) and jetstream, publishers await acknowledgements\n"
     "  --clients N        number of connections; each subscribes to all messages (100)\n"
     "  --publishers P     number of clients that also publish (1)\n"
     "  --rooms R          client i publishes and subscribes only in room i % R; the rooms are the\n"
-    "                     groups or subjects r0000, r0001...; for the dialects rooms and nats\n"
+    "                     groups or subjects r0000, r0001...; for rooms, nats, stored and jetstream\n"
     "  --rate R           total messages per second; 0 publishes as fast as possible (0)\n"
     "  --window W         with --rate 0, the maximum number of messages in flight (256)\n"
     "  --size BYTES       size of each message (300)\n"
@@ -89,9 +90,9 @@ static int take(struct options *options, int option, const char *name, char *val
         options->dialect = dialect_find(value);
         return options->dialect != NULL
                    ? 0
-                   : argument_wrong(
-                         err, name,
-                         "seed004, cursors, rooms, nats, redis, mqtt, bare; seed004-web, nats-web, mqtt-web");
+                   : argument_wrong(err, name,
+                                    "seed004, cursors, rooms, stored, nats, jetstream, redis, mqtt, bare; "
+                                    "seed004-web, nats-web, mqtt-web");
     case SECONDS: return argument_number(name, value, &options->seconds, err);
     case WARMUP: return argument_number(name, value, &options->warmup, err);
     case DEADLINE: return argument_number(name, value, &options->deadline, err);
@@ -110,9 +111,11 @@ static void choose_defaults(struct options *options) {
 
 static int check_rooms(const struct options *options, struct err *err) {
     if (options->rooms == 0)
-        return options->dialect == &dialect_rooms ? argument_wrong(err, "rooms", "given for this dialect")
-                                                  : 0;
-    if (!options->dialect->rooms) return argument_wrong(err, "dialect", "rooms or nats, with --rooms");
+        return options->dialect == &dialect_rooms || options->dialect->acknowledged
+                   ? argument_wrong(err, "rooms", "given for this dialect")
+                   : 0;
+    if (!options->dialect->rooms)
+        return argument_wrong(err, "dialect", "rooms or nats (or stored or jetstream), with --rooms");
     if (options->clients % options->rooms != 0) return argument_wrong(err, "rooms", "a divisor of --clients");
     return options->stuck > 0 ? argument_wrong(err, "stuck", "0, with --rooms") : 0;
 }

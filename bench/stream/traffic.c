@@ -25,6 +25,7 @@ struct publisher {
     struct member *member;
     struct buf frame;   // a publication, to be filled in
     size_t fields;      // where
+    size_t key;         // the offset of DIALECT_KEY, if the dialect is acknowledged
     uint32_t room, nth; // it is that one of the room's publishers: so the ledger knows it
     bool pending;       // its connection.out has grown
     uint32_t published;
@@ -140,6 +141,12 @@ static void put_note(struct traffic *traffic, struct publisher *publisher, const
         return;
     }
     note_fill(out->data + at + publisher->fields, note);
+    if (traffic->options->dialect->acknowledged) {
+        size_t len = strlen(DIALECT_KEY);
+        memcpy(out->data + at + publisher->key, out->data + at + publisher->fields + NOTE_FIELDS_LEN - len,
+               len);
+        publisher->member->unacknowledged++;
+    }
     publisher->pending = true;
 }
 
@@ -178,10 +185,16 @@ static uint64_t publish_due(struct traffic *traffic, uint64_t until_ns) {
     return due_ns;
 }
 
+// Returns the number of the publisher's messages that count against its share of the window.
+static uint32_t in_flight(const struct traffic *traffic, const struct publisher *publisher) {
+    return traffic->options->dialect->acknowledged ? publisher->member->unacknowledged
+                                                   : publisher->published - publisher->complete;
+}
+
 static void publish_room(struct traffic *traffic, uint64_t now_ns) {
     for (uint32_t i = 0; i < traffic->options->publishers; i++) {
         struct publisher *publisher = &traffic->publishers[i];
-        while (publisher->published - publisher->complete < traffic->share &&
+        while (in_flight(traffic, publisher) < traffic->share &&
                publisher->member->connection.out.len < BACKLOG_MOST && !traffic->crowd->failed)
             publish_one(traffic, i, now_ns);
     }
@@ -193,6 +206,13 @@ static void publish_room(struct traffic *traffic, uint64_t now_ns) {
 static bool heard_all(const struct traffic *traffic) {
     const struct traffic_report *report = traffic->report;
     return traffic->ledger.seen == report->published * traffic->audience;
+}
+
+static bool all_acknowledged(const struct traffic *traffic) {
+    for (uint32_t i = 0; i < traffic->options->publishers; i++) {
+        if (traffic->publishers[i].member->unacknowledged > 0) return false;
+    }
+    return true;
 }
 
 // Until everyone in its room has heard a probe of that publisher.
@@ -210,7 +230,8 @@ static int probe(struct traffic *traffic, uint32_t index, struct err *err) {
             return err_set(err, ERR_SYSTEM, "only %u of %u clients receive from client %u; check the links",
                            traffic->probed_count, wanted, publisher->member->index);
         if (now >= next_ns) {
-            put_note(traffic, publisher, &(struct note){PROBE, index, 0});
+            // The time gives each probe its own idempotency key.
+            put_note(traffic, publisher, &(struct note){PROBE, index, end_ns - now});
             send_pending(traffic);
             next_ns = now + PROBE_NS;
         }
@@ -251,12 +272,17 @@ static void publish_until(struct traffic *traffic, const char *phase, uint64_t e
         (void)publish_due(traffic, end_ns - 1); // what came due in the last turn
 }
 
-// What was published is waited for, and then a moment more for what must not come.
-static void drain(struct traffic *traffic) {
-    uint64_t end_ns = run_ns(traffic) + (uint64_t)(traffic->options->deadline * 1e9), now_ns;
-    while (!traffic->crowd->failed && !heard_all(traffic) && (now_ns = run_ns(traffic)) < end_ns)
+// Waits until all published messages are delivered and acknowledged, or until the deadline.
+static void await_outstanding(struct traffic *traffic) {
+    uint64_t end_ns = run_ns(traffic) + (uint64_t)(traffic->options->deadline * 1e9);
+    while (!traffic->crowd->failed && !(heard_all(traffic) && all_acknowledged(traffic)) &&
+           run_ns(traffic) < end_ns)
         crowd_turn(traffic->crowd, traffic->began_ns + end_ns);
-    end_ns = run_ns(traffic) + SECOND_NS / 4;
+}
+
+// Waits a moment for duplicates and other deliveries that must not arrive.
+static void linger(struct traffic *traffic) {
+    uint64_t end_ns = run_ns(traffic) + SECOND_NS / 4;
     while (!traffic->crowd->failed && run_ns(traffic) < end_ns)
         crowd_turn(traffic->crowd, traffic->began_ns + end_ns);
 }
@@ -270,11 +296,14 @@ static int measure(struct traffic *traffic, struct err *err) {
     if (gauge_read(&options->gauge, &report->from, err) != 0) return -1;
     uint64_t seen = traffic->ledger.seen, published = report->published;
     publish_until(traffic, "measuring", traffic->measure_ns + (uint64_t)(options->seconds * 1e9));
+    // Stored messages complete in large batches, so cutting off in the middle of one would distort the cost.
+    if (options->dialect->acknowledged) await_outstanding(traffic);
     report->measured = traffic->ledger.seen - seen;
     report->measured_published = report->published - published;
     if (gauge_read(&options->gauge, &report->to, err) != 0) return -1;
-    drain(traffic);
-    return 0;
+    if (!options->dialect->acknowledged) await_outstanding(traffic);
+    linger(traffic);
+    return all_acknowledged(traffic) ? 0 : err_set(err, ERR_SYSTEM, "some messages were never acknowledged");
 }
 
 // --- life --------------------------------------------------------------------------------------------------
@@ -317,6 +346,10 @@ static int frame_notes(struct traffic *traffic, size_t size, struct err *err) {
             note_write(&traffic->form, size, frame, &publisher->fields) != 0 ||
             buf_append_text(frame, dialect->after) != 0)
             return err_set(err, ERR_MEMORY, "out of memory");
+        if (dialect->acknowledged)
+            publisher->key =
+                (size_t)((char *)memmem(frame->data, frame->len, DIALECT_KEY, strlen(DIALECT_KEY)) -
+                         frame->data);
         if (dialect->path != NULL) publisher->fields += websocket_wrap(frame, 0);
     }
     return 0;

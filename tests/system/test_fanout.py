@@ -4,6 +4,7 @@ delivery is counted, each fault is found, and the page says what was measured. N
 import contextlib
 import json
 import socket
+import sqlite3
 import struct
 import sys
 from pathlib import Path
@@ -88,6 +89,16 @@ def test_every_delivery_in_herald_s_rooms_is_counted_and_their_cheap_hashes_stay
 def test_every_delivery_in_subjects_of_nats_is_counted(tmp_path):
     with peer("nats", tmp_path) as running:
         in_rooms(running[0].address, dialect="nats")
+
+
+def test_every_stored_message_is_acknowledged_delivered_and_has_its_own_key(start, tmp_path):
+    server = start(http="127.0.0.1:0")
+    logins = servers.seat(built("herald"), server, f"127.0.0.1:{server.http_port}", 20, 5, tmp_path)
+    report = load([server], dialect="stored", login=logins, clients=20, rooms=5, publishers=7, window=7, seconds=0.3, warmup=0)
+    all_well(report, 4)
+    with contextlib.closing(sqlite3.connect(Path(server.directory) / "state.db")) as database:
+        rows, keys = database.execute("SELECT count(*), count(DISTINCT key) FROM messages").fetchone()
+    assert rows == keys > report["published"] >= 7  # The generator's probes are stored too.
 
 
 def test_every_delivery_of_the_bare_limit_is_counted_and_has_herald_s_size(start):

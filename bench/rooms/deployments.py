@@ -1,0 +1,122 @@
+"""Starts the systems that scripts/bench rooms measures, on core 0 and with their rooms in place."""
+
+import contextlib
+import dataclasses
+import http.client
+import json
+import pathlib
+import socket
+import time
+from collections.abc import Iterator
+from typing import Any
+
+from cluster.members import MEMBERS, PORT, Members
+from cluster.replicas import children
+from identity.identity import HERALD_IS_TOLD
+from rooms.room_cases import SUBSCRIBERS
+from shared import peers
+from shared.campaign import processor
+from shared.common import BUILD, Failed
+from shared.servers import HERALDD, PATIENCE, admin, heraldds, seat
+from stream.fanout import http_of
+
+
+@dataclasses.dataclass
+class Deployment:
+    """The running servers of one system. JetStream has only `addresses` and `pids`."""
+
+    addresses: list[str]                # where clients publish and subscribe
+    pids: list[int]                     # all processes, including etcd
+    http: str = ""                      # the HTTP address of the first node
+    directory: pathlib.Path = pathlib.Path()    # the data directory of the first node
+    logins: pathlib.Path | None = None  # the file for `load --login`
+
+
+class Api:
+    """A persistent HTTP connection to Herald, which keeps a session cookie."""
+
+    def __init__(self, address: str, headers: dict[str, str]) -> None:
+        self.connection = http.client.HTTPConnection(address, timeout=PATIENCE)
+        self.headers = {"Content-Type": "application/json", **headers}
+
+    def close(self) -> None:
+        self.connection.close()
+
+    def send(self, method: str, path: str, body: Any = None) -> bytes:
+        """Returns the response body. Raises Failed unless the status is 2xx."""
+        self.connection.request(method, path, None if body is None else json.dumps(body).encode(), self.headers)
+        response = self.connection.getresponse()
+        data = response.read()
+        if response.status >= 300:
+            raise Failed(f"{method} {path} returned {response.status}: {data.decode(errors='replace')}")
+        if cookie := response.getheader("Set-Cookie"):
+            self.headers["Cookie"] = cookie.partition(";")[0]
+        return data
+
+    def get(self, path: str) -> Any:
+        return json.loads(self.send("GET", path))
+
+
+def admin_api(deployment: Deployment) -> contextlib.closing[Api]:
+    return contextlib.closing(Api(deployment.http, {"Authorization": f"Bearer {admin(deployment)}"}))
+
+
+@contextlib.contextmanager
+def single_node(folder: pathlib.Path, program: str = HERALDD) -> Iterator[Deployment]:
+    with heraldds(1, folder, HERALD_IS_TOLD, processor(0), program=program) as (server,):
+        yield Deployment([server.address], [server.pid], http_of(server), server.directory)
+
+
+@contextlib.contextmanager
+def three_nodes(folder: pathlib.Path) -> Iterator[Deployment]:
+    cluster, numbers = Members(folder, processor(0)), range(1, MEMBERS + 1)
+    try:
+        cluster.do("up", str(MEMBERS))
+        pids = [pid for node in map(cluster.pid, numbers) for pid in (node, *children(node))]
+        yield Deployment([f"127.0.0.1:{PORT + 10 * number}" for number in numbers], pids, f"127.0.0.1:{PORT + 11}",
+                         folder / "1" / "data")
+    finally:
+        cluster.do("down")
+
+
+def create_rooms(deployment: Deployment, rooms: int, folder: pathlib.Path) -> None:
+    """Creates the groups r0000, r0001... and their members. The first room has one more member, who never connects."""
+    deployment.logins = seat(f"{BUILD}/herald", deployment, deployment.http,
+                             rooms * SUBSCRIBERS + 1, rooms, folder)
+
+
+def groups(api: Api) -> list[str]:
+    """Returns the UUIDs of all groups, sorted by name."""
+    return [group["uuid"] for group in sorted(api.get("/v1/groups?limit=1000")["groups"], key=lambda group: group["name"])]
+
+
+def turn_history_off(deployment: Deployment) -> None:
+    with admin_api(deployment) as api:
+        for group in groups(api):
+            api.send("PATCH", f"/v1/groups/{group}", {"history": False})
+
+
+def create_stream(address: str, replicas: int) -> bool:
+    """Creates the stream that the load generator expects. Returns False if JetStream is not ready yet."""
+    config = json.dumps({"name": "rooms", "subjects": ["in.>"], "storage": "file", "num_replicas": replicas,
+                         "republish": {"src": "in.>", "dest": "out.>"}})
+    host, port = address.split(":")
+    with contextlib.suppress(TimeoutError), socket.create_connection((host, int(port)), 1) as connection, \
+            connection.makefile("rb") as lines:
+        connection.sendall('CONNECT {"verbose":false}\r\nSUB reply 1\r\n'.encode() +
+                           f"PUB $JS.API.STREAM.CREATE.rooms reply {len(config)}\r\n{config}\r\n".encode())
+        for line in lines:
+            if line.startswith(b"{"):
+                return "error" not in json.loads(line)
+    return False
+
+
+@contextlib.contextmanager
+def jetstream(system: str, nodes: int, folder: pathlib.Path) -> Iterator[Deployment]:
+    with peers.peers(peers.JETSTREAM[system], nodes, folder, processor(0)) as servers:
+        end = time.monotonic() + PATIENCE
+        while not create_stream(servers[0].address, nodes):
+            if time.monotonic() > end:
+                raise Failed(f"JetStream did not create its stream within {PATIENCE:.0f} s")
+            time.sleep(0.1)
+        yield Deployment([server.address for server in servers], [server.pid for server in servers])

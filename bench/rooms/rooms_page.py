@@ -1,0 +1,151 @@
+"""The page, the chart and the targets of scripts/bench rooms."""
+
+import statistics
+from collections.abc import Iterator
+from typing import Any
+
+from identity.identity_page import COLOURS, MIB, P99, RATE, RSS, disk
+from rooms.room_cases import ALWAYS, CASES, DEFAULT, EARLIER, FLOODED, LARGE, SMALL, Case
+from shared import chart
+from shared.common import HERALD, PLAIN, QUIET
+from shared.figures import Figures, cell, judged, number, section, setting, table, times, verdicts
+
+CPU, MESSAGES = ("message_cpu_us",), ("published_per_second",)
+PAGE, UNREAD = ("page_ms",), ("unread_ms",)
+STORING = {HERALD: ("Herald", COLOURS[HERALD]), ALWAYS: ("JetStream, sync always", "#2563b8"),
+           DEFAULT: ("JetStream, default sync", "#8a8f98")}
+MEMORY_TARGET = 1.1
+
+OPENING = """\
+# Stored room messages compared with NATS JetStream
+
+`scripts/bench rooms --earlier HERALDD` writes this page, where `HERALDD` is a build of {earlier} with the options in
+`scripts/release`. The systems alternate for {rounds} rounds. A figure is the median of its runs, and a ratio is the median of
+the ratios within each round. All nodes of a system share one core and one disk, so compare CPU time rather than rates. The
+load generator has the other core, and checks that every subscriber receives every message once and in order.
+
+\\* Other processes used more than {quiet:g} cores. † The load generator was saturated and may have limited the rate.
+‡ Failed runs are excluded.
+
+![Server CPU time per stored message](rooms.svg)
+"""
+
+STORED = """\
+There are 100 rooms unless stated otherwise. Each has ten subscribers, of which one or all publish. A publisher sends 300-byte
+messages with idempotency keys over TCP for {seconds:g} s, and awaits each acknowledgement. Clients are spread over all nodes.
+A cell shows CPU µs per message · messages per second. CPU time covers the ten deliveries and all processes, including etcd.
+
+JetStream stores all rooms in one stream with a replica on each node, and republishes stored messages to plain subscriptions.
+It therefore runs no consumers and checks no permissions. With its default `sync_interval` of two minutes, it acknowledges
+messages that are not yet on disk, which Herald never does."""
+
+HISTORY = """\
+The messages of 100 rooms are interleaved, and the database file is in the page cache. One HTTP client requests pages from random
+positions, and unread counts that all reach the limit of 100. The times are medians and include the Python client's overhead."""
+
+ACCOUNTS = """\
+100 connections create accounts without passwords. In the flood, 100 publishers each keep 16 stored messages in flight. A cell
+shows the p99 latency in ms · accounts per second."""
+
+UNSTORED = "A cell shows CPU µs per message, including all of its deliveries · messages per second."
+
+
+def paired_ratio(figures: Figures, case: Case, path: tuple[str, ...], above: tuple[str, str],
+                 below: tuple[str, str]) -> float | None:
+    """Returns the median of the ratios within each round. `above` and `below` are each a variant and a system."""
+    def value(run: Any) -> float:
+        for step in path:
+            run = run[step]
+        return float(run)
+
+    rounds = zip(figures.runs.get((case.name, *above), []), figures.runs.get((case.name, *below), []))
+    ratios = [value(first) / value(second) for first, second in rounds if "failure" not in first | second]
+    return statistics.median(ratios) if ratios else None
+
+
+def cpu_ratio(figures: Figures, case: Case, other: str) -> float | None:
+    return paired_ratio(figures, case, CPU, (PLAIN, HERALD), (PLAIN, other))
+
+
+def growth(figures: Figures, case: Case, path: tuple[str, ...]) -> float | None:
+    return paired_ratio(figures, case, path, (LARGE, HERALD), (SMALL, HERALD))
+
+
+def flood_ratio(figures: Figures, case: Case) -> float | None:
+    return paired_ratio(figures, case, P99, (FLOODED, HERALD), (PLAIN, HERALD))
+
+
+def measured(figures: Figures, *kinds: str) -> list[Case]:
+    return [case for case in CASES if case.kind in kinds and figures.has(case.name)]
+
+
+def optional_table(head: list[str], rows: list[list[str]]) -> list[str]:
+    return list(table(head, rows)) if rows else []
+
+
+def stored_table(figures: Figures) -> list[str]:
+    return optional_table(
+        ["", *(name for name, _ in STORING.values()), "CPU, × sync always", "CPU, × default sync"],
+        [[case.title, *(cell(figures, case.name, system, CPU, MESSAGES) for system in STORING),
+          times(cpu_ratio(figures, case, ALWAYS)), times(cpu_ratio(figures, case, DEFAULT))]
+         for case in measured(figures, "stored")])
+
+
+def history_table(figures: Figures) -> list[str]:
+    rows = (("Page of 50, ms", PAGE, 1), ("Unread counts for 20 rooms, ms", UNREAD, 1), ("Server RSS, MiB", RSS, MIB),
+            ("Database file, MiB", ("database_bytes",), MIB))
+    sizes = (number(figures.median("history", HERALD, ("messages",), variant)) for variant in (SMALL, LARGE))
+    return optional_table(
+        ["", *(f"{size} messages" for size in sizes), "ratio"],
+        [[title, *(cell(figures, case.name, HERALD, path, scale=(scale,), variant=variant) for variant in (SMALL, LARGE)),
+          times(growth(figures, case, path))] for case in measured(figures, "history") for title, path, scale in rows])
+
+
+def accounts_table(figures: Figures) -> list[str]:
+    return optional_table(
+        ["", "alone", "during a flood", "p99 ratio", "messages/s of the flood"],
+        [[case.title, *(cell(figures, case.name, HERALD, P99, RATE, variant=variant) for variant in case.variants),
+          times(flood_ratio(figures, case)), cell(figures, case.name, HERALD, MESSAGES, variant=FLOODED)]
+         for case in measured(figures, "accounts")])
+
+
+def unstored_table(figures: Figures) -> list[str]:
+    return optional_table(
+        ["", "Herald", figures.results["earlier"], "CPU ratio"],
+        [[case.title, *(cell(figures, case.name, system, CPU, MESSAGES) for system in case.systems),
+          times(cpu_ratio(figures, case, EARLIER))] for case in measured(figures, "public", "live")])
+
+
+def target_rows(figures: Figures) -> Iterator[list[str]]:
+    for case in measured(figures, "stored"):
+        yield judged(f"{case.title}: CPU, × JetStream with sync always", cpu_ratio(figures, case, ALWAYS), case.target)
+    for case in measured(figures, "history"):
+        yield judged("Page of 50, × a tenth of the history", growth(figures, case, PAGE), case.target)
+        yield judged("Unread counts, × a tenth of the history", growth(figures, case, UNREAD), case.target)
+        yield judged("Memory, × a tenth of the history", growth(figures, case, RSS), MEMORY_TARGET)
+    for case in measured(figures, "accounts"):
+        yield judged(f"{case.title}: p99 of account changes in a flood, × alone", flood_ratio(figures, case), case.target)
+    for case in measured(figures, "public", "live"):
+        yield judged(f"{case.title}: CPU, × {figures.results['earlier']}", cpu_ratio(figures, case, EARLIER), case.target)
+
+
+def targets(results: dict[str, Any]) -> str:
+    return "\n".join(verdicts(target_rows(Figures(results))))
+
+
+def picture(results: dict[str, Any]) -> str:
+    figures = Figures(results)
+    rows = [(case.title, {system: value for system in STORING if (value := figures.median(case.name, system, CPU))})
+            for case in measured(figures, "stored")]
+    return str(chart.draw("Server CPU time per stored message, µs", [row for row in rows if row[1]], STORING))
+
+
+def page(results: dict[str, Any]) -> str:
+    figures = Figures(results)
+    return "\n".join([
+        OPENING.format(earlier=results["earlier"], rounds=results["rounds"], quiet=QUIET),
+        *section("Stored messages", stored_table(figures), STORED.format(seconds=results["seconds"])),
+        *section("History and unread counts", history_table(figures), HISTORY),
+        *section("Account changes during a flood of messages", accounts_table(figures), ACCOUNTS),
+        *section("Public stream and live-only rooms", unstored_table(figures), UNSTORED),
+        *section("Hardware and configuration", setting(figures, disk(results)))])

@@ -1,0 +1,184 @@
+"""scripts/bench rooms: measures stored room messages, and compares them with NATS JetStream.
+
+    the servers of one case, up for all of its rounds ──► core 0        load and inquire, alternating ──► core 1"""
+
+import concurrent.futures
+import contextlib
+import os
+import pathlib
+import tempfile
+import time
+from collections.abc import Iterator
+from typing import Any
+
+from identity.identity import disk_of, inquire
+from rooms import deployments, history_reads, rooms_page
+from rooms.deployments import Deployment
+from rooms.room_cases import ALWAYS, CASES, EARLIER, FLOODED, LARGE, SUBSCRIBERS, SYSTEMS, Case
+from shared import peers
+from shared.campaign import LONGEST, Campaign, bound, go, processor
+from shared.common import BUILD, HERALD, PLAIN, Failed, run_load
+from shared.servers import HERALDD
+
+SECONDS = 1.0
+WARMUP = 0.2
+PUBLIC_SUBSCRIBERS = 100
+HISTORY, QUICK_HISTORY = 2_000_000, 200_000     # messages in the large database; the small one has a tenth
+FLOOD_MARGIN = 0.6                              # seconds by which the flood outlasts the account changes
+
+
+# --- load -------------------------------------------------------------------------------------------------------
+
+def publish(deployment: Deployment, case: Case, dialect: str, seconds: float, warmup: float = 0) -> dict[str, Any]:
+    """Runs the load generator, which verifies every delivery, and returns its report."""
+    command = [*processor(1), f"{BUILD}/bench/load", "--json", "--dialect", dialect,
+               "--servers", ",".join(deployment.addresses), "--pid", ",".join(map(str, deployment.pids)),
+               "--clients", case.rooms * SUBSCRIBERS or PUBLIC_SUBSCRIBERS, *(["--rooms", case.rooms] if case.rooms else []),
+               "--publishers", case.publishers, "--window", case.publishers * case.window, "--seconds", seconds,
+               "--warmup", warmup, "--deadline", 30, *(["--login", deployment.logins] if deployment.logins else [])]
+    report, failure = run_load([str(word) for word in command], LONGEST)
+    if failure:
+        raise Failed(failure)
+    return dict(report, message_cpu_us=1e6 * report["server_cpu_share"] / report["published_per_second"])
+
+
+def create_accounts(deployment: Deployment, seconds: float) -> dict[str, Any]:
+    report, failure = inquire("herald", deployment.http, ",".join(map(str, deployment.pids)), "create",
+                              "--connections", 100, "--seconds", seconds, "--warmup", WARMUP)
+    if failure:
+        raise Failed(failure)
+    return dict(report)
+
+
+def create_accounts_in_flood(deployment: Deployment, case: Case, seconds: float) -> dict[str, Any]:
+    with history_reads.reader_api(deployment) as api, concurrent.futures.ThreadPoolExecutor(1) as pool:
+        def newest() -> Any:
+            return [message["id"] for message in api.get("/v1/messages?to=r0019&limit=1")["messages"]]
+
+        # The generator's probes reach only the first rooms, so a new message in this room belongs to the flood.
+        before = newest()
+        flood = pool.submit(publish, deployment, case, "stored", WARMUP + seconds + FLOOD_MARGIN)
+        while newest() == before and not flood.done():
+            time.sleep(0.02)
+        report = create_accounts(deployment, seconds)
+        messages = flood.result()
+    return report | {"published_per_second": messages["published_per_second"],
+                     "others_cpu": max(0, report["others_cpu"] - messages["own_cpu_share"])}
+
+
+# --- servers ----------------------------------------------------------------------------------------------------
+
+def history_size(variant: str, arguments: Any) -> int:
+    return (QUICK_HISTORY if arguments.quick else HISTORY) // (1 if variant == LARGE else 10)
+
+
+@contextlib.contextmanager
+def herald_with_rooms(system: str, case: Case, folder: pathlib.Path, arguments: Any) -> Iterator[Deployment]:
+    program = arguments.earlier if system == EARLIER else HERALDD
+    with deployments.three_nodes(folder) if case.nodes > 1 else deployments.single_node(folder, program) as deployment:
+        if case.rooms:
+            deployments.create_rooms(deployment, case.rooms, folder)
+        if case.kind == "live" and system == HERALD:
+            deployments.turn_history_off(deployment)
+        if case.kind in ("history", "accounts"):
+            history_reads.add_reader_to_rooms(deployment)
+        yield deployment
+
+
+def deploy(system: str, case: Case, variant: str, folder: pathlib.Path,
+           arguments: Any) -> contextlib.AbstractContextManager[Deployment]:
+    if system in peers.JETSTREAM:
+        return deployments.jetstream(system, case.nodes, folder)
+    if case.kind != "history":
+        return herald_with_rooms(system, case, folder, arguments)
+    with herald_with_rooms(system, case, folder, arguments) as deployment:
+        publish(deployment, case, "stored", 0.05)
+    history_reads.fill(deployment.directory, case.rooms, history_size(variant, arguments))
+    os.sync()  # Otherwise the kernel would write the file during the measurements.
+    return deployments.single_node(folder)
+
+
+class CaseServers:
+    """The servers of the current case. Each starts on first use, and all stop when the next case begins."""
+
+    def __init__(self, arguments: Any) -> None:
+        self.arguments = arguments
+        self.stack = contextlib.ExitStack()
+        self.case: Case | None = None
+        self.running: dict[tuple[str, str], Deployment] = {}
+
+    def close(self) -> None:
+        self.running.clear()
+        self.stack.close()
+
+    def get(self, system: str, case: Case, variant: str) -> Deployment:
+        if case != self.case:
+            self.case = case
+            self.close()
+        key = (system, variant if case.kind == "history" else PLAIN)
+        if key not in self.running:
+            folder = pathlib.Path(self.stack.enter_context(tempfile.TemporaryDirectory(dir=self.arguments.rolls)))
+            self.running[key] = self.stack.enter_context(deploy(system, case, variant, folder, self.arguments))
+        return self.running[key]
+
+
+# --- the mode ---------------------------------------------------------------------------------------------------
+
+def measure(system: str, case: Case, variant: str, arguments: Any) -> dict[str, Any]:
+    deployment, seconds = arguments.servers.get(system, case, variant), arguments.seconds or SECONDS
+    if case.kind == "stored":
+        return publish(deployment, case, "stored" if system == HERALD else "jetstream", seconds)
+    if case.kind == "history":
+        return history_reads.measure_reads(deployment, case.rooms, history_size(variant, arguments), seconds)
+    if case.kind == "accounts":
+        return create_accounts_in_flood(deployment, case, seconds) if variant == FLOODED else create_accounts(deployment, seconds)
+    return publish(deployment, case, "rooms" if case.rooms else "seed004", seconds / 2, WARMUP)
+
+
+def run_once(system: str, case: Case, variant: str, arguments: Any) -> dict[str, Any]:
+    try:
+        with bound():
+            return measure(system, case, variant, arguments)
+    except (Failed, peers.Unavailable, OSError) as error:
+        return {"failure": str(error)}
+
+
+def brief(result: dict[str, Any]) -> str:
+    if "page_ms" in result:
+        return "page {page_ms:.3f} ms, unread counts {unread_ms:.3f} ms, {server_rss:,} bytes of memory".format(**result)
+    if "per_second" in result:
+        return f"{result['per_second']:,.0f} accounts/s, p99 {result['latency']['p99']:.1f} ms"
+    return "{published_per_second:,.0f} messages/s, {message_cpu_us:.1f} us CPU per message".format(**result)
+
+
+def more_options(parser: Any) -> None:
+    parser.add_argument("--earlier", metavar="HERALDD", type=os.path.abspath,
+                        help="a build from before stored rooms, to compare the public stream and live-only rooms with")
+    parser.add_argument("--earlier-name", metavar="NAME", default="f3cb9a8", help="its name on the page (default f3cb9a8)")
+    parser.add_argument("--data", metavar="DIR", help="directory for the servers' data (default build-bench)")
+    parser.set_defaults(records=0)
+
+
+def settle(arguments: Any) -> bool:
+    """Leaves out the earlier build if none was given. The run is then incomplete, and does not replace the page."""
+    if not arguments.earlier:
+        arguments.systems = ",".join(name for name in (arguments.systems or ",".join(SYSTEMS)).split(",") if name != EARLIER)
+    return bool(arguments.earlier)
+
+
+@contextlib.contextmanager
+def during(arguments: Any) -> Iterator[dict[str, Any]]:
+    with disk_of(arguments) as disk, contextlib.closing(CaseServers(arguments)) as arguments.servers:
+        yield disk | {"earlier": arguments.earlier_name}
+
+
+CAMPAIGN = Campaign(
+    name="rooms", about=(__doc__ or "").splitlines()[0], cases=CASES, kinds={ALWAYS: peers.JETSTREAM[ALWAYS]},
+    systems=SYSTEMS, quick_systems=SYSTEMS, programs=("heraldd", "herald", "bench/load", "bench/inquire"),
+    run_once=run_once, brief=brief,
+    page=rooms_page.page, picture=rooms_page.picture, targets=rooms_page.targets, more_options=more_options, settle=settle,
+    during=during, rounds=7, seconds=SECONDS, paired=True)
+
+
+def main(words: list[str]) -> int:
+    return int(go(CAMPAIGN, words))
