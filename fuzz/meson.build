@@ -30,6 +30,7 @@ fuzzers = [
   ['since', wire],
   ['tls', net_tls],
   ['token', cluster],
+  ['webauthn', auth],
 ]
 
 fuzz_args = ['-fsanitize=fuzzer']

@@ -106,6 +106,7 @@ static void attempt(struct ask *ask, size_t server, uint64_t now) {
     add_header(&ask->request, stamp_later(&ask->sent, &none) ? ask->clock : NULL);
     add_header(&ask->request, ask->type);
     add_header(&ask->request, ask->authorization);
+    add_header(&ask->request, ask->fetch_site);
     add_header(&ask->request, ask->key);
     add_header(&ask->request, ask->condition);
     if (http_client_send(servers->client, &ask->request, &err)) give_up_memory(ask);

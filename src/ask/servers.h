@@ -40,7 +40,7 @@ struct ask {
     const char *method;
     char path[SERVERS_PATH_MAX];
     struct str body;
-    const char *type, *authorization, *key, *condition;
+    const char *type, *authorization, *fetch_site, *key, *condition;
     bool changes;
     unsigned timeout_ms; // for all attempts together; 0 means no limit
     bool patient;        // start over after the last server has failed (rule 5)

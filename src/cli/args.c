@@ -340,6 +340,7 @@ static int apply(struct walk *walk, enum cli_option option, const char *name, ch
     case CLI_OPTION_password: return take_password(walk, name, value, &args->password);
     case CLI_OPTION_secret_file:
     case CLI_OPTION_password_file: return take_own_password_file(walk, name, value);
+    case CLI_OPTION_code: return take_password(walk, name, value, &args->code);
     case CLI_OPTION_new_password: return take_password(walk, name, value, &args->new_password);
     case CLI_OPTION_new_password_file: return take_password_file(walk, name, value, &args->new_password);
     case CLI_OPTION_login: args->login = value; return 0;
@@ -542,4 +543,5 @@ void args_fini(struct args *args) {
     buf_wipe(&args->secret);
     buf_wipe(&args->password.text);
     buf_wipe(&args->new_password.text);
+    buf_wipe(&args->code.text);
 }

@@ -47,7 +47,7 @@ struct args {
     const char *secret_option; // "--secret" or "--password", as it was typed
     struct buf secret;         // the password, NUL-terminated if present
     const char *secret_file, *secret_file_option, *file;
-    struct args_password password, new_password;
+    struct args_password password, new_password, code;
     const char *login, *name, *email;                 // the new values for `modify`
     const char *disabled, *is_admin, *email_verified; // "true" or "false", or NULL if not given
     const char *token_file, *ca, *data, *exec, *passwords;

@@ -87,6 +87,11 @@
       "Run it on the server's machine (--data), or with an admin's --user. An admin token can only read.\n"  \
       "add needs --group, --everyone or --account, and prints the client secret once; secret replaces it.\n" \
       "modify replaces the lists that you give. release frees the login of a renamed or deleted user.")      \
+    X(credential, credential_run, "credential", NULL, NULL,                                                  \
+      "list LOGIN | add LOGIN LABEL | remove LOGIN ID | reset LOGIN | totp LOGIN | recovery-codes LOGIN", 2, \
+      3, "manage a user's second factors and app passwords",                                                 \
+      "add prints an app password, totp sets up an authenticator app, and reset removes all second "         \
+      "factors.")                                                                                            \
     X(token, user_token_run, "token", NULL, NULL, "LOGIN", 1, 1, "create an access token for a user",        \
       "The token is limited to messaging. The command needs an admin token created with --act-for.")         \
     X(cluster, cluster_run, "cluster", NULL, NULL,                                                           \
@@ -136,7 +141,7 @@ enum cli_command {
      CLI_IN(list) | CLI_IN(group) | CLI_IN(link))
 #define CLI_IN_HTTP                                                                                          \
     (CLI_IN_ACCOUNT | CLI_IN(import) | CLI_IN(export) | CLI_IN(mirror) | CLI_IN(backup) | CLI_IN(settings) | \
-     CLI_IN(cluster) | CLI_IN(top) | CLI_IN(app) | CLI_IN(token))
+     CLI_IN(cluster) | CLI_IN(top) | CLI_IN(app) | CLI_IN(token) | CLI_IN(credential))
 #define CLI_IN_ROLL    (CLI_IN_HTTP | CLI_IN(restore) | CLI_IN(admin))
 #define CLI_IN_STREAM  (CLI_IN_ALL & ~CLI_IN_ROLL)
 #define CLI_IN_SESSION (CLI_IN_STREAM & ~CLI_IN(logout))

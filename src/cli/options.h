@@ -37,6 +37,8 @@
     X(http_secret, "--secret", NULL, "[PASSWORD]", MAYBE, CLI_IN_PASSWORD, "the same as --password")         \
     X(secret_file, "--secret-file", NULL, "FILE", ONE, CLI_IN_PASSWORD | CLI_IN_SESSION,                     \
       "the same as --password-file")                                                                         \
+    X(code, "--code", NULL, "[CODE]", MAYBE, CLI_IN_ASKING,                                                  \
+      "code from an authenticator app, or a recovery code; as with --password")                              \
     X(login, "--login", NULL, "NEW", ONE, CLI_IN(modify), "the new login")                                   \
     X(name, "--name", NULL, "NAME", ONE, CLI_IN(modify), "the new real name")                                \
     X(email, "--email", NULL, "ADDRESS", ONE, CLI_IN(modify), "the new e-mail address; '' for none")         \

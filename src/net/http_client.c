@@ -107,6 +107,15 @@ static bool is_header(struct str line, const char *name, struct str *value) {
     return true;
 }
 
+// A reverse proxy may set cookies of its own.
+static void take_cookie(struct client_request *request, struct str cookie) {
+    if (cookie.len < 6 || memcmp(cookie.ptr, "herald", 6) != 0) return;
+    const char *equals = memchr(cookie.ptr, '=', cookie.len), *end = memchr(cookie.ptr, ';', cookie.len);
+    if (equals != NULL && end != NULL && equals < end)
+        str_copy((struct str){equals + 1, (size_t)(end - equals - 1)}, request->session,
+                 sizeof request->session);
+}
+
 static size_t take_header(char *bytes, size_t size, size_t count, void *context) {
     struct client_request *request = context;
     struct str line = {bytes, size * count}, value;
@@ -119,6 +128,7 @@ static size_t take_header(char *bytes, size_t size, size_t count, void *context)
         request->etag[0] = '\0';
     if (is_header(line, "Retry-After", &value) && text_parse_u64(value, &seconds))
         request->retry_after_s = seconds > 3600 ? 3600 : (unsigned)seconds;
+    if (is_header(line, "Set-Cookie", &value)) take_cookie(request, value);
     if (is_header(line, "Idempotency-Replayed", &value)) request->replayed = true;
     return line.len;
 }
@@ -220,7 +230,7 @@ static int set_up(CURL *handle, struct client_request *request) {
 int http_client_send(struct http_client *client, struct client_request *request, struct err *err) {
     request->end = HTTP_UNREACHED;
     request->status = request->retry_after_s = request->connect_us = 0;
-    request->clock[0] = request->etag[0] = '\0';
+    request->clock[0] = request->etag[0] = request->session[0] = '\0';
     request->replayed = false;
     request->fault = HTTP_NONE;
     request->words[0] = request->here[0] = '\0';

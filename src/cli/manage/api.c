@@ -9,6 +9,7 @@
 #include "cli/local/place.h"
 #include "cli/manage/control.h"
 #include "cli/manage/known_nodes.h"
+#include "cli/manage/sign_in.h"
 #include "cli/plain.h"
 #include "cli/signals.h"
 #include "net/tls.h"
@@ -143,6 +144,8 @@ bool api_open(struct api *api, struct args *args, enum exits *outcome) {
 
 void api_close(struct api *api) {
     if (api->servers.client) known_nodes_learn(api);
+    sign_out(api);
+    ask_fini(&api->failed_sign_in);
     if (api->servers.client) memory_learn(&api->servers);
     if (api->servers.client) keep_keys(api);
     servers_close(&api->servers);
@@ -198,7 +201,7 @@ bool api_identify_token(struct api *api) {
 static bool identify_password(struct api *api, const char *login) {
     struct args_password *password = &api->args->password;
     struct buf question = {0};
-    bool done = false;
+    bool done = false, prompts = !password->given && !password->file && !password->line;
     if (!login) {
         say("the password needs a user; add --user LOGIN");
     } else if (strchr(login, ':')) {
@@ -211,12 +214,14 @@ static bool identify_password(struct api *api, const char *login) {
     }
     buf_free(&question);
     if (done) api_warn_plain(api);
-    return done;
+    return done && sign_in_with_code(api, login, prompts);
 }
 
 bool api_identify(struct api *api, const char *login, bool must) {
     const struct args_password *password = &api->args->password;
-    if (password->given || password->ask || password->line || password->file)
+    const struct args_password *code = &api->args->code;
+    if (password->given || password->ask || password->line || password->file || code->given || code->ask ||
+        code->line)
         return identify_password(api, login);
     if (!api_identify_token(api)) return false;
     if (api->is_token) api_warn_plain(api);
@@ -262,6 +267,8 @@ void api_fill(const struct api *api, struct ask *ask, const char *method, const 
     *ask =
         (struct ask){.method = method,
                      .authorization = api_authorization(api),
+                     // The server accepts a cookie only with this proof that no web page sent the request.
+                     .fetch_site = api->has_session ? "Sec-Fetch-Site: none" : NULL,
                      .timeout_ms = api->args->timeout_ms ? (unsigned)api->args->timeout_ms : API_TIMEOUT_MS,
                      .patient = api->args->timeout_ms > 0};
     str_copy(str_of(path), ask->path, sizeof ask->path);
@@ -269,6 +276,12 @@ void api_fill(const struct api *api, struct ask *ask, const char *method, const 
 }
 
 bool api_wait(struct api *api, struct ask *ask) {
+    if (api->failed_sign_in.method != NULL) {
+        ask_fini(ask);
+        *ask = api->failed_sign_in;
+        api->failed_sign_in = (struct ask){0};
+        return !api->interrupted;
+    }
     servers_start(&api->servers, ask, 0);
     for (;;) {
         struct ask *over = servers_wait(&api->servers, -1, api->signals);
@@ -453,7 +466,10 @@ static void say_next(const struct api *api, const struct ask *ask) {
     bool missing = str_equal_text(code, "credentials_missing"),
          wrong = str_equal_text(code, "credentials_wrong");
     if (missing && !admin) say("%s", no_password);
+    if (str_equal_text(value_member_text(problem, "field"), "code")) return;
     if (wrong && !api->is_token) say("%s", wrong_password);
+    if (wrong && !api->is_token && !api->args->code.given && strcmp(ask->path, "/v1/sessions") != 0)
+        say("if the account has an authenticator app, add --code");
     if (missing && admin) say("pass an admin token with --token-file or HERALD_TOKEN");
     if ((missing && admin) || (wrong && api->is_token) || str_equal_text(code, "forbidden"))
         say("create an admin token on the server's machine: %s",

@@ -32,6 +32,10 @@ struct api {
     struct buf authorization; // a header line, terminated; empty: nobody asks
     bool is_token;            // of an admin
     bool is_admin;            // by a token, or as api_find_admin has found
+    bool has_session;         // `authorization` holds a session cookie (sign_in.h).
+    // A failed sign-in, which api_wait reports as the result of the command's first request. `method` is NULL
+    // if there is none.
+    struct ask failed_sign_in;
     bool interrupted;
 };
 

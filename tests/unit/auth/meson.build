@@ -6,3 +6,4 @@ foreach name : ['throttle', 'verified']
     suite: name == 'throttle' ? 'long' : 'unit', timeout: 120)
 endforeach
 test('auth signed_in', executable('auth_signed_in', 'signed_in.c', dependencies: [auth, cmocka]), suite: 'unit', timeout: 120)
+test('auth second_factors', executable('auth_second_factors', 'second_factors.c', dependencies: [auth, cmocka]), suite: 'unit')
