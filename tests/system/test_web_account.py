@@ -1,0 +1,143 @@
+"""The account page and the sign-in with a second factor, in Chromium with its virtual authenticator."""
+
+import os
+from pathlib import Path
+
+import pytest
+from browser import Driver
+from herald_harness import eventually, new_secret
+from herald_harness.factors import Authenticator, Site, credentials_of
+from herald_harness.openid import encode
+from herald_harness.server import reserve_port
+
+SIGNED_IN = "[popovertarget=account]"
+
+
+@pytest.fixture
+def site(start):
+    port = reserve_port()
+    address = f"http://localhost:{port}"  # Passkeys do not work with an IP address.
+    return Site(start(http=f"127.0.0.1:{port}", address=address), address)
+
+
+@pytest.fixture
+def window(site):
+    with Driver() as driver:
+        opened = driver.open(site.issuer, width=390)
+        opened.ask("POST", "/webauthn/authenticator", {"protocol": "ctap2", "transport": "internal", "hasResidentKey": True,
+                                                       "hasUserVerification": True, "isUserVerified": True})
+        yield opened
+
+
+def check_screen(window, name):
+    """Set HERALD_PICTURES to a folder to keep the screens."""
+    assert window.beyond() == []
+    if "HERALD_PICTURES" in os.environ:
+        window.picture(Path(os.environ["HERALD_PICTURES"]) / f"{name}.png")
+
+
+def enter_password(window, user):
+    window.type("[name=login]", user.login)
+    window.type("[name=password]", user.password)
+    window.press("Sign in")
+
+
+def choose(window, entry):
+    window.click(SIGNED_IN)
+    window.press(entry)
+
+
+def set_up_app(window, picture):
+    window.press("Set up authenticator app")
+    window.find("[aria-label='QR code']")
+    check_screen(window, "qr-code")
+    window.picture(picture)
+    app = Authenticator.scan(picture)
+    window.type("dialog [name=code]", app.code())
+    window.press("Turn on")
+    app.recovery_codes = window.wait("document.querySelector('ul.secret').innerText").split()
+    check_screen(window, "recovery-codes")
+    return app
+
+
+def test_a_user_sets_up_each_kind_of_credential_and_signs_in_with_it(site, window, tmp_path):
+    user = site.add_user()
+    enter_password(window, user)
+    window.find(SIGNED_IN)
+    assert not window.run("return performance.getEntriesByType('resource').some(({name}) => /account_|passkey/.test(name))")
+    choose(window, "Account security")
+    window.look(390, dark=True)
+    app = set_up_app(window, tmp_path / "screen.png")
+    window.look(390)
+    window.press("Done")
+    window.reads("10 recovery codes left")
+    window.press("Add passkey")
+    window.type("dialog [name=label]", "<b>Laptop</b>")
+    window.press("Continue")
+    window.reads("<b>Laptop</b>")
+    window.press("Create app password")
+    window.type("dialog [name=label]", "Phone")
+    window.press("Create")
+    password = window.wait("document.querySelector('code.secret').innerText")
+    window.press("Done")
+    assert site.basic(user, password).status == 200
+    check_screen(window, "account")
+    window.click("[aria-label='Remove: Phone']")
+    window.press("Remove")
+    eventually(lambda: site.basic(user, password).status == 401, "the app password is revoked")
+    window.wait("!document.querySelector('dialog')")
+
+    choose(window, "Sign out")
+    enter_password(window, user)
+    window.type("[name=code]", app.wrong_code())
+    check_screen(window, "sign-in")
+    window.press("Sign in")
+    window.reads("the code is wrong")
+    window.run("document.querySelector('[name=code]').value = arguments[0]", app.next_code())
+    window.press("Sign in")
+    choose(window, "Change password…")
+    window.type("dialog [name=password]", new_secret())
+    window.press("Save")
+    window.reads("Sign in again")
+    check_screen(window, "sign-in-again")
+    window.press("Sign in with a passkey")
+    window.wait("!document.querySelector('dialog')")
+    choose(window, "Sign out")
+    window.find("[name=login]")
+
+    payroll = site.add_app(f"{site.issuer}/health/live", second_factor=True)
+    window.go(f"{site.issuer}/oauth/authorize?" + encode({"response_type": "code", "client_id": payroll.name, "state": "xyz",
+                                                         "redirect_uri": payroll.redirect, "scope": "openid"}))
+    window.press("Sign in with a passkey")
+    arrival = eventually(lambda: (now := window.ask("GET", "/url")).startswith(payroll.redirect) and now, "the application gets a code")
+    assert site.verify(site.redeem(payroll, site.returned(payroll, arrival)["code"]).json["id_token"])["amr"] == ["pop", "mfa"]
+
+    window.go(f"{site.issuer}/#link={site.link(user)}")
+    window.type("[name=password]", new_secret())
+    window.press("Sign in")
+    window.type("[name=code]", app.recovery_codes[0])
+    window.press("Sign in")
+    window.find(SIGNED_IN)
+    assert site.kinds(user) == ["totp"]
+
+
+@pytest.mark.long
+def test_an_admin_requires_a_second_factor_sets_one_up_and_resets_those_of_a_user(site, window, tmp_path):
+    chief, user = site.add_admin(), site.add_user()
+    site.enrol(user)
+    window.look(1200)
+    enter_password(window, chief)
+    window.press("Settings")
+    window.click("[name=factor]")
+    window.press("Save")
+    eventually(lambda: "Admins need a second factor" in window.text(), "the page is loaded again without admin rights")
+    check_screen(window, "admin-notice")
+    set_up_app(window, tmp_path / "screen.png")
+    window.press("Done")
+    eventually(lambda: "Applications" in window.text(), "the page is loaded again with admin rights")
+    window.go(f"{site.issuer}/#people?open={user.uuid}")
+    window.press("Reset second factors")
+    check_screen(window, "reset")
+    window.press("Reset")
+    window.reads("Second factors reset.")
+    assert site.manage("GET", credentials_of(user))["credentials"] == []
