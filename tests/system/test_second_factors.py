@@ -240,7 +240,7 @@ def test_a_disabled_user_gets_in_with_no_credential(site):
 
 
 def test_an_app_password_does_not_reset_the_delay_for_guessing_the_password(start):
-    site = Site(start(login_failures=3, login_delay="1m"))
+    site = Site(start(login_failures=3, login_delay="1m", login_delay_max="1m"))
     user = site.add_user()
     password = site.add(user, site.sign_in(user), "app_password", label="Phone")["password"]
     guesses = ["guess one", "guess two", password, "guess three", "guess four"]
@@ -446,7 +446,7 @@ def test_the_command_manages_credentials_and_holds_a_session_only_while_it_runs(
 def test_on_a_terminal_the_command_shows_a_qr_code_and_prompts_for_codes(site, home, tmp_path):
     user = site.add_admin()
     command = f"{shlex.quote(str(herald()))} --server {url(site.server)}"
-    window = Window(home, f"{command} credential totp {user.login}; {command} group create {user.login} --user {user.login}; "
+    window = Window(home, f"{command} credential totp {user.login}; {command} group add {user.login} --user {user.login}; "
                           "echo status $?; read end", columns=120, rows=80)
     with closing(window):
         window.wait("password for")
@@ -464,7 +464,7 @@ def test_on_a_terminal_the_command_shows_a_qr_code_and_prompts_for_codes(site, h
         window.wait("code from your authenticator app")
         window.line(app.next_code())
         window.wait("status 0")
-    assert site.manage("GET", f"/v1/identities?login={user.login}") and not site.server.count_log(f"login_failed .*{user.login}")
+    assert site.manage("GET", f"/v1/groups?name={user.login}") and not site.server.count_log(f"login_failed .*{user.login}")
 
 
 def test_a_restore_keeps_factors_and_warns_that_revoked_ones_work_again(site, home, start):
