@@ -39,7 +39,7 @@ async function insist(ask) {
 
 // Loads the page again without anything that belongs to its user, because somebody else has signed in.
 function restart() {
-  document.body.replaceChildren();
+  document.body.hidden = true;
   history.replaceState(null, "", location.pathname);
   location.reload();
 }

@@ -351,6 +351,7 @@ class ChatView {
     this.#page.setStatus(this.#open?.room.title ?? "", label);
     showCountInIcon(count, urgent);
     Object.assign(this.#menuCount, { hidden: !count, textContent: label, className: urgent ? "badge urgent" : "badge" });
+    this.#menu.ariaLabel = count ? `Conversations, ${label} unread` : "Conversations";
     this.#notifier.closeRead();
   }
 }

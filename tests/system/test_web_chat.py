@@ -127,8 +127,8 @@ def test_users_mention_reply_edit_delete_and_write_to_each_other(team, browse):
     ann.find(".suggestions [aria-selected=true]")
     ann.keys("Enter", "Backspace", "?", "Enter")
     bob.shows("Ready, @Bob Stone?")
-    assert bob.run("return ['.message-author', '.shield'].map((one) => document.querySelector('.mentioned ' + one).textContent)") \
-        == ["Ann Lee", "AL"]
+    sender = "return ['.message-author', '.shield'].map((one) => document.querySelector('.mentioned ' + one).textContent)"
+    assert bob.run(sender) == ["Ann Lee", "AL"]
     assert bob.actions("Ready") == ["Reply"]
     bob.act("Ready", "Reply")
     bob.keys("Yes.", "Enter")
