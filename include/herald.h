@@ -56,6 +56,10 @@ struct herald_options {
     // Hear the user's rooms, too, and speak there (herald_publish_to). The session then logs in only at servers that have rooms, and
     // of those only where the roll is that of its first one; `since` NULL counts as "". Not for anonymous.
     int rooms;
+    // Each of the following implies `rooms`. `to` (a group, or "@general") or `with` (a user) subscribes to that room only.
+    const char *to, *with;
+    int all_rooms; // also receive General and direct messages
+    int updates;   // also report HERALD_EDITED, HERALD_MARKED_READ and HERALD_ROOMS_CHANGED
 };
 
 typedef struct herald herald;
@@ -103,6 +107,10 @@ enum herald_kind {
     HERALD_KEPT,  // origin, number: one that is not taken back, as herald_take_back has asked; text: why
     // With `rooms`; HERALD_LEFT_OUT then comes for who may not speak whatever `leave_out` is, with a code.
     HERALD_MISSED_ROOMS, // server: some of what was said in rooms may be missing; nobody tells how much, or of which
+    HERALD_STORED, // key, number, json: herald_publish_keyed has succeeded. id: the message's ID, or 0 if it is live-only
+    HERALD_EDITED,        // as HERALD_ACTIVITY, with the new content of an earlier room message
+    HERALD_MARKED_READ,   // room or with, id: the user's read marker has moved
+    HERALD_ROOMS_CHANGED, // the user's memberships or room options have changed
 };
 
 // How a session ended.
@@ -137,6 +145,10 @@ struct herald_event {
         room; // HERALD_ACTIVITY: the name of the group that it was said to, "": to everybody. HERALD_LEFT_OUT: as it was given
     const char *
         code; // HERALD_LEFT_OUT: "group_absent", "not_a_speaker", "clock_not_reached"; "": it was a wrong message
+    const char *with;               // the other user of a direct message; `room` is then ""
+    const char *room_uuid, *author; // the UUID of the group or other user, and the sender's UUID
+    const char *key;                // HERALD_STORED, HERALD_LEFT_OUT: the idempotency key
+    uint64_t id;                    // the ID of a stored room message, or 0
 };
 
 // 1: *event is the oldest that was not given yet. 0: none now. Memory is bounded: while 512 events or 1 MiB
@@ -153,6 +165,15 @@ HERALD_API int herald_publish(herald *session, const char *json, size_t len);
 // The same for the members of one group alone; `room` is its name, in any case, or its uuid. It is never said to anybody else. -1 also:
 // the session has not asked for `rooms`, or `room` is NULL or empty.
 HERALD_API int herald_publish_to(herald *session, const char *room, const char *json, size_t len);
+// Publishes to the room `to` or to the user `with`; the other must be NULL. After a reconnect, the session resends the message
+// with the same idempotency `key` (NULL generates a key), until HERALD_STORED or HERALD_LEFT_OUT. Returns as herald_publish.
+HERALD_API int herald_publish_keyed(herald *session, const char *to, const char *with, const char *key,
+                                    const char *json, size_t len);
+// Replaces one of the user's room messages. HERALD_EDITED or HERALD_KEPT follows. Returns as herald_take_back.
+HERALD_API int herald_edit(herald *session, const char *origin, uint64_t number, const char *json,
+                           size_t len);
+// Moves the user's read marker in the room `to` or `with` forwards to the message `id`. Returns as herald_take_back.
+HERALD_API int herald_mark_read(herald *session, const char *to, const char *with, uint64_t id);
 // Takes back the activity of that name (events have it), which this user has said at the server where the session is: who heard it is
 // told, and who comes later does not hear it. 0: asked; HERALD_GONE follows, or HERALD_KEPT, or neither when the connection is
 // lost meanwhile. -1: it cannot be asked (herald_error). -2: not now, step and try again.

@@ -44,9 +44,11 @@ static const char *put(struct str from, char **to) {
 int events_add(struct events *events, const struct herald_event *event, struct str user) {
     struct str server = str_of(event->server), text = str_of(event->text),
                json = {event->json, event->json_len}, cursor = str_of(event->cursor),
-               origin = str_of(event->origin), room = str_of(event->room), code = str_of(event->code);
+               origin = str_of(event->origin), room = str_of(event->room), code = str_of(event->code),
+               with = str_of(event->with), room_uuid = str_of(event->room_uuid),
+               author = str_of(event->author), key = str_of(event->key);
     size_t size = sizeof(struct queued) + server.len + user.len + text.len + json.len + cursor.len +
-                  origin.len + room.len + code.len + 8;
+                  origin.len + room.len + code.len + with.len + room_uuid.len + author.len + key.len + 12;
     struct queued *queued = malloc(size);
     if (!queued) return -1;
     char *at = queued->texts;
@@ -60,6 +62,10 @@ int events_add(struct events *events, const struct herald_event *event, struct s
     queued->event.origin = put(origin, &at);
     queued->event.room = put(room, &at);
     queued->event.code = put(code, &at);
+    queued->event.with = put(with, &at);
+    queued->event.room_uuid = put(room_uuid, &at);
+    queued->event.author = put(author, &at);
+    queued->event.key = put(key, &at);
     DL_APPEND(events->first, queued);
     events->count++;
     events->bytes += size;

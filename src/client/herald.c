@@ -18,6 +18,7 @@
 #define MOST_SECRET     (64u * 1024)
 #define MOST_ORIGIN     1024u
 #define MOST_ROOM       1024u
+#define MOST_ID         ((UINT64_C(1) << 53) - 1)
 #define MAX_DEPTH       1024u // of JSON: servers have their own, smaller, limit
 #define CONNECT_TIMEOUT 5000u
 #define MAX_REDIRECTS   8u
@@ -41,15 +42,18 @@ static int take_options(const struct herald_options *given, struct herald_option
     options->max_redirects = or_else(options->max_redirects, MAX_REDIRECTS);
     options->max_message = or_else(options->max_message, MAX_MESSAGE);
     options->max_unsent = or_else(options->max_unsent, MAX_UNSENT);
+    if (options->to || options->with || options->all_rooms || options->updates) options->rooms = 1;
     // Only by a cursor does the next server know who was put out of a room at this one.
     if (options->rooms && !options->since) options->since = "";
     return 0;
 }
 
-// The program's header has what events got together with an option, `since` or `rooms`, or neither.
+// The program's header has what events got together with an option: `since`, `rooms` or `updates`.
 static size_t event_size(const struct herald_options *given) {
-    if (given->size >= offsetof(struct herald_options, rooms) + sizeof given->rooms)
+    if (given->size >= offsetof(struct herald_options, updates) + sizeof given->updates)
         return sizeof(struct herald_event);
+    if (given->size >= offsetof(struct herald_options, rooms) + sizeof given->rooms)
+        return offsetof(struct herald_event, with);
     bool knows = given->size >= offsetof(struct herald_options, since) + sizeof given->since;
     return knows ? offsetof(struct herald_event, room) : offsetof(struct herald_event, cursor);
 }
@@ -126,6 +130,7 @@ static int take_servers(struct herald *session, const struct herald_options *opt
     struct plan_settings settings = {.once = options->once != 0,
                                      .registers = options->do_register != 0,
                                      .rooms = options->rooms != 0,
+                                     .one_room = session->room != NULL,
                                      .connect_timeout_ms = options->connect_timeout_ms,
                                      .give_up_ms = options->give_up_ms,
                                      .max_redirects = options->max_redirects};
@@ -158,12 +163,33 @@ static int take_trust(struct herald *session, const struct herald_options *optio
     return session->trust ? 0 : -1;
 }
 
+static int check_room(const char *to, const char *with, struct err *err) {
+    const char *name = with ? with : to;
+    if (to && with)
+        return err_set(err, ERR_INVALID, "name either a group (to) or a user (with), but not both");
+    if (name && name[0] && strlen(name) <= MOST_ROOM && text_is_utf8(str_of(name))) return 0;
+    return err_set(err, ERR_INVALID, "the %s name must be 1 to %u bytes of UTF-8", with ? "user" : "group",
+                   MOST_ROOM);
+}
+
+static int take_subscription(struct herald *session, const struct herald_options *options, struct err *err) {
+    session->all_rooms = options->all_rooms != 0;
+    session->updates = options->updates != 0;
+    if (!options->to && !options->with) return 0;
+    if (check_room(options->to, options->with, err)) return -1;
+    session->direct = options->with != NULL;
+    session->room = strdup(options->with ? options->with : options->to);
+    return session->room ? 0 : err_set(err, ERR_MEMORY, "out of memory");
+}
+
 static int build(struct herald *session, const struct herald_options *options, struct err *err) {
     if (check_identity(options, err) || secret_init(err)) return -1;
     session->epoll = epoll_create1(EPOLL_CLOEXEC);
     if (session->epoll < 0) return err_system(err, errno, "cannot create an epoll descriptor");
     for (unsigned i = 0; i < PLAN_SLOTS; i++) conn_init(&session->conns[i], session->epoll, i);
-    if (take_trust(session, options, err) || take_since(session, options->since, err)) return -1;
+    if (take_trust(session, options, err) || take_since(session, options->since, err) ||
+        take_subscription(session, options, err))
+        return -1;
     session->leaves_out = options->leave_out && !options->once;
     session->connect_timeout_ms = options->connect_timeout_ms;
     session->max_message = options->max_message;
@@ -213,6 +239,8 @@ void herald_close(herald *session) {
     plan_fini(&session->plan);
     events_fini(&session->events);
     outbox_fini(&session->outbox);
+    receipts_fini(&session->receipts);
+    free(session->room);
     resume_point_fini(&session->tally);
     buf_free(&session->text);
     parser_close(session->parser);
@@ -262,7 +290,11 @@ int herald_next(herald *session, struct herald_event *event) {
                                 .cursor = "",
                                 .origin = "",
                                 .room = "",
-                                .code = ""};
+                                .code = "",
+                                .with = "",
+                                .room_uuid = "",
+                                .author = "",
+                                .key = ""};
     if (events_take(&session->events, &next)) {
         session_arm(session); // there is room again
     } else {
@@ -275,66 +307,132 @@ int herald_next(herald *session, struct herald_event *event) {
 
 // --- doing ---------------------------------------------------------------------------------------------
 
-// `room` NULL: to everybody.
-static int publish(struct herald *session, const char *room, struct str activity) {
+static int queue_full(struct herald *session) {
+    err_set(&session->error, ERR_LIMIT, "max_unsent is reached: call herald_step and try again");
+    return -2;
+}
+
+// Queues a message. `room` is NULL for a public message, and `key` is NULL if the message must not be resent.
+static int publish(struct herald *session, const struct room_address *room, const char *key,
+                   struct str activity) {
     struct str user = str_of(session->user), secret = str_of(session->secret);
     struct outbox *outbox = &session->outbox;
+    struct receipt *receipt = NULL;
     size_t before = outbox->bytes.len;
     if (session->plan.phase == PLAN_ENDED || session->plan.leaving || session->no_memory)
         return err_set(&session->error, ERR_INVALID, "the session has ended or is logging out");
-    if (outbox_unsent(outbox) >= outbox->max) {
-        err_set(&session->error, ERR_LIMIT, "max_unsent is reached: call herald_step and try again");
-        return -2;
-    }
-    if (room ? room_message(session->parser, user, secret, str_of(room), activity, &outbox->bytes,
+    if (outbox_unsent(outbox) >= outbox->max || (key && session->receipts.bytes >= outbox->max))
+        return queue_full(session);
+    if (room ? room_message(session->parser, user, secret, *room, str_of(key), activity, &outbox->bytes,
                             &session->error)
              : activity_message(session->parser, user, secret, activity, &outbox->bytes, &session->error))
         return -1;
-    switch (outbox_added(outbox, before)) {
+    struct str line = {outbox->bytes.data + before, outbox->bytes.len - before};
+    if (key && !(receipt = receipts_add(&session->receipts, outbox->added + 1, key, line))) {
+        buf_truncate(&outbox->bytes, before);
+        return err_set(&session->error, ERR_MEMORY, "out of memory");
+    }
+    enum outbox_result result = outbox_added(outbox, before);
+    if (result != OUTBOX_TAKEN && receipt) receipts_remove(&session->receipts, receipt);
+    switch (result) {
     case OUTBOX_TAKEN: session_arm(session); return 0;
-    case OUTBOX_FULL:
-        err_set(&session->error, ERR_LIMIT, "max_unsent is reached: call herald_step and try again");
-        return -2;
+    case OUTBOX_FULL: return queue_full(session);
     case OUTBOX_TOO_LONG: break;
     }
     return err_set(&session->error, ERR_LIMIT, "the message is longer than max_unsent");
 }
 
+static int take_address(struct herald *session, const char *to, const char *with, struct room_address *room) {
+    *room = (struct room_address){str_of(with ? with : to), with != NULL};
+    if (session->plan.settings.rooms) return check_room(to, with, &session->error);
+    return err_set(&session->error, ERR_INVALID, "rooms are not enabled for this session: set options.rooms");
+}
+
 int herald_publish(herald *session, const char *json, size_t len) {
-    return publish(session, NULL, (struct str){json, len});
+    return publish(session, NULL, NULL, (struct str){json, len});
 }
 
 int herald_publish_to(herald *session, const char *room, const char *json, size_t len) {
-    if (!session->plan.settings.rooms)
-        return err_set(&session->error, ERR_INVALID,
-                       "rooms are not enabled for this session: set options.rooms");
-    if (!room || !room[0] || strlen(room) > MOST_ROOM || !text_is_utf8(str_of(room)))
-        return err_set(&session->error, ERR_INVALID, "the group name must be 1 to %u bytes of UTF-8",
-                       MOST_ROOM);
-    return publish(session, room, (struct str){json, len});
+    struct room_address address;
+    if (take_address(session, room, NULL, &address)) return -1;
+    return publish(session, &address, NULL, (struct str){json, len});
 }
 
-int herald_take_back(herald *session, const char *origin, uint64_t number) {
+int herald_publish_keyed(herald *session, const char *to, const char *with, const char *key, const char *json,
+                         size_t len) {
+    char generated[SECRET_TOKEN_SIZE];
+    struct room_address address;
+    if (take_address(session, to, with, &address)) return -1;
+    if (key && (!key[0] || strlen(key) > RECEIPT_KEY_MAX || !text_is_utf8(str_of(key))))
+        return err_set(&session->error, ERR_INVALID, "the key must be 1 to %d bytes of UTF-8",
+                       RECEIPT_KEY_MAX);
+    if (!key) secret_token(generated);
+    return publish(session, &address, key ? key : generated, (struct str){json, len});
+}
+
+// Finds the buffer for a request that is not queued across connections. The request goes out before unsent
+// messages, but never within one. Returns as herald_take_back does.
+static int begin_request(struct herald *session, bool needs_history, struct buf **out) {
     unsigned home = plan_home(&session->plan);
-    if (!session->secret)
-        return err_set(&session->error, ERR_INVALID,
-                       "anonymous messages cannot be deleted; log in with an account");
-    if (!origin || !origin[0] || strlen(origin) > MOST_ORIGIN || !text_is_utf8(str_of(origin)) || number == 0)
-        return err_set(&session->error, ERR_INVALID,
-                       "identify the message by the origin and number of its event");
+    *out = NULL;
     if (session->plan.phase != PLAN_IN || home == PLAN_SLOTS)
         return err_set(&session->error, ERR_INVALID, "not connected to a server; try again later");
+    if (needs_history && !session->server_stores)
+        return err_set(&session->error, ERR_INVALID,
+                       "this requires options.rooms and a server that stores room messages");
     if (!resume_point_has_names(&session->tally))
         return err_set(&session->error, ERR_INVALID,
                        "deleting a message requires options.since and a server that supports it");
-    struct buf *out =
-        &session->conns[home].out; // goes out before what is unsent, but not within a line of that
-    if (session->outbox.within || out->len > session->outbox.max) {
-        err_set(&session->error, ERR_LIMIT, "the send buffer is full: call herald_step and try again");
-        return -2;
-    }
+    *out = &session->conns[home].out;
+    if (!session->outbox.within && (*out)->len <= session->outbox.max) return 0;
+    err_set(&session->error, ERR_LIMIT, "the send buffer is full: call herald_step and try again");
+    return -2;
+}
+
+static int check_name(struct herald *session, const char *origin, uint64_t number) {
+    if (origin && origin[0] && strlen(origin) <= MOST_ORIGIN && text_is_utf8(str_of(origin)) && number > 0)
+        return 0;
+    return err_set(&session->error, ERR_INVALID,
+                   "identify the message by the origin and number of its event");
+}
+
+int herald_take_back(herald *session, const char *origin, uint64_t number) {
+    struct buf *out;
+    if (!session->secret)
+        return err_set(&session->error, ERR_INVALID,
+                       "anonymous messages cannot be deleted; log in with an account");
+    if (check_name(session, origin, number)) return -1;
+    int status = begin_request(session, false, &out);
+    if (status) return status;
     if (message_write_delete(out, &(struct message_run){str_of(origin), number}, NULL))
         return err_set(&session->error, ERR_MEMORY, "out of memory");
+    session_arm(session);
+    return 0;
+}
+
+int herald_edit(herald *session, const char *origin, uint64_t number, const char *json, size_t len) {
+    struct buf *out;
+    if (check_name(session, origin, number)) return -1;
+    int status = begin_request(session, true, &out);
+    if (status) return status;
+    if (edit_message(session->parser, &(struct message_run){str_of(origin), number}, (struct str){json, len},
+                     out, &session->error))
+        return -1;
+    session->has_edited = true;
+    session_arm(session);
+    return 0;
+}
+
+int herald_mark_read(herald *session, const char *to, const char *with, uint64_t id) {
+    struct room_address address;
+    struct buf *out;
+    if (take_address(session, to, with, &address)) return -1;
+    if (id == 0 || id > MOST_ID)
+        return err_set(&session->error, ERR_INVALID, "id must be the ID of a stored message");
+    int status = begin_request(session, true, &out);
+    if (status) return status;
+    if (read_marker_message(address, id, out)) return err_set(&session->error, ERR_MEMORY, "out of memory");
+    session->has_edited = true;
     session_arm(session);
     return 0;
 }

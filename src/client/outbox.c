@@ -65,12 +65,14 @@ static const char *behind(struct str line, struct str member) {
     return at + member.len;
 }
 
-static struct outbox_line parts_of(const struct outbox *outbox, struct str line, uint64_t number) {
+struct outbox_line outbox_parts(const struct outbox *outbox, struct str line, uint64_t number) {
     const struct str member = STR(",\"activity\":");
     struct outbox_line parts = {.activity.ptr = line.ptr + outbox->head, .number = number};
     if (kind_of(line) == OUTBOX_ROOM) {
         parts.activity.ptr = behind(line, member);
-        parts.room.ptr = behind(line, STR(",\"to\":"));
+        const struct str head = {line.ptr, (size_t)(parts.activity.ptr - line.ptr)}, with = STR(",\"with\":");
+        parts.direct = memmem(head.ptr, head.len, with.ptr, with.len) != NULL;
+        parts.room.ptr = behind(head, parts.direct ? with : STR(",\"to\":"));
         parts.room.len = (size_t)(parts.activity.ptr - parts.room.ptr) - member.len;
     }
     parts.activity.len = line.len - (size_t)(parts.activity.ptr - line.ptr) - LINE_END;
@@ -157,7 +159,7 @@ void outbox_heard(struct outbox *outbox, enum outbox_kind kind, struct str activ
         if (line.len == 0) return;
         at += line.len;
         others += kind_of(line) != kind;
-        if (kind_of(line) != kind || !is_stamped(activity, parts_of(outbox, line, 0).activity)) continue;
+        if (kind_of(line) != kind || !is_stamped(activity, outbox_parts(outbox, line, 0).activity)) continue;
         if (kind == OUTBOX_PUBLIC) outbox->owed[OUTBOX_ROOM] += others; // the other way round nothing passes
         drop(outbox, at - outbox->start, lines);
         outbox->taken = outbox->first;
@@ -207,8 +209,8 @@ struct outbox_line outbox_refused(const struct outbox *outbox, bool echoes) {
     uint64_t doubtful = outbox_doubtful(outbox);
     bool known = doubtful == 1 || (!outbox->rooms && (echoes || outbox->taken > 0));
     if (doubtful == 0 || !known || outbox->first > outbox->taken) return (struct outbox_line){0};
-    return parts_of(outbox, (struct str){outbox->bytes.data + outbox->start, first_len(outbox)},
-                    outbox->gone + 1);
+    return outbox_parts(outbox, (struct str){outbox->bytes.data + outbox->start, first_len(outbox)},
+                        outbox->gone + 1);
 }
 
 void outbox_leave_out(struct outbox *outbox) {
@@ -224,17 +226,31 @@ struct outbox_line outbox_nth(const struct outbox *outbox, uint64_t nth) {
     if (nth <= outbox->first) return (struct outbox_line){.number = number};
     size_t at = outbox->start;
     for (uint64_t before = outbox->first + 1; before < nth; before++) at += kept_line(outbox, at).len;
-    return parts_of(outbox, kept_line(outbox, at), number);
+    return outbox_parts(outbox, kept_line(outbox, at), number);
 }
 
-void outbox_pass(struct outbox *outbox, uint64_t nth) {
-    outbox->left_out = outbox->gone - outbox->first + nth;
+uint64_t outbox_begun(const struct outbox *outbox) {
+    return outbox->gone - outbox->first + outbox->count;
+}
+
+// Releases this connection's lines up to the `nth`, which the server has decided.
+static void settle(struct outbox *outbox, uint64_t nth, bool nth_is_echoed) {
     while (outbox->first < nth) {
         struct str line = kept_line(outbox, outbox->start);
         assert(line.len > 0);
         drop(outbox, line.len, 1);
-        if (outbox->first < nth) outbox->owed[kind_of(line)]++;
+        if (outbox->first < nth || nth_is_echoed) outbox->owed[kind_of(line)]++;
     }
     if (outbox->taken < nth) outbox->taken = nth;
     compact(outbox);
+}
+
+void outbox_pass(struct outbox *outbox, uint64_t nth) {
+    outbox->left_out = outbox->gone - outbox->first + nth;
+    settle(outbox, nth, false);
+}
+
+void outbox_confirm(struct outbox *outbox, uint64_t number) {
+    uint64_t earlier = outbox->gone - outbox->first; // the lines of earlier connections
+    if (number > earlier) settle(outbox, number - earlier, true);
 }

@@ -52,6 +52,7 @@ struct outbox_line {
     struct str activity;
     struct str room; // a text of JSON, with its quotes; empty: to everybody
     uint64_t number; // 1 is the first that was ever added
+    bool direct;     // `room` names the recipient of a direct message.
 };
 
 void outbox_init(struct outbox *outbox, size_t max, size_t head);
@@ -84,4 +85,9 @@ void outbox_leave_out(struct outbox *outbox);
 // The server has refused the `nth` line of this connection, and goes on. Its number is 0: no such line was sent. Its activity is
 // empty: it is not kept any more.
 struct outbox_line outbox_nth(const struct outbox *outbox, uint64_t nth);
+// Splits a line into its parts, which point into the line.
+struct outbox_line outbox_parts(const struct outbox *outbox, struct str line, uint64_t number);
+uint64_t outbox_begun(const struct outbox *outbox); // the number of the last line that was sent, even partly
+// Records that the server has stored the line with this number, and so has decided all earlier lines.
+void outbox_confirm(struct outbox *outbox, uint64_t number);
 void outbox_pass(struct outbox *outbox, uint64_t nth); // that line is left out; those before it were taken

@@ -192,9 +192,14 @@ static void login_refused(struct plan *plan, unsigned slot, struct str words) {
 }
 
 // Rule 11.
-static void take_roll(struct plan *plan, unsigned slot, struct str roll) {
-    if (roll.len == 0 || roll.len >= sizeof plan->roll || memchr(roll.ptr, '\0', roll.len)) {
+static void take_roll(struct plan *plan, unsigned slot, const struct message *message) {
+    struct str roll = message->roll;
+    if (plan->settings.one_room && message->refused.ptr != NULL) {
+        end_refused(plan, message->refused);
+    } else if (roll.len == 0 || roll.len >= sizeof plan->roll || memchr(roll.ptr, '\0', roll.len)) {
         plan_slot_troubled(plan, slot, STR("does not support rooms"), false);
+    } else if (plan->settings.one_room && !message->stores) {
+        plan_slot_troubled(plan, slot, STR("does not support rooms with history"), false);
     } else if (plan->roll[0] && !str_equal_text(roll, plan->roll)) {
         plan_slot_troubled(plan, slot, STR("has a different account database, and therefore different rooms"),
                            false);
@@ -216,7 +221,7 @@ bool plan_take_answer(struct plan *plan, unsigned slot, const struct message *me
         return login;
     case COMMAND_HERALD:
         if (!plan->slots[slot].welcome) return false;
-        take_roll(plan, slot, message->roll);
+        take_roll(plan, slot, message);
         return true;
     case COMMAND_LOGIN_FAILED:
         if (login) login_refused(plan, slot, message->info);

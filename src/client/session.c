@@ -11,7 +11,6 @@
 #include "client/plan_words.h"
 #include "wire/activity.h"
 #include "wire/client_view.h"
-#include "wire/value.h"
 
 #include <assert.h>
 #include <inttypes.h>
@@ -76,9 +75,15 @@ static bool on_say(void *context, unsigned slot, enum command command, bool bare
     struct str since = {0};
     if (command == COMMAND_LOGIN && !bare && session->tally.since.len > 0)
         since = buf_str(&session->tally.since);
-    int status = command == COMMAND_LOGOUT
-                     ? logout_message(out)
-                     : message_write_login(out, command, str_of(session->user), secret, since);
+    const struct room_address room = {str_of(session->room_uuid[0] ? session->room_uuid : session->room),
+                                      session->direct};
+    int status;
+    if (command == COMMAND_LOGOUT)
+        status = logout_message(out);
+    else if (command == COMMAND_LOGIN && (session->room || session->all_rooms))
+        status = room_login_message(str_of(session->user), secret, since, room, out);
+    else
+        status = message_write_login(out, command, str_of(session->user), secret, since);
     // Tabs before the line's end: we know heartbeats, places and, with the third, cursors; the fourth asks for rooms. They mean nothing to servers of others.
     if (!status && command == COMMAND_LOGIN) {
         out->data[out->len - 1] = '\t';
@@ -91,10 +96,17 @@ static bool on_say(void *context, unsigned slot, enum command command, bool bare
     return since.len > 0;
 }
 
+// Returns true if a keyed message was sent and is not acknowledged yet.
+static bool awaits_receipt(const struct herald *session) {
+    return session->receipts.first && session->receipts.first->number <= outbox_begun(&session->outbox);
+}
+
 static void on_tell(void *context, const struct herald_event *event) {
     struct herald *session = context;
     struct herald_event told = *event;
     struct str user = {0};
+    if (told.kind == HERALD_ENDED && told.status == HERALD_UNREACHABLE && awaits_receipt(session))
+        told.status = HERALD_UNKNOWN;
     if (told.kind == HERALD_REGISTERED) told.text = session->secret;
     if (told.kind == HERALD_REGISTERED || told.kind == HERALD_LOGGED_IN) user = str_of(session->user);
     if (told.kind == HERALD_LOGGED_IN) resume_point_enter(&session->tally);
@@ -103,12 +115,12 @@ static void on_tell(void *context, const struct herald_event *event) {
 
 static bool on_unsent(void *context) {
     struct herald *session = context;
-    return outbox_unsent(&session->outbox) > 0;
+    return outbox_unsent(&session->outbox) > 0 || session->receipts.first;
 }
 
 static bool on_said(void *context) {
     struct herald *session = context;
-    return outbox_doubtful(&session->outbox) > 0;
+    return outbox_doubtful(&session->outbox) > 0 || awaits_receipt(session);
 }
 
 static bool on_moves(void *context, unsigned slot) {
@@ -118,7 +130,10 @@ static bool on_moves(void *context, unsigned slot) {
 
 static uint64_t on_over(void *context, bool redirected) {
     struct herald *session = context;
-    return outbox_over(&session->outbox, redirected);
+    uint64_t last = outbox_begun(&session->outbox);
+    // A keyed message is not in doubt, because the next connection resends it.
+    uint64_t keyed = receipts_count(&session->receipts, last - outbox_doubtful(&session->outbox), last);
+    return outbox_over(&session->outbox, redirected) - (session->plan.settings.once ? 0 : keyed);
 }
 
 const struct plan_ops session_plan_ops = {
@@ -157,20 +172,16 @@ static bool is_own(const struct herald *session, struct str user) {
            strcmp(one.fold, own.fold) == 0;
 }
 
-static void tell(struct herald *session, const struct herald_event *event) {
-    if (events_add(&session->events, event, (struct str){0})) session->no_memory = true;
-}
-
 // Of `count` activities that began at the server `origin`; 0, "": that is not known.
 static void tell_missed(struct herald *session, uint64_t count, const char *origin, const char *cursor) {
     char digits[24] = "";
     if (count > 0) (void)snprintf(digits, sizeof digits, "%" PRIu64, count);
-    tell(session, &(struct herald_event){
-                      .kind = HERALD_MISSED,
-                      .server = plan_server_at(&session->plan, plan_home(&session->plan))->where.text,
-                      .text = digits,
-                      .origin = origin,
-                      .cursor = cursor});
+    session_tell(session, &(struct herald_event){
+                              .kind = HERALD_MISSED,
+                              .server = plan_server_at(&session->plan, plan_home(&session->plan))->where.text,
+                              .text = digits,
+                              .origin = origin,
+                              .cursor = cursor});
 }
 
 // Whatever the server says may be the first word behind a login, and may move us on.
@@ -180,29 +191,35 @@ static void follow(struct herald *session, const struct message *message) {
     if (gap > 0) tell_missed(session, 0, "", "");
 }
 
-static void take_activity(struct herald *session, unsigned slot, const struct message *message) {
-    if (!is_home(session, slot)) return; // a server may begin before it says LOGIN_SUCCESS; we do not
-    follow(session, message);
-    bool in_room = message->command == COMMAND_ROOM_BROADCAST;
-    if (!in_room) resume_point_hear(&session->tally);
+void session_tell_activity(struct herald *session, const struct message *message,
+                           const struct message_run *name, struct herald_event event) {
     buf_truncate(&session->text, 0);
     if (activity_text(session->parser, message, &session->text)) {
         session->no_memory = true;
         return;
     }
     struct str user = activity_user(message);
-    bool own = outbox_awaits(&session->outbox) && is_own(session, user);
-    outbox_heard(&session->outbox, in_room ? OUTBOX_ROOM : OUTBOX_PUBLIC, buf_str(&session->text), own);
-    struct herald_event event = {.kind = HERALD_ACTIVITY,
-                                 .json = session->text.data,
-                                 .json_len = session->text.len,
-                                 .cursor = message->cursor.ptr, // texts of JSON are terminated
-                                 .origin = message->name.id.ptr,
-                                 .number = message->name.last,
-                                 .at_ms = message->at_ms,
-                                 .room = in_room ? message->to.ptr : NULL};
+    bool in_room = message->command != COMMAND_ACTIVITY_BROADCAST;
+    if (event.kind == HERALD_ACTIVITY) {
+        bool own = outbox_awaits(&session->outbox) && is_own(session, user);
+        outbox_heard(&session->outbox, in_room ? OUTBOX_ROOM : OUTBOX_PUBLIC, buf_str(&session->text), own);
+    }
+    event.json = session->text.data;
+    event.json_len = session->text.len;
+    event.cursor = message->cursor.ptr; // texts of JSON are terminated
+    event.origin = name->id.ptr;
+    event.number = name->last;
+    event.at_ms = message->at_ms;
+    if (in_room) session_describe_room(session, message, &event);
     if (events_add(&session->events, &event, user)) session->no_memory = true;
     if (session->text.cap > SESSION_INPUT) buf_free(&session->text);
+}
+
+static void take_activity(struct herald *session, unsigned slot, const struct message *message) {
+    if (!is_home(session, slot)) return; // a server may begin before it says LOGIN_SUCCESS; we do not
+    follow(session, message);
+    if (message->command != COMMAND_ROOM_BROADCAST) resume_point_hear(&session->tally);
+    session_tell_activity(session, message, &message->name, (struct herald_event){.kind = HERALD_ACTIVITY});
 }
 
 // Members of its cluster, with blanks between them.
@@ -226,7 +243,7 @@ static void take_place(struct herald *session, unsigned slot, const struct messa
     take_others(session, slot, message->others);
     uint64_t missed = resume_point_place(&session->tally, message->herald_id, message->sequence);
     if (message->cursor.len > 0)
-        tell(session, &(struct herald_event){.kind = HERALD_PLACE, .cursor = message->cursor.ptr});
+        session_tell(session, &(struct herald_event){.kind = HERALD_PLACE, .cursor = message->cursor.ptr});
     else if (missed > 0)
         tell_missed(session, missed, "", "");
 }
@@ -240,35 +257,13 @@ static void take_missed(struct herald *session, const struct message *message) {
     tell_missed(session, last.last, last.id.ptr, message->cursor.ptr);
 }
 
-// HERALD_LEFT_OUT. The last message is forgotten.
-static void tell_left_out(struct herald *session, struct outbox_line line, struct str words,
-                          struct str code) {
-    char why[PLAN_TROUBLE_SIZE] = "", short_code[PLAN_TROUBLE_SIZE] = "";
-    struct err err;
-    plan_add_words(why, sizeof why, words);
-    if (code.len > 0) plan_add_words(short_code, sizeof short_code, code);
-    const char *room = line.room.len > 0 ? value_text(value_read(session->parser, line.room, &err)).ptr : "";
-    if (!room)
-        session->no_memory = true;
-    else
-        tell(session, &(struct herald_event){
-                          .kind = HERALD_LEFT_OUT,
-                          .server = plan_server_at(&session->plan, plan_home(&session->plan))->where.text,
-                          .text = why,
-                          .json = line.activity.ptr,
-                          .json_len = line.activity.len,
-                          .number = line.number,
-                          .room = room,
-                          .code = short_code});
-}
-
-// A refusal that ends nothing. False: of no publication that was sent.
-static bool take_refused(struct herald *session, const struct message *message) {
-    struct outbox_line line = outbox_nth(&session->outbox, message->number);
-    if (line.number == 0) return false;
-    tell_left_out(session, line, message->refused, message->code);
-    outbox_pass(&session->outbox, message->number);
-    return true;
+static void take_gone(struct herald *session, const struct message *message) {
+    struct herald_event event = {.kind = HERALD_GONE,
+                                 .cursor = message->cursor.ptr,
+                                 .origin = message->gone.id.ptr,
+                                 .number = message->gone.last};
+    session_describe_room(session, message, &event);
+    session_tell(session, &event);
 }
 
 // What a Herald tells its clients beside activities; of later ones it may be something that we do not know. False: it is another
@@ -278,21 +273,21 @@ static bool take_herald(struct herald *session, unsigned slot, const struct mess
     bool place = message->herald_id.len > 0 && message->sequence > 0;
     if (!place && !session->tally.wants) return false;
     bool rooms = session->plan.settings.rooms;
-    if (rooms && message->refused.ptr) return take_refused(session, message); // it has no cursor
+    if (rooms && message->refused.ptr) return session_take_refused(session, message); // it has no cursor
     follow(session, message);
     if (place)
         take_place(session, slot, message);
     else if (rooms && message->missed_rooms)
-        tell(session, &(struct herald_event){.kind = HERALD_MISSED_ROOMS,
-                                             .server = plan_server_at(&session->plan, slot)->where.text,
-                                             .cursor = message->cursor.ptr});
+        session_tell(session,
+                     &(struct herald_event){.kind = HERALD_MISSED_ROOMS,
+                                            .server = plan_server_at(&session->plan, slot)->where.text,
+                                            .cursor = message->cursor.ptr});
     else if (message->missed.of)
         take_missed(session, message);
     else if (message->gone.id.len > 0)
-        tell(session, &(struct herald_event){.kind = HERALD_GONE,
-                                             .cursor = message->cursor.ptr,
-                                             .origin = message->gone.id.ptr,
-                                             .number = message->gone.last});
+        take_gone(session, message);
+    else if (rooms)
+        session_take_room_notice(session, message);
     return true;
 }
 
@@ -301,9 +296,10 @@ static bool take_kept(struct herald *session, unsigned slot, const struct messag
     if (message->command != COMMAND_ACTIVITY_DELETE || !is_home(session, slot)) return false;
     char why[PLAN_TROUBLE_SIZE] = "";
     plan_add_words(why, sizeof why, message->info);
-    tell(session,
-         &(struct herald_event){
-             .kind = HERALD_KEPT, .text = why, .origin = message->name.id.ptr, .number = message->name.last});
+    session_tell(session, &(struct herald_event){.kind = HERALD_KEPT,
+                                                 .text = why,
+                                                 .origin = message->name.id.ptr,
+                                                 .number = message->name.last});
     return true;
 }
 
@@ -317,8 +313,8 @@ static bool leave_out(struct herald *session, unsigned slot, const struct messag
     if (!session->leaves_out || message->command != COMMAND_INVALID_MESSAGE || !is_home(session, slot))
         return false;
     struct outbox_line line = outbox_refused(&session->outbox, resume_point_is_told(&session->tally));
-    if (line.number == 0) return false;
-    tell_left_out(session, line, message->info, (struct str){0});
+    if (line.number == 0 || (session->receipts.first && session->receipts.first->resent)) return false;
+    session_tell_left_out(session, line, message->info, (struct str){0});
     outbox_leave_out(&session->outbox);
     plan_again(&session->plan, clock_monotonic_ms());
     return true;
@@ -327,11 +323,17 @@ static bool leave_out(struct herald *session, unsigned slot, const struct messag
 // A word of a room that was not asked for, or that names none, would be taken for a public one: it is a wrong message.
 static bool is_heard(const struct herald *session, const struct message *message) {
     if (message->command != COMMAND_ROOM_BROADCAST) return message->command == COMMAND_ACTIVITY_BROADCAST;
-    return session->plan.settings.rooms && message->to.len > 0 && message->to.ptr[0];
+    struct str room =
+        message->to.len == 0 && (session->all_rooms || session->direct) ? message->with : message->to;
+    return session->plan.settings.rooms && room.len > 0 && room.ptr[0];
 }
 
 static bool take_other(struct herald *session, unsigned slot, const struct message *message) {
     if (!plan_message(&session->plan, slot, message, clock_monotonic_ms())) return false;
+    if (message->command == COMMAND_HERALD && is_home(session, slot)) {
+        session->server_stores = message->stores;
+        session_resend(session, &session->conns[slot].out);
+    }
     (void)take_herald(session, slot, message); // the line with the roll lets us in, and is the place, too
     return true;
 }
@@ -419,6 +421,8 @@ static enum conn_result send_publications(struct herald *session, struct client_
         if (bytes.len > budget) bytes.len = budget;
         enum conn_result result = conn_send(conn, bytes, &sent);
         outbox_sent(&session->outbox, sent);
+        // An earlier release sends no acknowledgements.
+        if (!session->server_stores) (void)receipts_drop(&session->receipts, outbox_begun(&session->outbox));
         if (!session->look_ms) session->look_ms = clock_monotonic_ms() + LIVENESS_LOOK_MS;
         if (result != CONN_DONE) return result;
         budget -= sent;

@@ -11,11 +11,13 @@
 #pragma once
 
 #include "base/err.h"
+#include "base/uuid.h"
 #include "client/conn.h"
 #include "client/events.h"
 #include "client/finder.h"
 #include "client/outbox.h"
 #include "client/plan.h"
+#include "client/receipts.h"
 #include "client/resume_point.h"
 #include "wire/message.h"
 
@@ -32,12 +34,18 @@ struct herald {
     struct finder *finder; // NULL until a name has to be looked up
     struct parser *parser;
     struct outbox outbox;
+    struct receipts receipts;
     struct resume_point tally; // of what was heard and missed
     struct events events;
-    struct buf text;   // scratch: an activity's
-    char *input;       // SESSION_INPUT bytes
-    char *user;        // as it was given
-    char *secret;      // NULL: anonymous
+    struct buf text;                 // scratch: an activity's
+    char *input;                     // SESSION_INPUT bytes
+    char *user;                      // as it was given
+    char *secret;                    // NULL: anonymous
+    char *room;                      // the name in options.to or options.with, or NULL
+    char room_uuid[UUID_TEXT_SIZE];  // that room's UUID; empty until its first message
+    bool direct, all_rooms, updates; // from the options
+    bool server_stores;              // The current server honours idempotency keys.
+    bool has_edited;   // The session has sent an edit or a read marker, which the server may refuse.
     size_t event_size; // of the struct herald_event that the program has
     uint32_t connect_timeout_ms, max_message;
     uint64_t look_ms; // when it is seen whether the server has acknowledged what was published; 0: it has
@@ -56,3 +64,21 @@ void session_arm(struct herald *session); // epoll watches for what is wanted no
 int session_timeout(const struct herald *session);
 // Bytes of a server, as if they had been read from slot: what session_step does with them.
 void session_take(struct herald *session, unsigned slot, struct str input);
+// Queues an event with the message's activity, under the name `name`.
+void session_tell_activity(struct herald *session, const struct message *message,
+                           const struct message_run *name, struct herald_event event);
+
+// --- session_rooms.c -------------------------------------------------------------------------------------
+
+void session_tell(struct herald *session, const struct herald_event *event);
+// Copies the room, the author and the ID of a room message to the event.
+void session_describe_room(struct herald *session, const struct message *message, struct herald_event *event);
+// Call this after each login. It appends the unacknowledged keyed messages of earlier connections to `out`.
+void session_resend(struct herald *session, struct buf *out);
+// Queues HERALD_LEFT_OUT. This invalidates the message that the parser holds.
+void session_tell_left_out(struct herald *session, struct outbox_line line, struct str words,
+                           struct str code);
+// Handles a refusal that keeps the connection open. Returns false if it refers to nothing that was sent.
+bool session_take_refused(struct herald *session, const struct message *message);
+// Handles an acknowledgement, an edit, a read marker or a change of rooms, and ignores other notices.
+void session_take_room_notice(struct herald *session, const struct message *message);

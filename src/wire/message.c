@@ -267,7 +267,7 @@ static const struct {
 
 enum need { OPTIONAL, REQUIRED, NULLABLE }; // NULLABLE: it must be there, but may be null
 
-#define MOST_FIELDS 36
+#define MOST_FIELDS 37
 
 #define AT(member) offsetof(struct message, member)
 
@@ -366,6 +366,7 @@ static const struct field {
                         {"changed", AT(changed), ORIGIN, OPTIONAL},
                         {"heartbeat", AT(heartbeat), FLAG, OPTIONAL},
                         {"roll", AT(roll), TEXT, OPTIONAL},
+                        {"stores", AT(stores), FLAG, OPTIONAL},
                         {"refused", AT(refused), TEXT, OPTIONAL},
                         {"code", AT(code), TEXT, OPTIONAL},
                         {"number", AT(number), SEQUENCE, OPTIONAL},

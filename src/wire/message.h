@@ -125,15 +125,15 @@ struct message {
     struct str to;              // a group: its name, or its uuid
     bool has_to;                // An ACTIVITY_MESSAGE has a `to` or `with` field of any type but null.
     uint64_t clock;             // a database revision, as in struct live_header (room.h)
-    struct str rooms;         // It marks a HERALD about the rooms of an earlier release, which nodes ignore.
-    struct str roll;          // which one the server has
-    struct str refused, code; // why: for a person, for a program
-    uint64_t number;          // of what is refused, among all that the connection has said
-    struct str with;          // the other user of a direct message, in place of `to`
-    struct str room_uuid;     // the UUID of the group, or of the other user
-    uint64_t read;            // the ID at which a read marker now stands, or 0
-    struct str changed;       // what has changed for the user: "rooms"
-    bool heartbeat;
+    struct str rooms;          // It marks a HERALD about the rooms of an earlier release, which nodes ignore.
+    struct str roll;           // which one the server has
+    struct str refused, code;  // why: for a person, for a program
+    uint64_t number;           // of what is refused, among all that the connection has said
+    struct str with;           // the other user of a direct message, in place of `to`
+    struct str room_uuid;      // the UUID of the group, or of the other user
+    uint64_t read;             // the ID at which a read marker now stands, or 0
+    struct str changed;        // what has changed for the user: "rooms"
+    bool heartbeat, stores;    // `stores`: the server stores room messages and honours keys
     struct str subscription;   // the field `rooms` of a LOGIN
     struct str key;            // the idempotency key of a room message
     struct str author;         // the UUID of a room message's author

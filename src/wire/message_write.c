@@ -112,7 +112,10 @@ int message_write_place(struct buf *out, struct str id, uint64_t next, struct st
     put_identity(&line, id);
     json_line_number(&line, "next", next);
     if (others.len > 0) json_line_text(&line, "others", others);
-    if (roll.len > 0) json_line_text(&line, "roll", roll);
+    if (roll.len > 0) {
+        json_line_text(&line, "roll", roll);
+        json_line_raw(&line, ",\"stores\":true");
+    }
     if (cursor.len > 0) json_line_text(&line, "cursor", cursor);
     return json_line_end(&line);
 }

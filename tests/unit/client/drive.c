@@ -3,10 +3,12 @@
 //
 //     drive SERVER... [user=U] [secret=S] [register=1] [once=1] [connect_timeout=MS] [give_up=MS]
 //           [max_redirects=N] [max_message=N] [max_unsent=N] [tls=1|2] [ca=FILE] [know=KEY] [since=] [rooms=1]
+//           [to=ROOM] [with=USER] [all_rooms=1] [updates=1]
 //
 //     know: the key that every SERVER has.
 //
 //     [to ROOM] publish JSON    burst N (activities {"n":0} to {"n":N-1})    take-back ORIGIN/NUMBER    logout    deaf    hear    stats    close
+//     keyed TO WITH KEY JSON    read TO WITH ID    edit ORIGIN NUMBER JSON    (- stands for NULL)
 //
 // Exit status: the session's, 64 for a wrong option, 65 after `close` or the end of stdin.
 #include <herald.h>
@@ -46,9 +48,11 @@ static void put_text(const char *name, const char *text) {
 }
 
 static void put_event(const struct herald_event *event) {
-    static const char *const names[] = {"",           "CONNECTED", "REGISTERED", "LOGGED_IN", "ACTIVITY",
-                                        "REDIRECTED", "LOST",      "ENDED",      "MET",       "MISSED",
-                                        "LEFT_OUT",   "PLACE",     "GONE",       "KEPT",      "MISSED_ROOMS"};
+    static const char *const names[] = {"",         "CONNECTED",   "REGISTERED",   "LOGGED_IN",
+                                        "ACTIVITY", "REDIRECTED",  "LOST",         "ENDED",
+                                        "MET",      "MISSED",      "LEFT_OUT",     "PLACE",
+                                        "GONE",     "KEPT",        "MISSED_ROOMS", "STORED",
+                                        "EDITED",   "MARKED_READ", "ROOMS_CHANGED"};
     printf("{\"event\":\"%s\",\"status\":%d,\"latency_ms\":%" PRIu32 ",\"wait_ms\":%" PRIu32,
            names[event->kind], (int)event->status, event->latency_ms, event->wait_ms);
     put_text("server", event->server);
@@ -59,6 +63,11 @@ static void put_event(const struct herald_event *event) {
     put_text("origin", event->origin);
     put_text("room", event->room);
     put_text("code", event->code);
+    put_text("with", event->with);
+    put_text("room_uuid", event->room_uuid);
+    put_text("author", event->author);
+    put_text("key", event->key);
+    printf(",\"id\":%" PRIu64, event->id);
     printf(",\"number\":%" PRIu64 ",\"at_ms\":%" PRIu64, event->number, event->at_ms);
     printf("}\n");
     if (strlen(event->json) != event->json_len) abort();
@@ -93,6 +102,25 @@ static void take_back(struct drive *drive, char *name) {
     put_result(drive, herald_take_back(drive->session, name, strtoull(number, NULL, 10)));
 }
 
+static const char *next_word(char **rest) {
+    const char *word = strsep(rest, " ");
+    return strcmp(word, "-") == 0 ? NULL : word;
+}
+
+static void room_request(struct drive *drive, char *rest) {
+    const char *command = strsep(&rest, " "), *first = next_word(&rest), *second = next_word(&rest);
+    if (strcmp(command, "keyed") == 0) {
+        const char *key = next_word(&rest);
+        put_result(drive, herald_publish_keyed(drive->session, first, second, key, rest, strlen(rest)));
+    } else if (strcmp(command, "read") == 0) {
+        put_result(drive, herald_mark_read(drive->session, first, second, strtoull(rest, NULL, 10)));
+    } else if (strcmp(command, "edit") == 0 && second) {
+        put_result(drive, herald_edit(drive->session, first, strtoull(second, NULL, 10), rest, strlen(rest)));
+    } else {
+        abort();
+    }
+}
+
 static void go_on_with_burst(struct drive *drive) {
     char json[64];
     while (drive->burst_at < drive->burst) {
@@ -122,7 +150,7 @@ static void obey(struct drive *drive, char *line) {
     else if (strcmp(line, "close") == 0)
         drive->status = 65;
     else
-        abort();
+        room_request(drive, line);
 }
 
 static void read_commands(struct drive *drive) {
@@ -206,6 +234,14 @@ static bool set_option(struct herald_options *options, const char **key, const c
         options->since = value;
     else if (IS("rooms"))
         options->rooms = (int)number;
+    else if (IS("to"))
+        options->to = value;
+    else if (IS("with"))
+        options->with = value;
+    else if (IS("all_rooms"))
+        options->all_rooms = (int)number;
+    else if (IS("updates"))
+        options->updates = (int)number;
     else if (IS("know"))
         *key = value;
     else
