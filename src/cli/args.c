@@ -7,6 +7,7 @@
 #include "base/clock.h"
 #include "base/nearest.h"
 #include "base/secret.h"
+#include "cli/habits.h"
 #include "cli/plain.h"
 #include "net/http_client.h"
 #include "wire/change.h"
@@ -52,6 +53,10 @@ __attribute__((format(printf, 3, 4))) static int wrong(struct walk *walk, const 
 bool args_is_anonymous(const struct args *args) {
     struct login login;
     return !args->user || (login_parse(str_of(args->user), &login, NULL) == 0 && login_is_anonymous(&login));
+}
+
+bool args_uses_http(const struct args *args) {
+    return (CLI_IN_HTTP & (1u << args->command)) != 0 || args_listed(args, CLI_OPTION_as) != NULL;
 }
 
 static int keep(struct buf *to, struct str secret) {
@@ -148,13 +153,15 @@ static int take_since(struct walk *walk, const char *value) {
     return wrong(walk, "--since", "needs a duration, such as 30s, 5m or 2h, a date or a cursor");
 }
 
-// Parses the value of --to. Only `post` accepts a UUID, because received messages identify their group by
-// name.
+// Parses the value of --to. `follow` and `chat` do not accept a UUID, because they filter messages by the
+// name of their group.
 static int take_room(struct walk *walk, const char *value) {
     struct login name;
     struct uuid uuid;
     walk->args->to = value;
-    if (walk->args->command != CLI_post && uuid_parse(str_of(value), &uuid))
+    if (strcmp(value, GENERAL_ALIAS) == 0) return 0;
+    if ((walk->args->command == CLI_follow || walk->args->command == CLI_chat) &&
+        uuid_parse(str_of(value), &uuid))
         return wrong(walk, "--to", "needs the group's name here, not its UUID");
     return group_name_parse(str_of(value), &name, NULL)
                ? wrong(walk, "--to", "needs a group's name, such as 7b")
@@ -367,7 +374,9 @@ static int apply(struct walk *walk, enum cli_option option, const char *name, ch
     case CLI_OPTION_value_file: args->file = value; return 0;
     case CLI_OPTION_expect: return take_expected(walk, value);
     case CLI_OPTION_raw: args->raw = true; return 0;
+    case CLI_OPTION_stored_to:
     case CLI_OPTION_to: return take_room(walk, value);
+    case CLI_OPTION_with: args->with = value; return value[0] ? 0 : wrong(walk, name, "needs a user's login");
     case CLI_OPTION_since: return take_since(walk, value);
     case CLI_OPTION_cursor_file: args->cursor_file = value; return 0;
     case CLI_OPTION_count: return take_number(walk, name, value, &args->count);
@@ -505,6 +514,13 @@ static int check_servers(struct walk *walk) {
     return 0;
 }
 
+static int check_room(struct walk *walk) {
+    const struct args *args = walk->args;
+    if (args->to && args->with) return wrong(walk, "--with", "cannot be combined with --to; name one room");
+    if ((!args->to && !args->with) || args_uses_http(args) || !args_is_anonymous(args)) return 0;
+    return wrong(walk, args->to ? "--to" : "--with", "anonymous users cannot use rooms; log in with -u USER");
+}
+
 // Accepts `herald help`, `herald help COMMAND` and `herald version`, which many users try first.
 static int take_question(struct walk *walk) {
     struct args *args = walk->args;
@@ -530,9 +546,8 @@ int args_parse(struct args *args, int argc, char **argv, const char *servers, st
             return -1;
     }
     if (args->help || args->version) return 0;
-    if (check_words(&walk) || check_options(&walk, given) || check_servers(&walk)) return -1;
-    if (args->to && args_is_anonymous(args))
-        return wrong(&walk, "--to", "anonymous users cannot use rooms; log in with -u USER");
+    if (check_words(&walk) || check_options(&walk, given) || check_servers(&walk) || check_room(&walk))
+        return -1;
     args->servers_given = args->server_count > 0 || walk.host || walk.port || walk.numport || args->discover;
     if (args->discover) return 0;
     return args_settle_servers(args, walk.host, walk.port, walk.numport, servers, err);

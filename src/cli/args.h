@@ -51,8 +51,8 @@ struct args {
     const char *login, *name, *email;                 // the new values for `modify`
     const char *disabled, *is_admin, *email_verified; // "true" or "false", or NULL if not given
     const char *token_file, *ca, *data, *exec, *passwords;
-    const char *to, *since, *cursor_file; // NULL if not given
-    const char *fingerprint;              // the TLS key that every server must have (implies TLS), or NULL
+    const char *to, *with, *since, *cursor_file; // NULL if not given
+    const char *fingerprint; // the TLS key that every server must have (implies TLS), or NULL
     enum list_format format;
     const char *encoding, *columns; // options of import, or NULL if not given
     struct columns_choice chosen;   // the parsed form of `columns`
@@ -80,6 +80,7 @@ void args_fini(struct args *args); // also wipes the passwords
 
 // Returns the last value of an option in args->listed, or NULL if it was not given.
 const char *args_listed(const struct args *args, enum cli_option option);
+bool args_uses_http(const struct args *args); // Returns false for a command that uses the message stream.
 bool args_is_anonymous(const struct args *args);
 bool args_is_url(const char *server);
 int args_set_secret(struct args *args, struct str secret); // copies the password; returns -1 if out of memory

@@ -32,12 +32,16 @@
       "Each WORD filters by the start of the login or of a word in the name: herald list users car")         \
     X(group, group_run, "group", NULL, NULL,                                                                 \
       "list [GROUP] | add GROUP [LOGIN...] | remove GROUP LOGIN... | rename GROUP NAME | delete GROUP | "    \
-      "mute GROUP LOGIN... | unmute GROUP LOGIN... | speakers GROUP [OTHER]",                                \
+      "mute GROUP LOGIN... | unmute GROUP LOGIN... | speakers GROUP [OTHER] | "                              \
+      "promote GROUP LOGIN... | demote GROUP LOGIN... | options GROUP",                                      \
       1, -1, "manage groups and their members",                                                              \
       "add creates the group if it does not exist. Members can list their own groups with --user. The\n"     \
       "other actions need an admin token, or an admin's --user and --password.\n"                            \
       "Every group is also a chat room: herald chat --to GROUP. All members can post unless muted.\n"        \
-      "speakers GROUP OTHER limits posting to members who are also in OTHER; speakers GROUP '' undoes it.")  \
+      "speakers GROUP OTHER limits posting to members who are also in OTHER; speakers GROUP '' undoes it.\n" \
+      "promote appoints moderators, who can delete messages and mute members. options shows or changes "     \
+      "how\n"                                                                                                \
+      "the room keeps its history. list, mute, unmute, promote and demote also take @general as GROUP.")     \
     X(link, account_link, "link", NULL, NULL, "LOGIN", 1, 1,                                                 \
       "create a link to set or reset a user's password",                                                     \
       "The link works once and expires in 7 days. The command needs an admin token, or an admin's --user\n"  \
@@ -104,6 +108,17 @@
       "good. Run conflicts on a node that rejoined later to list its changes that the cluster lacks.")       \
     X(top, top_run, "top", NULL, NULL, "", 0, 0, "show live server statistics",                              \
       "Press Ctrl-C to stop. If the output is not a terminal, one sample of one second is printed.")         \
+    X(rooms, rooms_run, "rooms", NULL, NULL, "", 0, 0, "list your rooms and their unread counts",            \
+      "The list has your groups, General (@general) and your direct conversations. It needs --user.")        \
+    X(history, room_history_run, "history", NULL, NULL, "", 0, 0,                                            \
+      "print, search or export stored room messages",                                                        \
+      "Each line starts with the message's ID, oldest first. Without --to or --with, all of your rooms "     \
+      "are\n"                                                                                                \
+      "read. The default is the latest 100 messages, and with --json all of them. It needs --user.")         \
+    X(message, message_run, "message", NULL, NULL, "edit ID TEXT... | delete ID... | purge", 1, -1,          \
+      "edit or delete stored room messages",                                                                 \
+      "herald history shows the IDs. Authors can edit and delete, and moderators and admins can delete.\n"   \
+      "purge deletes all messages of a user (--by), a room (--to), or both, and needs an admin.")            \
     X(register, enter_register, "register", NULL, NULL, "[USER]", 0, 1,                                      \
       "create an account over the message stream",                                                           \
       "If you give no password, one is generated and printed once. --save stores it for later commands.")    \
@@ -115,7 +130,7 @@
       "JSON. With -, each JSON object on standard input is posted as it is, and other lines become notes.\n" \
       "Invalid lines are reported and skipped, and the command reconnects if the connection is lost.\n"      \
       "The exit status is 0 only if the server accepted everything and closed the connection.\n"             \
-      "To delete a message, type /undo in herald chat --since 1h.")                                          \
+      "To delete a message, type /undo in herald chat --since 1h, or use herald message for a room.")        \
     X(follow, follow_run, "follow", NULL, NULL, "", 0, 0, "print messages as they arrive",                   \
       "Reconnects automatically. Stop it with Ctrl-C or a limit: timeout 1m herald follow -n 1")             \
     X(chat, chat_run, "chat", NULL, NULL, "", 0, 0, "read and post messages interactively",                  \
@@ -141,7 +156,8 @@ enum cli_command {
      CLI_IN(list) | CLI_IN(group) | CLI_IN(link))
 #define CLI_IN_HTTP                                                                                          \
     (CLI_IN_ACCOUNT | CLI_IN(import) | CLI_IN(export) | CLI_IN(mirror) | CLI_IN(backup) | CLI_IN(settings) | \
-     CLI_IN(cluster) | CLI_IN(top) | CLI_IN(app) | CLI_IN(token) | CLI_IN(credential))
+     CLI_IN(cluster) | CLI_IN(top) | CLI_IN(app) | CLI_IN(token) | CLI_IN(rooms) | CLI_IN(history) |         \
+     CLI_IN(message) | CLI_IN(credential))
 #define CLI_IN_ROLL    (CLI_IN_HTTP | CLI_IN(restore) | CLI_IN(admin))
 #define CLI_IN_STREAM  (CLI_IN_ALL & ~CLI_IN_ROLL)
 #define CLI_IN_SESSION (CLI_IN_STREAM & ~CLI_IN(logout))
@@ -159,39 +175,3 @@ const struct cli_command_row *cli_command(enum cli_command command);
 
 struct buf;
 void cli_help(enum cli_command command, struct buf *out); // of CLI_course: of herald altogether
-
-// What people type first who know other tools (redis-cli, nats, mosquitto, kubectl, useradd, git), and what it is called here.
-// Words, and the line to be typed, or two.
-#define HABITS(X)                                                                                            \
-    X("add adduser useradd new make", "herald create LOGIN")                                                 \
-    X("show find search whois finger getent describe", "herald lookup LOGIN")                                \
-    X("passwd password chpasswd", "herald modify LOGIN --new-password")                                      \
-    X("rename mv usermod edit update", "herald modify LOGIN NEW-LOGIN")                                      \
-    X("remove rm del deluser userdel unregister", "herald delete LOGIN")                                     \
-    X("users user ls accounts account identities people", "herald list users")                               \
-    X("get", "herald settings get KEY, or herald list users")                                                \
-    X("put set", "herald settings set KEY VALUE")                                                            \
-    X("keys kv setting config", "herald settings list")                                                      \
-    X("pub publish send say echo emit", "herald post TEXT")                                                  \
-    X("sub subscribe listen tail read stream monitor", "herald follow")                                      \
-    X("watch", "herald follow, or herald settings watch")                                                    \
-    X("connect talk", "herald chat")                                                                         \
-    X("undo retract unsend", "herald chat --since 1h")                                                       \
-    X("ping whoami signin auth", "herald login")                                                             \
-    X("signup", "herald register USER")                                                                      \
-    X("signout", "herald logout USER")                                                                       \
-    X("status stats info health", "herald top, or herald cluster status")                                    \
-    X("room rooms channel channels groups", "herald chat -u USER --to GROUP, or herald group list")          \
-    X("members nodes", "herald cluster status")                                                              \
-    X("events", "herald cluster events")                                                                     \
-    X("join", "heraldd --cluster HOST:PORT --join-file FILE")                                                \
-    X("tokens", "herald admin token list")                                                                   \
-    X("dump", "herald export FILE.csv")                                                                      \
-    X("load", "herald import FILE.csv")                                                                      \
-    X("save snapshot", "herald backup FILE")                                                                 \
-    X("sync", "herald mirror DIR")                                                                           \
-    X("start run serve server daemon", "heraldd")                                                            \
-    X("log logs", "journalctl -u herald")
-
-// NULL: nothing comes to mind.
-const char *habit_of(struct str word);

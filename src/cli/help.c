@@ -1,5 +1,6 @@
 // The tables of cli/commands.h and cli/options.h as rows, and as --help.
 #include "base/buf.h"
+#include "cli/habits.h"
 #include "cli/options.h"
 #include "lists/columns.h"
 

@@ -50,7 +50,7 @@
       "the new password; omit the value or use -, as with --password")                                       \
     X(new_password_file, "--new-password-file", NULL, "FILE", ONE, CLI_IN(modify),                           \
       "read the new password from FILE, which must have mode 0600")                                          \
-    X(token_file, "--token-file", NULL, "FILE", ONE, CLI_IN_HTTP,                                            \
+    X(token_file, "--token-file", NULL, "FILE", ONE, CLI_IN_HTTP | CLI_IN(post),                             \
       "read an admin token from FILE, which must have mode 0600")                                            \
     X(data, "--data", NULL, "DIR", ONE, CLI_IN(admin) | CLI_IN(restore) | CLI_IN(cluster) | CLI_IN(app),     \
       "the server's data directory (cluster: for token, recover and conflicts)")                             \
@@ -109,7 +109,11 @@
     X(raw, "--raw", NULL, NULL, NONE, CLI_IN(post),                                                          \
       "accept only JSON objects; stop at the first other line")                                              \
     X(to, "--to", NULL, "GROUP", ONE, CLI_IN(post) | CLI_IN(follow) | CLI_IN(chat),                          \
-      "use only this group's room, which is private to its members")                                         \
+      "use only this group's private room, or @general")                                                     \
+    X(stored_to, "--to", NULL, "GROUP", ONE, CLI_IN(history) | CLI_IN(message),                              \
+      "this group's room, or @general")                                                                      \
+    X(with, "--with", NULL, "LOGIN", ONE, CLI_IN(post) | CLI_IN(follow) | CLI_IN(chat) | CLI_IN(history),    \
+      "use only the direct conversation with this user")                                                     \
     X(count, "--count", "-n", "N", ONE, CLI_IN(follow), "exit after N messages")                             \
     X(since, "--since", NULL, "TIME", ONE, CLI_IN(follow) | CLI_IN(chat),                                    \
       "first replay messages since a time ago, such as 5m, or a cursor")                                     \
@@ -137,6 +141,27 @@
       "token add: may act for the members of GROUP")                                                         \
     X(act_for_everyone, "--act-for-everyone", NULL, NULL, NONE, CLI_IN(admin),                               \
       "token add: may act for all users except admins")                                                      \
+    X(key, "--key", NULL, "KEY", ONE, CLI_IN(post),                                                          \
+      "store the message only once for this key, and print its ID")                                          \
+    X(as, "--as", NULL, "LOGIN", ONE, CLI_IN(post),                                                          \
+      "post for this user, with an admin token that has --act-for")                                          \
+    X(search, "--search", NULL, "WORDS", ONE, CLI_IN(history),                                               \
+      "only messages that contain all of these words")                                                       \
+    X(before, "--before", NULL, "ID", ONE, CLI_IN(history), "only messages older than this one")             \
+    X(after, "--after", NULL, "ID", ONE, CLI_IN(history),                                                    \
+      "read forwards from this message; 0 is the beginning")                                                 \
+    X(limit, "--limit", NULL, "N", ONE, CLI_IN(history), "print at most N messages")                         \
+    X(unread, "--unread", NULL, NULL, NONE, CLI_IN(history), "read forwards from your read marker")          \
+    X(mark_read, "--mark-read", NULL, NULL, NONE, CLI_IN(history),                                           \
+      "move your read marker to the last printed message")                                                   \
+    X(by, "--by", NULL, "LOGIN", ONE, CLI_IN(message), "purge: the author's login or UUID")                  \
+    X(online, "--online", NULL, NULL, NONE, CLI_IN(group), "list GROUP: only the members who are online")    \
+    X(keep_history, "--history", NULL, "yes|no", ONE, CLI_IN(group),                                         \
+      "options: store messages, or only deliver them live")                                                  \
+    X(past, "--past", NULL, "joined|all", ONE, CLI_IN(group),                                                \
+      "options: whether members see messages from before they joined")                                       \
+    X(max_age, "--max-age", NULL, "TIME", ONE, CLI_IN(group),                                                \
+      "options: delete messages after TIME, such as 90d, or default")                                        \
     X(ttl, "--ttl", NULL, "TIME", ONE, CLI_IN(token), "the token's lifetime, at most 24h (1h)")              \
     X(help, "--help", "-h", NULL, NONE, CLI_IN_ALL, "print this help, or a command's help after its name")   \
     X(version, "--version", NULL, NULL, NONE, CLI_IN_ALL, "print the version")

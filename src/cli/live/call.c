@@ -9,6 +9,7 @@
 #include "cli/local/saved.h"
 #include "cli/signals.h"
 #include "client/where.h"
+#include "wire/message_change.h"
 
 #include <errno.h>
 #include <poll.h>
@@ -154,9 +155,11 @@ bool call_open(struct live_call *call, struct args *args, const struct call_plan
     static const int signals[] = {SIGINT, SIGTERM, SIGHUP, SIGWINCH, SIGTSTP, SIGCONT};
     const char *servers[ARGS_SERVERS];
     char error[512];
+    // A group is filtered out of all the user's groups, so that the command can wait until the user joins it.
+    bool is_group = args->to && strcmp(args->to, GENERAL_ALIAS) != 0;
     *call = (struct live_call){.args = args,
                                .registers = plan->registers,
-                               .room.args = plan->hears && args->to ? args : NULL,
+                               .room.args = plan->hears && is_group ? args : NULL,
                                .signals = -1};
     *outcome = find_secret(args, plan->registers);
     if (*outcome != EXIT_DONE) return false;
@@ -184,7 +187,9 @@ bool call_open(struct live_call *call, struct args *args, const struct call_plan
                            : HERALD_TLS_OFF,
         .ca_file = args->ca,
         .since = since.data,
-        .rooms = args->to != NULL,
+        .to = plan->hears && !is_group ? args->to : NULL,
+        .with = plan->hears ? args->with : NULL,
+        .updates = args->to || args->with,
     };
     call->session = herald_open(&options, error, sizeof error);
     buf_free(&since);
@@ -220,6 +225,10 @@ static void end_late(struct herald_event *event) {
                                    .origin = "",
                                    .room = "",
                                    .code = "",
+                                   .with = "",
+                                   .room_uuid = "",
+                                   .author = "",
+                                   .key = "",
                                    .text = "the server did not close the connection after logout"};
 }
 
@@ -347,7 +356,9 @@ void call_leave(struct live_call *call, uint64_t patience_ms) {
 
 static void advise_refused(const struct live_call *call, const char *text) {
     const struct args *args = call->args;
-    if (call->logged_in && strstr(text, "may not speak"))
+    if (!call->logged_in && (args->with || args->to) && strstr(text, "with that name"))
+        say("herald rooms --user LOGIN lists a user's rooms");
+    else if (call->logged_in && strstr(text, "may not speak"))
         say("posting to the public stream is restricted; to post to one of your rooms: herald %s -u USER "
             "--to GROUP",
             args->command == CLI_post ? "post" : "chat");
@@ -394,9 +405,10 @@ enum exits call_outcome(const struct live_call *call, const struct herald_event 
         return EXIT_REFUSED;
     case HERALD_UNREACHABLE:
         say("%s", ended->text);
-        if (call->args->to &&
+        if ((call->args->to || call->args->with) &&
             (strstr(ended->text, "does not support rooms") || strstr(ended->text, "confirm room support"))) {
-            say("--to needs a newer heraldd; name another server with --server HOST:PORT");
+            say("%s needs a newer heraldd; name another server with --server HOST:PORT",
+                call->args->to ? "--to" : "--with");
             return EXIT_UNREACHABLE;
         }
         advise_stranger(call, ended->text);

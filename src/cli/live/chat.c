@@ -37,6 +37,7 @@
 #define PASTE_MS 20 // what comes so soon behind a line was not typed
 
 #define CONTROL_L 0x0C
+#define EDIT      "/edit "
 
 struct chat {
     struct live_call call;
@@ -60,6 +61,8 @@ struct chat {
     unsigned owed; // lines that were posted, and are not heard back yet
     struct buf line, plain, scratch;
     struct recent said;
+    uint64_t read_id; // the last message that was shown and is not marked as read yet, or 0
+    char room_uuid[UUID_TEXT_SIZE];
 };
 
 // --- what is shown --------------------------------------------------------------------------------------
@@ -68,17 +71,33 @@ static bool is_own(const struct chat *chat, const char *user) {
     return strcasecmp(user, chat->args->user ? chat->args->user : LOGIN_ANONYMOUS) == 0;
 }
 
+// Formats a message into chat->line, and without colours into chat->plain. Returns false if out of memory.
+static bool format(struct chat *chat, const struct shown *shown, int64_t said_ms, const char *suffix) {
+    int64_t now = clock_wall_ms();
+    chat->line.len = chat->plain.len = 0;
+    return !display_line(shown, said_ms, now, COLUMNS, chat->colours, &chat->line) &&
+           !display_line(shown, said_ms, now, COLUMNS, false, &chat->plain) &&
+           !buf_append_text(&chat->line, suffix) && !buf_append_text(&chat->plain, suffix);
+}
+
+// Prints a message. An edit replaces the line of the original, if the original was shown.
 static void print_activity(struct chat *chat, const struct herald_event *event) {
     struct shown shown;
-    int64_t now = clock_wall_ms(), said = event->at_ms ? (int64_t)event->at_ms : now;
-    chat->line.len = chat->plain.len = 0;
+    bool edited = event->kind == HERALD_EDITED;
+    size_t at = edited ? recent_find(&chat->said, event) : RECENT_KEPT;
+    int64_t said = event->at_ms ? (int64_t)event->at_ms : clock_wall_ms();
+    if (at != RECENT_KEPT) said = chat->said.of[at].said_ms;
     if (display_activity(chat->display, (struct str){event->json, event->json_len}, str_of(event->user), said,
                          &shown) ||
-        display_line(&shown, said, now, COLUMNS, chat->colours, &chat->line) ||
-        display_line(&shown, said, now, COLUMNS, false, &chat->plain))
+        !format(chat, &shown, said, edited ? " (edited)" : ""))
         return;
-    size_t at = recent_note(&chat->said, event, shown.who, said, chat->screen.kept_count);
-    chat->said.of[at].own = is_own(chat, event->user);
+    if (at != RECENT_KEPT) {
+        (void)screen_change(&chat->screen, chat->said.of[at].line, buf_str(&chat->line),
+                            plain_width(buf_str(&chat->plain)));
+        return;
+    }
+    at = recent_note(&chat->said, event, shown.who, said, chat->screen.kept_count);
+    chat->said.of[at].own = !edited && is_own(chat, event->user);
     screen_print(&chat->screen, buf_str(&chat->line), plain_width(buf_str(&chat->plain)));
 }
 
@@ -112,10 +131,7 @@ static void print_gone(struct chat *chat, const struct herald_event *event) {
     size_t at = recent_find(&chat->said, event);
     if (at == RECENT_KEPT) return;
     const struct shown shown = {.who = str_of(chat->said.of[at].who), .what = STR("[deleted]")};
-    chat->line.len = chat->plain.len = 0;
-    if (display_line(&shown, chat->said.of[at].said_ms, now, COLUMNS, chat->colours, &chat->line) ||
-        display_line(&shown, chat->said.of[at].said_ms, now, COLUMNS, false, &chat->plain))
-        return;
+    if (!format(chat, &shown, chat->said.of[at].said_ms, "")) return;
     (void)screen_change(&chat->screen, chat->said.of[at].line, buf_str(&chat->line),
                         plain_width(buf_str(&chat->plain)));
     if (!chat->said.of[at].asked) return;
@@ -127,16 +143,17 @@ static void print_gone(struct chat *chat, const struct herald_event *event) {
 static void print_kept(struct chat *chat, const struct herald_event *event) {
     size_t at = recent_find(&chat->said, event);
     if (at != RECENT_KEPT) chat->said.of[at].asked = false;
-    print_about(chat, "not deleted: ", event->text, "");
+    print_about(chat, event->code[0] ? "not edited: " : "not deleted: ", event->text, "");
 }
 
 static void show_status(struct chat *chat) {
     const char *user = chat->args->user ? chat->args->user : LOGIN_ANONYMOUS;
-    const char *room = chat->args->to;
+    const char *room = chat->args->to ? chat->args->to : chat->args->with;
+    const char *word = chat->args->to ? " in " : " with ";
     const char *state = chat->quits ? "leaving" : "not connected";
     size_t unsent = herald_unsent(chat->call.session);
     chat->scratch.len = chat->plain.len = 0;
-    int status = buf_printf(&chat->scratch, "%s | %s%s%s | ", chat->call.server, user, room ? " in " : "",
+    int status = buf_printf(&chat->scratch, "%s | %s%s%s | ", chat->call.server, user, room ? word : "",
                             room ? room : "");
     if (!status && chat->connected && !chat->quits)
         status = buf_printf(&chat->scratch, "%u ms", chat->call.latency_ms);
@@ -176,6 +193,7 @@ static void take_event(struct chat *chat, const struct herald_event *event) {
         note_heard(chat, event->user);
         print_activity(chat, event);
         break;
+    case HERALD_EDITED: print_activity(chat, event); break;
     case HERALD_GONE: print_gone(chat, event); break;
     case HERALD_KEPT: print_kept(chat, event); break;
     case HERALD_LOGGED_IN:
@@ -216,7 +234,15 @@ static void take_events(struct chat *chat) {
         take_event(chat, &event);
         if (chat->screen.is_on) print_news(chat);
         call_shown(&chat->call, event.cursor);
+        if (event.kind == HERALD_ACTIVITY && event.id > 0) {
+            chat->read_id = event.id;
+            (void)str_copy(str_of(event.room_uuid), chat->room_uuid, sizeof chat->room_uuid);
+        }
     }
+    const char *uuid = chat->room_uuid, *with = chat->args->with;
+    if (chat->read_id > 0 &&
+        herald_mark_read(chat->call.session, with ? NULL : uuid, with ? uuid : NULL, chat->read_id) == 0)
+        chat->read_id = 0;
 }
 
 // Stops as Ctrl-Z asks, and goes on when the shell says so.
@@ -352,6 +378,7 @@ static void help(struct chat *chat) {
     static const char *const lines[] = {
         "type a message and press Enter to post it; a JSON object is posted unchanged",
         "/undo: delete your last message; repeat to delete earlier messages",
+        "/edit TEXT: replace your last message in a room",
         "/quit: exit (also Ctrl-C, or Ctrl-D on an empty line)",
         "/help: show this help",
         "//text: post a message that begins with /",
@@ -380,6 +407,21 @@ static void undo(struct chat *chat) {
         chat->said.of[at].asked = true;
 }
 
+static void edit(struct chat *chat, struct str text) {
+    size_t at = recent_last(&chat->said);
+    chat->scratch.len = 0;
+    if (note_is_blank(text) || (!chat->args->to && !chat->args->with))
+        print_own(chat, "not edited: /edit needs the new text, and works only in a room");
+    else if (chat->owed > 0 || chat->held_count > 0)
+        print_own(chat, "not edited: the message is still being sent; try again in a moment");
+    else if (at == RECENT_KEPT)
+        print_own(chat, "you have no message to edit here; herald chat --since 1h loads earlier messages");
+    else if (note_write(&chat->scratch, text, chat->args->user, chat->said.of[at].said_ms) ||
+             herald_edit(chat->call.session, chat->said.of[at].origin, chat->said.of[at].number,
+                         chat->scratch.data, chat->scratch.len))
+        print_about(chat, "not edited: ", herald_error(chat->call.session), "");
+}
+
 static void keep(struct chat *chat, struct str line) {
     typing_remember(chat->typing, line);
     history_add(line);
@@ -406,6 +448,10 @@ static void take_line(struct chat *chat, struct str line) {
     keep(chat, line);
     if (str_equal_text(line, "/undo"))
         undo(chat);
+    else if (str_equal_text(line, "/edit"))
+        edit(chat, STR(""));
+    else if (line.len >= strlen(EDIT) && memcmp(line.ptr, EDIT, strlen(EDIT)) == 0)
+        edit(chat, (struct str){line.ptr + strlen(EDIT), line.len - strlen(EDIT)});
     else if (str_equal_text(line, "/quit"))
         chat->quits = true;
     else if (str_equal_text(line, "/help"))
@@ -457,6 +503,7 @@ static enum exits converse(struct chat *chat) {
     screen_enter(&chat->screen);
     if (chat->args->to)
         print_about(chat, "this is the room ", chat->args->to, ": only its members receive these messages");
+    if (chat->args->with) print_about(chat, "these are direct messages with ", chat->args->with, "");
     print_own(chat, "/help lists the commands, /quit exits");
     print_news(chat);
     while (!chat->quits && !chat->ended && typing_line(chat->typing, &line)) take_line(chat, buf_str(&line));

@@ -159,6 +159,28 @@ static int print_gone(struct follower *follow, const struct herald_event *event)
     return display_line(&shown, now, now, 0, follow->colours, out) || buf_append_text(out, "\n") ? -1 : 0;
 }
 
+// Prints the new content on a line of its own. For a program, it is an Activity Streams Update.
+static int print_edited(struct follower *follow, const struct herald_event *event) {
+    struct buf *out = &follow->outlet.pending;
+    const struct str json = {event->json, event->json_len};
+    char name[256];
+    struct shown shown;
+    int64_t now = clock_wall_ms(), edited = event->at_ms ? (int64_t)event->at_ms : now;
+    if (follow->args->json) {
+        (void)snprintf(name, sizeof name, "/v1/activities/%.200s/%" PRIu64, event->origin, event->number);
+        return buf_append_text(out, "{\"type\":\"Update\",\"target\":") ||
+                       value_write_text(out, str_of(name)) || buf_append_text(out, ",\"object\":") ||
+                       buf_append_str(out, json) || buf_append_text(out, "}\n")
+                   ? -1
+                   : 0;
+    }
+    return display_activity(follow->display, json, str_of(event->user), edited, &shown) ||
+                   display_line(&shown, edited, now, follow->terminal ? COLUMNS : 0, follow->colours, out) ||
+                   buf_append_text(out, " (edited)\n")
+               ? -1
+               : 0;
+}
+
 static void take_activity(struct follower *follow, const struct herald_event *event) {
     const struct args *args = follow->args;
     if (print_line(follow, event)) {
@@ -181,7 +203,12 @@ static void take_registered(const struct args *args) {
 static void take_login(struct follower *follow, const char *server) {
     const struct args *args = follow->args;
     say("logged in as %s at %s%s%s", args->user ? args->user : LOGIN_ANONYMOUS, server,
-        args->to ? ", for the room " : "", args->to ? args->to : "");
+        args->to     ? ", for the room "
+        : args->with ? ", for messages with "
+                     : "",
+        args->to     ? args->to
+        : args->with ? args->with
+                     : "");
     follow->apart = false;
     if (follow->entered) return;
     follow->entered = true;
@@ -196,6 +223,9 @@ static void take_event(struct follower *follow, const struct herald_event *event
     case HERALD_ACTIVITY: take_activity(follow, event); break;
     case HERALD_GONE:
         if (print_gone(follow, event)) say("out of memory");
+        break;
+    case HERALD_EDITED:
+        if (print_edited(follow, event)) say("out of memory");
         break;
     case HERALD_REGISTERED: take_registered(args); break;
     case HERALD_LOGGED_IN: take_login(follow, event->server); break;

@@ -15,13 +15,30 @@ int note_write(struct buf *out, struct str text, const char *user, int64_t now_m
     if (buf_append_text(out, "{\"@context\":\"https://www.w3.org/ns/activitystreams\",\"type\":\"Create\","
                              "\"actor\":{\"type\":\"Person\",\"name\":") == 0 &&
         value_write_text(out, str_of(user ? user : LOGIN_ANONYMOUS)) == 0 &&
-        buf_printf(out, "},\"published\":\"%s\",", published) == 0 &&
+        buf_append_text(out, "},") == 0 &&
+        (now_ms == 0 || buf_printf(out, "\"published\":\"%s\",", published) == 0) &&
         buf_append_text(out, "\"object\":{\"type\":\"Note\",\"mediaType\":\"text/plain\",\"content\":") ==
             0 &&
         value_write_text(out, text) == 0 && buf_append_text(out, "}}") == 0)
         return 0;
     buf_truncate(out, start);
     return -1;
+}
+
+int note_write_words(struct buf *out, const struct args *args, size_t first, const char *user,
+                     int64_t now_ms) {
+    struct buf text = {0}, mended = {0};
+    int status = 0;
+    for (size_t i = first; i < args->word_count && !status; i++)
+        status = (i > first && buf_append_text(&text, " ")) || buf_append_text(&text, args->words[i]);
+    if (!status && !text_is_utf8(buf_str(&text))) {
+        say("the text is not valid UTF-8; invalid bytes are replaced with \xEF\xBF\xBD");
+        status = note_mend(&mended, buf_str(&text));
+    }
+    if (!status) status = note_write(out, buf_str(mended.len > 0 ? &mended : &text), user, now_ms);
+    buf_free(&text);
+    buf_free(&mended);
+    return status ? -1 : 0;
 }
 
 int note_mend(struct buf *out, struct str text) {
@@ -49,8 +66,9 @@ int note_publish(herald *session, struct str line, const struct args *args, bool
         if (note_write(scratch, line, args->user, clock_wall_ms())) return -1;
         line = buf_str(scratch);
     }
-    return args->to ? herald_publish_to(session, args->to, line.ptr, line.len)
-                    : herald_publish(session, line.ptr, line.len);
+    if (!args->to && !args->with) return herald_publish(session, line.ptr, line.len);
+    return herald_publish_keyed(session, args->to, args->with, args_listed(args, CLI_OPTION_key), line.ptr,
+                                line.len);
 }
 
 // --- what was meant to be JSON -----------------------------------------------------------------------------

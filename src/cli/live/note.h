@@ -8,8 +8,13 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-// Appends an Activity Streams 2.0 Create of a Note, plain text, by `user`. -1: memory is out.
+// Appends an Activity Streams 2.0 Create of a Note, plain text, by `user`. With `now_ms` 0 it has no `published`
+// field, so that a repeated command produces the same content. -1: memory is out.
 int note_write(struct buf *out, struct str text, const char *user, int64_t now_ms);
+
+// Appends a note whose text is the arguments from index `first` on. Invalid UTF-8 is reported and replaced.
+int note_write_words(struct buf *out, const struct args *args, size_t first, const char *user,
+                     int64_t now_ms);
 
 // Appends `text` with U+FFFD for each byte that is no UTF-8. -1: memory is out.
 int note_mend(struct buf *out, struct str text);

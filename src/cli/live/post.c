@@ -9,6 +9,7 @@
 #include "cli/live/feed.h"
 #include "cli/live/room.h"
 #include "cli/local/place.h"
+#include "cli/manage/room_messages.h"
 #include "cli/signals.h"
 
 #include <stdlib.h>
@@ -25,8 +26,10 @@ struct post {
     struct args *args;
     struct input_feed feed;
     bool by_lines, interrupted;
-    bool entered, apart;         // at a server; from one, and it was said
-    bool refused;                // the one activity
+    bool entered, apart; // at a server; from one, and it was said
+    bool refused;        // the one activity
+    bool acknowledged;
+    uint64_t id;                 // of the message that was acknowledged last
     const char *cure;            // that was said last
     uint64_t began_ms, shown_ms; // progress
     size_t unsent;
@@ -35,40 +38,39 @@ struct post {
 
 // --- one activity ---------------------------------------------------------------------------------------
 
-static int publish(struct post *post, struct str activity) {
-    return note_publish(post->call.session, activity, post->args, false, NULL);
+// Reads the message from the arguments or from --file. Prints the cause and returns false on failure.
+static bool compose(const struct args *args, const char *user, struct buf *out) {
+    struct err err = {.text = "out of memory"};
+    // A repeat with the same key must have the same content, so a keyed note has no timestamp.
+    int64_t now = args_listed(args, CLI_OPTION_key) ? 0 : clock_wall_ms();
+    int status = args->file ? place_read(args->file, LINES_MOST, 0, out, &err) || decode_whole(out, &err)
+                            : note_write_words(out, args, 0, user, now);
+    if (status) say("%s", err.text);
+    return !status;
 }
 
-static enum exits publish_text(struct post *post) {
-    const struct args *args = post->args;
-    struct buf text = {0};
-    int status = 0;
-    for (size_t i = 0; i < args->word_count && !status; i++)
-        status = (i > 0 && buf_append_text(&text, " ")) || buf_append_text(&text, args->words[i]);
-    if (!status && !text_is_utf8(buf_str(&text))) {
-        say("the text is not valid UTF-8; invalid bytes are replaced with \xEF\xBF\xBD");
-        status = note_mend(&post->feed.mended, buf_str(&text));
-    }
-    struct str words = buf_str(post->feed.mended.len > 0 ? &post->feed.mended : &text);
-    if (!status) status = note_write(&post->feed.scratch, words, args->user, clock_wall_ms());
-    buf_free(&text);
-    if (!status && publish(post, buf_str(&post->feed.scratch)) == 0) return EXIT_DONE;
-    say("%s", status ? "out of memory" : herald_error(post->call.session));
-    return EXIT_REFUSED;
-}
-
-static enum exits publish_file(struct post *post) {
-    struct err err = {0};
+static enum exits publish_one(struct post *post) {
     const char *path = post->args->file;
-    if (place_read(path, LINES_MOST, 0, &post->feed.scratch, &err) ||
-        decode_whole(&post->feed.scratch, &err)) {
-        say("%s", err.text);
-        return EXIT_REFUSED;
-    }
-    if (publish(post, buf_str(&post->feed.scratch)) == 0) return EXIT_DONE;
-    say("%s: %s", path, herald_error(post->call.session));
-    say("the file must contain one JSON message; to post each line: herald post - < %s", path);
+    if (!compose(post->args, post->args->user, &post->feed.scratch)) return EXIT_REFUSED;
+    if (note_publish(post->call.session, buf_str(&post->feed.scratch), post->args, false, NULL) == 0)
+        return EXIT_DONE;
+    say("%s%s%s", path ? path : "", path ? ": " : "", herald_error(post->call.session));
+    if (path) say("the file must contain one JSON message; to post each line: herald post - < %s", path);
     return EXIT_REFUSED;
+}
+
+// Implements --as, which only the HTTP API supports.
+static enum exits post_for_user(struct args *args, const char *user) {
+    struct buf activity = {0};
+    if (!args->to || args->user || args->secret_option || args->secret_file) {
+        say("--as: needs --to GROUP and an admin token, and takes no user or password");
+        return EXIT_USAGE;
+    }
+    enum exits outcome = compose(args, user, &activity)
+                             ? message_post_as(args, user, decode_unmarked(buf_str(&activity)))
+                             : EXIT_REFUSED;
+    buf_free(&activity);
+    return outcome;
 }
 
 // --- waiting --------------------------------------------------------------------------------------------
@@ -135,7 +137,7 @@ static void left_out(struct post *post, const struct herald_event *event) {
     if (post->by_lines)
         feed_left_out(&post->feed, event);
     else
-        say("not posted to %s: %s", event->room, event->text);
+        say("not posted to %s: %s", event->with[0] ? event->with : event->room, event->text);
     const char *cure = room_cure(event);
     if (cure && cure != post->cure) say("%s", cure);
     post->cure = cure;
@@ -149,6 +151,11 @@ static void run(struct post *post, struct herald_event *ended) {
             if (ended->kind == HERALD_LOGGED_IN) post->entered = true, post->apart = false;
             // Our own among them: a server that takes little at a time says so by what it sends back.
             if (ended->kind == HERALD_ACTIVITY) post->moved_ms = clock_monotonic_ms();
+            if (ended->kind == HERALD_STORED) {
+                post->acknowledged = true;
+                post->id = ended->id;
+                post->moved_ms = clock_monotonic_ms();
+            }
             if (ended->kind == HERALD_LOST) lost(post, ended);
             if (ended->kind == HERALD_LEFT_OUT) left_out(post, ended);
         }
@@ -163,7 +170,13 @@ static enum exits conclude(struct post *post, const struct herald_event *ended) 
     unsigned long long lines = (unsigned long long)post->feed.lines.number;
     if (post->refused) return EXIT_REFUSED;
     enum exits outcome = call_outcome(&post->call, ended);
-    if (outcome == EXIT_UNKNOWN)
+    bool keyed = args_listed(post->args, CLI_OPTION_key) != NULL;
+    if (keyed && post->acknowledged) return message_print_id(post->id);
+    if (keyed && outcome == EXIT_DONE)
+        say("the message was posted, but this server ignores --key; upgrade heraldd to prevent duplicates");
+    if (keyed && outcome == EXIT_UNKNOWN)
+        say("run the same command again; a server that stores messages posts it only once");
+    else if (outcome == EXIT_UNKNOWN)
         say("check with herald follow --since 5m which messages arrived, and post the others again");
     if (outcome == EXIT_UNKNOWN && post->by_lines) say("%llu lines were read", lines);
     if (outcome == EXIT_UNREACHABLE && post->by_lines && post->call.logged_in)
@@ -174,7 +187,8 @@ static enum exits conclude(struct post *post, const struct herald_event *ended) 
     else if (post->interrupted)
         say("interrupted: %llu lines were posted", (unsigned long long)post->feed.posted);
     else if (post->feed.missing > 0)
-        say(post->args->to && post->feed.posted == 0 ? "nothing was posted" : "all other lines were posted");
+        say((post->args->to || post->args->with) && post->feed.posted == 0 ? "nothing was posted"
+                                                                           : "all other lines were posted");
     else
         return EXIT_DONE;
     return EXIT_REFUSED;
@@ -187,7 +201,7 @@ static enum exits post_all(struct post *post) {
     if (!call_open(&post->call, post->args, &plan, &outcome)) return outcome;
     post->began_ms = post->moved_ms = clock_monotonic_ms();
     if (!post->by_lines) feed_stop(&post->feed);
-    if (!post->by_lines) outcome = post->args->file ? publish_file(post) : publish_text(post);
+    if (!post->by_lines) outcome = publish_one(post);
     if (outcome == EXIT_DONE) {
         run(post, &ended);
         hide_progress(post);
@@ -205,6 +219,20 @@ enum exits post_run(struct args *args) {
     }
     if (args->raw && !by_lines) {
         say("--raw: applies only to lines from standard input: herald post --raw -");
+        return EXIT_USAGE;
+    }
+    const char *key = args_listed(args, CLI_OPTION_key), *user = args_listed(args, CLI_OPTION_as);
+    if (by_lines && (key || user)) {
+        say("%s: applies to one message; give a text or --file FILE", key ? "--key" : "--as");
+        return EXIT_USAGE;
+    }
+    if (key && ((!args->to && !args->with) || !message_key_is_valid(key))) {
+        say("--key: needs --to or --with, and 1 to 255 printable ASCII characters without spaces or quotes");
+        return EXIT_USAGE;
+    }
+    if (user) return post_for_user(args, user);
+    if (args->token_file) {
+        say("--token-file: applies only to --as; to post as yourself, use --user");
         return EXIT_USAGE;
     }
     struct post *post = calloc(1, sizeof *post);

@@ -171,10 +171,12 @@ void room_sift(struct room_watch *room, struct herald_event *event) {
     if (event->kind == HERALD_LEFT_OUT && strcmp(event->code, "group_absent") == 0 && room->uuid[0] &&
         !room->absent && is_this(args, str_of(event->room)))
         (void)look(room);
-    if (event->kind == HERALD_ACTIVITY && event->room[0] && !is_this(args, str_of(event->room)))
+    if ((event->kind == HERALD_ACTIVITY || event->kind == HERALD_EDITED) && event->room[0] &&
+        !is_this(args, str_of(event->room)))
         take_other(room, event->room);
     if (event->kind == HERALD_MISSED ||
-        (event->kind == HERALD_ACTIVITY && !is_this(args, str_of(event->room))) ||
+        ((event->kind == HERALD_ACTIVITY || event->kind == HERALD_EDITED) &&
+         !is_this(args, str_of(event->room))) ||
         (event->kind == HERALD_GONE && !is_of_rooms(event->origin)))
         event->kind = HERALD_PLACE;
 }

@@ -21,7 +21,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define DEPTH       32
+#define DEPTH       1024 // A page of history nests whole messages.
 #define PAUSE_FIRST 250u // ms
 
 // --- servers that nobody vouches for --------------------------------------------------------------------
@@ -275,6 +275,14 @@ void api_fill(const struct api *api, struct ask *ask, const char *method, const 
     append_encoded(ask->path, tail);
 }
 
+void api_add_parameter(struct ask *ask, const char *name, const char *value) {
+    size_t len = strlen(ask->path);
+    if (value == NULL) return;
+    (void)snprintf(ask->path + len, sizeof ask->path - len, "%c%s=", strchr(ask->path, '?') ? '&' : '?',
+                   name);
+    append_encoded(ask->path, str_of(value));
+}
+
 bool api_wait(struct api *api, struct ask *ask) {
     if (api->failed_sign_in.method != NULL) {
         ask_fini(ask);
@@ -459,6 +467,9 @@ static void say_next(const struct api *api, const struct ask *ask) {
         say("use an admin's --user LOGIN, or --data DIR on the server's machine");
     // An admin token does not help with these refusals.
     bool needs_person = api->args->command == CLI_app || (api->args->command == CLI_cluster && api->is_token);
+    needs_person |=
+        (CLI_IN(rooms) | CLI_IN(history) | CLI_IN(message) | CLI_IN(post)) & (1u << api->args->command) &&
+        ask->status == 403;
     if (needs_person && !str_equal_text(code, "credentials_wrong") &&
         (ask->status == 401 || ask->status == 403))
         return;

@@ -67,6 +67,8 @@ bool api_knows_groups(struct api *api);
 
 // An ask of this command's patience. `tail` is percent-encoded and put behind `path`.
 void api_fill(const struct api *api, struct ask *ask, const char *method, const char *path, struct str tail);
+// Adds a query parameter to the path of a request that api_fill has prepared. A NULL value adds nothing.
+void api_add_parameter(struct ask *ask, const char *name, const char *value);
 // Asks and waits. DONE: it was answered with 2xx. Otherwise it was said why, and what to do next.
 enum exits api_ask(struct api *api, struct ask *ask);
 // The same without a word: answered, with any status, or interrupted. For those that ask more than once.

@@ -21,8 +21,7 @@
 // --- collecting responses ---------------------------------------------------------------------------------
 
 bool discover_read(const struct args *args, const struct beacon *answer, bool here, struct find *find) {
-    bool http = CLI_IN_HTTP & (1u << args->command),
-         seals = !here || args->fingerprint || (http && args->tls);
+    bool http = args_uses_http(args), seals = !here || args->fingerprint || (http && args->tls);
     char url[KNOWN_NODES_URL_SIZE], host[ADDRESS_HOST_MAX + 1];
     const char *at = http ? answer->http : answer->stream, *teller = !here   ? "https://0.0.0.0"
                                                                      : seals ? "https://127.0.0.1"

@@ -8,6 +8,8 @@
 #include "base/uuid.h"
 #include "cli/manage/pages.h"
 #include "cli/plain.h"
+#include "wire/json_writer.h"
+#include "wire/message_change.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -46,6 +48,10 @@ static enum exits take_uuid(struct api *api, const struct ask *ask, char uuid[64
 static int find_group(struct talk *talk, const char *name, char uuid[64]) {
     struct ask ask;
     int found = -1;
+    if (strcmp(name, GENERAL_ALIAS) == 0) {
+        uuid_format(&room_general, uuid);
+        return 1;
+    }
     api_fill(&talk->api, &ask, "GET", GROUPS "?name=", str_of(name));
     if (api_wait(&talk->api, &ask) && ask.end == ASK_ANSWERED && ask.status == 404)
         found = 0;
@@ -124,14 +130,18 @@ static int add_row(void *context, struct buf *out, const struct value *thing) {
                      : plain_append(out, value_member_text(thing, args->word_count > 1 ? "login" : "name"));
     if (!status && !args->json && value_is_true(value_member(thing, "muted")))
         status = buf_append_text(out, " (muted)");
+    if (!status && !args->json && value_is_true(value_member(thing, "moderator")))
+        status = buf_append_text(out, " (moderator)");
     return status || buf_append_text(out, "\n") ? -1 : 0;
 }
 
 static enum exits list(struct talk *talk) {
     bool members = talk->api.args->word_count > 1;
-    char path[128] = GROUPS "?" PAGES_LIMIT;
+    char path[160] = GROUPS "?" PAGES_LIMIT;
     if (members && need_group(talk) != EXIT_DONE) return EXIT_REFUSED;
-    if (members) (void)snprintf(path, sizeof path, GROUPS "/%s/members?" PAGES_LIMIT, talk->uuid);
+    if (members)
+        (void)snprintf(path, sizeof path, GROUPS "/%s/members?%s" PAGES_LIMIT, talk->uuid,
+                       args_listed(talk->api.args, CLI_OPTION_online) ? "online=true&" : "");
     const struct pages pages = {.api = &talk->api,
                                 .path = path,
                                 .things = members ? "members" : "groups",
@@ -175,7 +185,10 @@ static enum exits change_member(struct talk *talk, const char *login, const stru
     enum exits outcome = api_ask(&talk->api, &ask);
     if (outcome == EXIT_DONE) outcome = take_uuid(&talk->api, &ask, uuid);
     ask_fini(&ask);
-    if (outcome == EXIT_DONE && deed->of_members) outcome = need_member(talk, login, uuid);
+    // A moderator's request never adds a member, and everybody is a member of General.
+    if (outcome == EXIT_DONE && deed->of_members && talk->api.is_admin &&
+        strcmp(talk->api.args->words[1], GENERAL_ALIAS) != 0)
+        outcome = need_member(talk, login, uuid);
     if (outcome != EXIT_DONE) return outcome;
     (void)snprintf(path, sizeof path, GROUPS "/%s/members/%s", talk->uuid, uuid);
     if (deed->body && buf_append_text(&body, deed->body)) return out_of_memory();
@@ -212,6 +225,7 @@ static enum exits add(struct talk *talk) {
 
 static enum exits change_within(struct talk *talk, const struct deed *deed) {
     enum exits outcome = need_group(talk);
+    if (outcome == EXIT_DONE && deed->of_members) outcome = api_find_admin(&talk->api, talk->api.args->user);
     return outcome == EXIT_DONE ? change_members(talk, deed) : outcome;
 }
 
@@ -225,6 +239,71 @@ static enum exits mute(struct talk *talk) {
 
 static enum exits unmute(struct talk *talk) {
     return change_within(talk, &(struct deed){"{\"muted\":false}", true, "is not muted", "\"muted\":false"});
+}
+
+static enum exits promote(struct talk *talk) {
+    return change_within(
+        talk, &(struct deed){"{\"moderator\":true}", true, "is a moderator", "\"moderator\":true"});
+}
+
+static enum exits demote(struct talk *talk) {
+    return change_within(
+        talk, &(struct deed){"{\"moderator\":false}", true, "is not a moderator", "\"moderator\":false"});
+}
+
+static enum exits print_options(struct talk *talk, const struct value *group) {
+    struct buf line = {0};
+    struct str age = value_member_text(group, "max_age");
+    if (group == NULL) return EXIT_REFUSED;
+    if (value_member(group, "history") == NULL) {
+        say("this server does not store room messages; upgrade heraldd");
+        return EXIT_REFUSED;
+    }
+    int status = talk->api.args->json
+                     ? value_write(talk->api.parser, group, &line)
+                     : plain_append(&line, value_member_text(group, "name")) ||
+                           buf_printf(&line, ": history %s",
+                                      value_is_true(value_member(group, "history")) ? "yes" : "no") ||
+                           plain_append_after(&line, ", past ", value_member_text(group, "past")) ||
+                           plain_append_after(&line, ", max age ", age.len > 0 ? age : STR("default"));
+    bool shown = api_print(&line, status);
+    buf_free(&line);
+    return shown ? EXIT_DONE : EXIT_REFUSED;
+}
+
+// Changes the room options that were given, if any, and prints all of them.
+static enum exits options(struct talk *talk) {
+    const struct args *args = talk->api.args;
+    const char *history = args_listed(args, CLI_OPTION_keep_history),
+               *past = args_listed(args, CLI_OPTION_past), *age = args_listed(args, CLI_OPTION_max_age);
+    struct ask ask = {0};
+    struct buf body = {0};
+    char path[128];
+    if (history != NULL && strcmp(history, "yes") != 0 && strcmp(history, "no") != 0) {
+        say("--history: must be yes or no");
+        return EXIT_USAGE;
+    }
+    enum exits outcome = need_group(talk);
+    if (outcome != EXIT_DONE) return outcome;
+    (void)snprintf(path, sizeof path, GROUPS "/%s", talk->uuid);
+    struct json_writer json = json_begin(&body);
+    json_begin_object(&json, NULL);
+    if (history != NULL) json_put_bool(&json, "history", strcmp(history, "yes") == 0);
+    if (past != NULL) json_put_text(&json, "past", past);
+    if (age != NULL) json_put_text(&json, "max_age", strcmp(age, "default") == 0 ? NULL : age);
+    json_end_object(&json);
+    if (json_end(&json) != 0) {
+        outcome = out_of_memory();
+    } else if (args->listed_count > 0) {
+        outcome = send(talk, "PATCH", path, &body, &ask);
+    } else {
+        api_fill(&talk->api, &ask, "GET", path, (struct str){0});
+        outcome = api_ask(&talk->api, &ask);
+    }
+    if (outcome == EXIT_DONE) outcome = print_options(talk, api_value(&talk->api, &ask));
+    ask_fini(&ask);
+    buf_free(&body);
+    return outcome;
 }
 
 // Prints who can post in the group's room. Posting can be limited to the members of a second group (the
@@ -315,6 +394,9 @@ static const struct action {
     {"mute", 3, SIZE_MAX, mute},
     {"unmute", 3, SIZE_MAX, unmute},
     {"speakers", 2, 3, speakers},
+    {"promote", 3, SIZE_MAX, promote},
+    {"demote", 3, SIZE_MAX, demote},
+    {"options", 2, 2, options},
 };
 
 enum exits group_run(struct args *args) {
@@ -327,6 +409,13 @@ enum exits group_run(struct args *args) {
             action = &actions[i];
     if (!action) {
         say("use: herald group %s", cli_command(CLI_group)->words);
+        return EXIT_USAGE;
+    }
+    for (size_t i = 0; i < args->listed_count; i++) {
+        bool online = args->listed[i].option == CLI_OPTION_online;
+        if (online ? action->run == list && args->word_count == 2 : action->run == options) continue;
+        say("%s: applies only to herald group %s GROUP", cli_option(args->listed[i].option)->long_form,
+            online ? "list" : "options");
         return EXIT_USAGE;
     }
     if (!api_open(&talk.api, args, &outcome)) return outcome;

@@ -1,4 +1,5 @@
 // The command line of the commands for identities: the course's forms, servers as URLs, passwords.
+#include "cli/habits.h"
 #include "parsing.h"
 
 #include "cli/commands.h"

@@ -1,0 +1,222 @@
+// `herald history`: prints, searches and exports stored room messages, oldest first.
+//
+// To print the latest N messages, a first pass pages backwards only to find where they begin. The output is
+// then read forwards like an export, so memory use never exceeds one page.
+#include "base/clock.h"
+#include "cli/live/display.h"
+#include "cli/manage/room_messages.h"
+#include "cli/plain.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+#define DEFAULT_LIMIT 100
+#define PAGE_MAX      1000
+#define SEARCH_MAX    256 // bytes; more would not fit in the URL beside the room's name
+#define NONE          UINT64_MAX
+
+struct history_reader {
+    struct api api;
+    struct display *display;
+    uint64_t after, before, limit; // NONE if there is no such bound
+    uint64_t last;                 // the ID of the last printed message, or 0
+    bool has_older, has_newer;     // The limit has cut the output short.
+    bool pipe_closed;              // The reader of standard output has exited.
+    struct buf activity, out;
+};
+
+static uint64_t number_of(const struct value *object, const char *field) {
+    uint64_t number;
+    return text_parse_u64(value_member_text(object, field), &number) ? number : NONE;
+}
+
+static void add_number(struct ask *ask, const char *name, uint64_t number) {
+    char digits[24];
+    (void)snprintf(digits, sizeof digits, "%" PRIu64, number);
+    if (number != NONE) api_add_parameter(ask, name, digits);
+}
+
+static void fill_room(struct api *api, struct ask *ask, const char *method, const char *path) {
+    api_fill(api, ask, method, path, STR(""));
+    api_add_parameter(ask, "to", api->args->to);
+    api_add_parameter(ask, "with", api->args->with);
+}
+
+// Sends the request and releases it. *value lives until the next request.
+static enum exits fetch(struct api *api, struct ask *ask, const struct value **value) {
+    enum exits outcome = api_ask(api, ask);
+    *value = outcome == EXIT_DONE ? api_value(api, ask) : NULL;
+    ask_fini(ask);
+    return outcome == EXIT_DONE && *value == NULL ? EXIT_REFUSED : outcome;
+}
+
+// Fetches the page "before" or "after" *position, and advances *position, to NONE after the last page.
+static enum exits fetch_page(struct api *api, const char *direction, uint64_t *position, uint64_t limit,
+                             const struct value **page) {
+    struct ask ask;
+    fill_room(api, &ask, "GET", "/v1/messages");
+    add_number(&ask, direction, *position);
+    add_number(&ask, "limit", limit < PAGE_MAX ? limit : PAGE_MAX);
+    api_add_parameter(&ask, "q", args_listed(api->args, CLI_OPTION_search));
+    enum exits outcome = fetch(api, &ask, page);
+    uint64_t next = number_of(*page, "next");
+    if (outcome == EXIT_DONE && next != NONE && next == *position) {
+        say("the server returned the same page twice; check that this is a Herald server");
+        return EXIT_REFUSED;
+    }
+    *position = next;
+    return outcome;
+}
+
+// Narrows `after` and `before` to the latest `limit` messages.
+static enum exits find_latest(struct history_reader *reader) {
+    uint64_t position = reader->before, found = 0;
+    reader->after = reader->before = 0;
+    do {
+        const struct value *page, *message;
+        enum exits outcome = fetch_page(&reader->api, "before", &position, reader->limit - found + 1, &page);
+        if (outcome != EXIT_DONE) return outcome;
+        struct value_walk walk = value_walk(value_member(page, "messages"));
+        while ((message = value_next(&walk)) != NULL) {
+            reader->has_older = found == reader->limit;
+            if (reader->has_older) return EXIT_DONE;
+            if (found++ == 0) reader->before = number_of(message, "id") + 1;
+            reader->after = number_of(message, "id") - 1;
+        }
+    } while (position != NONE);
+    return EXIT_DONE;
+}
+
+static enum exits find_marker(struct history_reader *reader) {
+    struct ask ask;
+    const struct value *response;
+    fill_room(&reader->api, &ask, "GET", "/v1/read");
+    enum exits outcome = fetch(&reader->api, &ask, &response);
+    struct value_walk rooms = value_walk(value_member(response, "rooms"));
+    uint64_t marker = number_of(value_next(&rooms), "read");
+    reader->after = marker != NONE ? marker : 0;
+    return outcome;
+}
+
+static enum exits move_marker(struct history_reader *reader) {
+    struct ask ask;
+    char body[48];
+    (void)snprintf(body, sizeof body, "{\"id\":%" PRIu64 "}", reader->last);
+    fill_room(&reader->api, &ask, "PUT", "/v1/read");
+    ask.body = str_of(body);
+    ask.type = "Content-Type: application/json";
+    enum exits outcome = api_ask(&reader->api, &ask);
+    ask_fini(&ask);
+    return outcome;
+}
+
+// Appends "ID [room] TIME author: text". The room appears only if the output can have several rooms.
+static int add_text(struct history_reader *reader, const struct value *message) {
+    const struct args *args = reader->api.args;
+    const struct value *activity = value_member(message, "activity");
+    const char *field = value_member(message, "with") != NULL ? "with" : "to";
+    int64_t at = (int64_t)number_of(message, "at");
+    struct buf *out = &reader->out;
+    struct shown shown;
+    buf_truncate(&reader->activity, 0);
+    if (activity == NULL || buf_printf(out, "%" PRIu64 " ", number_of(message, "id")) != 0) return -1;
+    if (args->to == NULL && args->with == NULL &&
+        (buf_printf(out, "[%s ", field) || plain_append(out, value_member_text(message, field)) ||
+         buf_append_text(out, "] ")))
+        return -1;
+    return value_write(reader->api.parser, activity, &reader->activity) ||
+           display_activity(reader->display, buf_str(&reader->activity),
+                            value_member_text(activity, "authenticated_user"), at, &shown) ||
+           display_line(&shown, at, clock_wall_ms(), 0, false, out) ||
+           (value_member(message, "edited_at") != NULL && buf_append_text(out, " (edited)"));
+}
+
+// Prints the messages of a page that are within the bounds, and sets *done at the first other message.
+static enum exits print_page(struct history_reader *reader, const struct value *page, bool *done) {
+    struct value_walk walk = value_walk(value_member(page, "messages"));
+    const struct value *message;
+    buf_truncate(&reader->out, 0);
+    while ((message = value_next(&walk)) != NULL) {
+        uint64_t id = number_of(message, "id");
+        reader->has_newer = id < reader->before && reader->limit == 0;
+        *done = id >= reader->before || reader->limit == 0;
+        if (*done) break;
+        if ((reader->api.args->json ? value_write(reader->api.parser, message, &reader->out)
+                                    : add_text(reader, message)) ||
+            buf_append_text(&reader->out, "\n")) {
+            say("out of memory");
+            return EXIT_REFUSED;
+        }
+        reader->last = id;
+        if (reader->limit != NONE) reader->limit--;
+    }
+    if (say_raw(STDOUT_FILENO, buf_str(&reader->out)) == 0) return EXIT_DONE;
+    *done = reader->pipe_closed = say_unread();
+    if (!*done) say("cannot write to standard output: %s", strerror(errno));
+    return *done ? EXIT_DONE : EXIT_REFUSED;
+}
+
+static enum exits print_history(struct history_reader *reader) {
+    const struct args *args = reader->api.args;
+    enum exits outcome = EXIT_DONE;
+    if (args_listed(args, CLI_OPTION_unread) != NULL)
+        outcome = find_marker(reader);
+    else if (reader->after == NONE && reader->limit != NONE)
+        outcome = find_latest(reader);
+    uint64_t position = reader->after != NONE ? reader->after : 0;
+    for (bool done = false; outcome == EXIT_DONE && !done && position < reader->before;) {
+        const struct value *page;
+        outcome = fetch_page(&reader->api, "after", &position,
+                             reader->limit != NONE ? reader->limit + 1 : NONE, &page);
+        if (outcome == EXIT_DONE) outcome = print_page(reader, page, &done);
+    }
+    if (outcome != EXIT_DONE || reader->pipe_closed) return outcome;
+    if (reader->has_older) say("for older messages, add --before %" PRIu64, reader->after + 1);
+    if (reader->has_newer) say("for newer messages, use --after %" PRIu64, reader->last);
+    return args_listed(args, CLI_OPTION_mark_read) != NULL && reader->last > 0 ? move_marker(reader)
+                                                                               : EXIT_DONE;
+}
+
+static bool read_number(const struct args *args, enum cli_option option, uint64_t least, uint64_t *number) {
+    const char *value = args_listed(args, option);
+    if (value == NULL || (text_parse_u64(str_of(value), number) && *number >= least && *number <= INT64_MAX))
+        return true;
+    say("%s: needs a whole number of at least %" PRIu64, cli_option(option)->long_form, least);
+    return false;
+}
+
+static bool read_options(const struct args *args, struct history_reader *reader) {
+    bool unread = args_listed(args, CLI_OPTION_unread) != NULL;
+    if (!read_number(args, CLI_OPTION_after, 0, &reader->after) ||
+        !read_number(args, CLI_OPTION_before, 1, &reader->before) ||
+        !read_number(args, CLI_OPTION_limit, 1, &reader->limit))
+        return false;
+    if ((unread || args_listed(args, CLI_OPTION_mark_read) != NULL) && args->to == NULL && args->with == NULL)
+        say("--unread and --mark-read need a room; add --to GROUP or --with LOGIN");
+    else if (unread && reader->after != NONE)
+        say("--unread: cannot be combined with --after; use only one of them");
+    else if (str_of(args_listed(args, CLI_OPTION_search)).len > SEARCH_MAX)
+        say("--search: is limited to %d bytes", SEARCH_MAX);
+    else
+        return true;
+    return false;
+}
+
+enum exits room_history_run(struct args *args) {
+    struct history_reader reader = {
+        .after = NONE, .before = NONE, .limit = args->json ? NONE : DEFAULT_LIMIT};
+    enum exits outcome;
+    if (!read_options(args, &reader)) return EXIT_USAGE;
+    if (!message_api_open(&reader.api, args, &outcome)) return outcome;
+    reader.display = display_open(display_language());
+    if (reader.display == NULL) say("out of memory");
+    outcome = reader.display != NULL ? print_history(&reader) : EXIT_REFUSED;
+    display_close(reader.display);
+    buf_free(&reader.activity);
+    buf_free(&reader.out);
+    api_close(&reader.api);
+    return outcome;
+}

@@ -1,0 +1,213 @@
+// `herald message`, `herald rooms` and `herald post --as`: changes stored room messages and lists rooms.
+#include "cli/manage/room_messages.h"
+
+#include "base/secret.h"
+#include "cli/live/locate.h"
+#include "cli/live/note.h"
+#include "cli/local/saved.h"
+#include "cli/manage/pages.h"
+#include "cli/plain.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#define KEY_MAX    255
+#define UNREAD_MAX "100" // The server stops counting here.
+#define JSON_TYPE  "Content-Type: application/json"
+
+// Passwords are saved by the address of the message stream. They are used only for the default servers, so
+// that a password never goes to a server that was named just for this command.
+static void use_saved_password(struct args *args) {
+    struct err err;
+    struct args *stream = args->servers_given ? NULL : calloc(1, sizeof *stream);
+    if (stream == NULL) return;
+    stream->command = CLI_login;
+    stream->user = args->user;
+    stream->ca = args->ca;
+    stream->fingerprint = args->fingerprint;
+    if (args_settle_servers(stream, NULL, NULL, NULL, getenv("HERALD_SERVERS"), &err) == 0 &&
+        locate_streams(stream) == EXIT_DONE && saved_find(stream, &err) > 0)
+        (void)args_set_password(&args->password, str_of(stream->secret.data));
+    args_fini(stream);
+    free(stream);
+}
+
+bool message_api_open(struct api *api, struct args *args, enum exits *outcome) {
+    struct args_password *password = &args->password;
+    if (args->user != NULL && !password->given && !password->ask && !password->line &&
+        password->file == NULL) {
+        use_saved_password(args);
+        password->ask = !password->given; // A token in the environment must not replace the named user.
+    }
+    if (!api_open(api, args, outcome)) return false;
+    bool identified = api_identify(api, args->user, false);
+    if (identified && api_authorization(api) != NULL) return true;
+    if (identified) say("name a user with --user LOGIN, or pass a token in HERALD_TOKEN or --token-file");
+    api_close(api);
+    *outcome = EXIT_USAGE;
+    return false;
+}
+
+// --- post --as --------------------------------------------------------------------------------------------
+
+bool message_key_is_valid(const char *key) {
+    size_t len = 0;
+    while (key[len] > ' ' && key[len] <= '~' && key[len] != '"') len++;
+    return len > 0 && len <= KEY_MAX && key[len] == '\0';
+}
+
+enum exits message_print_id(uint64_t id) {
+    struct buf line = {0};
+    if (id == 0) say("the message was delivered but not stored, so it has no ID and --key has no effect");
+    bool shown = id == 0 || api_print(&line, buf_append_u64(&line, id));
+    buf_free(&line);
+    return shown ? EXIT_DONE : EXIT_REFUSED;
+}
+
+enum exits message_post_as(struct args *args, const char *user, struct str activity) {
+    const char *key = args_listed(args, CLI_OPTION_key);
+    char generated[SECRET_TOKEN_SIZE], header[KEY_MAX + sizeof "Idempotency-Key: "];
+    struct api api;
+    struct ask ask;
+    enum exits outcome;
+    uint64_t id = 0;
+    if (!api_open(&api, args, &outcome)) return outcome;
+    if (!api_identify(&api, NULL, false)) {
+        api_close(&api);
+        return EXIT_USAGE;
+    }
+    secret_token(generated); // With a key, failing over to another node cannot post the message twice.
+    (void)snprintf(header, sizeof header, "Idempotency-Key: %s", key != NULL ? key : generated);
+    api_fill(&api, &ask, "POST", "/v1/activities?to=", str_of(args->to));
+    api_add_parameter(&ask, "as", user);
+    ask.body = activity;
+    ask.type = JSON_TYPE;
+    ask.key = header;
+    ask.changes = true;
+    (void)api_wait(&api, &ask);
+    if (ask.end == ASK_UNKNOWN && key == NULL) {
+        say("outcome unknown: the message may have been posted; with --key, it is safe to repeat the "
+            "command");
+        outcome = EXIT_UNKNOWN;
+    } else if (ask.end != ASK_ANSWERED || ask.status != 202) {
+        outcome = refusal_say(&api, &ask);
+    } else {
+        (void)text_parse_u64(value_member_text(api_value(&api, &ask), "id"), &id);
+        outcome = key != NULL ? message_print_id(id) : EXIT_DONE;
+    }
+    ask_fini(&ask);
+    api_close(&api);
+    return outcome;
+}
+
+// --- message ----------------------------------------------------------------------------------------------
+
+// Replaces the message with `activity`, or deletes it if `activity` is NULL.
+static enum exits change_message(struct api *api, const char *id, const struct buf *activity) {
+    struct ask ask;
+    api_fill(api, &ask, activity != NULL ? "PUT" : "DELETE", "/v1/activities/log.rooms/", str_of(id));
+    ask.changes = true;
+    if (activity != NULL) {
+        ask.body = buf_str(activity);
+        ask.type = JSON_TYPE;
+    }
+    enum exits outcome = api_ask(api, &ask);
+    ask_fini(&ask);
+    return outcome;
+}
+
+static enum exits edit_text(struct api *api) {
+    struct buf activity = {0};
+    enum exits outcome = EXIT_REFUSED;
+    if (api->args->user == NULL) {
+        say("only the author can edit a message; add --user LOGIN");
+        return EXIT_USAGE;
+    }
+    if (note_write_words(&activity, api->args, 2, api->args->user, 0) == 0)
+        outcome = change_message(api, api->args->words[1], &activity);
+    else
+        say("out of memory");
+    buf_free(&activity);
+    return outcome;
+}
+
+// Continues after a refusal, and returns the worst exit status.
+static enum exits delete_messages(struct api *api) {
+    enum exits worst = EXIT_DONE;
+    for (size_t i = 1; i < api->args->word_count && !api->interrupted; i++) {
+        enum exits outcome = change_message(api, api->args->words[i], NULL);
+        if (outcome == EXIT_REFUSED) say("message %s was not deleted", api->args->words[i]);
+        if (outcome > worst) worst = outcome;
+    }
+    return worst;
+}
+
+static enum exits purge_messages(struct api *api) {
+    struct ask ask;
+    api_fill(api, &ask, "DELETE", "/v1/messages", STR(""));
+    api_add_parameter(&ask, "to", api->args->to);
+    api_add_parameter(&ask, "by", args_listed(api->args, CLI_OPTION_by));
+    ask.changes = true;
+    enum exits outcome = api_ask(api, &ask);
+    ask_fini(&ask);
+    return outcome;
+}
+
+static bool are_ids(char *const *words, size_t count) {
+    uint64_t id;
+    for (size_t i = 0; i < count; i++)
+        if (!text_parse_u64(str_of(words[i]), &id)) return false;
+    return count > 0;
+}
+
+enum exits message_run(struct args *args) {
+    const char *word = args->words[0];
+    bool filtered = args->to != NULL || args_listed(args, CLI_OPTION_by) != NULL;
+    enum exits (*action)(struct api *) = NULL;
+    struct api api;
+    enum exits outcome;
+    if (strcmp(word, "edit") == 0 && args->word_count > 2 && are_ids(args->words + 1, 1)) action = edit_text;
+    if (strcmp(word, "delete") == 0 && are_ids(args->words + 1, args->word_count - 1))
+        action = delete_messages;
+    if (strcmp(word, "purge") == 0 && args->word_count == 1) action = purge_messages;
+    if (action == NULL || filtered != (action == purge_messages)) {
+        say("use: herald message %s", cli_command(CLI_message)->words);
+        say("an ID is a number from herald history; --by and --to apply only to purge, which needs one or "
+            "both");
+        return EXIT_USAGE;
+    }
+    if (!message_api_open(&api, args, &outcome)) return outcome;
+    outcome = action(&api);
+    api_close(&api);
+    return outcome;
+}
+
+// --- rooms ------------------------------------------------------------------------------------------------
+
+// Appends a row such as "to 7b: 3 unread" or "with bob: 0 unread".
+static int add_room(void *context, struct buf *out, const struct value *room) {
+    const struct api *api = context;
+    const char *field = value_member(room, "with") != NULL ? "with" : "to";
+    struct str unread = value_member_text(room, "unread");
+    if (api->args->json) return value_write(api->parser, room, out) || buf_append_text(out, "\n");
+    return buf_printf(out, "%s ", field) || plain_append(out, value_member_text(room, field)) ||
+           plain_append_after(out, ": ", unread) ||
+           buf_append_text(out, str_equal_text(unread, UNREAD_MAX) ? "+ unread\n" : " unread\n");
+}
+
+enum exits rooms_run(struct args *args) {
+    struct api api;
+    enum exits outcome;
+    if (!message_api_open(&api, args, &outcome)) return outcome;
+    outcome = pages_write(&(struct pages){.api = &api,
+                                          .path = "/v1/read",
+                                          .things = "rooms",
+                                          .fd = STDOUT_FILENO,
+                                          .where = "standard output",
+                                          .add = add_room,
+                                          .context = &api});
+    api_close(&api);
+    return outcome;
+}

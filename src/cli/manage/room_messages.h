@@ -1,0 +1,14 @@
+// Shared parts of the commands that handle stored room messages.
+#pragma once
+
+#include "cli/manage/api.h"
+
+// Opens the API with the user's password, which may be a saved one. Without --user, it uses the token from the
+// environment. Prints the cause, sets *outcome and returns false on failure.
+bool message_api_open(struct api *api, struct args *args, enum exits *outcome);
+
+bool message_key_is_valid(const char *key); // The key must also work as an HTTP header.
+// Prints the ID of a stored message. For 0, it explains that the message was only delivered live.
+enum exits message_print_id(uint64_t id);
+// Publishes to args->to on behalf of `user`, with an admin token.
+enum exits message_post_as(struct args *args, const char *user, struct str activity);
