@@ -6,6 +6,10 @@
 //     herald.subscribe({ message: ({ activity }) => console.log(activity.authenticated_user, activity) });
 //     await herald.publish("The north gate opens at six.");
 //     await herald.publish("Page 12, please.", "7b"); // to the room 7b
+//     const { id } = await herald.publish("Thanks.", { with: "bob" }); // a direct message
+//     const { messages } = await herald.history({ to: "7b", limit: 50 });
+//
+// To use an access token instead of a password: new Herald(address, { token }).
 //
 // A published message stays queued until the subscription delivers it back. After a reconnect, the client resends only
 // the messages that did not come back.
@@ -13,12 +17,18 @@
 /** @typedef {Record<string, any>} Activity */
 /** @typedef {{login: string, uuid: string, admin: boolean, until: string, needs_second_factor?: true}} Me */
 /** @typedef {{activity: Activity, at: number, name: [string, number]}} Heard A message; `at` is in ms since 1970, `name` is its ID. */
-/** @typedef {Heard & {to: string, group: string}} Word A room message, with the group's current name and UUID. */
+/** @typedef {{to?: string, with?: string}} Room A group's name or UUID or "@general"; or the other user of direct messages. */
+/** @typedef {Heard & Room & {group?: string, peer?: string, id?: number, author?: string}} Word A room message. */
+/** @typedef {Room & {before?: number, after?: number, limit?: number, q?: string}} Query */
+/** @typedef {{id?: number, name?: [string, number], stored?: false}} Receipt */
 /**
  * @typedef {object} Listener The callbacks of a subscription.
  * @property {(message: Heard) => void} [message] Receives public messages.
  * @property {(message: Word) => void} [room] Receives the user's room messages, which are requested only if this is set.
  * @property {"all"} [rooms] Adds General and direct messages to the rooms of the user's groups.
+ * @property {string} [to] Subscribes only to this room, without public messages.
+ * @property {string} [with] Subscribes only to the direct messages with this user.
+ * @property {boolean} [websocket] Receives over a WebSocket instead of SSE. It applies to a client that has a token.
  * @property {(message: Word) => void} [edited] A room message has new content.
  * @property {(marker: {group?: string, peer?: string, read: number}) => void} [read] A read marker moved (only with `rooms`).
  * @property {() => void} [changed] The user's rooms or permissions changed (only with `rooms`).
@@ -35,12 +45,13 @@
  * @typedef {object} Waiting A message that has not been confirmed yet.
  * @property {Activity} activity
  * @property {string} [to]
+ * @property {Room & {as?: string}} [target] Set if the response, rather than the subscription, confirms the message.
  * @property {string} key The Idempotency-Key, with which a retry is not published twice. Empty for an older server.
  * @property {boolean} generated This client generated the `id`, so no other message has it.
  * @property {boolean} posted
  * @property {boolean} [accepted] The server accepted the last POST.
  * @property {"" | "id" | "copy"} [echo] What arrived during the last POST: a message with the same `id`, or an exact copy.
- * @property {() => void} done
+ * @property {(receipt?: Receipt) => void} done
  * @property {(why: Error) => void} failed
  */
 
@@ -95,6 +106,14 @@ export function note(text, login) {
   };
 }
 
+/** Returns the parameters that have a value as a query string. @param {Record<string, unknown>} parameters */
+const queryOf = (parameters) => Object.entries(parameters).filter(([, value]) => value !== undefined)
+  .map(([name, value]) => `${name}=${encodeURIComponent(String(value))}`).join("&");
+
+/** @param {number | [string, number]} message A stored message's ID, or any message's name. */
+const pathOf = (message) =>
+  `/v1/activities/${(Array.isArray(message) ? message : ["log.rooms", message]).map(encodeURIComponent).join("/")}`;
+
 /**
  * Whether a received message has the content, the room and the author of a waiting message.
  * @param {Waiting} waiting @param {{activity: Activity, to?: string, group?: string}} received @param {Me | null} me
@@ -125,15 +144,57 @@ async function* events(body, alive) {
         const [, name, rest] = /^(event|id|data): ?(.*)$/s.exec(line) || [];
         if (name) event[/** @type {"id"} */ (name)] += rest;
       }
-      yield event;
+      yield { ...event, data: event.data ? JSON.parse(event.data) : null };
     }
   }
+}
+
+/** Converts a WebSocket message to the event that SSE would deliver. @param {Record<string, any>} line */
+function eventOf({ command, cursor: id = "", ...data }) {
+  if (command !== "HERALD") return { id, event: { ACTIVITY_BROADCAST: "", ROOM_BROADCAST: "room" }[String(command)] ?? "other", data };
+  const { edited, message, ...rest } = data;
+  if (edited) return { id, event: "edited", data: { ...rest, name: edited, id: message } };
+  const event = ["gone", "missed", "changed", "read"].find((field) => field in data) ?? "other";
+  return { id, event, data: event === "read" ? data : data[event] };
+}
+
+/**
+ * Opens a WebSocket and returns its events.
+ * @param {string} url @param {string} token @param {AbortSignal} stop @param {() => void} alive Called when data arrives.
+ */
+async function openWebSocket(url, token, stop, alive) {
+  stop.throwIfAborted();
+  const socket = new WebSocket(url, ["herald", `bearer.${token}`]), lines = /** @type {string[]} */ ([]);
+  let wake = () => {};
+  const change = () => new Promise((resolve) => (wake = () => resolve(undefined)));
+  socket.onopen = socket.onclose = () => wake();
+  socket.onmessage = ({ data }) => {
+    lines.push(data);
+    alive();
+    wake();
+  };
+  stop.addEventListener("abort", () => {
+    socket.close();
+    wake();
+  });
+  await change();
+  if (socket.readyState !== WebSocket.OPEN) throw new Error("The server refused the WebSocket or is not responding.");
+  return (async function* () {
+    while (lines.length > 0 || socket.readyState === WebSocket.OPEN) {
+      if (lines.length === 0) await change();
+      for (const line of lines.splice(0)) yield eventOf(JSON.parse(line));
+    }
+  })();
 }
 
 export class Herald {
   /** @type {Map<string, string>} */
   #cookies = new Map(); // Node has no cookie store. This holds the session cookie and the cookies of proxies.
   #basic = ""; // A page on another origin cannot use cookies, so it sends this Authorization header.
+  /** @type {string | (() => string | Promise<string>)} */
+  #tokenSource;
+  /** @type {Promise<string> | undefined} */
+  #token; // Concurrent requests share one call of #tokenSource.
   #resubscribe = () => {};
   /** @type {Listener | null} */
   #hearing = null;
@@ -145,8 +206,13 @@ export class Herald {
   #quiet;
   #names = { heard: new Set(), room: new Set() }; // Recent message IDs, to drop duplicates.
 
-  /** @param {string | URL} address The server's base URL, which may have a path. The default is the root of the page's origin. */
-  constructor(address = "") {
+  /**
+   * @param {string | URL} address The server's base URL, which may have a path. The default is the root of the page's origin.
+   * @param {{token?: string | (() => string | Promise<string>)}} [options] `token` replaces signIn(). A function is called
+   *   for the first token, and again whenever the server rejects the current token.
+   */
+  constructor(address = "", { token = "" } = {}) {
+    this.#tokenSource = token;
     this.address = String(address).replace(/\/*([?#].*)?$/, "");
     /** @type {Me | null} */
     this.me = null; // The signed-in user.
@@ -161,8 +227,29 @@ export class Herald {
 
   // --- Requests ---
 
+  #currentToken() {
+    const source = this.#tokenSource;
+    return (this.#token ??= Promise.resolve().then(() => (typeof source === "function" ? source() : source)).catch((why) => {
+      this.#token = undefined;
+      throw why;
+    }));
+  }
+
+  // Sends a request with the access token, if there is one, and repeats it once with a new token after a 401.
   /** @param {string} method @param {string} path @param {unknown} body @param {Record<string, string>} headers @param {AbortSignal} signal */
   async #fetch(method, path, body, headers, signal) {
+    if (!this.#tokenSource || headers.Authorization) return this.#send(method, path, body, headers, signal);
+    for (let renews = typeof this.#tokenSource === "function"; ; renews = false) {
+      const token = this.#currentToken();
+      const response = await this.#send(method, path, body, { ...headers, Authorization: `Bearer ${await token}` }, signal);
+      if (response.status !== 401 || !renews) return response;
+      await response.text();
+      if (this.#token === token) this.#token = undefined;
+    }
+  }
+
+  /** @param {string} method @param {string} path @param {unknown} body @param {Record<string, string>} headers @param {AbortSignal} signal */
+  async #send(method, path, body, headers, signal) {
     const sent = { ...headers };
     if (this.#basic) sent.Authorization ??= this.#basic;
     if (this.#cookies.size > 0) { // Sec-Fetch-Site tells the server that no other site caused this request.
@@ -247,17 +334,106 @@ export class Herald {
     return me;
   }
 
+  // Looks up the user of the access token, and sets `me`.
+  /** @returns {Promise<Me>} */
+  async identify() {
+    const { sub } = await this.request("GET", "/oauth/userinfo");
+    const { login } = await this.request("GET", `/v1/identities/${sub}`);
+    return (this.me = { login, uuid: sub, admin: false, until: "" });
+  }
+
   async signOut() {
-    if (!this.#basic) {
+    const sessionless = this.#basic || this.#tokenSource;
+    if (!sessionless) {
       await this.request("DELETE", "/v1/sessions/self").catch((why) => {
         if (!(why instanceof Refused)) throw why; // Refused means that the session had already ended.
       });
     }
     this.me = null;
     this.#cookies.clear();
-    if (this.#basic) this.#resubscribe(); // Without a session to end, the server would keep sending the user's rooms.
-    this.#basic = "";
+    if (sessionless) this.#resubscribe(); // Without a session to end, the server would keep sending the user's rooms.
+    this.#basic = this.#tokenSource = "";
+    this.#token = undefined;
     for (const one of this.waiting) this.#forget(one).failed(new Error("You have signed out.")); // Never send as the next user.
+  }
+
+  // --- Stored room messages ---
+
+  /**
+   * Returns one page of history: newest first, or oldest first with `after`. Without a room, it covers all of the user's rooms.
+   * @param {Query} [query] @returns {Promise<{messages: Word[], authors: Record<string, {login: string, name: string}>, next: number | null}>}
+   */
+  history(query = {}) {
+    return this.request("GET", `/v1/messages?${queryOf(query)}`);
+  }
+
+  /** Yields the messages of all pages. @param {Query} [query] */
+  async *messages(query = {}) {
+    for (const direction = query.after === undefined ? "before" : "after"; ;) {
+      const { messages, next } = await this.history(query);
+      yield* messages;
+      if (next === null) return;
+      query = { ...query, [direction]: next };
+    }
+  }
+
+  /** Yields the messages that contain all of the words. @param {string} words @param {Query} [query] */
+  search(words, query) {
+    return this.messages({ ...query, q: words });
+  }
+
+  /** Replaces one of the user's room messages. @param {number | [string, number]} message @param {string | Activity} what */
+  edit(message, what) {
+    return this.request("PUT", pathOf(message), typeof what === "string" ? note(what, this.me?.login || "") : what);
+  }
+
+  /** Deletes a message, as its author, a moderator or an admin. @param {number | [string, number]} message */
+  delete(message) {
+    return this.request("DELETE", pathOf(message));
+  }
+
+  /** Deletes all stored messages of a user, a room, or both. It needs an admin. @param {{by?: string, to?: string}} filter */
+  purge(filter) {
+    return this.request("DELETE", `/v1/messages?${queryOf(filter)}`);
+  }
+
+  /** Lists the user's rooms. @returns {Promise<(Room & {read: number, unread: number} & Record<string, any>)[]>} */
+  async rooms() {
+    return (await this.request("GET", "/v1/read")).rooms;
+  }
+
+  /** Moves the user's read marker forwards. @param {Room} room @param {number} id */
+  markRead(room, id) {
+    return this.request("PUT", `/v1/read?${queryOf({ to: room.to, with: room.with })}`, { id });
+  }
+
+  /** @param {"groups?name" | "identities?login"} lookup @param {string} name A name or a UUID. @returns {Promise<string>} */
+  async #uuidOf(lookup, name) {
+    if (lookup === "groups?name" && name === "@general") return "ffffffff-ffff-ffff-ffff-ffffffffffff";
+    if (/^[\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{12}$/i.test(name)) return name;
+    return (await this.request("GET", `/v1/${lookup}=${encodeURIComponent(name)}`)).uuid;
+  }
+
+  /**
+   * Lists a room's members: all, only those who are `online`, or only the moderators and muted members (`flagged`).
+   * @param {string} group @param {{online?: true, flagged?: true}} [filter] @returns {Promise<Record<string, any>[]>}
+   */
+  async members(group, filter) {
+    const path = `/v1/groups/${await this.#uuidOf("groups?name", group)}/members`, members = [];
+    for (let after; ;) {
+      const page = await this.request("GET", `${path}?${queryOf({ ...filter, limit: 1000, after })}`);
+      members.push(...page.members);
+      if (!(after = page.next)) return members;
+    }
+  }
+
+  /**
+   * Changes a member's flags. A moderator may set `muted`. An admin may set both, which also adds the user to the group.
+   * @param {string} group @param {string} user @param {{muted?: boolean, moderator?: boolean}} flags
+   */
+  async setMember(group, user, flags) {
+    const [room, member] = await Promise.all([this.#uuidOf("groups?name", group), this.#uuidOf("identities?login", user)]);
+    return this.request("PUT", `/v1/groups/${room}/members/${member}`, flags);
   }
 
   // --- Subscribing ---
@@ -312,7 +488,7 @@ export class Herald {
         if (refused?.status === 401 && this.me && (await this.#again(me))) continue;
         if (renewed.signal.aborted) continue;
         // A stale cookie must not lock a guest out of the public stream.
-        if (refused?.status === 401 && !this.me) rooms = false;
+        if (refused?.status === 401 && !this.me && !this.#tokenSource) rooms = false;
         if (failures++ > 0) (on.disconnected ?? on.cut)?.call(on, /** @type {Error} */ (why)); // One failure may be a restart.
         const pause = Math.min(PAUSE_MS, 250 * 2 ** failures);
         await after((refused?.wait || 0) * 1000 + pause * (0.5 + Math.random() / 2), renewed.signal); // With jitter.
@@ -335,23 +511,32 @@ export class Herald {
     stop.addEventListener("abort", end);
     try {
       // A browser drops an expired cookie. The server would then see a guest, whose cursor passes over room messages.
-      if (rooms && this.me && !this.#basic && this.#cookies.size === 0) {
+      if (rooms && this.me && !this.#basic && !this.#tokenSource && this.#cookies.size === 0) {
         const session = await this.#fetch("GET", "/v1/sessions/self", undefined, {}, line.signal);
         if (!session.ok) throw await refusal(session);
         if ((await session.json()).uuid !== this.me?.uuid) throw new Refused(401, { detail: "Another user has signed in." }, 0);
       }
       const again = this.#names.heard.size + this.#names.room.size > 0;
-      const query = at.place ? `since=${encodeURIComponent(at.place)}` : `last=${again ? NAMES : 50}`;
-      const response = await this.#fetch("GET", `/v1/activities?${query}${rooms ? `&rooms=${on.rooms || true}` : ""}`, undefined, {}, line.signal);
+      const query = queryOf({
+        ...(at.place ? { since: at.place } : { last: again ? NAMES : 50 }),
+        ...((on.to ?? on.with) === undefined ? rooms && { rooms: on.rooms || true } : { to: on.to, with: on.with }),
+      });
+      // A WebSocket hides the status of a refusal, so an ordinary request checks and renews the token first.
+      const websocket = on.websocket && this.#tokenSource;
+      const response = await this.#fetch("GET", websocket ? "/v1/groups?limit=1" : `/v1/activities?${query}`, undefined, {}, line.signal);
       if (!response.ok || !response.body) throw await refusal(response);
+      if (websocket) await response.text();
+      const received = websocket
+        ? await openWebSocket(`${response.url.replace(/^http(.*)groups.*/, "ws$1stream")}?${query}&heartbeat=15`,
+          await this.#currentToken(), line.signal, alive)
+        : events(response.body, alive);
       const now = Date.parse(response.headers.get("date") || "");
       well();
       this.#connected = true;
       on.connected?.();
       this.#goOn();
-      for await (const { event, id, data } of events(response.body, alive)) {
+      for await (const { event, id, data: said } of received) {
         stop.throwIfAborted();
-        const said = data ? JSON.parse(data) : null;
         if (id) at.place = id;
         if (event === "gone") (on.deleted ?? on.gone)?.call(on, said);
         else if (event === "missed" && said === "rooms") on.missedRooms?.();
@@ -389,7 +574,7 @@ export class Herald {
   /** @param {Heard} received */
   #confirm(received) {
     const id = JSON.stringify(received.activity.id);
-    for (const one of this.waiting.filter(({ activity }) => JSON.stringify(activity.id) === id)) {
+    for (const one of this.waiting.filter(({ activity, target }) => !target && JSON.stringify(activity.id) === id)) {
       const copy = isCopy(one, received, this.me), inFlight = one === this.#posting;
       if (one.generated || one.accepted || (copy && (one.activity.published || (one.posted && !inFlight)))) {
         this.#forget(one).done();
@@ -405,11 +590,16 @@ export class Herald {
    * Publishes text or an activity, and queues it while disconnected. Resolves when the subscription delivers it back or,
    * without one, when the server accepts it. An `id` may be reused. An activity with a `published` time is skipped if the history
    * already has an exact copy of it, so that a program can repeat its unconfirmed messages after a restart.
+   *
+   * If `to` is an object, the client retries until the server responds, and resolves to the response with the stored `id`.
+   * `as` publishes for that user, with an admin token that may act for them. `key` replaces the generated Idempotency-Key.
    * @param {string | Activity} what
-   * @param {string} [to] A room's group name, or its UUID, which survives renaming. Omit it for a public message.
-   * @returns {Promise<void>}
+   * @param {string | Room & {as?: string, key?: string}} [to] A room's name, or its UUID, which survives renaming. Omit it for a
+   *   public message.
+   * @returns {Promise<Receipt | void>}
    */
   publish(what, to) {
+    if (typeof to === "object") return this.#publishTo(what, to);
     const generated = typeof what === "string" || what.id === undefined;
     const activity = typeof what === "string" ? note(what, this.me?.login || "") : { ...what, id: generated ? newId() : what.id };
     return new Promise((done, failed) => {
@@ -417,6 +607,28 @@ export class Herald {
       this.changed();
       this.#post();
     });
+  }
+
+  /** @param {string | Activity} what @param {Room & {as?: string, key?: string}} options @returns {Promise<Receipt | void>} */
+  #publishTo(what, { key, ...room }) {
+    const target = { to: room.to, with: room.with, as: room.as };
+    if ((target.to ?? target.with) === undefined) return Promise.reject(new Error("Name the room in `to` or `with`."));
+    // A repeat with the caller's key must have the same content, so such a note has no random ID and no timestamp.
+    const activity = typeof what !== "string" ? what
+      : { ...note(what, target.as ?? this.me?.login ?? ""), ...(key && { id: undefined, published: undefined, actor: undefined }) };
+    return new Promise((done, failed) => {
+      this.waiting.push({ activity, to: target.to, target, key: key ?? newId(), generated: false, posted: false, done, failed });
+      this.changed();
+      this.#post();
+    });
+  }
+
+  // Returns whether the subscription will deliver this message.
+  /** @param {Waiting} message */
+  #comesBack({ to, target }) {
+    const on = this.#hearing;
+    if (!on || target || (on.to ?? on.with) !== undefined) return false;
+    return to === undefined || Boolean(on.room && (on.rooms || !/^(@general|[f-]{36})$/i.test(to)));
   }
 
   // Alias of publish().
@@ -457,29 +669,28 @@ export class Herald {
       this.#posting = next;
       Object.assign(next, { posted: true, accepted: false, echo: "" });
       this.changed();
-      const { activity, to, key } = next;
-      const comesBack = () => (to === undefined ? this.#hearing : this.#hearing?.room);
+      const { activity, to, target, key } = next, room = queryOf(target ?? { to });
       try {
-        const response = await this.ask("POST", `/v1/activities${to === undefined ? "" : `?to=${encodeURIComponent(to)}`}`, activity, {
-          ...(key && { "Idempotency-Key": key }), ...(to !== undefined && this.clock && { "Herald-Clock": this.clock }),
+        const response = await this.ask("POST", `/v1/activities${room && `?${room}`}`, activity, {
+          ...(key && { "Idempotency-Key": key }), ...(room && this.clock && { "Herald-Clock": this.clock }),
         });
-        await response.text();
+        const receipt = await (target ? response.json() : response.text().then(() => undefined));
         next.accepted = true;
-        if (next.echo || !comesBack() || response.headers.has("idempotency-replayed")) this.#forget(next).done();
+        if (next.echo || !this.#comesBack(next) || response.headers.has("idempotency-replayed")) this.#forget(next).done(receipt);
       } catch (why) {
         const refused = why instanceof Refused ? why : null;
-        if (key && refused?.field === "Idempotency-Key") {
+        if (key && !target && refused?.field === "Idempotency-Key") {
           Object.assign(next, { key: "", posted: false }); // An older server rejects keys.
-        } else if (refused && (refused.status === 429 || refused.status === 503)) {
+        } else if (refused?.status === 429 || refused?.status === 503 || (target && (!refused || refused.status > 501))) {
           next.posted = false; // Retry later.
-          await after((refused.wait || 1) * 1000);
-        } else if (refused?.status === 401) {
+          await after((refused?.wait || 1) * 1000);
+        } else if (refused?.status === 401 && !this.#tokenSource) {
           next.posted = false;
           this.changed();
           break; // signIn() resumes the queue.
         } else if (!refused && next.echo === "copy") {
           this.#forget(next).done(); // Only the response was lost.
-        } else if (refused || !comesBack()) {
+        } else if (refused || !this.#comesBack(next)) {
           this.#forget(next).failed(/** @type {Error} */ (why));
         } else if (this.#connected) {
           this.#posting = undefined;
