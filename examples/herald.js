@@ -151,7 +151,8 @@ async function* events(body, alive) {
 
 /** Converts a WebSocket message to the event that SSE would deliver. @param {Record<string, any>} line */
 function eventOf({ command, cursor: id = "", ...data }) {
-  if (command !== "HERALD") return { id, event: { ACTIVITY_BROADCAST: "", ROOM_BROADCAST: "room" }[String(command)] ?? "other", data };
+  if (command === "ACTIVITY_BROADCAST") return { id, event: "", data };
+  if (command === "ROOM_BROADCAST") return { id, event: "room", data };
   const { edited, message, ...rest } = data;
   if (edited) return { id, event: "edited", data: { ...rest, name: edited, id: message } };
   const event = ["gone", "missed", "changed", "read"].find((field) => field in data) ?? "other";
@@ -361,7 +362,8 @@ export class Herald {
 
   /**
    * Returns one page of history: newest first, or oldest first with `after`. Without a room, it covers all of the user's rooms.
-   * @param {Query} [query] @returns {Promise<{messages: Word[], authors: Record<string, {login: string, name: string}>, next: number | null}>}
+   * @param {Query} [query]
+   * @returns {Promise<{messages: Word[], authors: Record<string, {login: string, name: string}>, next: number | null}>}
    */
   history(query = {}) {
     return this.request("GET", `/v1/messages?${queryOf(query)}`);
@@ -523,7 +525,8 @@ export class Herald {
       });
       // A WebSocket hides the status of a refusal, so an ordinary request checks and renews the token first.
       const websocket = on.websocket && this.#tokenSource;
-      const response = await this.#fetch("GET", websocket ? "/v1/groups?limit=1" : `/v1/activities?${query}`, undefined, {}, line.signal);
+      const path = websocket ? "/v1/groups?limit=1" : `/v1/activities?${query}`;
+      const response = await this.#fetch("GET", path, undefined, {}, line.signal);
       if (!response.ok || !response.body) throw await refusal(response);
       if (websocket) await response.text();
       const received = websocket

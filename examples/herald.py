@@ -222,7 +222,7 @@ class Herald:
             {"room": {"to", "group", "activity", "at", "name"}}  a message in one of the user's rooms (only with `rooms`)
             {"missed": "rooms"}                                  some room messages may be missing (only with `rooms`)
             {"edited": {"id", "activity", ...}}                  the new content of a room message
-            {"read": {"read", ...}}, {"changed": "rooms"}        a read marker or the list of rooms changed (not with `rooms=True`)
+            {"read": {"read", ...}}, {"changed": "rooms"}        a marker or the room list changed (not with `rooms=True`)
         """
         self.cursor, failures = cursor, 0
         scope = "all" if rooms == "all" else bool(rooms) or None

@@ -36,7 +36,9 @@ function finishSignIn(response) {
   if (response.get("state") !== state || response.get("iss") !== issuer) throw new Error("This tab did not start that sign-in.");
   if (response.has("error")) throw new Error(`Sign-in failed: ${response.get("error_description") ?? response.get("error")}`);
   /** @type {Record<string, string>} */
-  let grant = { grant_type: "authorization_code", code: response.get("code") ?? "", redirect_uri: redirectUri, code_verifier: verifier };
+  let grant = {
+    grant_type: "authorization_code", code: response.get("code") ?? "", redirect_uri: redirectUri, code_verifier: verifier,
+  };
   return async () => {
     const body = new URLSearchParams({ ...grant, client_id: client });
     const tokens = await (await fetch(`${issuer}/oauth/token`, { method: "POST", body })).json();

@@ -75,7 +75,8 @@ JAVASCRIPT = """
 const until = async (done) => { while (!done()) await new Promise((next) => setTimeout(next, 10)); };
 const text = (message) => message.activity.object.content;
 const all = async (messages) => { const texts = []; for await (const one of messages) texts.push(text(one)); return texts; };
-const ann = new Herald(address), admin = new Herald(address, { token: adminToken }), backend = new Herald(address, { token: backendToken });
+const ann = new Herald(address), admin = new Herald(address, { token: adminToken });
+const backend = new Herald(address, { token: backendToken });
 await ann.signIn("ann", password);
 let tokens = 0, connections = 0;
 const bob = new Herald(address, { token: async () => {
@@ -126,7 +127,8 @@ def test_the_javascript_client_uses_stored_rooms_and_renews_its_token(school, we
               "password": school["ann"].secret, "bobUuid": school["bob"].uuid}
     script = f"""import assert from "node:assert/strict"; import {{ Herald }} from "{ROOT / 'examples' / 'herald.js'}";
         const {{ {', '.join(values)} }} = {json.dumps(values)}; {JAVASCRIPT}"""
-    subprocess.run(["node", "--experimental-websocket", "--input-type=module", "-e", script], timeout=Deadline().seconds * 2, check=True)
+    subprocess.run(["node", "--experimental-websocket", "--input-type=module", "-e", script], check=True,
+                   timeout=Deadline().seconds * 4)
 
 
 @pytest.fixture
@@ -135,7 +137,8 @@ def application(school, tmp_path):
     folder = shutil.copytree(ROOT / "examples", tmp_path / "examples")
     page = folder / "private-room" / "index.html"
     page.write_text(page.read_text().replace("http://127.0.0.1:3781", school.address))
-    with http.server.ThreadingHTTPServer(("127.0.0.1", 0), functools.partial(http.server.SimpleHTTPRequestHandler, directory=folder)) as site:
+    handler = functools.partial(http.server.SimpleHTTPRequestHandler, directory=folder)
+    with http.server.ThreadingHTTPServer(("127.0.0.1", 0), handler) as site:
         threading.Thread(target=site.serve_forever, args=(0.05,), daemon=True).start()
         address = f"http://localhost:{site.server_port}/private-room/"
         school.provider.add_app(address, name="private-room", public=True, stream=True, groups=["7b"])

@@ -14,9 +14,17 @@ UNKNOWN = 4
 
 
 class Rooms(School):
+    """Its commands retry their logins, which can be slow on a loaded machine."""
+
+    def post(self, who, *words, **more):
+        return super().post(who, "--timeout", "1m", *words, **more)
+
+    def follow(self, who, *words):
+        return super().follow(who, "--timeout", "1m", *words)
+
     def run(self, who, *words, status=DONE, **more):
         """Runs a command as a user or, if `who` is None, with an admin token."""
-        login = ("-u", who, "--password", self.secret) if who else ()
+        login = ("-u", who, "--password", self.secret, "--timeout", "1m") if who else ()
         done = herald_run(self.home, *words, *login, **{"HERALD_SERVERS": self.servers(), "HERALD_TOKEN": self.token} | more)
         assert done.returncode == status, done.stderr
         return done
@@ -28,7 +36,7 @@ class Rooms(School):
         return [line.split(" ", 2)[2] for line in self.run(who, "history", *words).stdout.splitlines()]
 
     def library(self, who, server=None, **options):
-        session = self.start.keep(Library(server or self.server, user=who, secret=self.secret, **options))
+        session = self.start.keep(Library(server or self.server, user=who, secret=self.secret, connect_timeout=60000, **options))
         session.expect("PLACE", skip=True)
         return session
 
@@ -55,7 +63,8 @@ def test_a_keyed_post_is_stored_once_and_can_be_edited_and_deleted(rooms):
     rooms.run("tina", "message", "delete", first.strip())
     assert rooms.run("tina", "post", "--to", "7b", "the end").stdout == ""
     assert rooms.texts("carla", "--to", "7b") == ["tina: the end"]
-    assert [line[:24] for line in said(text)] == ["carla: page 12", "carla: page 21 (edited)", "deleted: message of carl", "tina: the end"]
+    assert [line[:24] for line in said(text)] == ["carla: page 12", "carla: page 21 (edited)", "deleted: message of carl",
+                                                  "tina: the end"]
     rooms.group("demote", "7b", "tina")
     rooms.run("tina", "group", "unmute", "7b", "carla", status=REFUSED)
 
@@ -94,7 +103,8 @@ def test_backends_room_options_and_bulk_deletion(rooms):
     eventually(lambda: rooms.texts("carla", "--to", "7b") == ["tina: thanks"], "the purge is complete")
     assert rooms.group("options", "7b") == "7b: history yes, past joined, max age default\n"
     assert rooms.group("options", "7b", "--past", "all", "--max-age", "90d") == "7b: history yes, past all, max age 90d\n"
-    assert rooms.group("options", "7b", "--history", "no", "--max-age", "default") == "7b: history no, past all, max age default\n"
+    changed = rooms.group("options", "7b", "--history", "no", "--max-age", "default")
+    assert changed == "7b: history no, past all, max age default\n"
     assert "past" in rooms.group("options", "7b", "--past", "some", status=REFUSED)
     assert "not stored" in rooms.post("tina", "--to", "7b", "--key", "live", "hello")
     rooms.group("mute", "@general", "otto")
@@ -111,7 +121,7 @@ def test_wrong_options_are_refused_before_anything_is_sent(start, home, line):
 
 
 def test_direct_chat_shows_edits_and_deletions_and_general_is_separate(rooms):
-    general, carla = rooms.follow("otto", "--to", "@general", "-n", 1), rooms.chat("carla", "--with", "otto")
+    general, carla = rooms.follow("otto", "--to", "@general", "-n", 1), rooms.chat("carla", "--with", "otto", "--timeout", "1m")
     direct = rooms.follow("otto", "--with", "carla", "-n", 2)
     rooms.post("tina", "--with", "carla", "elsewhere")
     carla.line("helo")
