@@ -1,5 +1,6 @@
 """Stored rooms through `herald` and libherald."""
 
+import contextlib
 import json
 import socket
 import threading
@@ -196,7 +197,8 @@ class LossyRelay(Fake):
     def cut(self):
         sockets, self.sockets = self.sockets, []
         for one in reversed(sockets):
-            one.shutdown(socket.SHUT_RDWR)
+            with contextlib.suppress(OSError):  # Cutting one side can already have closed the other.
+                one.shutdown(socket.SHUT_RDWR)
         self.loses = False
 
 
