@@ -287,11 +287,9 @@ static enum exits options(struct talk *talk) {
     if (outcome != EXIT_DONE) return outcome;
     (void)snprintf(path, sizeof path, GROUPS "/%s", talk->uuid);
     struct json_writer json = json_begin(&body);
-    json_begin_object(&json, NULL);
     if (history != NULL) json_put_bool(&json, "history", strcmp(history, "yes") == 0);
     if (past != NULL) json_put_text(&json, "past", past);
     if (age != NULL) json_put_text(&json, "max_age", strcmp(age, "default") == 0 ? NULL : age);
-    json_end_object(&json);
     if (json_end(&json) != 0) {
         outcome = out_of_memory();
     } else if (args->listed_count > 0) {
