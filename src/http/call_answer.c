@@ -123,6 +123,17 @@ void call_problem(struct call *call, enum problem problem, const char *detail, c
     refuse(call, problem, detail, field, problem_status(problem) == 503 ? 1 : 0);
 }
 
+bool call_refuse_large_body(struct conn *conn) {
+    const struct route *route = conn->route;
+    char detail[80];
+    if (route == NULL || route->refuse == NULL) return false;
+    struct call call = {.conn = conn, .worker = conn->worker, .route = route, .request = &conn->http.request};
+    (void)snprintf(detail, sizeof detail, "the form exceeds the limit of %zu bytes; send a shorter form",
+                   route->limit);
+    route->refuse(&call, 400, detail);
+    return true;
+}
+
 void call_broken(struct call *call, const struct err *err) {
     log_error(L_MSG("request failed"), L_STR("operation", call->route->operation), L_STR("why", err->text));
     call_problem(call, PROBLEM_STORAGE, "the server cannot access its database; try again later", NULL);

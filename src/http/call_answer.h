@@ -35,3 +35,6 @@ void call_again(struct call *call);
 // Returns true if this server's database has reached revision `clock`, or if the wait for that revision has
 // timed out. Otherwise it suspends the request and returns false, and steps.c runs route->handle again later.
 bool call_reaches(struct call *call, uint64_t clock);
+
+// Refuses a body that exceeds its limit, if the route has its own format for errors. Returns false otherwise.
+bool call_refuse_large_body(struct conn *conn);

@@ -1,5 +1,6 @@
 // The HTTP state of one worker thread. See worker.h.
 #include "http/worker.h"
+#include "http/call_answer.h"
 
 #include "base/clock.h"
 #include "cluster/propose.h"
@@ -132,6 +133,7 @@ static void conn_gone(struct conn *conn) {
 
 static const struct conn_ops conn_ops = {.head = head_take,
                                          .request = steps_request,
+                                         .too_large = call_refuse_large_body,
                                          .answered = steps_answered,
                                          .origins = provider_origins,
                                          .pump = follow_pump,

@@ -144,6 +144,7 @@ void conn_stream_last(struct conn *conn) {
 
 static void conn_fault(struct conn *conn) {
     const struct http_fault *fault = &conn->http.fault;
+    if (fault->status == 413 && conn->ops->too_large != NULL && conn->ops->too_large(conn)) return;
     conn->route = NULL;
     conn_write_problem(conn, true, problem_of_status(fault->status), fault->words, NULL, (struct str){0});
 }
