@@ -111,7 +111,7 @@ function keyList(keys) {
 /** @param {Herald} herald */
 async function signingKeys(herald) {
   const { keys } = await herald.request("GET", "/v1/keys");
-  const shown = make("div", { "aria-live": "polite" }, keys.length ? keyList(keys) : make("p", "soft", "The first key is created when an application needs it."));
+  const shown = make("div", { "aria-live": "polite" }, keys.length ? keyList(keys) : make("p", "soft", "The first key is created with the first application."));
   const now = checkbox("Replace the current key at once", "Only if it has leaked. Applications that cache keys may need a restart.");
   box("Signing keys", shown, keys.length && make("p", "soft", "A new key is published at once and signs after two days. The old key is withdrawn 30 days later."),
     keys.length ? form([now.whole], "Rotate keys", async () => {

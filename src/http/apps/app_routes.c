@@ -5,6 +5,7 @@
 #include "http/call_answer.h"
 #include "http/call_read.h"
 #include "http/directory/edit.h"
+#include "http/oauth/provider.h"
 #include "http/proto/reverse_proxy.h"
 #include "http/server.h"
 #include "http/server_private.h"
@@ -74,13 +75,24 @@ static enum step_result step_current(struct call *call) {
     return steps_catch_up(call) ? STEP_WAITING : STEP_DONE;
 }
 
+// The keys come first, so that every node that knows an application can serve it, even without quorum.
+static enum step_result step_first_keys(struct call *call) {
+    return call->edit->proposal.change.kind == CHANGE_APP_ADD ? step_all_keys(call) : STEP_DONE;
+}
+
 // Unlike the standard steps, these authenticate first, because validating the body reveals what exists.
 static const struct step app_write_steps[] = {
-    STEP(step_request), STEP(step_started),
-    STEP(step_clock),   STEP(step_session),
-    STEP(step_who),     STEP(step_may),
-    STEP(step_current), STEP(step_change),
-    STEP(step_propose), STEP_GOTO(write_result_steps),
+    STEP(step_request),
+    STEP(step_started),
+    STEP(step_clock),
+    STEP(step_session),
+    STEP(step_who),
+    STEP(step_may),
+    STEP(step_current),
+    STEP(step_change),
+    STEP(step_first_keys),
+    STEP(step_propose),
+    STEP_GOTO(write_result_steps),
 };
 
 // Ignores Idempotency-Key. A secret is not stored, so a response could not be replayed.

@@ -30,7 +30,9 @@ struct app_command {
     struct proposal proposal; // must be the first field
     struct talk *talk;
     struct app_edit edit;
-    // For a rotation of keys:
+    // The keys are stored before the first application, so that every node that knows it can serve it.
+    struct proposal first_keys;
+    // For those keys, and for a rotation:
     struct job job;
     enum key_order order;
     struct buf private_key;
@@ -191,50 +193,93 @@ static bool prepare(struct talk *talk, const struct value *line, struct app_comm
     return false;
 }
 
-static void submit(struct talk *talk, const struct value *line, enum change_kind kind) {
-    struct app_command *command = new_command(talk, kind);
-    if (command == NULL) return;
-    if (!prepare(talk, line, command)) {
-        free_command(command);
-        return;
-    }
-    talk->busy = true;
-    propose(talk->control->proposer, &command->proposal);
-}
-
 static struct app_command *command_of(struct job *job) {
     return (struct app_command *)((char *)job - offsetof(struct app_command, job));
+}
+
+static struct proposal *key_proposal(struct app_command *command) {
+    return command->order == KEYS_FIRST ? &command->first_keys : &command->proposal;
 }
 
 // Runs on the hash pool.
 static void generate_keys(struct job *job) {
     struct app_command *command = command_of(job);
     command->generated =
-        key_maker_fill(&command->proposal.change, &command->private_key, command->order) == 0;
+        key_maker_fill(&key_proposal(command)->change, &command->private_key, command->order) == 0;
 }
 
 static void on_generated(struct mail *mail, void *context) {
     struct app_command *command = command_of((struct job *)mail);
     const struct control *control = context;
     if (command->generated && control->listening != NULL) {
-        propose(control->proposer, &command->proposal);
+        propose(control->proposer, key_proposal(command));
         return;
     }
     talk_refuse(command->talk, "busy", NO_KEY);
     finish_command(command);
 }
 
-static void rotate_keys(struct talk *talk, const struct value *line) {
-    struct app_command *command = new_command(talk, CHANGE_KEYS_ADD);
-    if (command == NULL) return;
-    bool now = value_is_true(value_member(value_member(line, "body"), "now"));
-    command->order = now ? KEYS_EMERGENCY : KEYS_ROTATION;
+// Takes ownership of the command.
+static void start_generating(struct app_command *command, enum key_order order) {
+    struct talk *talk = command->talk;
+    command->order = order;
     command->job =
         (struct job){.home = talk->control->mailbox, .work = generate_keys, .mail.deliver = on_generated};
     talk->busy = desk_hash(talk->control->server->on.desk, &command->job);
     if (talk->busy) return;
     talk_refuse(talk, "busy", NO_KEY);
     free_command(command);
+}
+
+static void on_first_keys(struct proposal *proposal, void *context) {
+    struct app_command *command =
+        (struct app_command *)((char *)proposal - offsetof(struct app_command, first_keys));
+    const struct control *control = command->talk->control;
+    enum outcome outcome = proposal->answer.outcome;
+    (void)context;
+    if (outcome == OUTCOME_DONE)
+        audit_change(&proposal->change, &proposal->answer, (struct audit){.via = AUDIT_CONTROL_SOCKET});
+    if (outcome != OUTCOME_DONE && outcome != OUTCOME_TAKEN) {
+        respond_failure(command->talk, proposal);
+    } else if (control->listening == NULL) {
+        talk_refuse(command->talk, "busy", "the server is stopping; the application was not added");
+    } else {
+        propose(control->proposer, &command->proposal);
+        return;
+    }
+    finish_command(command);
+}
+
+static bool find_signing_key(const struct stored_key *key, void *context) {
+    bool *found = context;
+    *found = key->kind == KEY_SIGNING;
+    return !*found;
+}
+
+static bool has_signing_key(struct store *store) {
+    bool found = false;
+    (void)store_keys(store, clock_wall_ms(), find_signing_key, &found, NULL);
+    return found;
+}
+
+static void submit(struct talk *talk, const struct value *line, enum change_kind kind) {
+    struct app_command *command = new_command(talk, kind);
+    if (command == NULL) return;
+    if (!prepare(talk, line, command)) {
+        free_command(command);
+    } else if (kind == CHANGE_APP_ADD && !has_signing_key(talk->control->store)) {
+        command->first_keys.done = on_first_keys;
+        start_generating(command, KEYS_FIRST);
+    } else {
+        talk->busy = true;
+        propose(talk->control->proposer, &command->proposal);
+    }
+}
+
+static void rotate_keys(struct talk *talk, const struct value *line) {
+    struct app_command *command = new_command(talk, CHANGE_KEYS_ADD);
+    bool now = value_is_true(value_member(value_member(line, "body"), "now"));
+    if (command != NULL) start_generating(command, now ? KEYS_EMERGENCY : KEYS_ROTATION);
 }
 
 static void make_join_token(struct talk *talk, const struct value *line) {
