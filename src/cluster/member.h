@@ -60,6 +60,8 @@ void member_miss_coordinator(struct member *member);
 // Any thread may call this.
 #define MEMBER_UNLINKED_SIZE 200
 void member_note_unlinked(struct member *member, const char *names);
+// Sets the option `address`, which the nodes compare. Any thread may call this, and `member` may be NULL.
+void member_note_url(struct member *member, const char *url);
 // Shut down in this order: member_leave_off stops all cluster changes, then close the proposer, then
 // member_close also stops etcd.
 void member_leave_off(struct member *member);

@@ -72,7 +72,8 @@ struct member {
     bool stopping, left;       // left: this node makes no more changes to the cluster
     struct proposer *proposer; // NULL before member_serve and after member_leave_off
     struct member_served served;
-    struct { // requests from operators and other nodes, for the next iteration
+    char url[ROSTER_URL]; // see member_note_url
+    struct {              // requests from operators and other nodes, for the next iteration
         struct member_write *writes;
         unsigned write_count;
         bool recovers, ends;                 // requests: recover from lost quorum; leave as the last node

@@ -19,6 +19,7 @@ enum member_trouble {
     TROUBLE_ANEW,    // a second cluster runs on this cluster's data; reported by the coordinator
     TROUBLE_LINKS,   // messages from some online nodes do not reach this node
     TROUBLE_CLOCK,   // the wall clock of another node is ahead
+    TROUBLE_URL,     // another node has a different `address`
     TROUBLE_COUNT
 };
 
@@ -32,6 +33,8 @@ void member_own_trouble(const struct member *member, char text[]);
 void member_check_links(struct member *member);
 // Updates TROUBLE_CLOCK from the latest reports of the other nodes. Call it on the cluster thread.
 void member_check_clocks(struct member *member);
+// Updates TROUBLE_URL in the same way.
+void member_check_urls(struct member *member);
 
 // Fills view->trouble with a description of the lost quorum, based on view->answers.
 void member_tell_lost(struct member_view *view);

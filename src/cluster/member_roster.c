@@ -107,6 +107,7 @@ static bool add_report(struct roster *roster, struct str id, const struct value 
     member->unfit = read_number(value, "unfit") == 1;
     member->level = (unsigned)read_number(value, "level");
     member->number = read_number(value, "number");
+    (void)read_text(value, "url", member->url, sizeof member->url);
     (void)read_text(value, "trouble", member->trouble, sizeof member->trouble);
     member->roll.schema = (unsigned)read_number(value, "schema");
     member->roll.moment = read_number(value, "moment");
@@ -221,6 +222,7 @@ int roster_write_report(const struct roster_member *member, struct buf *out) {
            write_text(out, "digest", member->roll.digest) | write_text(out, "http", member->http) |
            write_text(out, "stream", member->stream) | write_text(out, "server", member->server) |
            write_text(out, "version", member->version) |
+           (member->url[0] ? write_text(out, "url", member->url) : 0) |
            (member->trouble[0] ? write_text(out, "trouble", member->trouble) : 0) | buf_append_text(out, "}");
 }
 

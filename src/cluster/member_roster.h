@@ -24,6 +24,7 @@
 #define ROSTER_TOKENS   64
 #define ROSTER_NAME     64  // bytes of a node name; all these sizes include the terminator
 #define ROSTER_ADDRESS  112 // HOST:PORT
+#define ROSTER_URL      256 // the option `address`
 #define ROSTER_PRINT    52  // a fingerprint
 #define ROSTER_TROUBLE  640 // a node's problem reports
 #define ROSTER_DIGEST   33  // a database digest in hex
@@ -58,9 +59,10 @@ struct roster_member {
     char http[ROSTER_ADDRESS], stream[ROSTER_ADDRESS]; // client addresses; empty if not served
     char server[SECRET_TOKEN_SIZE];                    // its ID on server links (stream/links/server_id.h)
     char version[16];
-    unsigned level;   // highest feature level of changes that it can apply (order_batch.h)
-    uint64_t number;  // random number drawn at startup (member_election.h)
-    uint64_t wall_ms; // its Unix time when it wrote the report; 0 for an older node
+    unsigned level;       // highest feature level of changes that it can apply (order_batch.h)
+    uint64_t number;      // random number drawn at startup (member_election.h)
+    uint64_t wall_ms;     // its Unix time when it wrote the report; 0 for an older node
+    char url[ROSTER_URL]; // its option `address`; known only if wall_ms is not 0
     struct roster_roll roll;
     bool ready;
     bool unfit; // its etcd should not lead, because its disk is slow or etcd is not running

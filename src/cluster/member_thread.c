@@ -279,6 +279,7 @@ void member_report(struct member *member, struct proposer *proposer, uint64_t no
     memcpy(now.http, member->served.http, sizeof now.http);
     memcpy(now.stream, member->served.stream, sizeof now.stream);
     memcpy(now.server, member->served.server, sizeof now.server);
+    memcpy(now.url, member->url, sizeof now.url);
     pthread_mutex_unlock(&member->mutex);
     (void)str_copy(str_of(member->settings.version), now.version, sizeof now.version);
     member_own_trouble(member, now.trouble);
@@ -384,6 +385,7 @@ static void turn(struct member *member, struct proposer *proposer) {
     tend_child(member, now_ms);
     member_check_links(member);
     member_check_clocks(member);
+    member_check_urls(member);
     if (!member->etcd) move_etcd(member);
     bool reached = member->etcd && look(member, proposer, now_ms, &err) == 0;
     if (!reached) publish(member, NULL, now_ms);

@@ -3,6 +3,7 @@
 
 #include "auth/signed_in.h"
 #include "base/clock.h"
+#include "cluster/member.h"
 #include "http/internal/control.h"
 #include "http/internal/node_port.h"
 #include "http/ops/load_history.h"
@@ -103,6 +104,7 @@ struct http_server *http_server_open(const struct serving *on, const struct http
     server->settings = *settings;
     server->stream = stream;
     server->member = member;
+    member_note_url(member, settings->address);
     server->started_ms = clock_wall_ms();
     if (start(server, err) == 0) return server;
     http_server_stop(server);
@@ -158,6 +160,7 @@ void http_server_reload(struct http_server *server, const struct http_settings *
     struct address listen = server->settings.listen;
     server->settings = *settings;
     server->settings.listen = listen;
+    member_note_url(server->member, settings->address);
     for (unsigned i = 0; i < server->workers_open; i++) worker_reload(&server->workers[i], &server->settings);
 }
 
