@@ -42,11 +42,15 @@ static struct oauth_error check_supported(const struct oauth_form *form) {
     return no_error;
 }
 
+bool oauth_requires_pkce(const struct app_settings *app) {
+    return (app->flags & (APP_PUBLIC | APP_REQUIRE_PKCE)) != 0;
+}
+
 static struct oauth_error read_challenge(const struct oauth_form *form, const struct app_settings *app,
                                          struct oauth_challenge *challenge) {
     struct buf bytes = {0};
     if (form->code_challenge.len == 0 && form->code_challenge_method.len == 0) {
-        if ((app->flags & (APP_PUBLIC | APP_REQUIRE_PKCE)) == 0) return no_error;
+        if (!oauth_requires_pkce(app)) return no_error;
         return oauth_error("invalid_request",
                            "this client must use PKCE; send code_challenge and code_challenge_method=S256");
     }

@@ -16,6 +16,7 @@
 // A `state` that is too long is dropped here, and refused by oauth_authorization_read.
 void oauth_request_init(struct oauth_request *request, const struct uuid *app, struct str redirect_uri,
                         struct str state, int64_t now_ms);
+bool oauth_requires_pkce(const struct app_settings *app);
 // Validates the other parameters of an authorization request, except id_token_hint, and adds them to it.
 struct oauth_error oauth_authorization_read(const struct oauth_form *form, const struct app_settings *app,
                                             int64_t now_ms, struct oauth_request *request);

@@ -11,14 +11,16 @@
 // Applications reject a token that was issued in their future, so `iat` allows for a clock that is late.
 #define ISSUED_EARLY_S 5
 
+void oauth_put_username(struct json_writer *json, const char *field, const char *login) {
+    struct login parsed;
+    json_put_text(json, field, login_parse(str_of(login), &parsed, NULL) == 0 ? parsed.fold : login);
+}
+
 void oauth_put_user_claims(struct json_writer *json, const struct oauth_user *user, unsigned scopes) {
-    struct login login;
     json_put_uuid(json, "sub", &user->uuid);
     if ((scopes & SCOPE_PROFILE) != 0) {
         json_put_text(json, "name", user->name[0] != '\0' ? user->name : user->login);
-        // Applications compare names exactly, so changing the case of a login must not create a second account.
-        json_put_text(json, "preferred_username",
-                      login_parse(str_of(user->login), &login, NULL) == 0 ? login.fold : user->login);
+        oauth_put_username(json, "preferred_username", user->login);
     }
     // Many applications link accounts by address without reading email_verified.
     if ((scopes & SCOPE_EMAIL) != 0 && user->verified_email != NULL) {

@@ -23,6 +23,9 @@ struct oauth_user {
     struct str groups;          // a JSON array of names; needed only with SCOPE_GROUPS
 };
 
+// Writes a login case-folded. Applications compare names exactly, so changing the case of a login must not create
+// a second account.
+void oauth_put_username(struct json_writer *json, const char *field, const char *login);
 // Writes `sub` and the claims that the scopes cover.
 void oauth_put_user_claims(struct json_writer *json, const struct oauth_user *user, unsigned scopes);
 

@@ -4,6 +4,7 @@
 #include "oauth/form.h"
 
 #include <string.h>
+#include <strings.h>
 
 // The parts of an HTTP or HTTPS URI. Together they are the whole URI.
 struct web_uri {
@@ -36,7 +37,9 @@ static bool split(struct str uri, struct web_uri *parts) {
 }
 
 static bool has_loopback_host(const struct web_uri *parts) {
-    return text_has("127.0.0.1 [::1] localhost", parts->host);
+    struct str host = parts->host;
+    return text_has("127.0.0.1 [::1]", host) ||
+           (host.len == strlen("localhost") && strncasecmp(host.ptr, "localhost", host.len) == 0);
 }
 
 static bool split_loopback(struct str uri, struct web_uri *parts) {

@@ -10,6 +10,7 @@
 #include "http/oauth/oauth_routes.h"
 #include "http/oauth/provider.h"
 #include "http/server_private.h"
+#include "http/signin/credentials.h"
 #include "net/rsa.h"
 
 #include <stdlib.h>
@@ -143,6 +144,8 @@ static enum step_result step_generate_keys(struct call *call) {
         return STEP_OVER;
     }
     if (rotation == NULL) {
+        // An unattended browser must not be enough to sign every user out of every application.
+        if (!permit_recent(call)) return STEP_OVER;
         if (call->request->body.len > 0 && !fields_read(call, &now, 1)) return STEP_OVER;
         if (oauth_new_change(call, CHANGE_KEYS_ADD) == NULL) return STEP_OVER;
         if (start_rotation(call, value_is_true(now.value))) return STEP_WAITING;

@@ -142,7 +142,10 @@ static enum step_result step_open_code(struct call *call) {
     state->token.contents = state->code.token;
     state->end_reason = "code_reused";
     struct oauth_error error = oauth_code_check(&state->code, &state->app.uuid, &state->form);
-    return error.code == NULL ? STEP_DONE : oauth_send_error(call, 400, error);
+    if (error.code != NULL) return oauth_send_error(call, 400, error);
+    // The client may have become public since the request, and then nothing would protect this code.
+    if (state->code.challenge.present || !oauth_requires_pkce(&state->app.settings)) return STEP_DONE;
+    return refuse_grant(call, "this client now requires PKCE; sign in again with code_challenge");
 }
 
 // Refuses an expired code. Jumps if that code has been redeemed, so that a late replay also ends the grant.

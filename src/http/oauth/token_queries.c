@@ -98,7 +98,7 @@ static enum step_result step_send_active(struct call *call) {
     json_put_text(&json, "iss", provider_issuer(call->worker));
     json_put_text(&json, "client_id", state->app.name);
     json_put_uuid(&json, "sub", &contents->account);
-    json_put_text(&json, "username", state->token.account.login);
+    oauth_put_username(&json, "username", state->token.account.login);
     json_put_text(&json, "scope", scope);
     if (!state->refreshes) json_put_text(&json, "token_type", "Bearer");
     json_put_int(&json, "iat", contents->issued_ms / 1000);
