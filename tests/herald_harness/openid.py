@@ -83,7 +83,8 @@ class Provider:
         return other
 
     def request(self, method, path, body=None, **more):
-        with Http(self.server) as http:
+        host = self.server.host if self.server.host.startswith("10.") else "127.0.0.1"  # See network.py.
+        with Http(self.server, host=host) as http:
             return http.request(method, path, body, check=path.startswith("/v1/"), **more)
 
     # --- administration -------------------------------------------------------------------------------------

@@ -197,6 +197,19 @@ def test_require_pkce_applies_to_a_confidential_client(provider, cookie):
     assert provider.code(app, cookie, **pkce())
 
 
+@pytest.mark.parametrize("flag", ["public", "require_pkce"])
+def test_a_code_without_a_challenge_ends_when_its_client_starts_to_need_pkce(provider, cookie, flag):
+    app = provider.add_app()
+    code = provider.code(app, cookie)
+    provider.change_app(app, **{flag: True})
+    assert error_of(provider.redeem(app, code)) == "invalid_grant"
+
+
+def test_a_public_client_on_localhost_needs_a_confirmation_in_any_spelling(provider, cookie):
+    app = provider.add_app("http://LocalHost:8000/callback", public=True)
+    assert provider.proceed(provider.pending(provider.authorize(app, cookie)), cookie)["step"] == "confirm"
+
+
 def test_a_code_is_bound_to_its_client_redirect_uri_and_challenge(provider, app, public, cookie):
     code, plain = provider.code(app, cookie, **pkce()), provider.code(app, cookie)
     refused = [provider.redeem(app, code), provider.redeem(app, code, code_verifier=VERIFIER + "x"),
@@ -253,7 +266,15 @@ def test_a_malformed_token_request_gets_oauths_error(provider, app):
                   provider.request("POST", "/oauth/token", {"grant_type": "client_credentials"}),
                   provider.request("POST", "/oauth/token", b"code=%zz", Content_Type=FORM)]
     assert [error_of(response) for response in malformed] == ["invalid_request"] * len(malformed)
-    assert provider.request("POST", "/oauth/token", Content_Type=FORM, Content_Length=17000).status == 413
+
+
+def test_an_oversized_form_gets_oauths_error_with_the_limit(provider):
+    for endpoint in ("token", "userinfo", "introspect", "revoke"):
+        response = provider.request("POST", f"/oauth/{endpoint}", Content_Type=FORM, Content_Length=17000)
+        assert error_of(response) == "invalid_request" and "16384 bytes" in response.json["error_description"]
+        assert response.header("connection") == "close"
+    page = provider.request("POST", "/oauth/authorize", Content_Type=FORM, Content_Length=13000)
+    assert (page.status, page.header("content-type")) == (400, "text/html; charset=utf-8") and b"12288 bytes" in page.body
 
 
 def test_no_sealed_message_passes_for_another_kind(provider, app, cookie):
@@ -461,6 +482,12 @@ def test_a_client_introspects_and_revokes_only_its_own_tokens(provider, app, pub
 
 
 # --- CORS ---------------------------------------------------------------------------------------------------------
+def test_introspection_and_userinfo_agree_on_the_username(provider, app):
+    tokens = provider.tokens(app, provider.sign_in(provider.add_user("McAllister")), scope="openid profile")
+    described = provider.post("/oauth/introspect", app, token=tokens["access_token"]).json
+    assert described["username"] == provider.userinfo(tokens).json["preferred_username"] == "mcallister"
+
+
 def test_cors_is_open_for_metadata_and_otherwise_only_for_browser_applications(provider, public, cookie):
     def allowed(origin, method, path, **more):
         response = provider.request(method, path, Origin=origin, **more)
@@ -485,17 +512,30 @@ def test_cors_is_open_for_metadata_and_otherwise_only_for_browser_applications(p
 # --- keys ---------------------------------------------------------------------------------------------------------
 def test_keys_are_created_once_survive_a_restart_and_are_not_in_a_backup(start, tmp_path):
     provider = Provider(start(address="https://id.example.org"), "https://id.example.org")
-    app, user = provider.add_app(), provider.add_user()
+    with ThreadPoolExecutor(3) as pool:
+        app, *_ = pool.map(lambda _: provider.add_app(), range(3))
+    provider.server.wait_log("event=keys_made")
+    user = provider.add_user()
     with ThreadPoolExecutor(6) as pool:
         sets = list(pool.map(lambda _: provider.keys(), range(6)))
     assert len(sets[0]) == 1 and sets == [sets[0]] * 6 and provider.server.count_log("event=keys_made") == 1
     tokens = provider.tokens(app, provider.sign_in(user))
     (tmp_path / "backup").write_bytes(provider.request("GET", "/v1/backup", token=provider.admin).body)
     with sqlite3.connect(tmp_path / "backup") as backup:
-        assert backup.execute("SELECT (SELECT count(*) FROM apps), (SELECT count(*) FROM keys)").fetchone() == (1, 0)
+        assert backup.execute("SELECT (SELECT count(*) FROM apps), (SELECT count(*) FROM keys)").fetchone() == (3, 0)
     provider.server.kill()
     provider = provider.at(start.restart(provider.server, address=provider.issuer))
     assert provider.keys() == sets[0] and provider.accepts(tokens)
+
+
+def test_the_first_application_brings_the_keys_and_rotating_them_needs_a_recent_sign_in(timed):
+    cookie = timed.sign_in(timed.add_admin())
+    added = timed.request("POST", "/v1/apps", {"name": "wiki", "everyone": True}, headers=SAME_ORIGIN, Cookie=cookie)
+    assert added.status == 201 and timed.server.wait_log("event=keys_made")
+    keys = timed.keys()
+    timed.jump(660)
+    assert timed.request("POST", "/v1/keys", {"now": True}, headers=SAME_ORIGIN, Cookie=cookie).status == 401
+    assert timed.keys() == keys
 
 
 def test_a_new_key_is_published_at_once_signs_after_two_days_and_replaces_the_old_one_30_days_later(timed):

@@ -2,11 +2,16 @@
 
 import itertools
 from concurrent.futures import ThreadPoolExecutor
+from dataclasses import replace
 
 import pytest
-from herald_harness import eventually
+from herald_harness import binary, control, eventually
 from herald_harness.cluster import Cluster, needs_etcd
+from herald_harness.earlier import LEVEL_4, earlier
+from herald_harness.network import network
 from herald_harness.openid import Provider, error_of, key_id
+from herald_harness.server import run
+from herald_harness.survival import Surviving
 
 ISSUER = "https://id.example.org"
 
@@ -81,3 +86,78 @@ def test_without_quorum_existing_tokens_work_and_nothing_is_reported_as_invalid(
     eventually(signs_in, "quorum is back", 30)
     assert nodes[1].refresh(public, rotating).status == 200
     assert last.is_signed_in(held) and last.proceed(last.pending(last.authorize(app, held)), held)["step"] == "sign_in"
+
+
+@pytest.mark.long
+def test_a_node_that_knows_an_application_serves_the_keys_without_quorum(three):
+    cluster, nodes = three
+    nodes[0].add_app()
+    cluster.kill(1)
+    cluster.kill(2)
+    eventually(lambda: not cluster.is_ready(cluster.members[0]), "the node notices that it has no quorum", 30)
+    assert len(nodes[0].keys()) == 1
+
+
+@pytest.mark.long
+def test_nodes_report_different_addresses_once_an_application_exists(start, tmp_path):
+    cluster = Cluster(start, tmp_path)
+    provider = Provider(cluster.found(address=ISSUER), ISSUER)
+    cluster.join(address="https://other.example.org")
+    cluster.await_ready()
+
+    def troubles():
+        return [node.get("trouble", "") for node in cluster.status()["members"]]
+
+    assert not any("option address" in trouble for trouble in troubles())
+    eventually(lambda: control(provider.server, command="app_add", body={"name": "wiki", "everyone": True})["ok"], "it is added")
+    eventually(lambda: "address is https://other.example.org" in troubles()[0] and f"address is {ISSUER}" in troubles()[1], troubles)
+    cluster.members[1].stop()
+    cluster.back(1, address=ISSUER)
+    eventually(lambda: troubles() == ["", ""], troubles, 30)
+
+
+@pytest.mark.long
+def test_an_older_node_cannot_join_once_an_application_exists(start, tmp_path, monkeypatch):
+    current, cluster = binary(), Cluster(start, tmp_path)
+    provider = Provider(cluster.found(address=ISSUER), ISSUER)
+    cluster.await_ready()
+    app, user = provider.add_app(), provider.add_user()
+    monkeypatch.setenv("HERALDD", str(earlier(LEVEL_4)))
+    refused = run(**cluster._options(), data=tmp_path / "old", join_file=cluster.token, seconds=60)
+    monkeypatch.setenv("HERALDD", str(current))
+    assert refused.returncode == 1 and "newer Herald" in refused.stderr, refused.stderr
+    assert provider.accepts(provider.tokens(app, provider.sign_in(user)))
+    provider.add_app()
+
+
+@pytest.mark.long
+def test_revocations_from_both_sides_of_a_partition_hold_after_the_merge(start, tmp_path):
+    with network(3) as machines:
+        cluster = Surviving.founded(lambda **options: start(address=ISSUER, **options), tmp_path, machines)
+        alone = Provider(cluster.members[0], ISSUER)
+        other = alone.at(cluster.members[1])
+        user = alone.add_user()
+        deleted, replaced = ([alone.add_app(account=user.login) for _ in range(2)] for _ in range(2))
+        kept = alone.add_app(account=user.login)
+        leaked, old_keys = alone.client_token(kept).json, alone.keys()
+        cluster.await_same()
+        cluster.cut_off(0)
+        cluster.goes_on(0)
+        eventually(lambda: cluster.is_ready(other.server), "the majority has a leader", 30)
+        renewed = []
+        for side, gone, changed in zip((alone, other), deleted, replaced):
+            side.control("app_delete", name=gone.name)
+            renewed.append(replace(changed, secret=side.control("app_secret", name=changed.name)["client_secret"]))
+        other.change_app(deleted[0], stream=True)  # A change on one side does not undo a deletion on the other.
+        alone.change_app(deleted[1], stream=True)
+        added = alone.add_app(account=user.login)
+        alone.control("keys_rotate", body={"now": True})
+        dropped, dropped_keys = alone.tokens(added, alone.sign_in(user)), alone.keys()
+        cluster.come_together()
+        cluster.await_same()
+        for node in map(alone.at, cluster.members):
+            assert [node.client_token(app).status for app in deleted + replaced] == [401] * 4
+            assert all(node.accepts(node.client_token(app).json) for app in (*renewed, added, kept))
+            assert not node.accepts(leaked) and not node.accepts(dropped)
+            key, = node.keys()
+            assert key not in old_keys + dropped_keys

@@ -4,10 +4,12 @@ These tests cover the ground of the OpenID Foundation's Basic OP and Config OP t
 passing them is not a certification."""
 
 import hashlib
+import re
 import time
 
 import pytest
 from herald_harness.openid import (FORM, VERIFIER, Provider, b64, encode, error_of, key_id, pkce, query_of, tampered, unb64)
+from herald_harness.places import WallClock
 
 
 @pytest.fixture(scope="module")
@@ -51,6 +53,13 @@ def test_discovery_describes_every_endpoint_and_feature(provider):
         "revocation_endpoint_auth_methods_supported": methods,
         "claims_parameter_supported": False, "request_parameter_supported": False, "request_uri_parameter_supported": False,
         "authorization_response_iss_parameter_supported": True}
+
+
+def test_with_an_https_address_every_published_url_is_https_and_under_the_issuer(start):
+    issuer = "https://id.example.org/accounts"
+    document = Provider(start(address=issuer), issuer).request("GET", "/.well-known/openid-configuration").json
+    urls = [value for name, value in document.items() if name.endswith(("_endpoint", "_uri"))]
+    assert document["issuer"] == issuer and len(urls) == 7 and all(url.startswith(f"{issuer}/oauth/") for url in urls)
 
 
 def test_the_key_set_has_one_public_rsa_key_and_no_private_parts(provider, app):
@@ -130,10 +139,14 @@ def test_the_authorization_endpoint_also_takes_a_post(provider, app, cookie):
 def test_an_invalid_request_is_reported_to_the_application(provider, app, cookie, parameters, error):
     returned = provider.returned(app, provider.authorize(app, cookie, **parameters))
     assert returned["error"] == error and set(returned) == {"error", "error_description"}
+    assert re.fullmatch(r"[ !#-\[\]-~]+", returned["error_description"])  # RFC 6749 allows only these characters.
 
 
-@pytest.mark.parametrize("more", [{}, {"request": "eyJhbGciOiJub25lIn0.e30."}])
-def test_an_unregistered_redirect_uri_is_never_visited(provider, app, cookie, more):
+@pytest.mark.parametrize("in_request_object", [False, True])
+def test_an_unregistered_redirect_uri_is_never_visited(provider, app, cookie, in_request_object):
+    """The registered URI does not help if it is only inside a request object, which the server does not read."""
+    claims = b64(f'{{"redirect_uri":"{app.redirect}"}}'.encode())
+    more = {"request": f"eyJhbGciOiJub25lIn0.{claims}."} if in_request_object else {}
     response = provider.authorize(app, cookie, redirect_uri="https://elsewhere.example/callback", **more)
     assert (response.status, response.header("location")) == (400, None)
 
@@ -177,6 +190,34 @@ def test_a_session_within_max_age_is_enough(provider, app, cookie, max_age):
     assert "auth_time" in provider.verify(provider.tokens(app, cookie, max_age=max_age)["id_token"])
 
 
+def test_auth_time_and_codes_as_time_passes(start, tmp_path):
+    clock = WallClock(tmp_path)
+    provider = Provider(start(env=clock.env))
+    app, user = provider.add_app(), provider.add_user()
+    cookie = provider.sign_in(user)
+
+    def auth_time(tokens):
+        return provider.verify(tokens["id_token"])["auth_time"]
+
+    code = provider.code(app, cookie)
+    tokens = provider.redeem(app, code).json
+    last = auth_time(tokens)
+    clock.jump(30)
+    assert auth_time(provider.tokens(app, cookie, max_age=10000)) == last
+    refreshed = provider.refresh(app, tokens).json
+    assert auth_time(refreshed) == last
+    assert provider.verify(refreshed["id_token"])["iat"] >= provider.verify(tokens["id_token"])["iat"] + 30
+    assert error_of(provider.redeem(app, code)) == "invalid_grant" and not provider.accepts(tokens)
+    for ahead, parameters in ((32, {"max_age": 1}), (34, {"prompt": "login"})):
+        clock.jump(ahead)
+        request = provider.pending(provider.authorize(app, cookie, **parameters))
+        assert provider.proceed(request, cookie)["step"] == "sign_in"
+        cookie = provider.sign_in(user, cookie)
+        code = provider.returned(app, provider.proceed(request, cookie)["location"])["code"]
+        previous, last = last, auth_time(provider.redeem(app, code).json)
+        assert last > previous
+
+
 def test_id_token_hint_must_name_the_signed_in_user(provider, app, user, cookie):
     hint = provider.tokens(app, cookie)["id_token"]
     assert provider.verify(provider.tokens(app, cookie, prompt="none", id_token_hint=hint)["id_token"])["sub"] == user.uuid
@@ -197,7 +238,10 @@ def test_login_hint_reaches_the_login_page(provider, app):
 # --- userinfo -----------------------------------------------------------------------------------------------------
 @pytest.mark.parametrize("scope, expected", [
     ("openid", {}), ("openid profile", {"name": "Émile Roux", "preferred_username": "émile"}),
-    ("openid email", {"email": "emile@example.org", "email_verified": True}), ("openid groups", {"groups": []})])
+    ("openid email", {"email": "emile@example.org", "email_verified": True}), ("openid groups", {"groups": []}),
+    ("openid address", {}), ("openid phone", {}),
+    ("openid profile email address phone",
+     {"name": "Émile Roux", "preferred_username": "émile", "email": "emile@example.org", "email_verified": True})])
 def test_each_scope_adds_its_claims_to_userinfo_and_to_the_id_token(provider, app, user, cookie, scope, expected):
     tokens = provider.tokens(app, cookie, scope=scope)
     assert provider.userinfo(tokens).json == {"sub": user.uuid} | expected
