@@ -6,34 +6,19 @@ import base64
 import http.client
 import imaplib
 import os
-import re
-import socket
-import subprocess
-import tempfile
-from contextlib import closing, suppress
-from pathlib import Path
+from contextlib import closing
 
 import pytest
 from herald_harness import eventually, make_certificate, reserve_port
 from herald_harness.clock import patience
 from herald_harness.cluster import Cluster, ask, needs_etcd
+from herald_harness.daemons import Daemon, apache, code_block, public_folder
 from herald_harness.directory import OPTIONS, Directory, group_dn, ldap_port
-from herald_harness.proxies import program, replaced
-from herald_harness.server import ROOT
+from herald_harness.proxies import replaced
 
 pytestmark = pytest.mark.skipif(os.geteuid() != 0, reason="Apache and Dovecot must be started as root to switch users")
 
-APACHE = """ServerName localhost
-Listen 127.0.0.1:{port}
-User www-data
-Group www-data
-PidFile {folder}/apache.pid
-DefaultRuntimeDir {folder}
-ErrorLog /dev/stderr
-DocumentRoot {folder}
-StartServers 1
-"""
-APACHE_MODULES = "mpm_event authn_core authz_core authz_user auth_basic ldap authnz_ldap".split()
+APACHE_MODULES = "auth_basic ldap authnz_ldap".split()
 DOVECOT = """dovecot_config_version = 2.4.0
 dovecot_storage_version = 2.4.0
 base_dir = {folder}/run
@@ -68,29 +53,7 @@ service anvil {{
 
 
 def documented(language):
-    (text,) = re.findall(rf"(?ms)^```{language}\n(.*?)^```$", (ROOT / "docs" / "ldap.md").read_text())
-    return text
-
-
-class Daemon:
-    def __init__(self, folder, config, port, name, *flags):
-        self.output = folder / f"{name}.log"
-        (folder / f"{name}.conf").write_text(config.replace("/dev/stderr", str(self.output)))
-        with open(self.output, "ab") as output:
-            self.process = subprocess.Popen([program(name), *flags, folder / f"{name}.conf"], stdin=subprocess.DEVNULL,
-                                            stdout=output, stderr=output, start_new_session=True)
-        self.port = port
-
-    def listens(self):
-        assert self.process.poll() is None, self.output.read_text()
-        with suppress(ConnectionRefusedError), socket.create_connection(("127.0.0.1", self.port)):
-            return True
-        return False
-
-    def close(self):
-        self.process.terminate()
-        self.process.wait(patience())
-        print(self.output.read_text())
+    return code_block("ldap.md", language)
 
 
 class Applications:
@@ -110,9 +73,7 @@ class Applications:
         (folder / "wiki").write_text("the wiki")
         (folder / "mail").mkdir()
         (folder / "mail").chmod(0o777)
-        modules = "".join(f"LoadModule {name}_module /usr/lib/apache2/modules/mod_{name}.so\n" for name in APACHE_MODULES)
-        config = modules + APACHE.format(folder=folder, port=web) + recipe("apache", "wiki")
-        self.apache = start.keep(Daemon(folder, config, web, "apache2", "-DFOREGROUND", "-f"))
+        self.apache = start.keep(apache(folder, web, APACHE_MODULES, recipe("apache", "wiki")))
         config = DOVECOT.format(folder=folder, port=imap) + replaced(
             recipe("dovecot", "mail"), {"/var/vmail": f"{folder}/mail", "= vmail": "= www-data"})
         self.dovecot = start.keep(Daemon(folder, config, imap, "dovecot", "-F", "-c"))
@@ -147,10 +108,9 @@ REFUSED = False, False, None
 @pytest.fixture
 def folder():
     """A folder that the applications' system users can read, unlike tmp_path. It has the server's certificate."""
-    with tempfile.TemporaryDirectory() as name:
-        Path(name).chmod(0o755)
-        make_certificate(Path(name), names="IP:127.0.0.1,DNS:127.0.0.1")  # ldap3 looks only at DNS names.
-        yield Path(name)
+    with public_folder() as path:
+        make_certificate(path, names="IP:127.0.0.1,DNS:127.0.0.1")  # ldap3 looks only at DNS names.
+        yield path
 
 
 def server_options(folder):

@@ -1,0 +1,71 @@
+"""Runs other servers from their Debian packages, in the foreground and with all of their files in a temporary folder."""
+
+import re
+import socket
+import subprocess
+import tempfile
+from collections.abc import Iterator
+from contextlib import contextmanager, suppress
+from pathlib import Path
+from typing import Any
+
+from .clock import patience
+from .proxies import program
+from .server import ROOT
+
+NOBODY = 65534  # The packages' own system users do not exist in the root of scripts/env.
+APACHE = """ServerName localhost
+Listen 127.0.0.1:{port}
+User #{user}
+Group #{user}
+PidFile {folder}/apache.pid
+DefaultRuntimeDir {folder}
+ErrorLog /dev/stderr
+DocumentRoot {folder}
+StartServers 1
+"""
+
+
+def code_block(page: str, language: str) -> str:
+    """Returns the only code block in this language of a page of the manual."""
+    (text,) = re.findall(rf"(?ms)^```{language}\n(.*?)^```$", (ROOT / "docs" / page).read_text())
+    return str(text)
+
+
+@contextmanager
+def public_folder() -> Iterator[Path]:
+    """Yields a temporary folder that every system user can read, unlike tmp_path."""
+    with tempfile.TemporaryDirectory() as name:
+        Path(name).chmod(0o755)
+        yield Path(name)
+
+
+class Daemon:
+    """Runs `command FLAGS CONFIGURATION_FILE`. The options are those of subprocess.Popen."""
+
+    def __init__(self, folder: Path, config: str, port: int, command: str, *flags: str, **options: Any) -> None:
+        name = Path(command).name
+        self.port, self.output, self.config = port, folder / f"{name}.log", folder / f"{name}.conf"
+        self.config.write_text(config.replace("/dev/stderr", str(self.output)))
+        with open(self.output, "ab") as output:
+            self.process = subprocess.Popen([program(command), *flags, self.config], stdin=subprocess.DEVNULL,
+                                            stdout=output, stderr=output, start_new_session=True, **options)
+
+    def listens(self) -> bool:
+        assert self.process.poll() is None, self.output.read_text()
+        with suppress(ConnectionRefusedError), socket.create_connection(("127.0.0.1", self.port)):
+            return True
+        return False
+
+    def close(self) -> None:
+        self.process.terminate()
+        self.process.wait(patience())
+        print(self.output.read_text())
+
+
+def apache(folder: Path, port: int, modules: list[str], site: str) -> Daemon:
+    """Starts Apache, which serves the files of the folder."""
+    loads = "".join(f"LoadModule {name}_module /usr/lib/apache2/modules/mod_{name}.so\n"
+                    for name in ("mpm_event", "authn_core", "authz_core", "authz_user", *modules))
+    return Daemon(folder, loads + APACHE.format(folder=folder, port=port, user=NOBODY) + site, port,
+                  "apache2", "-DFOREGROUND", "-f")
