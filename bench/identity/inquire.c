@@ -21,17 +21,20 @@ static const char help[] =
     "It connects only to loopback addresses. Defaults are in parentheses.\n\n"
     "usage: inquire --server HOST:PORT,... --work WORK [OPTION...]\n\n"
     "  --server ADDRESS   servers to connect to; the connections are divided among them\n"
-    "  --manner NAME      protocol: herald (HTTP), stream (logins), redis, redis-wait, ldap, etcd (herald)\n"
+    "  --manner NAME      protocol: herald (HTTP), stream (logins), redis, redis-wait, ldap, etcd,\n"
+    "                     glewlwyd (herald)\n"
     "  --work WORK        fill: create the records for lookup, then exit\n"
     "                     lookup: fetch random records; create: add new records; login: log in\n"
     "                     search: fetch a page of users by prefix (herald and ldap only)\n"
+    "                     token: request client_credentials tokens (herald and glewlwyd only)\n"
     "  --connections N    number of connections (100)\n"
     "  --depth N          requests in flight per connection (1)\n"
     "  --records N        number of records that exist, or that fill creates (1000)\n"
     "  --seconds S        how long to measure (5)\n"
     "  --warmup S         warm-up time, in which responses are verified but not measured (1)\n"
     "  --deadline S       timeout for a response (10)\n"
-    "  --login FILE       file with one USERNAME PASSWORD line per user, used in rotation\n"
+    "  --login FILE       file with one USERNAME PASSWORD line per user, used in rotation;\n"
+    "                     also for OAuth clients, and for the DN with which ldap binds\n"
     "  --begins TEXT      prefix to search for, in lower-case letters and digits\n"
     "  --password TEXT    password of the accounts that `create` adds (--manner herald only)\n"
     "  --pid PID,...      server processes whose CPU time and memory are reported\n"
@@ -59,25 +62,25 @@ enum {
 // --- options --------------------------------------------------------------------------------------------
 
 static int take_manner(struct inquirer_options *options, const char *value, struct err *err) {
-    const struct manner *all[] = {&manner_herald,     &manner_stream, &manner_redis,
-                                  &manner_redis_wait, &manner_ldap,   &manner_etcd};
+    const struct manner *all[] = {&manner_herald, &manner_stream, &manner_redis,   &manner_redis_wait,
+                                  &manner_ldap,   &manner_etcd,   &manner_glewlwyd};
     for (size_t i = 0; i < sizeof all / sizeof all[0]; i++) {
         if (strcmp(all[i]->name, value) != 0) continue;
         options->manner = all[i];
         return 0;
     }
-    return argument_wrong(err, "manner", "herald, stream, redis, redis-wait, ldap or etcd");
+    return argument_wrong(err, "manner", "herald, stream, redis, redis-wait, ldap, etcd or glewlwyd");
 }
 
 static int take_work(struct inquirer_options *options, const char *value, struct err *err) {
-    static const char *const works[] = {"lookup", "create", "login", "search", "fill"};
+    static const char *const works[] = {"lookup", "create", "login", "search", "token", "fill"};
     for (unsigned i = 0; i < sizeof works / sizeof works[0]; i++) {
         if (strcmp(works[i], value) != 0) continue;
-        options->fill = i > WORK_SEARCH;
+        options->fill = i > WORK_TOKEN;
         options->work = options->fill ? WORK_CREATE : (enum work)i;
         return 0;
     }
-    return argument_wrong(err, "work", "fill, lookup, create, login or search");
+    return argument_wrong(err, "work", "fill, lookup, create, login, search or token");
 }
 
 static int take(struct inquirer_options *options, int option, const char *name, char *value,
@@ -129,7 +132,7 @@ static int parse(struct inquirer_options *options, int argc, char **argv, struct
     if (options->server == NULL) return err_set(err, ERR_INVALID, "--server HOST:PORT is required");
     if (!options->manner->does(options->work))
         return err_set(err, ERR_INVALID, "--manner %s does not support this --work", options->manner->name);
-    if (options->work == WORK_LOGIN && options->login == NULL)
+    if ((options->work == WORK_LOGIN || options->work == WORK_TOKEN) && options->login == NULL)
         return err_set(err, ERR_INVALID, "--login FILE is required");
     if (options->work == WORK_SEARCH &&
         (options->begins == NULL || options->begins[0] == '\0' || strlen(options->begins) >= INQUIRY_NAME ||
@@ -145,7 +148,7 @@ static int parse(struct inquirer_options *options, int argc, char **argv, struct
 // --- report ---------------------------------------------------------------------------------------------
 
 static const char *work_name(const struct inquirer_options *options) {
-    static const char *const names[] = {"lookup", "create", "login", "search"};
+    static const char *const names[] = {"lookup", "create", "login", "search", "token"};
     return options->fill ? "fill" : names[options->work];
 }
 

@@ -33,7 +33,7 @@ static void fail(struct line *line, const char *what, const char *detail) {
 static void name_next(struct inquirer *inquirer, struct inquiry *inquiry) {
     const struct inquirer_options *options = inquirer->options;
     uint32_t number = (uint32_t)inquirer->report->asked;
-    if (options->work == WORK_LOGIN) {
+    if (options->work == WORK_LOGIN || options->work == WORK_TOKEN) {
         const struct credential *one =
             &inquirer->credentials[inquirer->next_credential++ % inquirer->credential_count];
         memcpy(inquiry->name, one->name, sizeof inquiry->name);
@@ -267,6 +267,7 @@ static int open_lines(struct inquirer *inquirer) {
                               .index = i,
                               .depth = options->depth,
                               .work = options->work,
+                              .credential = inquirer->credentials,
                               .owner = inquirer};
         line->slots = calloc(options->depth, sizeof *line->slots);
         if (line->slots == NULL) return -1;
@@ -295,7 +296,7 @@ int inquirer_run(const struct inquirer_options *options, struct inquirer_report 
     inquirer.run = (uint32_t)gauge_now_ns() ^ (uint32_t)getpid();
     dice_seed(&inquirer.dice, 1); // the same names in the same order for everyone
     if (result == 0) result = find_places(&inquirer, err);
-    if (result == 0 && options->work == WORK_LOGIN) result = read_credentials(&inquirer, err);
+    if (result == 0 && options->login != NULL) result = read_credentials(&inquirer, err);
     if (result == 0 && open_lines(&inquirer) != 0) result = err_set(err, ERR_MEMORY, "out of memory");
     if (result == 0) result = gauge_read(&options->gauge, &report->before, err);
     if (result == 0) result = gather(&inquirer, err);

@@ -15,10 +15,6 @@
 #define INQUIRER_DETAIL 120
 #define INQUIRER_PLACES 8
 
-struct credential {
-    char name[INQUIRY_NAME], secret[128];
-};
-
 struct inquirer_options {
     const struct manner *manner;
     char *server; // HOST:PORT,...; it is cut up

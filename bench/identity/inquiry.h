@@ -19,7 +19,11 @@
 #define INQUIRY_SUFFIX  "dc=bench"           // of a directory
 #define RECORD_CALLED   "The person called " // before the name: the full name
 
-enum work { WORK_LOOKUP, WORK_CREATE, WORK_LOGIN, WORK_SEARCH };
+enum work { WORK_LOOKUP, WORK_CREATE, WORK_LOGIN, WORK_SEARCH, WORK_TOKEN };
+
+struct credential {
+    char name[INQUIRY_NAME], secret[128];
+};
 
 struct inquiry {
     char name[INQUIRY_NAME]; // whose; of a search: what it begins with
@@ -35,7 +39,8 @@ struct line {
     uint32_t depth;  // slots
     uint32_t oldest; // where answers come in order: the slot of the next one
     struct inquiry *slots;
-    void *state_of_manner; // its `open` makes it
+    const struct credential *credential; // the first line of --login, or NULL
+    void *state_of_manner;               // its `open` makes it
     void *owner;
 };
 
@@ -58,6 +63,7 @@ struct manner {
 };
 
 extern const struct manner manner_herald;     // HTTP/1.1: GET and POST /v1/identities
+extern const struct manner manner_glewlwyd;   // HTTP/1.1: its token endpoint
 extern const struct manner manner_stream;     // LOGIN of seed 004
 extern const struct manner manner_redis;      // GET, SET
 extern const struct manner manner_redis_wait; // the same, and a replica has it

@@ -3,8 +3,10 @@
 //     GET /v1/identities?login=NAME           ──►  200 and the identity
 //     GET /v1/identities?begins=BEGINNING     ──►  200 and a page of identities, behind which there are more
 //     POST /v1/identities {"login","name"}    ──►  201 and the identity: it is on the disk
+//     POST /oauth/token                       ──►  200 and an access token; Glewlwyd differs only in the path
 #include "inquiry.h"
 
+#include <stdio.h>
 #include <string.h>
 #include <strings.h>
 
@@ -16,7 +18,21 @@ static bool does(enum work work) {
     return work != WORK_LOGIN;
 }
 
+static int request_token(struct line *line, uint32_t slot, const char *path) {
+    const struct inquiry *client = &line->slots[slot];
+    char form[256];
+    int len = snprintf(form, sizeof form,
+                       "grant_type=client_credentials&scope=stream&client_id=%s&client_secret=%s",
+                       client->name, client->secret);
+    return buf_printf(
+        &line->connection.out,
+        "POST %s HTTP/1.1\r\nHost: 127.0.0.1\r\nContent-Type: application/x-www-form-urlencoded\r\n"
+        "Content-Length: %d" HEAD_END "%s",
+        path, len, form);
+}
+
 static int ask(struct line *line, uint32_t slot) {
+    if (line->work == WORK_TOKEN) return request_token(line, slot, "/oauth/token");
     const char *name = line->slots[slot].name;
     struct buf *out = &line->connection.out;
     if (line->work == WORK_LOOKUP)
@@ -59,6 +75,8 @@ static const char *check(const struct line *line, struct str head, struct str bo
     const char *name = line->slots[line->oldest].name;
     const char *status = line->work == WORK_CREATE ? "HTTP/1.1 201" : "HTTP/1.1 200";
     if (strncmp(head.ptr, status, strlen(status)) != 0) return "refused";
+    if (line->work == WORK_TOKEN)
+        return record_has(body, "\"access_token\":\"", "", "") ? NULL : "the response has no access token";
     if (line->work == WORK_SEARCH)
         return record_has(body, "],\"next\":\"", "", "") ? NULL : "the page is not full";
     if (!record_has(body, "\"login\":\"", name, "\"")) return "the response is for another user";
@@ -83,3 +101,14 @@ static size_t take(struct line *line, const char *data, size_t len) {
 }
 
 const struct manner manner_herald = {.name = "herald", .does = does, .ask = ask, .take = take};
+
+static bool glewlwyd_does(enum work work) {
+    return work == WORK_TOKEN;
+}
+
+static int glewlwyd_ask(struct line *line, uint32_t slot) {
+    return request_token(line, slot, "/api/oidc/token");
+}
+
+const struct manner manner_glewlwyd = {
+    .name = "glewlwyd", .does = glewlwyd_does, .ask = glewlwyd_ask, .take = take};

@@ -1,4 +1,5 @@
-// An LDAP directory, version 3 (RFC 4511), as its administrator, so that no access rules are looked at.
+// An LDAP directory, version 3 (RFC 4511), as the DN of --login, or else as slapd's administrator, for whom
+// it checks no access rules.
 //
 //     bind ──► bound
 //     search below ou=people for (uid=NAME)              ──►  the entry; done
@@ -45,7 +46,7 @@ struct ldap {
 };
 
 static bool does(enum work work) {
-    return work != WORK_LOGIN;
+    return work != WORK_LOGIN && work != WORK_TOKEN;
 }
 
 // --- writing --------------------------------------------------------------------------------------------
@@ -100,8 +101,8 @@ static int greet(struct line *line) {
     put_number(&writer, BER_INTEGER, ID_BIND);
     size_t bind = put_begin(&writer, BIND);
     put_number(&writer, BER_INTEGER, 3);
-    put_text(&writer, BER_TEXT, MANAGER);
-    put_text(&writer, BER_PASSWORD, PASSWORD);
+    put_text(&writer, BER_TEXT, line->credential != NULL ? line->credential->name : MANAGER);
+    put_text(&writer, BER_PASSWORD, line->credential != NULL ? line->credential->secret : PASSWORD);
     put_end(&writer, bind);
     put_end(&writer, message);
     return writer.rc;

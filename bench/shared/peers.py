@@ -205,15 +205,16 @@ dn: ou=people,dc=bench
 objectClass: organizationalUnit
 ou: people
 """
+SLAPD_PERSON = "objectClass: inetOrgPerson\nuid: {login}\ncn: {first} {last}\nsn: {last}\n"
 
 
-def slapd_prepare(package, config, site, people=()):
+def slapd_prepare(package, config, site, people=(), entry=SLAPD_PERSON):
     """The two entries above all others, and (login, first name, last name) of people below them."""
     ldif = config.with_suffix(".ldif")
     with open(ldif, "w", encoding="ascii") as out:
         out.write(SLAPD_FIRST)
-        out.writelines(f"\ndn: uid={login},ou=people,dc=bench\nobjectClass: inetOrgPerson\nuid: {login}\n"
-                       f"cn: {first} {last}\nsn: {last}\n" for login, first, last in people)
+        out.writelines(f"\ndn: uid={login},ou=people,dc=bench\n" + entry.format(login=login, first=first, last=last)
+                       for login, first, last in people)
     done = subprocess.run([package.program("slapadd"), "-q", "-f", str(config), "-l", str(ldif)], text=True, check=False,
                           env=package.environment(), capture_output=True)
     ldif.unlink()
