@@ -3094,6 +3094,277 @@ paths:
           $ref: '#/components/responses/Problem'
         "422":
           $ref: '#/components/responses/Problem'
+  /v1/resets:
+    post:
+      operationId: requestReset
+      tags: [sessions]
+      summary: Request a password reset e-mail
+      description: >-
+        The response is the same whether or not an e-mail is sent. The link goes only to a verified address, never to an admin, and at most once in five minutes. It expires after one hour.
+      security: []
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: '#/components/schemas/ResetRequest'}
+            example: {login: alice}
+      responses:
+        "202":
+          description: Accepted.
+        "400":
+          $ref: '#/components/responses/Problem'
+        "401":
+          $ref: '#/components/responses/Problem'
+        "403":
+          $ref: '#/components/responses/Problem'
+        "422":
+          $ref: '#/components/responses/Problem'
+        "503":
+          $ref: '#/components/responses/Problem'
+  /v1/identities/{uuid}/invitations:
+    post:
+      operationId: inviteUser
+      tags: [sessions]
+      summary: Mail a link to set a password
+      description: >-
+        The link works once, expires after 7 days, and verifies the address when it is used.
+      security: [{account: []}, {session: []}, {admin: []}]
+      parameters:
+        - name: uuid
+          in: path
+          required: true
+          schema: {$ref: '#/components/schemas/Uuid'}
+          description: "The UUID of the user or group."
+        - name: Herald-Clock
+          in: header
+          schema: {type: string}
+          description: "A database revision (EPOCH.CLOCK) from an earlier response. The server waits until it has reached this revision."
+        - name: Herald-Consistency
+          in: header
+          schema: {enum: [local, causal, linearizable]}
+          description: "The consistency level for reads."
+        - name: Herald-Write-Concern
+          in: header
+          schema: {type: string, default: majority}
+          description: "How many nodes must have the write on disk before the response: `majority`, `all` (every online node) or a number."
+      responses:
+        "202":
+          description: Accepted.
+          headers:
+            Idempotency-Replayed: {$ref: '#/components/headers/Replayed'}
+            Herald-Copies: {$ref: '#/components/headers/Copies'}
+            Herald-Away: {$ref: '#/components/headers/Away'}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/QueuedEmail'}
+              example: {to: alice@example.org, until: '2026-02-07T09:30:00.000Z'}
+        "404":
+          $ref: '#/components/responses/Problem'
+        "409":
+          $ref: '#/components/responses/Problem'
+        "400":
+          $ref: '#/components/responses/Problem'
+        "401":
+          $ref: '#/components/responses/Problem'
+        "403":
+          $ref: '#/components/responses/Problem'
+        "429":
+          $ref: '#/components/responses/Problem'
+        "503":
+          $ref: '#/components/responses/Problem'
+        "422":
+          $ref: '#/components/responses/Problem'
+  /v1/identities/{uuid}/verifications:
+    post:
+      operationId: requestVerification
+      tags: [sessions]
+      summary: Mail a link to verify the address
+      description: >-
+        The link expires after 24 hours. A user's request counts against `registers_per_minute`.
+      security: [{account: []}, {session: []}, {admin: []}]
+      parameters:
+        - name: uuid
+          in: path
+          required: true
+          schema: {$ref: '#/components/schemas/Uuid'}
+          description: "The UUID of the user or group."
+        - name: Herald-Clock
+          in: header
+          schema: {type: string}
+          description: "A database revision (EPOCH.CLOCK) from an earlier response. The server waits until it has reached this revision."
+        - name: Herald-Consistency
+          in: header
+          schema: {enum: [local, causal, linearizable]}
+          description: "The consistency level for reads."
+        - name: Herald-Write-Concern
+          in: header
+          schema: {type: string, default: majority}
+          description: "How many nodes must have the write on disk before the response: `majority`, `all` (every online node) or a number."
+      responses:
+        "202":
+          description: Accepted.
+          headers:
+            Idempotency-Replayed: {$ref: '#/components/headers/Replayed'}
+            Herald-Copies: {$ref: '#/components/headers/Copies'}
+            Herald-Away: {$ref: '#/components/headers/Away'}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/QueuedEmail'}
+              example: {to: alice@example.org, until: '2026-02-07T09:30:00.000Z'}
+        "404":
+          $ref: '#/components/responses/Problem'
+        "409":
+          $ref: '#/components/responses/Problem'
+        "400":
+          $ref: '#/components/responses/Problem'
+        "401":
+          $ref: '#/components/responses/Problem'
+        "403":
+          $ref: '#/components/responses/Problem'
+        "429":
+          $ref: '#/components/responses/Problem'
+        "503":
+          $ref: '#/components/responses/Problem'
+        "422":
+          $ref: '#/components/responses/Problem'
+  /v1/verifications:
+    post:
+      operationId: confirmVerification
+      tags: [sessions]
+      summary: Verify your e-mail address
+      description: >-
+        Only the user for whom the link was created can use it.
+      security: [{account: []}, {session: []}]
+      parameters:
+        - name: Herald-Clock
+          in: header
+          schema: {type: string}
+          description: "A database revision (EPOCH.CLOCK) from an earlier response. The server waits until it has reached this revision."
+        - name: Herald-Consistency
+          in: header
+          schema: {enum: [local, causal, linearizable]}
+          description: "The consistency level for reads."
+        - name: Herald-Write-Concern
+          in: header
+          schema: {type: string, default: majority}
+          description: "How many nodes must have the write on disk before the response: `majority`, `all` (every online node) or a number."
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: '#/components/schemas/Verification'}
+            example: {link: herald_5f1c}
+      responses:
+        "200":
+          description: OK.
+          headers:
+            Idempotency-Replayed: {$ref: '#/components/headers/Replayed'}
+            Herald-Copies: {$ref: '#/components/headers/Copies'}
+            Herald-Away: {$ref: '#/components/headers/Away'}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Identity'}
+              example: {uuid: 3f2b8c1e-7a54-4d09-9b6e-2c81d5f0a437, login: alice, name: Alice Smith, created_at: '2026-01-31T09:30:00.000Z', modified_at: '2026-01-31T09:30:00.000Z', created_from: 192.0.2.10}
+        "409":
+          $ref: '#/components/responses/Problem'
+        "422":
+          $ref: '#/components/responses/Problem'
+        "400":
+          $ref: '#/components/responses/Problem'
+        "401":
+          $ref: '#/components/responses/Problem'
+        "403":
+          $ref: '#/components/responses/Problem'
+        "429":
+          $ref: '#/components/responses/Problem'
+        "503":
+          $ref: '#/components/responses/Problem'
+        "411":
+          $ref: '#/components/responses/Problem'
+        "413":
+          $ref: '#/components/responses/Problem'
+        "415":
+          $ref: '#/components/responses/Problem'
+  /v1/mail:
+    get:
+      operationId: getMail
+      tags: [server]
+      summary: Get the state of outgoing mail
+      description: >-
+        Each node has its own queue. The counts start when the server starts.
+      security: [{account: []}, {session: []}, {admin: []}]
+      parameters:
+        - name: Herald-Clock
+          in: header
+          schema: {type: string}
+          description: "A database revision (EPOCH.CLOCK) from an earlier response. The server waits until it has reached this revision."
+        - name: Herald-Consistency
+          in: header
+          schema: {enum: [local, causal, linearizable]}
+          description: "The consistency level for reads."
+      responses:
+        "200":
+          description: OK.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/MailStatus'}
+              example: {enabled: true, server: 'smtps://herald@mail.example.org', from: herald@example.org, queued: 0, sent: 12, failed: 0}
+        "400":
+          $ref: '#/components/responses/Problem'
+        "401":
+          $ref: '#/components/responses/Problem'
+        "403":
+          $ref: '#/components/responses/Problem'
+        "429":
+          $ref: '#/components/responses/Problem'
+        "503":
+          $ref: '#/components/responses/Problem'
+  /v1/mail/test:
+    post:
+      operationId: sendTestMail
+      tags: [server]
+      summary: Send a test e-mail
+      description: >-
+        Tries once and waits for the result, which can take a minute. The problem `mail_failed` has the mail server's error in `detail`.
+      security: [{account: []}, {session: []}, {admin: []}]
+      parameters:
+        - name: Herald-Clock
+          in: header
+          schema: {type: string}
+          description: "A database revision (EPOCH.CLOCK) from an earlier response. The server waits until it has reached this revision."
+        - name: Herald-Consistency
+          in: header
+          schema: {enum: [local, causal, linearizable]}
+          description: "The consistency level for reads."
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: '#/components/schemas/TestEmail'}
+            example: {to: alice@example.org}
+      responses:
+        "204":
+          description: No Content.
+        "409":
+          $ref: '#/components/responses/Problem'
+        "422":
+          $ref: '#/components/responses/Problem'
+        "400":
+          $ref: '#/components/responses/Problem'
+        "401":
+          $ref: '#/components/responses/Problem'
+        "403":
+          $ref: '#/components/responses/Problem'
+        "429":
+          $ref: '#/components/responses/Problem'
+        "503":
+          $ref: '#/components/responses/Problem'
+        "411":
+          $ref: '#/components/responses/Problem'
+        "413":
+          $ref: '#/components/responses/Problem'
+        "415":
+          $ref: '#/components/responses/Problem'
   /v1/messages:
     get:
       operationId: listMessages
@@ -3627,6 +3898,7 @@ components:
         name: {type: string}
         site_name: {type: string, description: The setting `herald.name`. Absent if unset or invalid.}
         address: {type: string, description: The option `address`. Absent if unset.}
+        mail: {type: boolean, description: Present if the server can send e-mail.}
         stream_port: {type: integer, description: The TCP port of the stream protocol.}
         stream_tls: {type: boolean, description: Whether that port accepts TLS.}
         version: {type: string}
@@ -3931,6 +4203,51 @@ components:
       properties:
         credentials: {type: array, items: {$ref: '#/components/schemas/Credential'}}
         recovery_codes_left: {type: integer}
+    ResetRequest:
+      type: object
+      additionalProperties: false
+      required: [login]
+      properties:
+        login: {type: string, description: A login or a verified e-mail address.}
+    QueuedEmail:
+      type: object
+      additionalProperties: false
+      required: [to, until]
+      properties:
+        to: {type: string}
+        until: {$ref: '#/components/schemas/Time'}
+    Verification:
+      type: object
+      additionalProperties: false
+      required: [link]
+      properties:
+        link: {type: string, description: "The part of the link after `#verify=`."}
+    TestEmail:
+      type: object
+      additionalProperties: false
+      required: [to]
+      properties:
+        to: {type: string}
+    MailStatus:
+      type: object
+      additionalProperties: false
+      required: [enabled, queued, sent, failed]
+      properties:
+        enabled: {type: boolean}
+        server: {type: string, description: The option `smtp`.}
+        from: {type: string, description: The option `mail_from`.}
+        queued: {type: integer}
+        sent: {type: integer}
+        failed: {type: integer, description: E-mails that were rejected or given up.}
+        trouble: {type: string, description: Why the mail server was unavailable at the latest attempt.}
+        last_failure:
+          type: object
+          additionalProperties: false
+          required: [at, to, error]
+          properties:
+            at: {$ref: '#/components/schemas/Time'}
+            to: {type: string}
+            error: {type: string}
     StoredMessage:
       type: object
       additionalProperties: false
@@ -4043,6 +4360,9 @@ components:
             - full
             - uuid_taken
             - member_needed
+            - mail_off
+            - not_mailable
+            - mail_failed
             - changes_gone
             - length_required
             - version_mismatch

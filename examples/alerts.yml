@@ -90,6 +90,21 @@ groups:
         annotations:
           summary: "Possible password guessing on {{ $labels.instance }}"
 
+      - alert: HeraldMailServerUnavailable
+        expr: herald_mail_unavailable == 1 and herald_mail_queued > 0
+        for: 10m
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.instance }} cannot send e-mail"
+          description: "Password resets and invitations are waiting. herald mail status shows the error."
+
+      - alert: HeraldMailFailed
+        expr: increase(herald_mail_failed_total[1h]) > 0
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.instance }} gave up on some e-mails"
+          description: "Search the log for 'e-mail not sent'."
+
       - alert: HeraldLogLost
         expr: increase(herald_log_lines_dropped_total[10m]) > 0
         labels: {severity: ticket}

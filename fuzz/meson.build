@@ -21,6 +21,7 @@ fuzzers = [
   ['ldap_message', ldap],
   ['link', tree],
   ['message', wire],
+  ['mime', wire],
   ['oauth_form', oauth],
   ['oauth_token', oauth],
   ['proxy', net],

@@ -23,6 +23,9 @@
     X(account_changed, "account changed")                                                                    \
     X(account_deleted, "account deleted")                                                                    \
     X(link_made, "password reset link created")                                                              \
+    X(reset_requested, "password reset requested")                                                           \
+    X(mail_queued, "e-mail queued")                                                                          \
+    X(email_verified, "e-mail address verified")                                                             \
     X(sessions_ended, "sessions ended")                                                                      \
     X(credential_added, "credential added")                                                                  \
     X(credential_removed, "credential removed")                                                              \

@@ -45,7 +45,13 @@
     X(link, account_link, "link", NULL, NULL, "LOGIN", 1, 1,                                                 \
       "create a link to set or reset a user's password",                                                     \
       "The link works once and expires in 7 days. The command needs an admin token, or an admin's --user\n"  \
-      "and --password. An admin token cannot create a link for an admin.")                                   \
+      "and --password. An admin token cannot create a link for an admin. --mail sends the link to the "      \
+      "user.")                                                                                               \
+    X(mail, mail_run, "mail", NULL, NULL, "test ADDRESS | status | invite GROUP | verify LOGIN [LINK]", 1,   \
+      3, "send e-mail: a test, invitations, address verification",                                           \
+      "test shows the mail server's error, and status shows the queue. invite mails a password link to\n"    \
+      "each member who has no password. These need an admin token, or an admin's --user and --password.\n"   \
+      "verify mails a link to the user's address. Open the link, or pass it with the user's password.")      \
     X(import, import_run, "import", NULL, NULL, "FILE.csv | FILE.jsonl | FILE.ldif | -", 1, 1,               \
       "create users from a file",                                                                            \
       "FILE is a list of users in one of these formats: CSV, xlsx, ods, JSON, LDIF or htpasswd. Existing\n"  \
@@ -157,7 +163,7 @@ enum cli_command {
 #define CLI_IN_HTTP                                                                                          \
     (CLI_IN_ACCOUNT | CLI_IN(import) | CLI_IN(export) | CLI_IN(mirror) | CLI_IN(backup) | CLI_IN(settings) | \
      CLI_IN(cluster) | CLI_IN(top) | CLI_IN(app) | CLI_IN(token) | CLI_IN(rooms) | CLI_IN(history) |         \
-     CLI_IN(message) | CLI_IN(credential))
+     CLI_IN(message) | CLI_IN(credential) | CLI_IN(mail))
 #define CLI_IN_ROLL    (CLI_IN_HTTP | CLI_IN(restore) | CLI_IN(admin))
 #define CLI_IN_STREAM  (CLI_IN_ALL & ~CLI_IN_ROLL)
 #define CLI_IN_SESSION (CLI_IN_STREAM & ~CLI_IN(logout))

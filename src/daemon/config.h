@@ -7,6 +7,7 @@
 #include "daemon/options.h"
 #include "http/http_settings.h"
 #include "ldap/ldap_settings.h"
+#include "net/smtp_settings.h"
 #include "serve/conn_limits.h"
 #include "stream/settings.h"
 
@@ -63,6 +64,8 @@ struct config {
     struct stream_settings stream; // secret: also what secret_file holds
     struct http_settings http;
     struct ldap_settings ldap;
+    struct smtp_settings smtp; // `password` is the content of smtp_password_file
+    char smtp_password_file[CONFIG_PATH_MAX + 1];
     struct {
         char address[128], join[1001];
         char join_file[CONFIG_PATH_MAX + 1], etcd[CONFIG_PATH_MAX + 1];

@@ -10,13 +10,16 @@
 #include "daemon/config.h"
 
 #include "daemon/parts.h"
+#include "net/smtp.h"
 #include "net/tls_certificate.h"
 #include "wire/activity.h"
 #include "wire/message.h"
+#include "wire/mime.h"
 
 #include <assert.h>
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 
 // --- checks across options ------------------------------------------------------------------------------
 
@@ -154,6 +157,37 @@ static void check_address(const struct config *config, struct complaints *compla
         address);
 }
 
+// Validates the mail options, and reads the SMTP password.
+static void resolve_mail(struct config *config, struct complaints *complaints) {
+    const struct smtp_settings *smtp = &config->smtp;
+    char place[OPTION_PLACE_SIZE];
+    struct err err;
+    bool has_user;
+    if (!smtp->url[0]) return;
+    option_place(config, OPTION_smtp, place);
+    if (smtp_check_url(smtp->url, &has_user, &err) != 0)
+        complain(complaints, place, "%s", err.text);
+    else if (has_user != (config->smtp_password_file[0] != '\0'))
+        complain(complaints, place,
+                 has_user ? "smtp names a user, so it needs smtp_password_file"
+                          : "smtp_password_file needs a user in smtp, as in smtps://USER@HOST");
+    if (smtp->from[0]) option_place(config, OPTION_mail_from, place);
+    if (!mime_address_is_safe(smtp->from))
+        complain(complaints, place, "smtp needs mail_from, a plain address such as herald@example.org");
+    option_place(config, OPTION_smtp_password_file, place);
+    if (config->smtp_password_file[0] && smtp_password_file_read(config, &err) != 0)
+        complain(complaints, place, "%s", err.text);
+    option_place(config, OPTION_smtp_ca, place);
+    if (smtp->ca[0] && access(smtp->ca, R_OK) != 0)
+        complain(complaints, place, "cannot read %s; check its path and permissions", smtp->ca);
+    if (!config->http.address[0])
+        buf_printf(
+            &complaints->warnings,
+            "smtp is set but address is not, so links in e-mails name the HTTP listener; set address\n");
+    if (config->http.web == WEB_NO)
+        buf_printf(&complaints->warnings, "links in e-mails open the web UI, which is off; set web = yes\n");
+}
+
 static void check_tls(const struct config *config, struct complaints *complaints) {
     const enum option_id ids[] = {OPTION_tls_certificate, OPTION_tls_key};
     const char *const paths[] = {config->tls_certificate, config->tls_key};
@@ -234,6 +268,7 @@ static int finish(struct config *config, struct complaints *complaints) {
     lay_course(config, complaints);
     lay_cluster(config, complaints);
     resolve_secret(config, complaints);
+    resolve_mail(config, complaints);
     check_together(config, complaints);
     warn(config, complaints);
     return complaints->count == 0 ? 0 : -1;

@@ -127,6 +127,8 @@ static void reload(struct daemon *daemon) {
     settings.http.ldap_port = ldap_server_port(daemon->ldap);
     if (settings.serves_http) http_server_reload(daemon->http, &settings.http);
     ldap_server_reload(daemon->ldap, &settings.ldap);
+    if (http_server_configure_mail(daemon->http, &fresh->smtp, &err) != 0)
+        log_error(L_MSG("cannot send e-mail"), L_STR("why", err.text));
     log_info(L_MSG("configuration reloaded"));
 out:
     if (fresh) config_wipe(fresh);
@@ -293,7 +295,7 @@ static int listen_for_http(struct daemon *daemon, struct err *err) {
 // Off, it still has the control socket.
 static int open_http(struct daemon *daemon, const struct settings *settings, struct err *err) {
     daemon->http = http_server_open(&daemon->on, &settings->http, daemon->stream, daemon->member, err);
-    if (!daemon->http) return -1;
+    if (!daemon->http || http_server_configure_mail(daemon->http, &daemon->config->smtp, err) != 0) return -1;
     http_server_add_metrics(daemon->http, ldap_server_metrics, daemon->ldap);
     return settings->serves_http ? listen_for_http(daemon, err) : 0;
 }

@@ -189,26 +189,40 @@ int file_read(const char *path, size_t max, struct buf *bytes, mode_t *mode, str
     return rc;
 }
 
-int secret_file_read(struct config *config, struct err *err) {
-    const char *path = config->secret_file;
-    struct buf bytes = {0};
+// Reads a file with one secret of at most `most` bytes, without its line ending. The caller wipes `bytes`.
+static int read_secret_line(const char *path, size_t most, struct buf *bytes, struct err *err) {
     mode_t mode;
-    int rc = file_read(path, SETTINGS_SECRET_MAX + 2, &bytes, &mode, err);
-    if (rc != 0) goto out;
-    rc = -1;
-    if (mode & 077) {
-        err_set(err, ERR_INVALID, "other users can read the secret in %s: chmod 600 %s", path, path);
-        goto out;
-    }
+    if (file_read(path, most + 2, bytes, &mode, err) != 0) return -1;
+    if (mode & 077)
+        return err_set(err, ERR_INVALID, "other users can read the secret in %s: chmod 600 %s", path, path);
+    size_t len = bytes->len;
+    if (len > 0 && bytes->data[len - 1] == '\n') len--;
+    if (len > 0 && bytes->data[len - 1] == '\r') len--;
+    buf_truncate(bytes, len);
+    return 0;
+}
+
+int secret_file_read(struct config *config, struct err *err) {
+    struct buf bytes = {0};
+    int rc = read_secret_line(config->secret_file, SETTINGS_SECRET_MAX, &bytes, err);
     struct str text = buf_str(&bytes);
-    if (text.len > 0 && text.ptr[text.len - 1] == '\n') text.len--;
-    if (text.len > 0 && text.ptr[text.len - 1] == '\r') text.len--;
-    if (text.len == 0 || memchr(text.ptr, '\0', text.len) || option_set(config, OPTION_secret, text) != 0)
-        err_set(err, ERR_INVALID, "%s must contain one line of UTF-8, 1 to %d bytes", path,
-                SETTINGS_SECRET_MAX);
-    else
-        rc = 0;
-out:
+    if (rc == 0 &&
+        (text.len == 0 || memchr(text.ptr, '\0', text.len) || option_set(config, OPTION_secret, text) != 0))
+        rc = err_set(err, ERR_INVALID, "%s must contain one line of UTF-8, 1 to %d bytes",
+                     config->secret_file, SETTINGS_SECRET_MAX);
+    buf_wipe(&bytes);
+    return rc;
+}
+
+int smtp_password_file_read(struct config *config, struct err *err) {
+    char *password = config->smtp.password;
+    size_t most = sizeof config->smtp.password - 1;
+    struct buf bytes = {0};
+    int rc = read_secret_line(config->smtp_password_file, most, &bytes, err);
+    if (rc == 0 && (bytes.len == 0 || !str_copy(buf_str(&bytes), password, most + 1) ||
+                    strcspn(password, "\r\n") != bytes.len))
+        rc = err_set(err, ERR_INVALID, "%s must contain one line, 1 to %zu bytes", config->smtp_password_file,
+                     most);
     buf_wipe(&bytes);
     return rc;
 }

@@ -25,6 +25,12 @@ static const char *const more[OPTION_COUNT] = {
         "The port serves TLS 1.2 and 1.3 with the server's certificate. Clients on this machine may also "
         "connect "
         "without TLS. Only applications created with `herald app add --directory` can search the directory.",
+    [OPTION_smtp] = "`smtps://` uses TLS from the start, on port 465. `smtp://` uses STARTTLS, on port 25 "
+                    "unless you give "
+                    "another, such as 587. TLS with a valid certificate is required unless the host is on "
+                    "loopback. Write `%40` "
+                    "for an `@` in the user name. Without this option the server sends no e-mail.",
+    [OPTION_smtp_ca] = "It replaces the system's CAs, and makes verified TLS mandatory on loopback too.",
     [OPTION_ldap_base] =
         "It must start with `dc=`, `o=` or `ou=`. Use the same value on all nodes of a cluster.",
     [OPTION_http] =

@@ -66,6 +66,14 @@
       "minimum number of characters in a new password")                                                      \
     X(address, TEXT, http.address, "", "0", "255", NULL, RELOAD, SERVER,                                     \
       "public URL of the web UI, such as https://herald.example.org")                                        \
+    X(smtp, TEXT, smtp.url, "", "0", "511", NULL, RELOAD, SERVER,                                            \
+      "mail server, such as smtps://herald@mail.example.org")                                                \
+    X(smtp_password_file, PATH, smtp_password_file, "", "0", "4000", NULL, RELOAD, SERVER,                   \
+      "file that contains the SMTP password; mode 0600")                                                     \
+    X(smtp_ca, PATH, smtp.ca, "", "0", "4000", NULL, RELOAD, SERVER,                                         \
+      "CA certificates (PEM) for the mail server")                                                           \
+    X(mail_from, TEXT, smtp.from, "", "0", "254", NULL, RELOAD, SERVER,                                      \
+      "sender's address for e-mail, such as herald@example.org")                                             \
     X(allow_origin, TEXT, http.allow_origin, "", "0", "1000", NULL, RELOAD, SERVER,                          \
       "origins that may call the HTTP API (CORS); *: any")                                                   \
     X(advertise, PLACE, stream.advertise, "", "0", "255", NULL, RESTART, SERVER,                             \

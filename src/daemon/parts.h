@@ -25,6 +25,8 @@ int file_read(const char *path, size_t max, struct buf *bytes, mode_t *mode, str
 
 // file.c: takes the server secret from config->secret_file; refuses a file that others may read.
 int secret_file_read(struct config *config, struct err *err);
+// file.c: reads config->smtp.password from config->smtp_password_file in the same way.
+int smtp_password_file_read(struct config *config, struct err *err);
 
 // config.c: sets one option and its origin, or complains at `place`. A list starts afresh with a new kind of origin.
 void config_set(struct config *config, enum option_id id, struct str value, struct config_origin origin,

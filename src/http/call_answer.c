@@ -6,6 +6,7 @@
 #include "http/apps/app_routes.h"
 #include "http/factors/credential_routes.h"
 #include "http/json_entries.h"
+#include "http/mail/mail_routes.h"
 #include "http/proto/problem.h"
 #include "http/proto/reverse_proxy.h"
 #include "http/server_private.h"
@@ -321,8 +322,9 @@ static enum problem absent(const struct call *call, enum change_kind kind) {
 }
 
 void call_changed(struct call *call, const struct answer *answer) {
-    if (sessions_changed(call, answer->outcome) || apps_changed(call, answer) ||
-        credentials_changed(call, answer))
+    bool mailed = call->edit->proposal.change.signin.mailed;
+    if ((mailed ? mailed_link_changed(call, answer) : sessions_changed(call, answer->outcome)) ||
+        apps_changed(call, answer) || credentials_changed(call, answer))
         return;
     switch (answer->outcome) {
     case OUTCOME_DONE:

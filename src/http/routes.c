@@ -5,6 +5,7 @@
 #include "http/apps/app_routes.h"
 #include "http/factors/credential_routes.h"
 #include "http/handlers.h"
+#include "http/mail/mail_routes.h"
 #include "http/messaging/history.h"
 #include "http/oauth/oauth_routes.h"
 #include "http/signin/link_check.h"
@@ -268,7 +269,8 @@ static const struct api_section core_api = {routes, sizeof routes / sizeof *rout
                                             core_schemas, core_examples};
 
 static const struct api_section *const sections[] = {
-    &core_api, &oauth_api, &apps_api, &link_check_api, &credentials_api, &history_api, &read_markers_api,
+    &core_api,        &oauth_api, &apps_api,    &link_check_api,
+    &credentials_api, &mail_api,  &history_api, &read_markers_api,
 };
 #define SECTIONS (sizeof sections / sizeof sections[0])
 

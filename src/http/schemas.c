@@ -321,6 +321,7 @@ const char *const core_schemas[] = {
     "        name: {type: string}",
     "        site_name: {type: string, description: The setting `herald.name`. Absent if unset or invalid.}",
     "        address: {type: string, description: The option `address`. Absent if unset.}",
+    "        mail: {type: boolean, description: Present if the server can send e-mail.}",
     "        stream_port: {type: integer, description: The TCP port of the stream protocol.}",
     "        stream_tls: {type: boolean, description: Whether that port accepts TLS.}",
     "        version: {type: string}",

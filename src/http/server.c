@@ -79,6 +79,8 @@ static int start(struct http_server *server, struct err *err) {
     if (server->workers == NULL || server->drain_mails == NULL || server->signed_in == NULL ||
         second_factors_init(&server->second_factors) != 0 || http_server_openapi(&server->document) != 0)
         return err_set(err, ERR_MEMORY, "out of memory");
+    server->mailer = mailer_open(err);
+    if (server->mailer == NULL) return -1;
     if (backups_init(&server->backups, on->directory, err) != 0) return -1;
     if (history_pool_open(&server->history, on->directory, err) != 0) return -1;
     for (unsigned i = 0; i < METRICS_ROUTES && route_at(i) != NULL; i++)
@@ -116,6 +118,11 @@ void http_server_add_metrics(struct http_server *server, int (*write)(void *cont
                              void *context) {
     server->write_metrics = write;
     server->metrics_context = context;
+}
+
+int http_server_configure_mail(struct http_server *server, const struct smtp_settings *settings,
+                               struct err *err) {
+    return mailer_configure(server->mailer, settings, err);
 }
 
 static void name_listener(struct http_server *server) {
@@ -185,6 +192,7 @@ void http_server_drain(struct http_server *server, void (*drained)(void *context
     stop_listening(server);
     if (server->control != NULL) control_shut(server->control);
     backups_stop(&server->backups);
+    mailer_cancel(server->mailer);
     server->workers_draining = server->worker_count;
     for (unsigned i = 0; i < server->worker_count; i++) {
         server->drain_mails[i].deliver = on_gate_drained;
@@ -197,6 +205,7 @@ void http_server_stop(struct http_server *server) {
     stop_listening(server);
     for (unsigned i = 0; i < server->workers_open; i++) worker_stop(&server->workers[i]);
     backups_fini(&server->backups);
+    mailer_stop(server->mailer);
     history_pool_close(&server->history);
     load_close(server->load);
     server->load = NULL;
@@ -209,6 +218,7 @@ void http_server_close(struct http_server *server) {
     signed_in_close(server->signed_in);
     second_factors_fini(&server->second_factors);
     if (server->mailbox != NULL) mailbox_close(server->mailbox);
+    mailer_close(server->mailer);
     buf_free(&server->document);
     free(server->drain_mails);
     free(server->workers);

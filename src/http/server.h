@@ -6,6 +6,7 @@
 
 #include "auth/serving.h"
 #include "http/http_settings.h"
+#include "net/smtp_settings.h"
 
 struct http_server;
 struct member;
@@ -19,6 +20,9 @@ struct http_server *http_server_open(const struct serving *on, const struct http
 // Adds another server's metrics to /metrics. `write` runs on the worker threads, so call this before they start.
 void http_server_add_metrics(struct http_server *server, int (*write)(void *context, struct buf *out),
                              void *context);
+// Turns outgoing mail on or off, at startup or after a reload. Returns -1 if the mail thread cannot start.
+int http_server_configure_mail(struct http_server *server, const struct smtp_settings *settings,
+                               struct err *err);
 // Starts listening for HTTP. Returns -1 on failure; the server can keep running without the listener.
 int http_server_listen(struct http_server *server, struct err *err);
 // Opens the port for other cluster nodes, which authenticate with mutual TLS (net/tls_mutual.h). The caller

@@ -4,6 +4,7 @@
 
 #include "auth/serving.h"
 #include "http/factors/second_factor.h"
+#include "http/mail/mailer.h"
 #include "http/messaging/history_pool.h"
 #include "http/ops/backups.h"
 #include "http/proto/conn.h"
@@ -29,6 +30,8 @@ struct http_server {
     struct load *load;
     struct backups backups;
     struct history_pool history;
+    struct mailer *mailer;
+    _Atomic unsigned resets_pending; // "forgot password" requests whose link is not stored yet
     struct http_worker *workers;
     unsigned worker_count, workers_open;
     unsigned next_gate;

@@ -433,10 +433,15 @@ enum step_result step_may(struct call *call) {
 }
 
 enum step_result step_allowance(struct call *call) {
+    const struct change *change = &call->edit->proposal.change;
+    bool verifies = change->kind == CHANGE_SESSION_ADD && change->session == SESSION_VERIFY;
     if (call->told != NULL)
-        return take_verdict(call, "too many new accounts from your address (registers_per_minute); wait for "
-                                  "the time in Retry-After");
-    if (call->edit->proposal.change.kind != CHANGE_CREATE || call_is_admins(call) ||
+        return take_verdict(
+            call, verifies ? "too many e-mails requested from your address (registers_per_minute); wait for "
+                             "the time in Retry-After"
+                           : "too many new accounts from your address (registers_per_minute); wait for "
+                             "the time in Retry-After");
+    if ((change->kind != CHANGE_CREATE && !verifies) || call_is_admins(call) ||
         !call->worker->settings.counts_registrations)
         return STEP_DONE;
     return ask(call, REQUEST_ALLOWANCE, (struct str){0}, (struct str){0});

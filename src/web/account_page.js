@@ -1,4 +1,5 @@
 // The account page (#account), on which users manage how they sign in. Each section has its own function.
+import { emailAddress } from "./account_email.js";
 import { adminNotice, appPasswords, authenticatorApp, passkeys } from "./account_factors.js";
 import "./admin_styles.js";
 import { fill, make, name } from "./dom.js";
@@ -6,7 +7,7 @@ import { fill, make, name } from "./dom.js";
 /** @typedef {import("./account_section.js").AccountState} AccountState */
 
 /** @type {((state: AccountState) => HTMLElement | null | Promise<HTMLElement | null>)[]} */
-const SECTIONS = [adminNotice, authenticatorApp, passkeys, appPasswords];
+const SECTIONS = [adminNotice, emailAddress, authenticatorApp, passkeys, appPasswords];
 
 /** @type {Tab} */
 export const open = (root, page) => {

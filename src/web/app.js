@@ -174,8 +174,8 @@ function stay(about) {
   });
 }
 
-// Returns the token of the password link in the address bar, or an empty string.
-const linkInAddress = () => new URLSearchParams(location.hash.slice(1)).get("link") || "";
+// Returns the token of a password link or verification link in the address bar, or an empty string.
+const linkInAddress = (kind = "link") => new URLSearchParams(location.hash.slice(1)).get(kind) || "";
 
 // Returns the owner of a password link. If the link is no longer valid, explains that and resolves to null afterwards.
 /** @param {string} link @returns {Promise<{login: string, name: string} | null>} */
@@ -184,19 +184,20 @@ async function linkOwner(link) {
   return owner || new Promise((done) => {
     const next = make("button", { className: "main", onclick: () => done(null) }, "Continue to sign-in");
     byId("page").replaceChildren(make("main", "gate", make("form", "form", make("h1", {}, "This link is no longer valid"),
-      make("p", "soft", "It has been used, has expired or was replaced. If you have already chosen a password, sign in with it. Otherwise ask an admin for a new link."), next)));
+      make("p", "soft", "It has been used, has expired or was replaced. If you have already chosen a password, sign in with it. Otherwise use “Forgot password?” or ask an admin for a new link."), next)));
     next.focus();
   });
 }
 
 async function start() {
   // Pasting a link into an open page changes only the fragment, which does not load the page again.
-  addEventListener("hashchange", () => linkInAddress() && location.reload());
+  addEventListener("hashchange", () => (linkInAddress() || linkInAddress("verify")) && location.reload());
   const about = await insist(() => herald.request("GET", "/v1/about"));
   byId("place").textContent = document.title = siteName(about);
   const secret = linkInAddress();
-  // Remove the reset link's token from the address bar and the browser history.
-  if (secret) history.replaceState(null, "", location.pathname);
+  let verification = linkInAddress("verify");
+  // Remove the link's token from the address bar and the browser history.
+  if (secret || verification) history.replaceState(null, "", location.pathname);
   const owner = secret ? await linkOwner(secret) : null;
   if (!owner) herald.me = await insist(() => herald.cookieOwner()).catch(() => null);
   for (let link = owner ? secret : ""; ; link = "") {
@@ -204,6 +205,7 @@ async function start() {
     herald.announced = (news) => news === "signedIn" && !link && location.reload();
     if (!herald.me) await gate({ herald, about, signIn: () => {}, signOut: async () => {} }, link, owner?.login);
     if (herald.me?.needs_second_factor) history.replaceState(null, "", "#account");
+    if (verification && herald.me && await (await import("./account_email.js")).confirmAddress(herald, verification)) verification = "";
     await stay(about);
     document.title = siteName(about);
   }

@@ -1,4 +1,4 @@
-// Creates passwords or invitation links for many users, as slips to print or as a CSV file.
+// Creates passwords or invitation links for many users, as slips to print, as a CSV file or by email.
 import { failureList, fullName, progressBar, runBatch } from "./batch.js";
 import { box, button, closer, fill, inRow, make, name, siteName } from "./dom.js";
 import { Refused } from "./herald.js";
@@ -6,12 +6,13 @@ import { byName, date, people, sheet } from "./list.js";
 import { checkbox, lockDialog } from "./panel.js";
 import { newPassword } from "./user.js";
 
-/** @typedef {"passwords" | "links"} Kind */
+/** @typedef {"passwords" | "links" | "emails"} Kind */
 
 /** @type {Record<Kind, {label: string, hint: string, noun: string}>} */
 const KINDS = {
   passwords: { label: "Passwords", hint: "Best on paper. Users can change them later.", noun: "password" },
-  links: { label: "Invitation links", hint: "Best by email. Users choose a password that you never see.", noun: "invitation link" },
+  links: { label: "Invitation links", hint: "You pass them on. Users choose a password that you never see.", noun: "invitation link" },
+  emails: { label: "Invitation emails", hint: "Each user gets a link by email and chooses a password.", noun: "invitation email" },
 };
 
 /** @param {number} count @param {Kind} kind */
@@ -120,20 +121,38 @@ async function createSlips(page, dialog, body, kind, users) {
   await run(users);
 }
 
+// Mails an invitation to each user. There is nothing to save, because the admin never sees the links.
+/** @param {Page} page @param {HTMLElement} body @param {Recipient[]} users @param {number} [earlier] The number already queued. */
+async function mailInvitations(page, body, users, earlier = 0) {
+  let stopped = false;
+  const bar = progressBar(), stop = make("button", { onclick: () => (stopped = true) }, "Stop"), done = closer("Done");
+  fill(body, bar, inRow(stop));
+  stop.focus();
+  const failures = await runBatch(users, ({ uuid }) => page.herald.request("POST", `/v1/identities/${uuid}/invitations`), bar, () => stopped || !body.isConnected);
+  const queued = earlier + users.length - failures.length;
+  done.className = "main";
+  fill(body, make("p", { role: "status" }, make("b", {}, `${counted(queued, "emails")} queued.`), " The Health tab shows whether the mail server has accepted them."),
+    failures.length && failureList(failures),
+    inRow(done, failures.length && make("button", { onclick: () => mailInvitations(page, body, failures.map(({ item }) => item), queued) }, "Try again")));
+  done.focus();
+}
+
 // Returns the reason why a user cannot be chosen, or an empty string.
 /** @param {Person} user */
 const exclusion = (user) => (user.admin ? "Admins are left out" : user.disabled ? "Disabled" : "");
 
 /**
  * Returns the form in which the admin chooses the users. Only users without a password are preselected.
- * @param {Recipient[]} users @param {Kind} kind @param {(kind: Kind, chosen: Recipient[]) => void} start
+ * @param {Recipient[]} users @param {Kind[]} offered @param {Kind} kind @param {(kind: Kind, chosen: Recipient[]) => void} start
  */
-function chooser(users, kind, start) {
+function chooser(users, offered, kind, start) {
   const rows = users.sort(byGroupAndName).map((user) => {
-    const remark = exclusion(user) || [user.moderator && "Moderator", user.has_password && "Has a password"].filter(Boolean).join(" · ");
+    const remark = exclusion(user) || [user.moderator && "Moderator", user.has_password && "Has a password",
+      offered.includes("emails") && !user.email && "No email address"].filter(Boolean).join(" · ");
     return { user, ...checkbox(name(fullName(user)), remark, { checked: !exclusion(user) && !user.has_password, disabled: !!exclusion(user) }) };
   });
-  const chosen = () => rows.filter(({ input, whole }) => input.checked && !whole.hidden).map(({ user }) => user);
+  const ticked = () => rows.filter(({ input, whole }) => input.checked && !whole.hidden).map(({ user }) => user);
+  const chosen = () => ticked().filter((user) => kind !== "emails" || user.email);
   // A teacher who moderates the class is reset only by a tick of their own.
   const resettable = rows.filter(({ user }) => user.has_password && !user.moderator && !exclusion(user));
   const all = checkbox("Include users who already have a password", "", { onchange: () => resettable.forEach(({ input }) => (input.checked = all.input.checked)) });
@@ -143,11 +162,13 @@ function chooser(users, kind, start) {
   const warning = make("p", { className: "wrong", role: "status" }), submit = make("button", "main");
   const update = () => {
     const replaced = kind === "passwords" ? chosen().filter((user) => user.has_password).length : 0;
-    warning.textContent = replaced ? `This replaces the password of ${people(replaced)} and signs them out.` : "";
-    submit.textContent = `Create ${counted(chosen().length, kind)}`;
+    const unreachable = ticked().length - chosen().length;
+    warning.textContent = replaced ? `This replaces the password of ${people(replaced)} and signs them out.`
+      : unreachable ? `This leaves out ${people(unreachable)} without an email address.` : "";
+    submit.textContent = `${kind === "emails" ? "Send" : "Create"} ${counted(chosen().length, kind)}`;
     submit.disabled = !chosen().length;
   };
-  const kinds = /** @type {Kind[]} */ (Object.keys(KINDS)).map((one) =>
+  const kinds = offered.map((one) =>
     checkbox(KINDS[one].label, KINDS[one].hint, { type: "radio", name: "kind", checked: one === kind, onchange: () => (kind = one) }).whole);
   update();
   return make("form", { className: "form", onchange: update, onsubmit: (/** @type {Event} */ event) => {
@@ -174,6 +195,10 @@ export async function handOut(page, title, candidates, kind = "passwords") {
   // A user who has been deleted in the meantime needs no password.
   const failure = failures.find(({ why }) => !(why instanceof Refused && why.status === 404));
   if (failure) fill(body, make("p", { className: "wrong", role: "alert" }, failure.why.message), inRow(closer("Close")));
-  else fill(body, addressWarning(page), chooser(users, kind, (wanted, chosen) => createSlips(page, dialog, body, wanted, chosen)));
+  else {
+    const offered = /** @type {Kind[]} */ (Object.keys(KINDS)).filter((one) => one !== "emails" || page.about.mail);
+    fill(body, addressWarning(page), chooser(users, offered, kind,
+      (wanted, chosen) => (wanted === "emails" ? mailInvitations(page, body, chosen) : createSlips(page, dialog, body, wanted, chosen))));
+  }
   /** @type {HTMLElement | null} */ (body.querySelector(":checked, button"))?.focus();
 }

@@ -1,5 +1,6 @@
 // The Health admin page: a status line and charts of this server's last hour.
 import { draw, fill, hour, make } from "./dom.js";
+import { mailStatus } from "./mail_status.js";
 import { watch } from "./servers.js";
 
 const HOUR = 3_600_000, LEAST = 600_000, WIDE = 360, HIGH = 80;
@@ -51,10 +52,11 @@ function chart([title, unit, of], steps) {
 export const open = (root, { herald, about }) => {
   const first = make("p", { role: "status" });
   const charts = make("div", "charts");
+  const [mail, refreshMail] = mailStatus(herald);
   /** @type {Step[]} */
   let steps = [];
   root.className = "admin";
-  root.append(make("main", "form", make("div", {}, make("h1", {}, "Health"), make("p", "soft", `${about.name}, last hour`)), first, charts));
+  root.append(make("main", "form", make("div", {}, make("h1", {}, "Health"), make("p", "soft", `${about.name}, last hour`)), first, charts, mail));
   return { shown: watch(root, first, async () => {
     const { cores, numbers, steps: more } = await herald.request("GET", `/v1/load?since=${steps[steps.length - 1]?.at || 0}`);
     steps.push(...more.map((/** @type {number[]} */ one) => Object.fromEntries([["cores", cores], ...one.map((value, i) => [numbers[i], value])])));
@@ -62,8 +64,11 @@ export const open = (root, { herald, about }) => {
     steps = steps.filter(({ at }) => at > end.at - HOUR);
     const { trouble } = await herald.request("GET", "/health/ready").catch((why) => ({ trouble: why.message }));
     const wrong = trouble || (end?.away ? "Some servers are offline." : "");
-    first.className = wrong && "note alarm";
-    fill(first, ...(wrong ? [make("b", {}, wrong), " ", make("a", { href: "#servers" }, "Servers")] : [end ? "No problems detected." : "The first data arrives within ten seconds."]));
+    const mailTrouble = await refreshMail();
+    first.className = (wrong || mailTrouble) && "note alarm";
+    if (wrong) fill(first, make("b", {}, wrong), " ", make("a", { href: "#servers" }, "Servers"));
+    else if (mailTrouble) fill(first, make("b", {}, mailTrouble), " See Email below.");
+    else fill(first, end ? "No problems detected." : "The first data arrives within ten seconds.");
     if (more.length && !charts.querySelector(":focus")) fill(charts, ...CHARTS.map((one) => chart(one, steps)));
   }, 5000) };
 };

@@ -197,7 +197,7 @@ export const open = (root, page) => {
       const made = over ? Math.min(seen.made, done.made + Math.max(0, done.present - seen.present)) : done.made;
       const results = [(made || !done.updated) && `${people(made)} imported`, done.updated && `${people(done.updated)} updated`].filter(Boolean).join(", ");
       const logins = over && withoutPassword.size > 0 && make("button", { className: "main",
-        onclick: () => handOut(page, "Logins for the imported users", Array.from(withoutPassword, (uuid) => ({ uuid }))) }, "Create passwords or invitation links…");
+        onclick: () => handOut(page, "Logins for the imported users", Array.from(withoutPassword, (uuid) => ({ uuid }))) }, page.about.mail ? "Create passwords or send invitations…" : "Create passwords or invitation links…");
       const heading = make("h2", { tabIndex: -1 }, over ? results : `Stopped: ${results}`);
       settings.hidden = over;
       // Let the admin choose the same file again after correcting it.

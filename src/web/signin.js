@@ -1,6 +1,7 @@
 // Forms for signing in, creating an account and using a password reset link, and the dialog for an expired
 // session.
 import { box, button, byId, closer, form, icon, make, name, siteName } from "./dom.js";
+import { forgotPassword } from "./forgot_password.js";
 
 const LOGIN = { name: "login", label: "Username", autocomplete: "username" };
 const PASSWORD = { name: "password", label: "Password", type: "password", autocomplete: "current-password" };
@@ -66,8 +67,8 @@ export function gate(page, secret, owner, app) {
       byId("page").replaceChildren(make("main", "gate", content));
       content.querySelector("input")?.focus();
     };
-    const ways = () => [
-      ...(about.registration === "open" ? [link("Create account", create)] : []), make("span", "grow"),
+    const ways = () => [link("Forgot password?", () => forgotPassword(page)), make("span", "grow"),
+      ...(about.registration === "open" ? [link("Create account", create)] : []),
       ...(about.anonymous === "accept" && !app ? [link("Continue as guest", done)] : [])];
     const signIn = () => show(siteName(about), app ? `Sign in to continue to ${app.name}.` : "Sign in to read and send messages.",
       signInForm([{ ...LOGIN, value: app?.login }, PASSWORD, CODE, KEEP], async ({ login, password, keep, code }) => {

@@ -7,7 +7,7 @@ type Refused = import("./herald.js").Refused;
 // The context that each tab receives, and the callbacks that it returns.
 interface Page {
   herald: Herald;
-  about: { name: string; site_name?: string; address?: string; version: string; registration: string; anonymous: string; max_message: number; has_admin: boolean };
+  about: { name: string; site_name?: string; address?: string; mail?: true; version: string; registration: string; anonymous: string; max_message: number; has_admin: boolean };
   signIn: () => void;
   signOut: () => Promise<void>;
 }

@@ -86,7 +86,7 @@ const FIELDS = { login: "username", name: "full name", email: "email" };
  * @param {Page} page @param {string} uuid @param {Group[]} groups All groups on the server.
  * @param {{close: () => void, changed: () => void}} on
  */
-export async function person({ herald }, uuid, groups, on) {
+export async function person({ herald, about }, uuid, groups, on) {
   const path = `/v1/identities/${uuid}`;
   const self = uuid === herald.me?.uuid;
   const entry = new Entry(herald, path);
@@ -107,6 +107,11 @@ export async function person({ herald }, uuid, groups, on) {
       dialog.close();
       once("Reset link", [name(login), ` can use this link once to set a password. It expires on ${date(until)}.`], address);
     }, { hidden: self });
+    const mail = button("Email a link", async () => {
+      const { to } = await herald.request("POST", `${path}/invitations`);
+      dialog.close();
+      toast(make("span", {}, "A link is on its way to ", name(to), "."));
+    }, { hidden: self || !about.mail || !entry.now.email });
     const dialog = box("Reset password", make("p", "soft", "Setting a password signs ", name(login), self ? " out everywhere else." : " out everywhere. A reset link lets the user choose a password that you never see."),
       form([{ name: "password", label: "New password", hint: "Randomly generated. You can type a different one.", value: newPassword() }],
         "Set password", async ({ password }) => {
@@ -114,7 +119,7 @@ export async function person({ herald }, uuid, groups, on) {
           if (self) await herald.signIn(login, password);
           dialog.close();
           once("Password", ["New password for ", name(login), ":"], password);
-        }, link, closer("Cancel")));
+        }, link, mail, closer("Cancel")));
   };
   const texts = [{ name: "login", label: "Username" }, { name: "name", label: "Full name", required: false, autocapitalize: "words" },
     { name: "email", label: "Email", required: false, inputMode: "email" }].map((field) => ({ ...field, value: entry.now[field.name] || "" }));

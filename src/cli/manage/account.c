@@ -8,6 +8,7 @@
 
 #include "base/uuid.h"
 #include "cli/local/password.h"
+#include "cli/manage/mail.h"
 #include "cli/manage/pages.h"
 #include "cli/plain.h"
 #include "wire/email.h"
@@ -384,7 +385,9 @@ enum exits account_link(struct args *args) {
     if (!api_open(&api, args, &outcome)) return outcome;
     outcome = EXIT_USAGE;
     if (api_identify(&api, args->user, true)) outcome = api_find_uuid(&api, args->words[0], uuid);
-    if (outcome == EXIT_DONE) outcome = link_to(&api, uuid);
+    if (outcome == EXIT_DONE)
+        outcome = args_listed(args, CLI_OPTION_mail) ? mail_invite(&api, args->words[0], uuid)
+                                                     : link_to(&api, uuid);
     api_close(&api);
     return outcome;
 }

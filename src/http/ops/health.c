@@ -4,6 +4,7 @@
 #include "base/text.h"
 #include "cluster/member.h"
 #include "http/call_answer.h"
+#include "http/ops/site_name.h"
 #include "http/server_private.h"
 #include "serve/conn_limits.h"
 #include "wire/value.h"
@@ -11,30 +12,13 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-#define DETAIL_SIZE   (ROSTER_TROUBLE + 64)
-#define SITE_NAME_MAX 256u // bytes
+#define DETAIL_SIZE (ROSTER_TROUBLE + 64)
 
 void openapi_get(struct call *call) {
     call_fresh(call);
     if (buf_append_str(&call->worker->body, buf_str(&call->worker->server->document)) != 0)
         call->conn->doomed = true;
     call_reply(call, 200, "application/yaml");
-}
-
-// Appends the setting herald.name, unless it is empty, too long or not UTF-8. Only its first line counts, because
-// a value that comes from a file usually ends with a line break.
-static int put_site_name(struct store *store, struct buf *out) {
-    struct setting setting;
-    struct buf value = {0};
-    struct err err;
-    struct str name = {0};
-    if (store_setting(store, "herald.name", &setting, &value, &err) == 1) name.ptr = value.data;
-    while (name.ptr != NULL && name.len < value.len && (unsigned char)name.ptr[name.len] >= ' ') name.len++;
-    int rc = name.len > 0 && name.len <= SITE_NAME_MAX && text_is_utf8(name)
-                 ? buf_append_text(out, ",\"site_name\":") | value_write_text(out, name)
-                 : 0;
-    buf_free(&value);
-    return rc;
 }
 
 // What a page shows before anybody has signed in. In the words of the options.
@@ -44,6 +28,7 @@ void about_get(struct call *call) {
     struct buf *body = &worker->body;
     struct store_meta meta;
     struct err err;
+    char site_name[SITE_NAME_MAX + 1];
     int has_admin = store_has_admin(worker_store(worker), &err);
     if (has_admin < 0 || store_meta(worker_store(worker), &meta, &err) != 0) {
         call_broken(call, &err);
@@ -53,7 +38,9 @@ void about_get(struct call *call) {
     int rc = buf_append_text(&worker->header, "Cache-Control: no-store\r\n");
     rc |= buf_append_text(body, "{\"name\":");
     rc |= value_write_text(body, str_of(settings->name));
-    rc |= put_site_name(worker_store(worker), body);
+    if (site_name_read(worker_store(worker), site_name))
+        rc |= buf_append_text(body, ",\"site_name\":") | value_write_text(body, str_of(site_name));
+    if (mailer_is_enabled(worker->server->mailer)) rc |= buf_append_text(body, ",\"mail\":true");
     if (settings->address[0])
         rc |= buf_append_text(body, ",\"address\":") | value_write_text(body, str_of(settings->address));
     rc |= buf_printf(body,

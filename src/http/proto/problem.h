@@ -38,6 +38,9 @@
     X(FULL, "full", 409, "Limit reached")                                                                    \
     X(UUID, "uuid_taken", 409, "UUID already in use")                                                        \
     X(MEMBER, "member_needed", 409, "The cluster needs this node")                                           \
+    X(MAIL_OFF, "mail_off", 409, "This server does not send e-mail")                                         \
+    X(NOT_MAILABLE, "not_mailable", 409, "Cannot send this e-mail to the user")                              \
+    X(MAIL_FAILED, "mail_failed", 409, "The e-mail was not sent")                                            \
     X(GONE, "changes_gone", 410, "The requested changes are no longer available")                            \
     X(LENGTH, "length_required", 411, "Content length required")                                             \
     X(VERSION, "version_mismatch", 412, "Version mismatch")                                                  \

@@ -1,0 +1,253 @@
+// `herald mail`: sends a test e-mail, shows the mail queue, invites a group and verifies an address.
+#include "cli/manage/mail.h"
+
+#include "cli/manage/pages.h"
+#include "cli/plain.h"
+
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+#define JSON_TYPE "Content-Type: application/json"
+
+static enum exits out_of_memory(void) {
+    say("out of memory");
+    return EXIT_REFUSED;
+}
+
+// Prints `text` and then `value`, or with --json the whole response.
+static enum exits print_result(struct api *api, const struct value *response, const char *text,
+                               struct str value) {
+    struct buf line = {0};
+    int status = api->args->json ? value_write(api->parser, response, &line)
+                                 : plain_append(&line, str_of(text)) || plain_append_after(&line, " ", value);
+    bool printed = api_print(&line, status);
+    buf_free(&line);
+    return printed ? EXIT_DONE : EXIT_REFUSED;
+}
+
+// Sends a request whose body has one text field.
+static enum exits post_field(struct api *api, struct ask *ask, const char *name, const char *value) {
+    struct buf body = {0};
+    int status = buf_printf(&body, "{\"%s\":", name) || value_write_text(&body, str_of(value)) ||
+                 buf_append_text(&body, "}");
+    ask->body = buf_str(&body);
+    ask->type = JSON_TYPE;
+    enum exits outcome = status ? out_of_memory() : api_ask(api, ask);
+    buf_wipe(&body);
+    return outcome;
+}
+
+// `collection` is "invitations" or "verifications".
+static enum exits mail_link(struct api *api, const char *login, const char *uuid, const char *collection) {
+    struct ask ask;
+    char path[128], text[LOGIN_MAX_BYTES + 64];
+    (void)snprintf(path, sizeof path, "/v1/identities/%s/%s", uuid, collection);
+    (void)snprintf(text, sizeof text, "%s: e-mail queued for", login);
+    api_fill(api, &ask, "POST", path, STR(""));
+    ask.changes = true;
+    enum exits outcome = api_ask(api, &ask);
+    const struct value *queued = outcome == EXIT_DONE ? api_value(api, &ask) : NULL;
+    if (outcome == EXIT_DONE)
+        outcome = queued ? print_result(api, queued, text, value_member_text(queued, "to")) : EXIT_REFUSED;
+    ask_fini(&ask);
+    return outcome;
+}
+
+enum exits mail_invite(struct api *api, const char *login, const char *uuid) {
+    return mail_link(api, login, uuid, "invitations");
+}
+
+// --- test and status --------------------------------------------------------------------------------------
+
+static enum exits send_test(struct api *api) {
+    struct ask ask;
+    api_fill(api, &ask, "POST", "/v1/mail/test", STR(""));
+    ask.timeout_ms =
+        (unsigned)api->args->timeout_ms; // The server limits how long it waits for the mail server.
+    enum exits outcome = post_field(api, &ask, "to", api->args->words[1]);
+    if (outcome == EXIT_DONE && !api->args->json)
+        outcome = print_result(api, NULL, "the mail server accepted a test e-mail for",
+                               str_of(api->args->words[1]));
+    ask_fini(&ask);
+    return outcome;
+}
+
+static int add_field(struct buf *out, const char *before, const struct value *object, const char *name) {
+    struct str text = value_member_text(object, name);
+    return text.len > 0 ? plain_append_after(out, before, text) : 0;
+}
+
+static int describe_status(struct buf *out, const struct value *status) {
+    const struct value *failure = value_member(status, "last_failure");
+    if (!value_is_true(value_member(status, "enabled")))
+        return buf_append_text(out, "mail is off; set the server options smtp and mail_from");
+    return add_field(out, "server:       ", status, "server") ||
+           add_field(out, "\nfrom:         ", status, "from") ||
+           add_field(out, "\nqueued:       ", status, "queued") ||
+           add_field(out, "\nsent:         ", status, "sent") ||
+           add_field(out, "\nfailed:       ", status, "failed") ||
+           add_field(out, "\nproblem:      ", status, "trouble") ||
+           add_field(out, "\nlast failure: ", failure, "at") || add_field(out, " to ", failure, "to") ||
+           add_field(out, ": ", failure, "error");
+}
+
+static enum exits show_status(struct api *api) {
+    struct ask ask;
+    struct buf out = {0};
+    api_fill(api, &ask, "GET", "/v1/mail", STR(""));
+    enum exits outcome = api_ask(api, &ask);
+    const struct value *status = outcome == EXIT_DONE ? api_value(api, &ask) : NULL;
+    if (outcome == EXIT_DONE &&
+        (status == NULL || !api_print(&out, api->args->json ? value_write(api->parser, status, &out)
+                                                            : describe_status(&out, status))))
+        outcome = EXIT_REFUSED;
+    buf_free(&out);
+    ask_fini(&ask);
+    return outcome;
+}
+
+// --- inviting a group -------------------------------------------------------------------------------------
+
+struct tally {
+    unsigned invited, with_password, unreachable;
+};
+
+// Appends the member's UUID to a buffer, as UUID_TEXT_SIZE bytes.
+static int collect_member(void *context, struct buf *out, const struct value *member) {
+    char uuid[UUID_TEXT_SIZE] = "";
+    (void)out;
+    str_copy(value_member_text(member, "uuid"), uuid, sizeof uuid);
+    return buf_append(context, uuid, sizeof uuid);
+}
+
+static enum exits list_members(struct api *api, const char *name, struct buf *uuids) {
+    struct ask ask;
+    char path[128];
+    api_fill(api, &ask, "GET", "/v1/groups?name=", str_of(name));
+    enum exits outcome = api_ask(api, &ask);
+    const struct value *group = outcome == EXIT_DONE ? api_value(api, &ask) : NULL;
+    char uuid[UUID_TEXT_SIZE] = "";
+    if (group != NULL) str_copy(value_member_text(group, "uuid"), uuid, sizeof uuid);
+    ask_fini(&ask);
+    if (group == NULL) return outcome == EXIT_DONE ? EXIT_REFUSED : outcome;
+    (void)snprintf(path, sizeof path, "/v1/groups/%s/members?" PAGES_LIMIT, uuid);
+    return pages_write(&(struct pages){.api = api,
+                                       .path = path,
+                                       .things = "members",
+                                       .fd = STDOUT_FILENO,
+                                       .where = "standard output",
+                                       .add = collect_member,
+                                       .context = uuids});
+}
+
+// Returns why a member without a password cannot be invited, or NULL.
+static const char *obstacle(const struct value *user) {
+    if (value_is_true(value_member(user, "disabled"))) return "the account is disabled";
+    return value_member_text(user, "email").len == 0 ? "no e-mail address" : NULL;
+}
+
+static enum exits invite_member(struct api *api, const char *uuid, struct tally *tally) {
+    struct ask ask;
+    char path[128], login[LOGIN_MAX_BYTES + 1];
+    (void)snprintf(path, sizeof path, "/v1/identities/%s?has_password=true", uuid);
+    api_fill(api, &ask, "GET", path, STR(""));
+    enum exits outcome = api_ask(api, &ask);
+    const struct value *user = outcome == EXIT_DONE ? api_value(api, &ask) : NULL;
+    if (user == NULL) {
+        ask_fini(&ask);
+        return outcome == EXIT_DONE ? EXIT_REFUSED : outcome;
+    }
+    str_copy(value_member_text(user, "login"), login, sizeof login);
+    if (value_is_true(value_member(user, "has_password"))) {
+        tally->with_password++;
+    } else if (obstacle(user) != NULL) {
+        say("%s was not invited: %s", login, obstacle(user));
+        tally->unreachable++;
+    } else {
+        outcome = mail_invite(api, login, uuid);
+        if (outcome == EXIT_DONE) tally->invited++;
+        if (outcome != EXIT_DONE) say("%s was not invited", login);
+    }
+    ask_fini(&ask);
+    return outcome;
+}
+
+// Continues after a refusal, unless several in a row suggest a cause that affects every member.
+static enum exits invite_group(struct api *api) {
+    enum { REFUSALS_IN_A_ROW = 3 };
+    struct buf uuids = {0};
+    struct tally tally = {0};
+    unsigned refusals = 0;
+    enum exits worst = list_members(api, api->args->words[1], &uuids);
+    size_t count = worst == EXIT_DONE ? uuids.len / UUID_TEXT_SIZE : 0, done = 0;
+    bool listed = worst == EXIT_DONE;
+    for (; done < count && refusals < REFUSALS_IN_A_ROW && !api->interrupted; done++) {
+        enum exits outcome = invite_member(api, uuids.data + done * UUID_TEXT_SIZE, &tally);
+        refusals = outcome == EXIT_DONE ? 0 : refusals + 1;
+        if (outcome > worst) worst = outcome;
+    }
+    if (done < count) say("stopped after %zu of %zu members", done, count);
+    if (listed)
+        say("%u invited, %u with a password already, %u without an address or disabled", tally.invited,
+            tally.with_password, tally.unreachable);
+    buf_free(&uuids);
+    return worst;
+}
+
+// --- verifying an address ---------------------------------------------------------------------------------
+
+static enum exits confirm_address(struct api *api, const char *link) {
+    const char *token = strrchr(link, '='); // The whole link and its token are both accepted.
+    struct ask ask;
+    api_fill(api, &ask, "POST", "/v1/verifications", STR(""));
+    ask.changes = true;
+    enum exits outcome = post_field(api, &ask, "link", token != NULL ? token + 1 : link);
+    const struct value *user = outcome == EXIT_DONE ? api_value(api, &ask) : NULL;
+    if (outcome == EXIT_DONE)
+        outcome = user ? print_result(api, user, "verified", value_member_text(user, "email")) : EXIT_REFUSED;
+    ask_fini(&ask);
+    return outcome;
+}
+
+static enum exits verify_address(struct api *api) {
+    const struct args *args = api->args;
+    char uuid[UUID_TEXT_SIZE];
+    if (args->word_count == 3) return confirm_address(api, args->words[2]);
+    enum exits outcome = api_find_uuid(api, args->words[1], uuid);
+    return outcome == EXIT_DONE ? mail_link(api, args->words[1], uuid, "verifications") : outcome;
+}
+
+// --- the command ------------------------------------------------------------------------------------------
+
+static const struct action {
+    const char *word;
+    size_t least, most; // words, including the action
+    bool of_node;       // It concerns one node's queue, so it must not fail over.
+    enum exits (*run)(struct api *api);
+} actions[] = {
+    {"test", 2, 2, true, send_test},
+    {"status", 1, 1, true, show_status},
+    {"invite", 2, 2, false, invite_group},
+    {"verify", 2, 3, false, verify_address},
+};
+
+enum exits mail_run(struct args *args) {
+    const struct action *action = NULL;
+    struct api api;
+    enum exits outcome;
+    for (size_t i = 0; i < sizeof actions / sizeof *actions; i++)
+        if (strcmp(args->words[0], actions[i].word) == 0 && args->word_count >= actions[i].least &&
+            args->word_count <= actions[i].most)
+            action = &actions[i];
+    if (action == NULL) {
+        say("use: herald mail %s", cli_command(CLI_mail)->words);
+        return EXIT_USAGE;
+    }
+    args->named_only = action->of_node;
+    if (!api_open(&api, args, &outcome)) return outcome;
+    const char *user = args->user == NULL && action->run == verify_address ? args->words[1] : args->user;
+    outcome = api_identify(&api, user, true) ? action->run(&api) : EXIT_USAGE;
+    api_close(&api);
+    return outcome;
+}

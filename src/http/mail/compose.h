@@ -1,0 +1,14 @@
+// The texts of Herald's e-mails.
+#pragma once
+
+#include "http/mail/mailer.h"
+#include "http/worker.h"
+
+// The texts state these lifetimes, and that of SIGNED_IN_LINK_MS for invitations.
+#define RESET_LINK_MS        (3600u * 1000)
+#define VERIFICATION_LINK_MS (24u * 3600 * 1000)
+
+// Returns a new e-mail to the account's address, with a link that contains `token`. A test e-mail uses only the
+// address. Returns NULL if the address is unsafe (mime_address_is_safe) or memory runs out.
+struct outgoing_email *email_compose(struct http_worker *worker, enum email_kind kind,
+                                     const struct account *account, const char *token);

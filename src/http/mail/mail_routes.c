@@ -1,0 +1,208 @@
+// The table of mail routes, and the admins' routes for the queue's status and a test e-mail.
+#include "http/mail/mail_routes.h"
+
+#include "http/call_answer.h"
+#include "http/call_audit.h"
+#include "http/fields.h"
+#include "http/mail/compose.h"
+#include "http/server_private.h"
+#include "wire/json_writer.h"
+#include "wire/mime.h"
+
+#define QUEUE_FULL_WAIT_MS 10000
+
+bool mail_permit_sending(struct call *call) {
+    struct mailer *mailer = call->worker->server->mailer;
+    if (!mailer_is_enabled(mailer)) {
+        call_problem(call, PROBLEM_MAIL_OFF, "an admin must first set the server options smtp and mail_from",
+                     NULL);
+        return false;
+    }
+    if (mailer_has_room(mailer)) return true;
+    call_problem_wait(call, PROBLEM_BUSY, "9000 e-mails are already waiting to be sent; try again later",
+                      QUEUE_FULL_WAIT_MS);
+    return false;
+}
+
+static void mail_get(struct call *call) {
+    struct mailer_status status;
+    mailer_status(call->worker->server->mailer, &status);
+    call_fresh(call);
+    struct json_writer json = json_begin(&call->worker->body);
+    json_put_bool(&json, "enabled", status.enabled);
+    if (status.enabled) json_put_text(&json, "server", status.server);
+    if (status.enabled) json_put_text(&json, "from", status.from);
+    json_put_int(&json, "queued", status.queued);
+    json_put_int(&json, "sent", (int64_t)status.sent);
+    json_put_int(&json, "failed", (int64_t)status.failed);
+    if (status.trouble[0] != '\0') json_put_text(&json, "trouble", status.trouble);
+    if (status.last_failure.at_ms != 0) {
+        json_begin_object(&json, "last_failure");
+        json_put_time(&json, "at", status.last_failure.at_ms);
+        json_put_text(&json, "to", status.last_failure.to);
+        json_put_text(&json, "error", status.last_failure.error);
+        json_end_object(&json);
+    }
+    if (json_end(&json) != 0) call->conn->doomed = true;
+    call->secret = true;
+    call_json(call, 200);
+}
+
+// --- the test e-mail --------------------------------------------------------------------------------------
+
+static void forget_email(void *email) {
+    outgoing_email_free(email);
+}
+
+static void on_attempted(struct mail *mail, void *context) {
+    struct outgoing_email *email = (struct outgoing_email *)mail;
+    struct call *call = email->context;
+    (void)context;
+    call->kept = email;
+    call->forget = forget_email;
+    steps_resume(call);
+}
+
+// Waits for the mail thread, which returns the e-mail in call->kept.
+static enum step_result step_send_test(struct call *call) {
+    struct field to = {.name = "to", .required = true};
+    struct account recipient = {0};
+    if (call->kept != NULL) return STEP_DONE;
+    if (!fields_read(call, &to, 1) || !mail_permit_sending(call)) return STEP_OVER;
+    struct str address = value_text(to.value);
+    if (!str_copy(address, recipient.email, sizeof recipient.email) ||
+        strlen(recipient.email) != address.len || !mime_address_is_safe(recipient.email)) {
+        call_problem(call, PROBLEM_FIELD, MAIL_ADDRESS_UNSAFE, "to");
+        return STEP_OVER;
+    }
+    struct outgoing_email *email = email_compose(call->worker, EMAIL_TEST, &recipient, "");
+    if (email != NULL) {
+        email->home = call->worker->mailbox;
+        email->done.deliver = on_attempted;
+        email->context = call;
+    }
+    if (email == NULL || !mailer_submit(call->worker->server->mailer, email)) {
+        call_problem(call, PROBLEM_BUSY, "the e-mail could not be queued; try again later", NULL);
+        return STEP_OVER;
+    }
+    call_audit(call, AUDIT_mail_queued,
+               (struct audit){.details = {L_STR("kind", "test"), L_STR("to", recipient.email)}});
+    return STEP_WAITING;
+}
+
+// A failure is not a 5xx status, which would make clients and proxies retry at another node and hide the error.
+static void mail_test_result(struct call *call) {
+    const struct outgoing_email *email = call->kept;
+    if (email->error[0] != '\0') {
+        call_problem(call, PROBLEM_MAIL_FAILED, email->error, NULL);
+        return;
+    }
+    call_fresh(call);
+    call_reply(call, 204, NULL);
+}
+
+static const struct step test_steps[] = {
+    STEP(step_request), STEP(step_started), STEP(step_clock),     STEP(step_session),
+    STEP(step_who),     STEP(step_may),     STEP(step_send_test), STEP(step_look),
+};
+
+// --- the section ------------------------------------------------------------------------------------------
+
+static const struct route routes[] = {
+    {METHOD_POST, "/v1/resets", WHO_ANYONE, TAKES_JSON, JSON_MAX, .handle = resets_create,
+     .steps = reset_steps, .operation = "requestReset", .tag = "sessions",
+     .summary = "Request a password reset e-mail",
+     .about = "The response is the same whether or not an e-mail is sent. The link goes only to a verified "
+              "address, never to an admin, and at most once in five minutes. It expires after one hour.",
+     .body = "ResetRequest", .gives = "202,400,401,403,422,503"},
+    {METHOD_POST, "/v1/identities/{uuid}/invitations", WHO_ADMIN, TAKES_NOTHING, JSON_MAX,
+     .prepare = invitations_create, .steps = mailed_link_steps, .operation = "inviteUser", .tag = "sessions",
+     .summary = "Mail a link to set a password",
+     .about = "The link works once, expires after 7 days, and verifies the address when it is used.",
+     .gives = "202 QueuedEmail,404,409"},
+    {METHOD_POST, "/v1/identities/{uuid}/verifications", WHO_OWNER, TAKES_NOTHING, JSON_MAX,
+     .prepare = verifications_create, .steps = mailed_link_steps, .operation = "requestVerification",
+     .tag = "sessions", .summary = "Mail a link to verify the address",
+     .about = "The link expires after 24 hours. A user's request counts against `registers_per_minute`.",
+     .gives = "202 QueuedEmail,404,409"},
+    {METHOD_POST, "/v1/verifications", WHO_ACCOUNT, TAKES_JSON, JSON_MAX, .prepare = verifications_confirm,
+     .steps = confirmation_steps, .operation = "confirmVerification", .tag = "sessions",
+     .summary = "Verify your e-mail address",
+     .about = "Only the user for whom the link was created can use it.", .body = "Verification",
+     .gives = "200 Identity,409,422"},
+    {METHOD_GET, "/v1/mail", WHO_ADMIN, TAKES_NOTHING, JSON_MAX, .handle = mail_get, .operation = "getMail",
+     .tag = "server", .summary = "Get the state of outgoing mail",
+     .about = "Each node has its own queue. The counts start when the server starts.",
+     .gives = "200 MailStatus"},
+    {METHOD_POST, "/v1/mail/test", WHO_ADMIN, TAKES_JSON, JSON_MAX, .handle = mail_test_result,
+     .steps = test_steps, .operation = "sendTestMail", .tag = "server", .summary = "Send a test e-mail",
+     .about =
+         "Tries once and waits for the result, which can take a minute. The problem `mail_failed` has the "
+         "mail server's error in `detail`.",
+     .body = "TestEmail", .gives = "204,409,422"},
+};
+
+static const char *const schemas[] = {
+    "    ResetRequest:",
+    "      type: object",
+    "      additionalProperties: false",
+    "      required: [login]",
+    "      properties:",
+    "        login: {type: string, description: A login or a verified e-mail address.}",
+    "    QueuedEmail:",
+    "      type: object",
+    "      additionalProperties: false",
+    "      required: [to, until]",
+    "      properties:",
+    "        to: {type: string}",
+    "        until: {$ref: '#/components/schemas/Time'}",
+    "    Verification:",
+    "      type: object",
+    "      additionalProperties: false",
+    "      required: [link]",
+    "      properties:",
+    "        link: {type: string, description: \"The part of the link after `#verify=`.\"}",
+    "    TestEmail:",
+    "      type: object",
+    "      additionalProperties: false",
+    "      required: [to]",
+    "      properties:",
+    "        to: {type: string}",
+    "    MailStatus:",
+    "      type: object",
+    "      additionalProperties: false",
+    "      required: [enabled, queued, sent, failed]",
+    "      properties:",
+    "        enabled: {type: boolean}",
+    "        server: {type: string, description: The option `smtp`.}",
+    "        from: {type: string, description: The option `mail_from`.}",
+    "        queued: {type: integer}",
+    "        sent: {type: integer}",
+    "        failed: {type: integer, description: E-mails that were rejected or given up.}",
+    "        trouble: {type: string, description: Why the mail server was unavailable at the latest "
+    "attempt.}",
+    "        last_failure:",
+    "          type: object",
+    "          additionalProperties: false",
+    "          required: [at, to, error]",
+    "          properties:",
+    "            at: {$ref: '#/components/schemas/Time'}",
+    "            to: {type: string}",
+    "            error: {type: string}",
+    NULL,
+};
+
+static const struct openapi_example examples[] = {
+    {"ResetRequest", NULL, "{login: alice}"},
+    {"QueuedEmail", NULL, "{to: alice@example.org, until: '2026-02-07T09:30:00.000Z'}"},
+    {"Verification", NULL, "{link: herald_5f1c}"},
+    {"TestEmail", NULL, "{to: alice@example.org}"},
+    {"MailStatus", NULL,
+     "{enabled: true, server: 'smtps://herald@mail.example.org', from: herald@example.org, queued: 0, sent: "
+     "12, "
+     "failed: 0}"},
+    {0},
+};
+
+const struct api_section mail_api = {
+    .routes = routes, .count = sizeof routes / sizeof routes[0], .schemas = schemas, .examples = examples};

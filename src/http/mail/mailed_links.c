@@ -1,0 +1,187 @@
+// Invitations and address verification. Each stores a link, and then mails it to the account's address.
+#include "http/mail/mail_routes.h"
+
+#include "auth/signed_in.h"
+#include "base/clock.h"
+#include "http/call_answer.h"
+#include "http/call_audit.h"
+#include "http/directory/edit.h"
+#include "http/fields.h"
+#include "http/mail/compose.h"
+#include "http/server_private.h"
+#include "wire/json_writer.h"
+#include "wire/mime.h"
+
+// --- mailing a link ---------------------------------------------------------------------------------------
+
+void mail_address_link(struct change *change, const struct account *account) {
+    change->signin.mailed = true;
+    str_copy(str_of(account->email), change->email.text, sizeof change->email.text);
+}
+
+bool invitations_create(struct call *call) {
+    if (!edit_new(call, CHANGE_SESSION_ADD)) return false;
+    struct change *change = &call->edit->proposal.change;
+    link_make(change, &call->target, call->edit->secret);
+    change->request.key[0] = '\0'; // The token is not stored, so a repeated request needs a new link.
+    return true;
+}
+
+bool verifications_create(struct call *call) {
+    if (!invitations_create(call)) return false;
+    call->edit->proposal.change.session = SESSION_VERIFY;
+    call->edit->proposal.change.lasts_ms = VERIFICATION_LINK_MS;
+    return true;
+}
+
+// Returns why the account cannot get the e-mail, or NULL.
+static const char *unreachable(const struct account *account, enum email_kind kind) {
+    if (account->disabled) return "the account is disabled; enable it first";
+    if (account->email[0] == '\0') return "the account has no e-mail address; add one first";
+    if (!mime_address_is_safe(account->email)) return MAIL_ADDRESS_UNSAFE;
+    if (kind == EMAIL_VERIFICATION && account->verified) return "the e-mail address is already verified";
+    return NULL;
+}
+
+static void forget_email(void *email) {
+    outgoing_email_free(email);
+}
+
+// Writes the e-mail, which waits in call->kept until its link is stored.
+static enum step_result step_compose(struct call *call) {
+    struct change *change = &call->edit->proposal.change;
+    enum email_kind kind = change->session == SESSION_VERIFY ? EMAIL_VERIFICATION : EMAIL_INVITATION;
+    struct account account;
+    struct err err;
+    if (!mail_permit_sending(call)) return STEP_OVER;
+    int found = store_find_uuid(worker_store(call->worker), &call->target, &account, NULL, &err);
+    const char *refusal = found == 1 ? unreachable(&account, kind) : NULL;
+    if ((found == 0 || refusal != NULL) && steps_catch_up(call)) return STEP_WAITING;
+    if (found == 1 && refusal == NULL)
+        call->kept = email_compose(call->worker, kind, &account, call->edit->secret);
+    if (call->kept != NULL) {
+        call->forget = forget_email;
+        mail_address_link(change, &account);
+        return STEP_DONE;
+    }
+    if (found < 0)
+        call_broken(call, &err);
+    else if (found == 0)
+        call_problem(call, PROBLEM_NO_IDENTITY, "the user does not exist; it may have been deleted", NULL);
+    else if (refusal != NULL)
+        call_problem(call, PROBLEM_NOT_MAILABLE, refusal, NULL);
+    else
+        call_problem(call, PROBLEM_BUSY, "the server is out of memory; try again later", NULL);
+    return STEP_OVER;
+}
+
+const struct step mailed_link_steps[] = {
+    STEP(step_request),
+    STEP(step_started),
+    STEP(step_clock),
+    STEP(step_session),
+    STEP(step_change),
+    STEP(step_who),
+    STEP(step_may),
+    STEP(step_compose),
+    STEP(step_allowance),
+    STEP(step_propose),
+    STEP_GOTO(write_result_steps),
+};
+
+bool mailed_link_changed(struct call *call, const struct answer *answer) {
+    const struct change *change = &call->edit->proposal.change;
+    struct outgoing_email *email = call->kept;
+    if (answer->outcome != OUTCOME_DONE) return false;
+    const char *kind = email_kind_name(email->kind);
+    call->kept = NULL;
+    if (!mailer_submit(call->worker->server->mailer, email)) {
+        call_problem(call, PROBLEM_BUSY, "the e-mail could not be queued; try again later", NULL);
+        return true;
+    }
+    call_audit(call, AUDIT_mail_queued,
+               (struct audit){.uuid = &change->member,
+                              .details = {L_STR("kind", kind), L_STR("to", change->email.text)}});
+    call_begin_answer(call, answer);
+    struct json_writer json = json_begin(&call->worker->body);
+    json_put_text(&json, "to", change->email.text);
+    json_put_time(&json, "until", change->at_ms + (int64_t)change->lasts_ms);
+    if (json_end(&json) != 0) call->conn->doomed = true;
+    call_json(call, 202);
+    return true;
+}
+
+// --- using a verification link ----------------------------------------------------------------------------
+
+bool verifications_confirm(struct call *call) {
+    struct field link = {.name = "link", .required = true};
+    if (!edit_new(call, CHANGE_MODIFY) || !fields_read(call, &link, 1)) return false;
+    struct change *change = &call->edit->proposal.change;
+    change->request.key[0] = '\0';
+    token_digest(value_text(link.value), &change->token); // A MODIFY ignores this field.
+    parser_forget(call->worker->parser);
+    return true;
+}
+
+static enum step_result refuse_link(struct call *call) {
+    call_problem(call, PROBLEM_FIELD,
+                 "this link has been used, has expired or was replaced; request a new one", "link");
+    return STEP_OVER;
+}
+
+// Only the link's own user may use it. Otherwise anybody could enter a stranger's address, and have it verified
+// by the stranger's click or by a mail scanner.
+static enum step_result step_find_verification(struct call *call) {
+    struct http_worker *worker = call->worker;
+    struct change *change = &call->edit->proposal.change;
+    struct stored_session link;
+    struct account owner;
+    struct err err;
+    worker_let_go(worker); // Reopen the snapshot, because writing a link does not refresh it.
+    int found = signed_in_find(worker->server->signed_in, worker_store(worker), &change->token,
+                               clock_wall_ms(), &link, &owner, &err);
+    if (found < 0) {
+        call_broken(call, &err);
+        return STEP_OVER;
+    }
+    if (found == 0 && steps_catch_up(call)) return STEP_WAITING;
+    if (found == 0 || link.kind != SESSION_VERIFY ||
+        email_parse_stored(str_of(owner.email), &change->email, NULL) != 0)
+        return refuse_link(call);
+    if (!uuid_equal(&owner.uuid, &call->account.uuid)) {
+        call_problem(call, PROBLEM_FORBIDDEN,
+                     "this link is for another account; sign in with the username in the e-mail", "link");
+        return STEP_OVER;
+    }
+    change->uuid = owner.uuid;
+    change->sets = CHANGE_SETS_EMAIL;
+    change->verified = true;
+    change->link = link.id;
+    change->credential = call->account.credential_version;
+    return STEP_DONE;
+}
+
+static enum step_result step_verified(struct call *call) {
+    enum outcome outcome = call->edit->proposal.answer.outcome;
+    if (outcome == OUTCOME_CREDENTIAL || outcome == OUTCOME_FORBIDDEN) return refuse_link(call);
+    if (outcome == OUTCOME_DONE)
+        call_audit(call, AUDIT_email_verified,
+                   (struct audit){.login = str_of(call->account.login),
+                                  .uuid = &call->account.uuid,
+                                  .details = {L_STR("email", call->edit->proposal.change.email.text)}});
+    return STEP_DONE;
+}
+
+const struct step confirmation_steps[] = {
+    STEP(step_request),
+    STEP(step_started),
+    STEP(step_clock),
+    STEP(step_session),
+    STEP(step_change),
+    STEP(step_who),
+    STEP(step_may),
+    STEP(step_find_verification),
+    STEP(step_propose),
+    STEP(step_verified),
+    STEP_GOTO(write_result_steps),
+};

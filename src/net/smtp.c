@@ -1,0 +1,252 @@
+// The SMTP client wraps one libcurl easy handle. See smtp.h.
+#include "net/smtp.h"
+
+#include "base/address.h"
+
+#include <curl/curl.h>
+#include <pthread.h>
+#include <stdatomic.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#define SOCKETS_MAX 8 // libcurl tries IPv4 and IPv6 at the same time.
+#define REPLY_SIZE  240
+
+struct smtp {
+    CURL *handle; // NULL while disconnected
+    atomic_bool cancelled;
+    pthread_mutex_t lock; // Protects the sockets, which smtp_cancel shuts down.
+    int sockets[SOCKETS_MAX];
+    size_t socket_count;
+
+    // The state of the current message.
+    struct str unsent;
+    bool named_recipient;   // The server has accepted the connection, the credentials and the sender.
+    char reply[REPLY_SIZE]; // the server's 4xx or 5xx reply to the latest command
+    char curl_error[CURL_ERROR_SIZE];
+};
+
+// --- URLs -------------------------------------------------------------------------------------------------
+
+struct url {
+    char *scheme, *user, *password, *host; // NULL if absent
+};
+
+static void url_fini(struct url *url) {
+    curl_free(url->scheme);
+    curl_free(url->user);
+    curl_free(url->password);
+    curl_free(url->host);
+}
+
+// Call url_fini afterwards, also on failure.
+static bool url_init(struct url *url, const char *text) {
+    CURLU *parsed = curl_url();
+    *url = (struct url){0};
+    if (parsed != NULL && curl_url_set(parsed, CURLUPART_URL, text, 0) == CURLUE_OK) {
+        (void)curl_url_get(parsed, CURLUPART_SCHEME, &url->scheme, 0);
+        (void)curl_url_get(parsed, CURLUPART_USER, &url->user, CURLU_URLDECODE);
+        (void)curl_url_get(parsed, CURLUPART_PASSWORD, &url->password, 0);
+        (void)curl_url_get(parsed, CURLUPART_HOST, &url->host, 0);
+    }
+    curl_url_cleanup(parsed);
+    return url->scheme != NULL && url->host != NULL &&
+           (strcmp(url->scheme, "smtp") == 0 || strcmp(url->scheme, "smtps") == 0);
+}
+
+int smtp_check_url(const char *text, bool *has_user, struct err *err) {
+    struct url url;
+    int rc = 0;
+    if (!url_init(&url, text))
+        rc = err_set(
+            err, ERR_INVALID,
+            "smtp is not a valid URL; permitted: smtps://[USER@]HOST[:PORT], or smtp:// for STARTTLS, "
+            "with %%40 for an @ in USER");
+    else if (url.password != NULL)
+        rc = err_set(err, ERR_INVALID, "smtp must not contain a password; put it into smtp_password_file");
+    *has_user = url.user != NULL;
+    url_fini(&url);
+    return rc;
+}
+
+// libcurl resolves "localhost" itself, so DNS cannot point that name at another machine.
+static bool is_loopback(const char *host) {
+    struct address address;
+    return strcasecmp(host, "localhost") == 0 || strcmp(host, "[::1]") == 0 ||
+           (address_parse(host, 1, &address) && address_is_loopback(&address));
+}
+
+// --- cancellation -----------------------------------------------------------------------------------------
+// libcurl calls the progress callback only once a second, and not at all while it waits for the reply to QUIT.
+// Shutting down its sockets ends every such wait at once.
+
+static int on_socket(void *context, curl_socket_t fd, curlsocktype purpose) {
+    struct smtp *smtp = context;
+    (void)purpose;
+    pthread_mutex_lock(&smtp->lock);
+    bool usable = !smtp->cancelled && smtp->socket_count < SOCKETS_MAX;
+    if (usable) smtp->sockets[smtp->socket_count++] = fd;
+    pthread_mutex_unlock(&smtp->lock);
+    return usable ? CURL_SOCKOPT_OK : CURL_SOCKOPT_ERROR;
+}
+
+static int on_close(void *context, curl_socket_t fd) {
+    struct smtp *smtp = context;
+    pthread_mutex_lock(&smtp->lock);
+    for (size_t i = 0; i < smtp->socket_count; i++)
+        if (smtp->sockets[i] == fd) smtp->sockets[i] = smtp->sockets[--smtp->socket_count];
+    pthread_mutex_unlock(&smtp->lock);
+    return close(fd);
+}
+
+static int on_progress(void *context, curl_off_t to_get, curl_off_t got, curl_off_t to_put, curl_off_t put) {
+    const struct smtp *smtp = context;
+    (void)to_get, (void)got, (void)to_put, (void)put;
+    return smtp->cancelled;
+}
+
+void smtp_cancel(struct smtp *smtp) {
+    pthread_mutex_lock(&smtp->lock);
+    smtp->cancelled = true;
+    for (size_t i = 0; i < smtp->socket_count; i++) (void)shutdown(smtp->sockets[i], SHUT_RDWR);
+    pthread_mutex_unlock(&smtp->lock);
+}
+
+// --- sending ----------------------------------------------------------------------------------------------
+
+static size_t on_read(char *bytes, size_t size, size_t count, void *context) {
+    struct smtp *smtp = context;
+    size_t len = smtp->unsent.len < size * count ? smtp->unsent.len : size * count;
+    memcpy(bytes, smtp->unsent.ptr, len);
+    smtp->unsent = (struct str){smtp->unsent.ptr + len, smtp->unsent.len - len};
+    return len;
+}
+
+static bool starts_with(struct str line, const char *prefix) {
+    return line.len >= strlen(prefix) && memcmp(line.ptr, prefix, strlen(prefix)) == 0;
+}
+
+// Follows the conversation, because libcurl's errors contain only the number of the server's reply.
+// NOLINTNEXTLINE(readability-non-const-parameter)
+static int on_trace(CURL *handle, curl_infotype type, char *data, size_t len, void *context) {
+    struct smtp *smtp = context;
+    struct str line = {data, len};
+    size_t used = strlen(smtp->reply);
+    (void)handle;
+    if (type == CURLINFO_HEADER_OUT && !starts_with(line, "QUIT")) smtp->reply[0] = '\0';
+    if (type == CURLINFO_HEADER_OUT && starts_with(line, "RCPT ")) smtp->named_recipient = true;
+    if (type != CURLINFO_HEADER_IN || !(starts_with(line, "4") || starts_with(line, "5"))) return 0;
+    while (line.len > 0 && (data[line.len - 1] == '\n' || data[line.len - 1] == '\r')) line.len--;
+    (void)snprintf(smtp->reply + used, REPLY_SIZE - used, "%s%.*s", used > 0 ? " " : "", (int)line.len, data);
+    return 0;
+}
+
+static bool set_callbacks(struct smtp *smtp) {
+    CURL *handle = smtp->handle;
+    return !(
+        curl_easy_setopt(handle, CURLOPT_SOCKOPTFUNCTION, on_socket) ||
+        curl_easy_setopt(handle, CURLOPT_SOCKOPTDATA, smtp) ||
+        curl_easy_setopt(handle, CURLOPT_CLOSESOCKETFUNCTION, on_close) ||
+        curl_easy_setopt(handle, CURLOPT_CLOSESOCKETDATA, smtp) ||
+        curl_easy_setopt(handle, CURLOPT_XFERINFOFUNCTION, on_progress) ||
+        curl_easy_setopt(handle, CURLOPT_XFERINFODATA, smtp) ||
+        curl_easy_setopt(handle, CURLOPT_NOPROGRESS, 0L) ||
+        curl_easy_setopt(handle, CURLOPT_READFUNCTION, on_read) ||
+        curl_easy_setopt(handle, CURLOPT_READDATA, smtp) || curl_easy_setopt(handle, CURLOPT_UPLOAD, 1L) ||
+        curl_easy_setopt(handle, CURLOPT_DEBUGFUNCTION, on_trace) ||
+        curl_easy_setopt(handle, CURLOPT_DEBUGDATA, smtp) || curl_easy_setopt(handle, CURLOPT_VERBOSE, 1L) ||
+        curl_easy_setopt(handle, CURLOPT_ERRORBUFFER, smtp->curl_error));
+}
+
+static bool set_server(CURL *handle, const struct smtp_settings *settings, const struct url *url) {
+    bool strict = settings->ca[0] != '\0' || !is_loopback(url->host);
+    return !(curl_easy_setopt(handle, CURLOPT_URL, settings->url) ||
+             curl_easy_setopt(handle, CURLOPT_PROXY, "") || curl_easy_setopt(handle, CURLOPT_NOSIGNAL, 1L) ||
+             curl_easy_setopt(handle, CURLOPT_QUICK_EXIT, 1L) || // Do not wait for a hanging DNS lookup.
+             curl_easy_setopt(handle, CURLOPT_TIMEOUT, (long)SMTP_TIMEOUT_S) ||
+             curl_easy_setopt(handle, CURLOPT_USE_SSL, (long)(strict ? CURLUSESSL_ALL : CURLUSESSL_TRY)) ||
+             curl_easy_setopt(handle, CURLOPT_SSLVERSION, (long)CURL_SSLVERSION_TLSv1_2) ||
+             curl_easy_setopt(handle, CURLOPT_SSL_VERIFYPEER, strict ? 1L : 0L) ||
+             curl_easy_setopt(handle, CURLOPT_SSL_VERIFYHOST, strict ? 2L : 0L) ||
+             (settings->ca[0] != '\0' && (curl_easy_setopt(handle, CURLOPT_CAINFO, settings->ca) ||
+                                          curl_easy_setopt(handle, CURLOPT_CAPATH, NULL))) ||
+             (url->user != NULL && (curl_easy_setopt(handle, CURLOPT_USERNAME, url->user) ||
+                                    curl_easy_setopt(handle, CURLOPT_PASSWORD, settings->password))) ||
+             curl_easy_setopt(handle, CURLOPT_MAIL_FROM, settings->from));
+}
+
+static const char *remedy(CURLcode code) {
+    switch (code) {
+    case CURLE_COULDNT_RESOLVE_HOST:
+    case CURLE_COULDNT_CONNECT: return "; check the host and port in the option smtp";
+    case CURLE_OPERATION_TIMEDOUT:
+    case CURLE_SSL_CONNECT_ERROR:
+        return "; check that smtp has smtps:// for port 465, and smtp:// for 587 or 25";
+    case CURLE_USE_SSL_FAILED: return "; the mail server must offer TLS";
+    case CURLE_PEER_FAILED_VERIFICATION: return "; check the host name, or set smtp_ca for a private CA";
+    case CURLE_LOGIN_DENIED: return "; check the user in the option smtp, and smtp_password_file";
+    default: return "";
+    }
+}
+
+static enum smtp_result describe_failure(const struct smtp *smtp, CURLcode code,
+                                         char error[SMTP_ERROR_SIZE]) {
+    if (smtp->reply[0] != '\0')
+        (void)snprintf(error, SMTP_ERROR_SIZE, "the mail server replied: %s%s", smtp->reply, remedy(code));
+    else
+        (void)snprintf(error, SMTP_ERROR_SIZE, "%s%s",
+                       smtp->curl_error[0] != '\0' ? smtp->curl_error : curl_easy_strerror(code),
+                       remedy(code));
+    for (char *at = error; *at != '\0'; at++)
+        if (*at < ' ' || *at > '~') *at = '?';
+    // 421 means that the server is closing the connection, whichever command it answers.
+    if (!smtp->named_recipient || smtp->reply[0] == '\0' || starts_with(str_of(smtp->reply), "421"))
+        return SMTP_UNAVAILABLE;
+    return smtp->reply[0] == '5' ? SMTP_REJECTED : SMTP_DEFERRED;
+}
+
+enum smtp_result smtp_send(struct smtp *smtp, const struct smtp_settings *settings, const char *to,
+                           struct str message, char error[SMTP_ERROR_SIZE]) {
+    struct curl_slist *recipients = curl_slist_append(NULL, to);
+    struct url url;
+    CURLcode code = CURLE_FAILED_INIT;
+    smtp->unsent = message;
+    smtp->named_recipient = false;
+    smtp->reply[0] = smtp->curl_error[0] = '\0';
+    if (smtp->handle == NULL) smtp->handle = curl_easy_init();
+    if (smtp->handle != NULL) curl_easy_reset(smtp->handle); // This keeps the connection.
+    if (url_init(&url, settings->url) && smtp->handle != NULL && recipients != NULL && set_callbacks(smtp) &&
+        set_server(smtp->handle, settings, &url) &&
+        curl_easy_setopt(smtp->handle, CURLOPT_MAIL_RCPT, recipients) == CURLE_OK)
+        code = curl_easy_perform(smtp->handle);
+    enum smtp_result result = code == CURLE_OK ? SMTP_SENT : describe_failure(smtp, code, error);
+    if (result != SMTP_SENT) smtp_disconnect(smtp);
+    url_fini(&url);
+    curl_slist_free_all(recipients);
+    return result;
+}
+
+void smtp_disconnect(struct smtp *smtp) {
+    curl_easy_cleanup(smtp->handle);
+    smtp->handle = NULL;
+}
+
+struct smtp *smtp_open(struct err *err) {
+    struct smtp *smtp = curl_global_init(CURL_GLOBAL_DEFAULT) == CURLE_OK ? calloc(1, sizeof *smtp) : NULL;
+    if (smtp == NULL)
+        err_set(err, ERR_MEMORY, "out of memory");
+    else
+        pthread_mutex_init(&smtp->lock, NULL);
+    return smtp;
+}
+
+void smtp_close(struct smtp *smtp) {
+    if (smtp == NULL) return;
+    smtp_disconnect(smtp);
+    pthread_mutex_destroy(&smtp->lock);
+    free(smtp);
+}

@@ -1,0 +1,112 @@
+"""A real SMTP server on loopback (aiosmtpd), which by default requires STARTTLS and authentication."""
+
+import asyncio
+import email
+import email.policy
+import re
+import ssl
+from dataclasses import dataclass
+from email.message import EmailMessage
+
+from aiosmtpd.controller import Controller
+from aiosmtpd.smtp import AuthResult
+
+from .clock import eventually
+from .names import new_secret
+from .server import reserve_port
+from .veil import make_certificate
+
+SENDER = "herald@example.org"
+
+
+@dataclass
+class Received:
+    sender: str
+    recipients: list
+    raw: bytes
+    encrypted: bool
+    message: EmailMessage
+
+    @property
+    def text(self):
+        return self.message.get_content()
+
+    @property
+    def link(self):
+        link, = re.findall(r"(?m)^https?://\S+#\w+=\w+(?=\r?$)", self.text)
+        return link
+
+    @property
+    def token(self):
+        return self.link.rpartition("=")[2]
+
+
+class MailServer:
+    def __init__(self, folder, tls="starttls"):
+        """`tls` is "starttls", "implicit" or None."""
+        self.tls, self.port, self.password = tls, reserve_port(), new_secret()
+        self.certificate, key = make_certificate(folder, "smtp")
+        self.context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+        self.context.load_cert_chain(self.certificate, key)
+        self.password_file = folder / "smtp_password"
+        self.password_file.touch(0o600)
+        self.password_file.write_text(self.password + "\n")
+        self.received = []
+        self.logins = 0
+        self.replies = {}  # Maps an address to the replies that its next RCPT commands get.
+        self.hang_at = None  # "DATA" or "QUIT"
+        self.hanging = False
+        self._controller = None
+        self.start()
+
+    def options(self, host="127.0.0.1", **changes):
+        """Returns the options with which heraldd uses this server."""
+        scheme = "smtps" if self.tls == "implicit" else "smtp"
+        return {"smtp": f"{scheme}://herald%40example.org@{host}:{self.port}", "smtp_password_file": self.password_file,
+                "smtp_ca": self.certificate, "mail_from": SENDER} | changes
+
+    def start(self):
+        starttls = self.tls == "starttls"
+        self._controller = Controller(
+            self, hostname="127.0.0.1", port=self.port, server_hostname="mail.example.org", ready_timeout=30,
+            ssl_context=self.context if self.tls == "implicit" else None, tls_context=self.context if starttls else None,
+            require_starttls=starttls, auth_required=starttls, auth_require_tls=starttls, authenticator=self._authenticate)
+        self._controller.start()
+
+    def close(self):
+        if self._controller is not None:
+            self._controller.stop()
+        self._controller = None
+
+    def sent_to(self, address):
+        return [one for one in self.received if address in one.recipients]
+
+    def wait(self, address, count=1):
+        """Returns the e-mail with this number among those to the address."""
+        return eventually(lambda: self.sent_to(address)[count - 1:], f"e-mail {count} reaches {address}")[0]
+
+    def _authenticate(self, _server, _session, _envelope, _mechanism, data):
+        self.logins += 1
+        return AuthResult(success=(data.login, data.password) == (b"herald@example.org", self.password.encode()), handled=False)
+
+    async def _hang(self, command):
+        if self.hang_at == command:
+            self.hanging = True
+            await asyncio.Event().wait()
+
+    async def handle_RCPT(self, _server, _session, envelope, address, _options):
+        if self.replies.get(address):
+            return self.replies[address].pop(0)
+        envelope.rcpt_tos.append(address)
+        return "250 OK"
+
+    async def handle_DATA(self, server, _session, envelope):
+        await self._hang("DATA")
+        message = email.message_from_string(envelope.content.decode(), policy=email.policy.SMTPUTF8)
+        encrypted = server.transport.get_extra_info("ssl_object") is not None
+        self.received.append(Received(envelope.mail_from, envelope.rcpt_tos, envelope.content, encrypted, message))
+        return "250 OK"
+
+    async def handle_QUIT(self, *_):
+        await self._hang("QUIT")
+        return "221 Bye"

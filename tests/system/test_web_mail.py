@@ -1,0 +1,114 @@
+"""Password resets, invitations, address verification and the mail status in Chromium."""
+
+import contextlib
+
+import pytest
+from browser import Driver
+from herald_harness import new_name
+from herald_harness.mail_server import MailServer
+from herald_harness.server import Server
+from test_web_admin import ADMIN, ask, fits, look, sign_in, signed_in, with_admin
+from test_web_handouts import show, signs_in, tick, user
+
+
+@pytest.fixture(scope="module")
+def smtp(tmp_path_factory):
+    with contextlib.closing(MailServer(tmp_path_factory.mktemp("smtp"))) as server:
+        yield server
+
+
+@pytest.fixture(scope="module")
+def server(tmp_path_factory, smtp):
+    started = Server(tmp_path_factory.mktemp("mail") / "data", **smtp.options())
+    yield with_admin(started)
+    started.finish()
+
+
+@pytest.fixture(scope="module")
+def driver():
+    with Driver() as one:
+        yield one
+
+
+def test_a_user_verifies_an_address_and_later_resets_a_forgotten_password(driver, server, smtp, shared_server):
+    login = new_name()
+    address = f"{login}@example.org"
+    ask(server, "POST", "/v1/identities", {"login": login, "password": ADMIN[1]})
+    window = driver.open(f"http://127.0.0.1:{shared_server.http_port}/", width=390)
+    window.press("Forgot password?")
+    window.reads("Ask an admin for a link")
+
+    window.go(f"http://127.0.0.1:{server.http_port}/#account")
+    sign_in(window, login, there="#me button")
+    window.press("Add address…")
+    window.type("dialog [name=email]", address)
+    window.press("Save")
+    window.reads("Not verified")
+    look(window, "mail-account")
+    link = smtp.wait(address).link
+    window.click("[popovertarget=account]")
+    window.press("Sign out")
+    window.find("[name=login]")
+    window.run("window.stale = true; location.href = arguments[0]", link)
+    window.wait("!window.stale")
+    sign_in(window, login, there="dialog")
+    window.reads("Email address verified")
+    assert user(server, login)["email_verified"] and "verify" not in window.ask("GET", "/url")
+    window.press("Continue")
+
+    window.click("[popovertarget=account]")
+    window.press("Sign out")
+    window.type("[name=login]", login)
+    look(window, "mail-sign-in")
+    window.press("Forgot password?")
+    window.press("Send link")
+    window.reads("Check your email")
+    fits(window)
+    window.go(smtp.wait(address, 2).link)
+    window.reads("Choose a password")
+    window.type("[name=password]", "a new password")
+    window.press("Sign in")
+    window.find("#me button")
+    assert signs_in(server, login, "a new password")
+    window.close()
+
+
+def test_an_admin_invites_imported_users_and_sees_the_state_of_the_mail_server(driver, server, smtp, tmp_path):
+    window, stem, file = signed_in(driver, server), new_name("s"), tmp_path / "class.csv"
+    file.write_text(f"login,email\n{stem}x,\n" + "".join(f"{stem}{n},{stem}{n}@example.org\n" for n in range(3)))
+    show(window, "import")
+    window.type("input[type=file]", str(file))
+    window.press("Import 4 users")
+    window.press("Create passwords or send invitations…")
+    tick(window, "Invitation emails")
+    window.reads("This leaves out 1 user without an email address.")
+    look(window, "mail-invite")
+    window.press("Send 3 invitation emails")
+    window.reads("3 invitation emails queued.")
+    assert all(f"{stem}{n}" in smtp.wait(f"{stem}{n}@example.org").text for n in range(3))
+
+    show(window, f"people?begins={stem}0")
+    window.click(f"a[href*='{user(server, f'{stem}0')['uuid']}']")
+    window.press("Reset password…")
+    window.press("Email a link")
+    smtp.wait(f"{stem}0@example.org", 2)
+
+    show(window, "health")
+    smtp.replies["ann@example.org"] = ["554 <b>Relay</b> access denied"]
+    window.press("Send test email…")
+    window.type("[name=to]", "ann@example.org")
+    window.press("Send")
+    window.reads("554 <b>Relay</b> access denied")
+    window.press("Send")
+    window.reads("The mail server accepted the test email.")
+    smtp.close()
+    try:
+        ask(server, "POST", f"/v1/identities/{user(server, f'{stem}1')['uuid']}/invitations")
+        server.wait_log(msg="mail server unavailable")
+        window.reload()
+        window.reads("The mail server is unavailable.")
+        window.reads("1 waiting, 1 failed")
+        look(window, "mail-health")
+        fits(window)
+    finally:
+        smtp.start()
