@@ -23,6 +23,7 @@ struct pending_request {
     struct publisher *publisher; // NULL once the connection is gone
     struct pending_request *prev, *next;
     bool answered;
+    bool hidden; // The sender must not learn whether the room exists.
     enum command command;
     uint64_t number;
     struct str key;
@@ -51,6 +52,7 @@ static void report(const struct pending_request *pending) {
     const struct proposal *proposal = &pending->proposal;
     const struct message_change *message = &proposal->change.message;
     enum outcome outcome = proposal->answer.outcome;
+    if (pending->hidden && outcome == OUTCOME_KEY_REUSED) outcome = OUTCOME_ABSENT;
     struct publish_result result = {
         .status = status_of(&proposal->change, outcome),
         .command = pending->command,
@@ -105,7 +107,7 @@ static bool may_propose(const struct shard *shard, const struct publisher *publi
 
 // Proposes a copy of the change and its value.
 static enum publish_progress submit(struct shard *shard, const struct sender *sender,
-                                    const struct message *request, const struct change *change) {
+                                    const struct message *request, const struct change *change, bool hidden) {
     struct publisher *publisher = sender->publisher;
     struct str key = request->key, value = change->value;
     struct pending_request *pending = malloc(sizeof *pending + key.len + value.len);
@@ -119,6 +121,7 @@ static enum publish_progress submit(struct shard *shard, const struct sender *se
     pending->proposal.home = shard->mailbox;
     pending->proposal.done = on_answered;
     pending->publisher = publisher;
+    pending->hidden = hidden;
     pending->command = request->command;
     pending->number = publisher_count(publisher, request->command);
     DL_APPEND(publisher->pending, pending);
@@ -203,10 +206,6 @@ static enum publish_progress post_live(struct shard *shard, const struct sender 
                                  .generation = shard->rooms.seats.generation,
                                  .clock = shard->rooms.seats.clock,
                                  .run = live->run};
-    // Nodes of an earlier release would close the link on which such a message arrives.
-    if (!proposer_may(shard->hub->proposer, CHANGE_MESSAGE))
-        return publish_report(sender, request,
-                              (struct publish_result){.status = PUBLISH_UNAVAILABLE, .reason = UPGRADING});
     if (sender->publisher->outstanding > 0) return PUBLISH_WAIT;
     memcpy(shard->frame.data, &header, sizeof header);
     struct reel_frame frame = {.bytes = buf_str(&shard->frame), .at_ms = (uint64_t)clock_wall_ms()};
@@ -235,11 +234,17 @@ static enum publish_progress post(struct shard *shard, const struct sender *send
         return publish_finish(sender, request, PUBLISH_NO_MEMORY);
     bool stores = target.outcome != OUTCOME_LIVE_ONLY && change->value.len <= STORED_MESSAGE_MAX;
     if (!allowed && !stores) return publish_finish(sender, request, status_of(change, target.outcome));
+    // Nodes of an earlier release would close the link on which a live message arrives. A live-only room proves
+    // that all nodes are upgraded, which a node that starts without quorum cannot learn otherwise.
+    if (!stores && target.outcome != OUTCOME_LIVE_ONLY && !proposer_may(shard->hub->proposer, CHANGE_MESSAGE))
+        return publish_report(sender, request,
+                              (struct publish_result){.status = PUBLISH_UNAVAILABLE, .reason = UPGRADING});
     uint64_t paid_us = *sender->paid_us;
     publish_charge(shard, sender, change->value.len, target.members);
     if (stores) message_change_set_key(change, request->key);
-    enum publish_progress progress = stores ? submit(shard, sender, request, change)
-                                            : post_live(shard, sender, request, &change->message.room);
+    enum publish_progress progress =
+        stores ? submit(shard, sender, request, change, target.outcome == OUTCOME_ABSENT)
+               : post_live(shard, sender, request, &change->message.room);
     if (progress != PUBLISH_TAKEN) *sender->paid_us = paid_us;
     return progress;
 }
@@ -252,7 +257,7 @@ static enum publish_progress edit(struct shard *shard, const struct sender *send
         return publish_finish(sender, request, PUBLISH_NO_MEMORY);
     if (change->value.len > STORED_MESSAGE_MAX) return publish_finish(sender, request, PUBLISH_TOO_LARGE);
     publish_charge(shard, sender, change->value.len, UINT64_MAX);
-    return submit(shard, sender, request, change);
+    return submit(shard, sender, request, change, false);
 }
 
 static bool note_direct(const struct stored_message *message, void *context) {
@@ -282,7 +287,7 @@ static enum publish_progress change_message(struct shard *shard, const struct se
         change->person_credential = sender->credential;
     }
     change->value = sender->user;
-    return submit(shard, sender, request, change);
+    return submit(shard, sender, request, change, false);
 }
 
 static enum publish_progress mark_read(struct shard *shard, const struct sender *sender,
