@@ -128,7 +128,8 @@ def test_an_orderly_close_follows_the_commit_and_all_results(start, school, end)
     else:
         x = Subscriber(school.server, school["x"])
         x.send(*lines, *[{"command": "LOGOUT"}] * (end == "logout"))
-        x.sock.shutdown(socket.SHUT_WR)
+        if end == "end of input":
+            x.sock.shutdown(socket.SHUT_WR)
         replies = [json.loads(line) for line in x.read_to_close()]
     school.server.kill()
     stored = [n for n in range(1, 241) if n % 50]

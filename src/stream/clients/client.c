@@ -234,7 +234,7 @@ static bool client_line(struct client *client, struct str line) {
     bool taken = true;
     const char *fault = NULL;
     if (message_parse(shard->parser, line, &message, &err) != 0) {
-        taken = !client_awaits_results(client, false);
+        taken = !client_awaits_results(client, true);
         if (taken) client_invalid(client, err.text);
     } else if (!client->session.spoken && (fault = client_fault(client, &message)) != NULL) {
         client_invalid(client, fault);
@@ -267,11 +267,14 @@ static void client_take(struct client *client, struct str input) {
             client_pause(client, input);
             return;
         }
-        switch (framer_next(&client->framer, &input, &line)) {
+        switch (client->line_too_long ? FRAME_TOO_LONG : framer_next(&client->framer, &input, &line)) {
         case FRAME_MORE:
             if (client->eof && !client_awaits_results(client, true)) client_finish(client, CLOSE_GONE);
             return;
-        case FRAME_TOO_LONG: client_invalid(client, "the line is longer than max_message"); return;
+        case FRAME_TOO_LONG:
+            client->line_too_long = client_awaits_results(client, true);
+            if (!client->line_too_long) client_invalid(client, "the line is longer than max_message");
+            return;
         case FRAME_MEMORY: shard_doom(shard, client, CLOSE_MEMORY); return;
         case FRAME_LINE: break;
         }

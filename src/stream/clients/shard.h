@@ -59,6 +59,7 @@ struct client {
     bool in_rooms;          // and rooms
     bool rooms_only;        // It has subscribed to a single room.
     bool awaits_results;    // Its next line, or its end, waits for the results of its requests.
+    bool line_too_long;     // The refusal of that line follows the results of the earlier requests.
     bool resets;            // The connection must end with a reset, because a normal close means success.
     enum publish_status fatal_refusal; // a result that closes the connection, or PUBLISH_DONE
     struct publisher publisher;
