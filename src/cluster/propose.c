@@ -167,6 +167,7 @@ static struct turn await_turn(struct proposer *proposer, uint64_t again_us) {
     bool ready = replica_ready(&proposer->replica);
     pthread_mutex_lock(&proposer->mutex);
     struct propose_queue *queue = &proposer->queue;
+    queue_set_rate(queue, proposer->replica.message_rate);
     again_us = earlier(again_us, queue_throttled_until(queue, now_us()));
     again_us = earlier(again_us, marker_queue_due(&proposer->markers));
     if (ready)
@@ -175,7 +176,7 @@ static struct turn await_turn(struct proposer *proposer, uint64_t again_us) {
         wait_for(proposer, queue_length(queue) > 0 ? UINT64_MAX : 1,
                  earlier(again_us, queue_next_expiry(queue, REPLICA_FATE_MS * 1000)));
     struct turn turn = {.closing = proposer->closing};
-    queue->rate = turn.closing ? 0 : proposer->replica.message_rate;
+    if (turn.closing) queue_set_rate(queue, 0);
     if (turn.closing || marker_queue_due(&proposer->markers) <= now_us())
         marker_queue_release(&proposer->markers, queue, now_us());
     if (ready) {
@@ -469,6 +470,13 @@ void propose(struct proposer *proposer, struct proposal *proposal) {
         marker_queue_hold(&proposer->markers, proposal);
         pthread_mutex_unlock(&proposer->mutex);
         if (first) proposer_news(proposer);
+        return;
+    }
+    if (!queue_admits(&proposer->queue, proposal)) {
+        pthread_mutex_unlock(&proposer->mutex);
+        proposal->waited_us = 0;
+        fail(proposer, proposal, ERR_BUSY,
+             "64 MiB of room messages are waiting to be stored; try again later");
         return;
     }
     queue_add(&proposer->queue, proposal);

@@ -82,7 +82,7 @@ void proposer_close(struct proposer *proposer);
 // OUTCOME_FAILED with one of these error codes, and its answer may overtake those of earlier messages:
 //   ERR_VERSION  a node of the cluster runs a release that does not store messages
 //   ERR_STORAGE  the disk or the replicated log is short of space
-//   ERR_BUSY     the cluster has no quorum
+//   ERR_BUSY     the cluster has no quorum, or the queue has reached QUEUE_MEMORY_MAX
 //
 // The publishers bound the queue. A connection that has no message outstanding may always propose one. It may
 // propose more, up to PROPOSER_MESSAGES_PER_CONNECTION, only while the proposer is not congested. Otherwise it

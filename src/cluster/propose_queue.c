@@ -38,6 +38,14 @@ void queue_add(struct propose_queue *queue, struct proposal *proposal) {
     list_append(is_message ? &queue->messages : &queue->accounts, proposal);
 }
 
+static uint64_t message_memory(const struct propose_queue *queue) {
+    return queue->message_bytes + queue->messages.count * sizeof(struct proposal);
+}
+
+bool queue_admits(const struct propose_queue *queue, const struct proposal *proposal) {
+    return !change_is_of_messages(proposal->change.kind) || message_memory(queue) < QUEUE_MEMORY_MAX;
+}
+
 uint64_t queue_length(const struct propose_queue *queue) {
     return queue->accounts.count + queue->messages.count;
 }
@@ -49,6 +57,11 @@ static uint64_t paid_until(const struct propose_queue *queue, uint64_t bytes, ui
     if (queue->rate == 0) return 0;
     uint64_t earliest_us = now_us > QUEUE_BURST_US ? now_us - QUEUE_BURST_US : 0;
     return (queue->paid_us > earliest_us ? queue->paid_us : earliest_us) + bytes * 1000000 / queue->rate;
+}
+
+void queue_set_rate(struct propose_queue *queue, uint64_t rate) {
+    if (rate != queue->rate) queue->paid_us = 0;
+    queue->rate = rate;
 }
 
 static bool is_throttled(const struct propose_queue *queue, uint64_t now_us) {
@@ -65,8 +78,8 @@ uint64_t queue_available(const struct propose_queue *queue, uint64_t now_us) {
 }
 
 bool queue_is_congested(const struct propose_queue *queue, uint64_t now_us) {
-    uint64_t memory = queue->message_bytes + queue->messages.count * sizeof(struct proposal);
-    return memory >= PROPOSER_MESSAGE_MEMORY || paid_until(queue, queue->message_bytes, now_us) > now_us;
+    return message_memory(queue) >= PROPOSER_MESSAGE_MEMORY ||
+           paid_until(queue, queue->message_bytes, now_us) > now_us;
 }
 
 // --- taking -----------------------------------------------------------------------------------------------

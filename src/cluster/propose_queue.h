@@ -15,7 +15,10 @@
 #include <stdint.h>
 
 #define QUEUE_MESSAGE_BYTES (64u * 1024) // of messages in one batch, each with MESSAGE_OVERHEAD
-#define QUEUE_BURST_US      1000000u     // the rate limit saves up unused time for this long
+// Publishers stop at PROPOSER_MESSAGE_MEMORY, but the messages of closed connections stay in the queue. Above
+// this many bytes, new messages are refused.
+#define QUEUE_MEMORY_MAX (64u << 20)
+#define QUEUE_BURST_US   1000000u // the rate limit saves up unused time for this long
 
 struct proposal_list {
     struct proposal *first, *last;
@@ -32,6 +35,12 @@ struct propose_queue { // zero-initialised
 
 void queue_add(struct propose_queue *queue, struct proposal *proposal);
 uint64_t queue_length(const struct propose_queue *queue);
+// Returns false if the proposal is a message and the queued messages occupy QUEUE_MEMORY_MAX.
+bool queue_admits(const struct propose_queue *queue, const struct proposal *proposal);
+
+// Sets the rate limit. A new rate forgives the waiting time that the previous rate has imposed.
+void queue_set_rate(struct propose_queue *queue, uint64_t rate);
+
 // Returns how many proposals the rate limit allows to be taken now. Returns BATCH_CHANGES or more if waiting
 // for further messages would not make the batch larger.
 uint64_t queue_available(const struct propose_queue *queue, uint64_t now_us);
