@@ -19,13 +19,10 @@
 
 // --- opening and closing -----------------------------------------------------------------------------------
 
-// Plans the batches that advance time. `message_ms` is the current time if a message was just stored, or else 0.
-// If that message needs earlier ticks, the idle time before it is dropped, so that it does not age at once.
-static void plan_ticks(struct replica *replica, const struct store_meta *meta, uint64_t message_ms) {
-    uint64_t tick_ms = tick_interval(replica->store, meta, replica->order->encodes);
-    if (message_ms > 0 && tick_ms < replica->tick_ms && replica->order->encodes)
-        replica->ticked_ms = message_ms;
-    replica->tick_ms = tick_ms;
+// Plans the batches that advance time. In a cluster, a message ages from the next tick on, so that tick comes soon.
+static void plan_ticks(struct replica *replica, const struct store_meta *meta) {
+    replica->tick_ms =
+        replica->owes_tick ? REPLICA_TOCK_MS : tick_interval(replica->store, meta, replica->order->encodes);
 }
 
 // Reads herald.history.rate, which applies only in a cluster. After a read error the previous rate stays.
@@ -67,7 +64,7 @@ int replica_init(struct replica *replica, struct store *store, struct order *ord
     replica->order = order;
     replica->clock = meta.clock;
     replica->epoch = meta.epoch;
-    plan_ticks(replica, &meta, 0);
+    plan_ticks(replica, &meta);
     read_message_rate(replica);
     replica->revision = replica->synced = replica->copies.own = journal.revision;
     replica->ticked_ms = now_ms;
@@ -121,6 +118,7 @@ int replica_take(struct replica *replica, struct proposal *first, uint64_t now_m
         return -1;
     }
     replica->ticked_ms = now_ms;
+    if (header.elapsed_ms > 0) replica->owes_tick = false;
     DL_APPEND(replica->waiting, batch);
     replica->order->ops->append(replica->order, batch);
     return 0;
@@ -314,7 +312,8 @@ static int apply_all(struct replica *replica, struct step *step, struct proposal
     // A tick can continue a bulk deletion, which subscribers must learn of.
     step->messages |= history.last_id != replica->last_message;
     replica->last_message = history.last_id;
-    plan_ticks(replica, &meta, step->messages ? step->now_ms : 0);
+    replica->owes_tick |= step->messages && order->encodes;
+    plan_ticks(replica, &meta);
     if (step->last != replica->clock) read_message_rate(replica);
     atomic_store(&replica->epoch, meta.epoch);
     return 1;
@@ -491,7 +490,7 @@ static void stand_at(struct replica *replica, const struct store_meta *meta, uin
     replica->needs_image = replica->renounced = replica->failing = false;
     replica->again_ms = 0;
     replica->why[0] = '\0';
-    plan_ticks(replica, meta, 0);
+    plan_ticks(replica, meta);
     read_message_rate(replica);
     atomic_store(&replica->epoch, meta->epoch);
     atomic_store(&replica->clock, meta->clock);

@@ -108,6 +108,9 @@
       "target, origin, number, body) SELECT ?2, room, author, ?3, 0, clock, ?4, ?5, 0, id, origin, number, " \
       "?6 "                                                                                                  \
       "FROM messages WHERE id = ?1")                                                                         \
+    X(MESSAGES_RESTAMP, false,                                                                               \
+      "UPDATE messages SET elapsed_ms = ?2 WHERE id > coalesce("                                             \
+      "(SELECT id FROM messages WHERE elapsed_ms < ?1 ORDER BY id DESC LIMIT 1), 0)")                        \
     X(MESSAGE_EDIT, false, "UPDATE messages SET body = ?2, edited_ms = ?3 WHERE id = ?1")                    \
     X(MESSAGE_ERASE, false, "UPDATE messages SET kind = 2, body = NULL, fingerprint = NULL WHERE id = ?1")   \
     X(MESSAGE_REMOVE, false, "DELETE FROM messages WHERE id = ?1")                                           \

@@ -2,6 +2,7 @@
 //
 // All of it happens while a change or a tick is applied, and never at a commit, because nodes group batches
 // into commits differently. The work per step is bounded, so no transaction delays account changes for long.
+#include "store/journal.h"
 #include "store/messages_private.h"
 
 #define CHUNK_ROWS 64   // rows that are selected at a time, and evicted from one author
@@ -115,6 +116,26 @@ static int evict(struct sweep *sweep, uint64_t limit) {
 
 // --- expiry --------------------------------------------------------------------------------------------------
 
+// A row gets the elapsed time of the last tick. On a single server that tick is in the row's own batch. In a
+// cluster only the coordinator's batches advance time, so a row can be younger than it seems, by up to the length
+// of the next tick. The rows before a longer tick than this get its time, and all rows are kept this much longer.
+#define CLUSTER_MARGIN_MS 2000
+
+// Returns the margin that applies to this database, or -1 on error.
+static int find_margin_ms(struct store *store, struct err *err) {
+    struct store_journal journal;
+    if (store_journal(store, &journal, err) != 0) return -1;
+    return journal.identity[0] != '\0' ? CLUSTER_MARGIN_MS : 0;
+}
+
+// The new time is one millisecond before the tick's end, which distinguishes these rows from those that follow it.
+static int restamp_newest_rows(struct store *store, uint32_t tick_ms, struct err *err) {
+    int64_t now_ms = store->meta.elapsed_ms;
+    int margin_ms = tick_ms > CLUSTER_MARGIN_MS ? find_margin_ms(store, err) : 0;
+    if (margin_ms <= 0) return margin_ms;
+    return run_with_numbers(store, STATEMENT_MESSAGES_RESTAMP, now_ms - tick_ms, now_ms - 1, err);
+}
+
 struct due_room {
     int64_t room;
     int64_t due_ms; // No row of the room expires before this elapsed time.
@@ -135,10 +156,16 @@ static int find_due_room(struct store *store, const struct room_settings *settin
     *due = (struct due_room){.due_ms = INT64_MAX};
     struct row own = row_begin(store, STATEMENT_ROOM_DUE_OWN);
     if (take_earlier(&own, due, err) != 0) return -1;
-    if (settings->age_ms == 0) return 0;
-    struct row others = row_begin(store, STATEMENT_ROOM_DUE_DEFAULT);
-    row_put_natural(&others, settings->age_ms);
-    return take_earlier(&others, due, err);
+    if (settings->age_ms > 0) {
+        struct row others = row_begin(store, STATEMENT_ROOM_DUE_DEFAULT);
+        row_put_natural(&others, settings->age_ms);
+        if (take_earlier(&others, due, err) != 0) return -1;
+    }
+    int margin_ms = due->due_ms != INT64_MAX ? find_margin_ms(store, err) : 0;
+    if (margin_ms < 0) return -1;
+    due->due_ms += margin_ms;
+    due->age_ms += margin_ms;
+    return 0;
 }
 
 static int expire_step(struct sweep *sweep) {
@@ -272,7 +299,9 @@ int retention_tick(struct store *store, uint32_t ms, struct err *err) {
     static sweep_step *const steps[] = {clear_step, purge_step, expire_step, make_space_step};
     struct sweep sweep = {.store = store, .err = err, .budget = STEP_ROWS};
     int64_t now_ms = store->meta.elapsed_ms;
-    if (store->history.last_id == 0 || now_ms / SWEEP_MS == (now_ms - ms) / SWEEP_MS) return 0;
+    if (store->history.last_id == 0) return 0;
+    if (restamp_newest_rows(store, ms, err) != 0) return -1;
+    if (now_ms / SWEEP_MS == (now_ms - ms) / SWEEP_MS) return 0;
     for (size_t i = 0; i < sizeof steps / sizeof *steps; i++)
         if (repeat(&sweep, steps[i]) != 0) return -1;
     return 0;

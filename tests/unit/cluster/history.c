@@ -19,7 +19,7 @@ static void ticks_follow_the_next_expiry_and_end_with_the_last_message(void **st
     assert_int_equal(interval(store, false), REPLICA_TICK_MS);
     set_options(store, CLASS, ROOM_SETS_MAX_AGE, (struct room_options){.max_age_ms = 32000});
     assert_int_equal(interval(store, false), 32000);
-    assert_int_equal(interval(store, true), 2000);
+    assert_int_equal(interval(store, true), 32000);
     tick(store, 32000);
     assert_true(history_of(store).rows > 0); // One tick removes only a part.
     assert_int_equal(interval(store, false), REPLICA_TOCK_MS);

@@ -79,6 +79,24 @@ static void messages_expire_by_elapsed_time_and_the_rooms_own_age_wins(void **st
     assert_int_equal(due_of(store), 2 * HOUR);
 }
 
+// Only the coordinator logs time, so a tick can cover time that passed before another node's message.
+static void in_a_cluster_no_message_expires_early(void **state) {
+    struct store *store = store_of(state);
+    assert_int_equal(store_exec(store, "UPDATE journal SET identity = 'cluster'", NULL), 0);
+    set_options(store, CLASS, ROOM_SETS_MAX_AGE, (struct room_options){.max_age_ms = 10000});
+    post(store, ANN, ROOM, "first");
+    tick(store, 60000);
+    assert_history(store, BOB, ROOM, "first ");
+    post(store, ANN, ROOM, "second");
+    tick(store, 1500);
+    tick(store, 8400);
+    assert_history(store, BOB, ROOM, "first second ");
+    tick(store, 1500);
+    assert_history(store, BOB, ROOM, "first second ");
+    tick(store, 600);
+    assert_history(store, BOB, ROOM, "");
+}
+
 static void a_tick_removes_at_most_a_thousand_rows(void **state) {
     struct store *store = store_of(state);
     flood(store, ANN, ROOM, "x", 2500);
@@ -191,6 +209,7 @@ int main(void) {
         CHAT_TEST(the_newest_account_loses_a_tie_and_a_lower_limit_applies_without_a_new_message),
         CHAT_TEST(invalid_settings_mean_the_defaults),
         CHAT_TEST(messages_expire_by_elapsed_time_and_the_rooms_own_age_wins),
+        CHAT_TEST(in_a_cluster_no_message_expires_early),
         CHAT_TEST(a_tick_removes_at_most_a_thousand_rows),
         CHAT_TEST(a_deleted_groups_messages_are_unreadable_at_once),
         CHAT_TEST(clearing_a_room_needs_an_admin_and_tells_its_subscribers),
