@@ -106,7 +106,8 @@ export function note(text, login) {
   };
 }
 
-/** Returns the parameters that have a value as a query string. @param {Record<string, unknown>} parameters */
+// Returns the parameters that have a value as a query string.
+/** @param {Record<string, unknown>} parameters */
 const queryOf = (parameters) => Object.entries(parameters).filter(([, value]) => value !== undefined)
   .map(([name, value]) => `${name}=${encodeURIComponent(String(value))}`).join("&");
 
@@ -149,7 +150,8 @@ async function* events(body, alive) {
   }
 }
 
-/** Converts a WebSocket message to the event that SSE would deliver. @param {Record<string, any>} line */
+// Converts a WebSocket message to the event that SSE would deliver.
+/** @param {Record<string, any>} line */
 function eventOf({ command, cursor: id = "", ...data }) {
   if (command === "ACTIVITY_BROADCAST") return { id, event: "", data };
   if (command === "ROOM_BROADCAST") return { id, event: "room", data };
@@ -212,8 +214,8 @@ export class Herald {
    * @param {{token?: string | (() => string | Promise<string>)}} [options] `token` replaces signIn(). A function is called
    *   for the first token, and again whenever the server rejects the current token.
    */
-  constructor(address = "", { token = "" } = {}) {
-    this.#tokenSource = token;
+  constructor(address = "", options = {}) {
+    this.#tokenSource = options.token ?? "";
     this.address = String(address).replace(/\/*([?#].*)?$/, "");
     /** @type {Me | null} */
     this.me = null; // The signed-in user.
@@ -369,7 +371,8 @@ export class Herald {
     return this.request("GET", `/v1/messages?${queryOf(query)}`);
   }
 
-  /** Yields the messages of all pages. @param {Query} [query] */
+  // Yields the messages of all pages.
+  /** @param {Query} [query] */
   async *messages(query = {}) {
     for (const direction = query.after === undefined ? "before" : "after"; ;) {
       const { messages, next } = await this.history(query);
@@ -379,32 +382,38 @@ export class Herald {
     }
   }
 
-  /** Yields the messages that contain all of the words. @param {string} words @param {Query} [query] */
+  // Yields the messages that contain all of the words.
+  /** @param {string} words @param {Query} [query] */
   search(words, query) {
     return this.messages({ ...query, q: words });
   }
 
-  /** Replaces one of the user's room messages. @param {number | [string, number]} message @param {string | Activity} what */
+  // Replaces one of the user's room messages.
+  /** @param {number | [string, number]} message @param {string | Activity} what */
   edit(message, what) {
     return this.request("PUT", pathOf(message), typeof what === "string" ? note(what, this.me?.login || "") : what);
   }
 
-  /** Deletes a message, as its author, a moderator or an admin. @param {number | [string, number]} message */
+  // Deletes a message, as its author, a moderator or an admin.
+  /** @param {number | [string, number]} message */
   delete(message) {
     return this.request("DELETE", pathOf(message));
   }
 
-  /** Deletes all stored messages of a user, a room, or both. It needs an admin. @param {{by?: string, to?: string}} filter */
+  // Deletes all stored messages of a user, a room, or both. It needs an admin.
+  /** @param {{by?: string, to?: string}} filter */
   purge(filter) {
     return this.request("DELETE", `/v1/messages?${queryOf(filter)}`);
   }
 
-  /** Lists the user's rooms. @returns {Promise<(Room & {read: number, unread: number} & Record<string, any>)[]>} */
+  // Lists the user's rooms.
+  /** @returns {Promise<(Room & {read: number, unread: number} & Record<string, any>)[]>} */
   async rooms() {
     return (await this.request("GET", "/v1/read")).rooms;
   }
 
-  /** Moves the user's read marker forwards. @param {Room} room @param {number} id */
+  // Moves the user's read marker forwards.
+  /** @param {Room} room @param {number} id */
   markRead(room, id) {
     return this.request("PUT", `/v1/read?${queryOf({ to: room.to, with: room.with })}`, { id });
   }
@@ -423,6 +432,7 @@ export class Herald {
   async members(group, filter) {
     const path = `/v1/groups/${await this.#uuidOf("groups?name", group)}/members`, members = [];
     for (let after; ;) {
+      /** @type {{members: Record<string, any>[], next?: string | null}} */
       const page = await this.request("GET", `${path}?${queryOf({ ...filter, limit: 1000, after })}`);
       members.push(...page.members);
       if (!(after = page.next)) return members;
