@@ -375,10 +375,11 @@ export class Herald {
   /** @param {Query} [query] */
   async *messages(query = {}) {
     for (const direction = query.after === undefined ? "before" : "after"; ;) {
-      const { messages, next } = await this.history(query);
-      yield* messages;
-      if (next === null) return;
-      query = { ...query, [direction]: next };
+      /** @type {{messages: Word[], next: number | null}} */
+      const page = await this.history(query);
+      yield* page.messages;
+      if (page.next === null) return;
+      query = { ...query, [direction]: page.next };
     }
   }
 
