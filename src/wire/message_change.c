@@ -14,7 +14,7 @@ bool room_is_general(const struct uuid *uuid) {
     return memcmp(uuid, &room_general, sizeof *uuid) == 0;
 }
 
-bool change_is_of_messages(int kind) {
+bool change_is_of_messages(unsigned kind) {
     return kind >= CHANGE_MESSAGE && kind <= CHANGE_IMPORT;
 }
 

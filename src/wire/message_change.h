@@ -149,7 +149,7 @@ int read_marker_append(struct buf *value, const struct read_marker *marker);
 // Takes the next marker off the value of a READ change. Returns false at its end.
 bool read_marker_next(struct str *value, struct read_marker *marker);
 
-bool change_is_of_messages(int kind); // Takes an enum change_kind.
+bool change_is_of_messages(unsigned kind); // Takes an enum change_kind.
 // Returns whether a group or membership change needs batch level 6.
 bool change_has_room_fields(const struct change *change);
 

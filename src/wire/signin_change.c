@@ -3,23 +3,23 @@
 #include "wire/change.h"
 #include "wire/coder.h"
 
-bool change_is_of_app(int kind) {
+bool change_is_of_app(unsigned kind) {
     return kind >= CHANGE_APP_ADD && kind <= CHANGE_APP_DELETE;
 }
 
-bool change_is_of_keys(int kind) {
+bool change_is_of_keys(unsigned kind) {
     return kind == CHANGE_KEYS_ADD || kind == CHANGE_KEYS_WITHDRAW;
 }
 
-bool change_is_of_credential(int kind) {
+bool change_is_of_credential(unsigned kind) {
     return kind >= CHANGE_CREDENTIAL_ADD && kind <= CHANGE_CREDENTIAL_RESET;
 }
 
-bool change_is_of_grant(int kind) {
+bool change_is_of_grant(unsigned kind) {
     return kind == CHANGE_GRANT_ADD || kind == CHANGE_GRANT_REFRESH;
 }
 
-bool change_is_of_signin(int kind) {
+bool change_is_of_signin(unsigned kind) {
     return kind >= CHANGE_APP_ADD && kind <= CHANGE_LOGIN_RELEASE;
 }
 

@@ -121,11 +121,11 @@ struct change;
 struct coder;
 
 // These predicates take an enum change_kind.
-bool change_is_of_app(int kind);
-bool change_is_of_keys(int kind);
-bool change_is_of_credential(int kind);
-bool change_is_of_grant(int kind);
-bool change_is_of_signin(int kind); // any of SIGNIN_CHANGE_KINDS
+bool change_is_of_app(unsigned kind);
+bool change_is_of_keys(unsigned kind);
+bool change_is_of_credential(unsigned kind);
+bool change_is_of_grant(unsigned kind);
+bool change_is_of_signin(unsigned kind); // any of SIGNIN_CHANGE_KINDS
 
 // Returns the name of an enum credential_kind in the API and in the audit log.
 const char *credential_kind_name(int kind);
