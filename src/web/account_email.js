@@ -31,14 +31,14 @@ export async function emailAddress(state) {
   const { email = "", email_verified: verified, admin } = await herald.request("GET", ownPath(herald));
   const uses = about.mail && !admin ? "signing in, for applications and for resetting your password" : "signing in and for applications";
   return section("Email address",
-    email ? make("p", {}, name(email), " ", make("b", {}, verified ? "Verified" : "Not verified")) : make("p", {}, "You have no email address."),
+    email ? make("p", { style: "overflow-wrap: anywhere" }, name(email), " ", make("b", {}, verified ? "Verified" : "Not verified")) : make("p", {}, "You have no email address."),
     make("p", "soft", `A verified address works for ${uses}.`, email && !verified && !about.mail && " Ask an admin to verify yours."),
     inRow(email && !verified && about.mail && button("Send verification email", () => sendVerification(herald), { className: "main" }),
       make("button", { onclick: () => changeAddress(state, email) }, email ? "Change address…" : "Add address…")));
 }
 
 /**
- * Uses a verification link and shows the result. Resolves to false if the link belongs to another user, who may sign in next.
+ * Uses a verification link and shows the result. Resolves to false if the link belongs to another user, so that it can be tried again.
  * @param {Herald} herald @param {string} link
  */
 export async function confirmAddress(herald, link) {

@@ -16,7 +16,8 @@ function sendTest(herald) {
  * @param {Herald} herald @returns {[HTMLElement, () => Promise<string>]}
  */
 export function mailStatus(herald) {
-  const facts = make("div", "form"), test = make("button", { hidden: true, onclick: () => sendTest(herald) }, "Send test email…");
+  const facts = make("div", { className: "form", style: "overflow-wrap: anywhere" });
+  const test = make("button", { hidden: true, onclick: () => sendTest(herald) }, "Send test email…");
   const refresh = async () => {
     const { enabled, server, from, queued, sent, failed, trouble, last_failure: last } = await herald.request("GET", "/v1/mail");
     const at = Date.parse(last?.at);

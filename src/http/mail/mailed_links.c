@@ -129,8 +129,8 @@ static enum step_result refuse_link(struct call *call) {
     return STEP_OVER;
 }
 
-// Only the link's own user may use it. Otherwise anybody could enter a stranger's address, and have it verified
-// by the stranger's click or by a mail scanner.
+// Only the link's own user may use it. Otherwise anybody could enter another person's address, and have it
+// verified by that person's click or by a mail scanner.
 static enum step_result step_find_verification(struct call *call) {
     struct http_worker *worker = call->worker;
     struct change *change = &call->edit->proposal.change;
