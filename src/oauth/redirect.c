@@ -4,7 +4,6 @@
 #include "oauth/form.h"
 
 #include <string.h>
-#include <strings.h>
 
 // The parts of an HTTP or HTTPS URI. Together they are the whole URI.
 struct web_uri {
@@ -36,10 +35,13 @@ static bool split(struct str uri, struct web_uri *parts) {
     return parts->port.len <= strlen(":65535") && (at == end || *at == '/' || *at == '?');
 }
 
+// Browsers ignore the case of a host name.
 static bool has_loopback_host(const struct web_uri *parts) {
-    struct str host = parts->host;
-    return text_has("127.0.0.1 [::1]", host) ||
-           (host.len == strlen("localhost") && strncasecmp(host.ptr, "localhost", host.len) == 0);
+    char host[sizeof "localhost"];
+    if (!str_copy(parts->host, host, sizeof host)) return false;
+    for (size_t i = 0; i < parts->host.len; i++)
+        if (host[i] >= 'A' && host[i] <= 'Z') host[i] = (char)(host[i] - 'A' + 'a');
+    return text_has("127.0.0.1 [::1] localhost", (struct str){host, parts->host.len});
 }
 
 static bool split_loopback(struct str uri, struct web_uri *parts) {

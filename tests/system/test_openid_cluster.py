@@ -110,7 +110,8 @@ def test_nodes_report_different_addresses_once_an_application_exists(start, tmp_
 
     assert not any("option address" in trouble for trouble in troubles())
     eventually(lambda: control(provider.server, command="app_add", body={"name": "wiki", "everyone": True})["ok"], "it is added")
-    eventually(lambda: "address is https://other.example.org" in troubles()[0] and f"address is {ISSUER}" in troubles()[1], troubles)
+    eventually(lambda: "address is https://other.example.org" in troubles()[0], troubles)
+    eventually(lambda: f"address is {ISSUER}" in troubles()[1], troubles)
     cluster.members[1].stop()
     cluster.back(1, address=ISSUER)
     eventually(lambda: troubles() == ["", ""], troubles, 30)
