@@ -147,7 +147,8 @@ def test_a_verification_link_only_verifies_and_only_for_its_own_user(site, smtp)
     assert site.manage("GET", f"{user.path}/sessions")["sessions"] == []
     cookie_name = site.sign_in(user).partition("=")[0]
     assert not site.is_signed_in(f"{cookie_name}={mail.token}") and use(site, mail.token).status == 401
-    assert [confirm(site, mail.token, **who).status for who in ({}, {"user": other.basic}, {"token": site.admin})] == [401, 403, 403]
+    others = ({}, {"user": other.basic}, {"token": site.admin})
+    assert [confirm(site, mail.token, **who).status for who in others] == [401, 403, 403]
     assert not is_verified(site, user)
     assert confirm(site, mail.token, user=user.basic).json["email_verified"]
     assert confirm(site, mail.token, user=user.basic).status == 422
