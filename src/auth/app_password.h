@@ -4,8 +4,7 @@
 
 #include "store/store.h"
 
-#define APP_PASSWORD_PREFIX "herald_app_"
-#define APP_PASSWORD_SIZE   (sizeof APP_PASSWORD_PREFIX + 64) // with the terminator
+#define APP_PASSWORD_SIZE (sizeof APP_PASSWORD_PREFIX + 64) // with the terminator
 
 // The caller wipes `text` after use.
 void app_password_make(char text[APP_PASSWORD_SIZE], struct secret_digest *digest);

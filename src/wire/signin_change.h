@@ -99,6 +99,7 @@ enum credential_kind {
 };
 
 #define CREDENTIAL_DATA_MAX 2304 // bytes: a TOTP seed, or a passkey's ID and public key
+#define APP_PASSWORD_PREFIX "herald_app_"
 #define RECOVERY_CODES      10
 #define KEY_BYTES_MAX       2048 // bytes of a private signing key in DER
 

@@ -33,9 +33,10 @@ def current_step() -> int:
 
 @dataclass
 class Authenticator:
-    """The server accepts the codes of `step` and of the step after it for at least 30 seconds from now."""
+    """The server accepts the code of `step` for at least 30 seconds from now."""
     secret: str
     step: int = field(default_factory=current_step)
+    next_step: int = 0
     recovery_codes: list[str] = field(default_factory=list)
     cookie: str = ""  # the session that set it up
 
@@ -52,7 +53,9 @@ class Authenticator:
                               check=True).stdout.strip()
 
     def next_code(self) -> str:
-        return self.code(self.step + 1)
+        """Returns a code that the setup has not used. Every call returns the same code."""
+        self.next_step = self.next_step or max(self.step + 1, current_step())
+        return self.code(self.next_step)
 
     def wrong_code(self) -> str:
         return self.code(self.step + 1000)

@@ -467,6 +467,20 @@ def test_on_a_terminal_the_command_shows_a_qr_code_and_prompts_for_codes(site, h
     assert site.manage("GET", f"/v1/groups?name={user.login}") and not site.server.count_log(f"login_failed .*{user.login}")
 
 
+def test_a_prompted_password_without_totp_or_an_app_password_needs_no_code_and_leaves_no_session(site, home):
+    user = site.add_user()
+    password = run(site, home, "credential", "add", user.login, "Laptop", "--password", user.password).stdout.strip()
+    command = f"{shlex.quote(str(herald()))} --server {url(site.server)} group list --user {user.login}; echo status $?; "
+    with closing(Window(home, command * 3 + "read end", columns=200)) as window:
+        for count, typed in enumerate((user.password, password, "a wrong password"), 1):
+            window.wait("password for", count=count)
+            window.line(typed)
+        window.wait("status 1")
+        assert window.seen("status 0") == 2
+    assert site.manage("GET", f"/v1/identities/{user.uuid}/sessions") == {"sessions": []}
+    site.server.wait_log(f"login_failed .*{user.login}")
+
+
 def test_a_restore_keeps_factors_and_warns_that_revoked_ones_work_again(site, home, start):
     user = site.add_user()
     app = site.enrol(user)

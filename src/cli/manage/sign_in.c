@@ -4,6 +4,7 @@
 #include "base/secret.h"
 #include "cli/local/password.h"
 #include "wire/json_writer.h"
+#include "wire/signin_change.h"
 
 #include <string.h>
 
@@ -88,11 +89,16 @@ static bool take_session(struct api *api, const struct ask *ask) {
     return taken;
 }
 
+static bool may_open_session(const char *password) {
+    return text_is_utf8(str_of(password)) &&
+           strncmp(password, APP_PASSWORD_PREFIX, strlen(APP_PASSWORD_PREFIX)) != 0;
+}
+
 bool sign_in_with_code(struct api *api, const char *login, bool prompted) {
     struct args_password *code = &api->args->code;
     struct ask ask = {0};
     bool has_code = code->given || code->line || code->ask;
-    if (!has_code && (!prompted || !text_is_utf8(buf_str(&api->args->password.text)))) return true;
+    if (!has_code && (!prompted || !may_open_session(api->args->password.text.data))) return true;
     bool usable = has_code || post_session(api, login, &ask);
     if (usable && (has_code || needs_code(api, &ask)))
         usable = code_settle(code, "code from your authenticator app: ") && post_session(api, login, &ask);
