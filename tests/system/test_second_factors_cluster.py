@@ -7,7 +7,7 @@ from herald_harness import eventually
 from herald_harness.cluster import Cluster, needs_etcd
 from herald_harness.command import herald_run, url
 from herald_harness.factors import ADDRESS, Authenticator, Passkey, Site, cookie_of, credentials_of, refusal
-from test_cluster_recovery import goes_on, recover
+from test_cluster_recovery import at_home, goes_on, recover
 
 pytestmark = needs_etcd
 
@@ -51,38 +51,38 @@ def test_no_code_challenge_or_link_works_twice_at_any_node(three, home):
 
 
 @pytest.mark.long
-def test_without_quorum_codes_work_once_and_a_recovery_keeps_revocations(three):
-    cluster, nodes = three
-    last = nodes[0]
+def test_without_quorum_codes_and_passkeys_work_once_and_recovery_codes_are_refused(three):
+    cluster, (last, *_) = three
     user = last.add_user()
     app = last.enrol(user)
-    passkey = last.add_passkey(user, app.cookie)
-    kept, revoked = (last.add(user, app.cookie, "app_password", label=label) for label in ("Kept", "Revoked"))
-    cluster.await_same()
-
-    # The other two nodes accept a revocation and a recovery code that the first node never sees.
-    cluster.kill(0)
-    eventually(lambda: nodes[1].send(app.cookie, "DELETE", f"{credentials_of(user)}/{revoked['id']}").status in (204, 404),
-               "two nodes accept a write", 30)
-    assert nodes[1].session(user, code=app.recovery_codes[0]).status == 201
-    cluster.kill(1)
-    cluster.kill(2)
-    last = last.at(cluster.back(0))
-    recover(cluster, 0)
-    for number in 1, 2:
-        goes_on(cluster, number)
-    cluster.await_voters(3)
-    eventually(lambda: last.basic(user, revoked["password"]).status == 401
-               and last.manage("GET", credentials_of(user))["recovery_codes_left"] == 9, "the revocations are merged", 30)
-    assert last.session(user, code=app.recovery_codes[0]).status == 401 and last.basic(user, kept["password"]).status == 200
-
-    signed = passkey.get(last.challenge()["challenge"])
+    passkey, password = last.add_passkey(user, app.cookie), last.add(user, app.cookie, "app_password", label="Phone")["password"]
     cluster.kill(1)
     cluster.kill(2)
     eventually(lambda: not cluster.is_ready(last.server), "the node notices that it has no quorum", 30)
-    code = Authenticator(app.secret).next_code()
-    assert last.session(user).code == "code_required" and last.basic(user, user.password).status == 401
-    assert last.is_signed_in(cookie_of(last.session(user, code=code))) and last.session(user, code=code).status == 401
+    assert last.session(user).code == "code_required"
+    assert last.basic(user, user.password).status == 401 and last.basic(user, password).status == 200
+    assert last.is_signed_in(cookie_of(last.session(user, code=app.next_code())))
+    assert "has been used" in last.session(user, code=app.next_code()).json["detail"]
+    signed = passkey.get(last.challenge()["challenge"])
     assert [last.session(passkey=signed).status for _ in range(2)] == [201, 401]
-    assert refusal(last.session(user, code=app.recovery_codes[1])) == (503, "storage_unavailable", "code")
-    assert last.basic(user, kept["password"]).status == 200
+    assert refusal(last.session(user, code=app.recovery_codes[0])) == (503, "storage_unavailable", "code")
+
+
+@pytest.mark.long
+def test_a_recovery_keeps_factors_and_reports_the_revocations_that_it_lost(three):
+    cluster, (first, second, _) = three
+    user = first.add_user()
+    app = first.enrol(user)
+    revoked = first.add(user, app.cookie, "app_password", label="Phone")
+    cluster.await_same()
+    cluster.kill(0)
+    eventually(lambda: second.send(app.cookie, "DELETE", f"{credentials_of(user)}/{revoked['id']}").status in (204, 404),
+               "two nodes accept the revocation", 30)
+    cluster.kill(1)
+    cluster.kill(2)
+    first = first.at(cluster.back(0))
+    recover(cluster, 0)
+    assert first.basic(user, user.password).status == 401 and first.session(user, code=app.next_code()).status == 201
+    goes_on(cluster, 1)
+    conflicts = at_home(cluster, 1, "conflicts", "--json").stdout
+    assert "credential_remove" in conflicts and revoked["id"] in conflicts, conflicts

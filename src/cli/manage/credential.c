@@ -158,6 +158,8 @@ static enum exits add_totp(struct credential_command *command) {
         outcome = request(command, "POST", command->path, STR(""), &json);
     }
     buf_wipe(&code.text);
+    // From now on, a request with the password alone would count as a failed login.
+    if (outcome == EXIT_DONE && !command->api.has_session) buf_wipe(&command->api.authorization);
     return outcome == EXIT_DONE ? print_recovery_codes(command) : outcome;
 }
 
