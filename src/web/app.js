@@ -79,6 +79,8 @@ function watchSession(page, forget, left) {
   const check = async () => {
     const owner = await verify(), { me } = herald;
     if (!owner || !me) return;
+    // Setting up a second factor can restore admin rights, and a reload would then discard the recovery codes.
+    if (owner.admin && me.needs_second_factor && document.querySelector("dialog[open]")) return;
     if (owner.admin !== me.admin) return location.reload();
     const user = await herald.request("GET", `/v1/identities/${me.uuid}`).catch(() => null);
     if (!user || (user.login === me.login && user.name === page.fullName)) return;
