@@ -104,6 +104,7 @@ uint64_t rate_table_take(struct rate_table *table, const struct uuid *id, uint64
 void rate_table_refund(struct rate_table *table, const struct uuid *id) {
     pthread_mutex_lock(&table->mutex);
     struct rate_entry *entry = find(table, id);
-    if (entry != NULL && entry->count > 0 && --entry->count == 0) drop(table, entry);
+    if (entry != NULL && entry->count > 0) entry->count--;
+    if (entry != NULL && entry->count == 0) drop(table, entry);
     pthread_mutex_unlock(&table->mutex);
 }

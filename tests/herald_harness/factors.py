@@ -42,8 +42,8 @@ class Authenticator:
 
     @classmethod
     def scan(cls, picture: Path) -> "Authenticator":
-        uri = subprocess.run(["zbarimg", "--quiet", "--raw", "--nodbus", "-Sdisable", "-Sqrcode.enable", picture], capture_output=True,
-                             text=True, check=True).stdout.strip()
+        uri = subprocess.run(["zbarimg", "--quiet", "--raw", "--nodbus", "-Sdisable", "-Sqrcode.enable", picture],
+                             capture_output=True, text=True, check=True).stdout.strip()
         assert uri.startswith("otpauth://totp/"), uri
         return cls(parse_qs(urlsplit(uri).query)["secret"][0])
 
@@ -72,7 +72,8 @@ class Passkey:
         client_data = json.dumps({"type": kind, "challenge": challenge, "origin": ADDRESS} | client).encode()
         return client_data, hashlib.sha256(rp_id.encode()).digest() + bytes([flags]) + bytes(4)
 
-    def create(self, challenge: str, flags: int = USER_PRESENT | USER_VERIFIED | HAS_CREDENTIAL, **changes: Any) -> dict[str, Any]:
+    def create(self, challenge: str, flags: int = USER_PRESENT | USER_VERIFIED | HAS_CREDENTIAL,
+               **changes: Any) -> dict[str, Any]:
         client_data, data = self._data("webauthn.create", challenge, flags=flags, **changes)
         data += bytes(16) + len(self.id).to_bytes(2, "big") + self.id
         public = self.key.public_key().public_bytes(serialization.Encoding.DER, serialization.PublicFormat.SubjectPublicKeyInfo)
@@ -82,7 +83,8 @@ class Passkey:
     def get(self, challenge: str, **changes: Any) -> dict[str, Any]:
         client_data, data = self._data("webauthn.get", challenge, **changes)
         scheme = ([] if isinstance(self.key, ed25519.Ed25519PrivateKey) else
-                  [padding.PKCS1v15(), hashes.SHA256()] if isinstance(self.key, rsa.RSAPrivateKey) else [ec.ECDSA(hashes.SHA256())])
+                  [padding.PKCS1v15(), hashes.SHA256()] if isinstance(self.key, rsa.RSAPrivateKey) else
+                  [ec.ECDSA(hashes.SHA256())])
         signature = self.key.sign(data + hashlib.sha256(client_data).digest(), *scheme)
         return {"id": b64(self.id), "response": {"clientDataJSON": b64(client_data), "authenticatorData": b64(data),
                                                  "signature": b64(signature), "userHandle": b64(self.user_handle)}}

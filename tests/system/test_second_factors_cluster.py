@@ -45,7 +45,8 @@ def test_no_code_challenge_or_link_works_twice_at_any_node(three, home):
     works_once(lambda number: nodes[number].session(link=link, password=user.password, code=codes[1 + number]))
 
     servers = ",".join(url(node.server) for node in nodes)
-    done = herald_run(home, "credential", "reset", user.login, "--password", user.password, "--code", codes[4], "--server", servers)
+    done = herald_run(home, "credential", "reset", user.login, "--password", user.password, "--code", codes[4],
+                      "--server", servers)
     assert done.returncode == 0, done.stderr
     assert [node.session(user).status for node in nodes] == [201] * 3
 

@@ -109,7 +109,8 @@ def test_a_user_sets_up_each_kind_of_credential_and_signs_in_with_it(site, windo
     window.go(f"{site.issuer}/oauth/authorize?" + encode({"response_type": "code", "client_id": payroll.name, "state": "xyz",
                                                          "redirect_uri": payroll.redirect, "scope": "openid"}))
     window.press("Sign in with a passkey")
-    arrival = eventually(lambda: (now := window.ask("GET", "/url")).startswith(payroll.redirect) and now, "the application gets a code")
+    arrival = eventually(lambda: (now := window.ask("GET", "/url")).startswith(payroll.redirect) and now,
+                         "the application gets a code")
     assert site.verify(site.redeem(payroll, site.returned(payroll, arrival)["code"]).json["id_token"])["amr"] == ["pop", "mfa"]
 
     window.go(f"{site.issuer}/#link={site.link(user)}")
