@@ -8,8 +8,8 @@
 #include "cli/live/call.h"
 #include "cli/live/feed.h"
 #include "cli/live/room.h"
+#include "cli/live/room_messages.h"
 #include "cli/local/place.h"
-#include "cli/manage/room_messages.h"
 #include "cli/signals.h"
 
 #include <stdlib.h>

@@ -1,5 +1,5 @@
 // `herald message`, `herald rooms` and `herald post --as`: changes stored room messages and lists rooms.
-#include "cli/manage/room_messages.h"
+#include "cli/live/room_messages.h"
 
 #include "base/secret.h"
 #include "cli/live/locate.h"

@@ -4,7 +4,7 @@
 // then read forwards like an export, so memory use never exceeds one page.
 #include "base/clock.h"
 #include "cli/live/display.h"
-#include "cli/manage/room_messages.h"
+#include "cli/live/room_messages.h"
 #include "cli/plain.h"
 
 #include <errno.h>
