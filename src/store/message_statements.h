@@ -17,13 +17,15 @@
     "EXISTS (SELECT 1 FROM purges p WHERE p.author = m.author AND p.progress IS NOT NULL "                   \
     "AND m.id <= p.until AND (p.room IS NULL OR p.room = m.room))"
 
-// An edit notice (kind 4) has no body of its own, so that replaced or deleted text does not stay behind.
+// An edit notice (kind 4) has no body of its own, so that replaced or deleted text does not stay behind. It
+// gets the message's body only until a later edit supersedes it.
 #define MESSAGE_SELECT                                                                                       \
     "SELECT m.id, m.kind, m.imported, m.target, m.origin, m.number, m.room, r.group_uuid, r.a, r.b, "        \
     "u.uuid, "                                                                                               \
     "m.clock, r.past_all, m.at_ms, m.edited_ms, m.key, m.fingerprint, "                                      \
     "CASE WHEN m.kind = 4 THEN (SELECT t.body FROM messages t WHERE t.id = m.target AND t.room = m.room "    \
-    "AND t.author = m.author) ELSE m.body END, m.id <= r.cleared OR " MESSAGE_IS_PURGED " "                  \
+    "AND t.author = m.author AND t.edited_ms = m.edited_ms) "                                                \
+    "ELSE m.body END, m.id <= r.cleared OR " MESSAGE_IS_PURGED " "                                           \
     "FROM messages m CROSS JOIN rooms r ON r.id = m.room CROSS JOIN usage u ON u.author = m.author "
 
 // Retention selects the rows to remove with these columns (retention.c).
@@ -105,7 +107,8 @@
       "origin, number, key, fingerprint, body) VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)")           \
     X(MESSAGE_NOTICE, false,                                                                                 \
       "INSERT INTO messages (id, room, author, kind, imported, clock, at_ms, elapsed_ms, edited_ms, "        \
-      "target, origin, number, body) SELECT ?2, room, author, ?3, 0, clock, ?4, ?5, 0, id, origin, number, " \
+      "target, origin, number, body) SELECT ?2, room, author, ?3, 0, clock, ?4, ?5, "                        \
+      "iif(?3 = 4, edited_ms, 0), id, origin, number, "                                                      \
       "?6 "                                                                                                  \
       "FROM messages WHERE id = ?1")                                                                         \
     X(MESSAGES_RESTAMP, false,                                                                               \

@@ -42,7 +42,7 @@ int store_history_due(struct store *store, uint64_t *ms, struct err *err);
 enum message_kind {
     MESSAGE_POSTED = 1,
     MESSAGE_TOMBSTONE = 2,   // What remains of a deleted message. It keeps the name and the key in use.
-    MESSAGE_EDIT_NOTICE = 4, // Queries skip it once its message is deleted.
+    MESSAGE_EDIT_NOTICE = 4, // Queries skip it once its message is deleted or edited again.
     MESSAGE_DELETE_NOTICE = 8,
     MESSAGE_IMPORTED = 16, // This bit is not a kind. Without it, a query skips imported rows.
 };
@@ -65,7 +65,7 @@ struct stored_message {
     // the room has `past_all`.
     uint64_t clock;
     bool past_all;
-    int64_t at_ms, edited_ms; // `edited_ms` is 0 unless the row is a message that was edited.
+    int64_t at_ms, edited_ms; // `edited_ms` is 0 unless the row is an edited message or an edit notice.
     struct message_key key;
     // The current activity of a message or an edit notice, or the deleter's login for a deletion notice.
     struct str body;

@@ -360,8 +360,20 @@ static void a_snapshot_carries_the_history(void **state) {
     place_close(&other);
 }
 
+// Every notice carries the current text, so many small edits and one large one would multiply its size.
+static void a_reader_that_is_behind_gets_only_the_latest_edit(void **state) {
+    struct store *store = store_of(state);
+    uint64_t id = post(store, ANN, group_room(CLASS), "first");
+    struct change earlier = editing(ANN, id, "second"), later = editing(ANN, id, "third");
+    later.at_ms = earlier.at_ms - 1; // The second node's clock is behind.
+    done(store, earlier);
+    done(store, later);
+    assert_live(store, id, "edit:third ");
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
+        CHAT_TEST(a_reader_that_is_behind_gets_only_the_latest_edit),
         CHAT_TEST(ids_follow_the_clock_but_never_go_back),
         CHAT_TEST(a_key_is_checked_before_permissions_and_belongs_to_its_author),
         CHAT_TEST(posting_needs_credentials_membership_and_the_right_to_speak),
