@@ -40,7 +40,7 @@ static uint64_t reserve_of(const struct store_room *room) {
     return room->all / 8 < STORE_IMAGE_LEAVES ? room->all / 8 : STORE_IMAGE_LEAVES;
 }
 
-bool store_image_fits(struct store *store, uint64_t growth) {
+static bool has_space(struct store *store, uint64_t growth) {
     struct store_room room;
     int64_t pages, free_pages, page_size;
     if (!store_room(store->directory, &room) || store_ask(store, "PRAGMA page_count", &pages, NULL) != 0 ||
@@ -49,6 +49,11 @@ bool store_image_fits(struct store *store, uint64_t growth) {
         return true;
     // The growth is written three times: to the write-ahead log, the database and the snapshot.
     return room.free >= (uint64_t)((pages - free_pages) * page_size) + 3 * growth + reserve_of(&room);
+}
+
+// A deletion fills the write-ahead log, and no later write would empty it while messages are refused.
+bool store_image_fits(struct store *store, uint64_t growth) {
+    return has_space(store, growth) || (store_truncate_wal(store) && has_space(store, growth));
 }
 
 static int look_around(void *context) {

@@ -85,6 +85,9 @@ int store_run(struct store *store, enum statement which, struct err *err); // wi
 
 // One number from a text of SQL that is needed once, such as a pragma.
 int store_ask(struct store *store, const char *sql, int64_t *number, struct err *err);
+// Checkpoints the writer's write-ahead log and frees its disk space, unless a reader still needs it. Returns true
+// if it freed space. Call it outside a transaction.
+bool store_truncate_wal(struct store *store);
 int store_exec(struct store *store, const char *sql, struct err *err);
 
 uint64_t epoch_next(uint64_t epoch, int64_t now_ms); // the time: one that no other server has begun

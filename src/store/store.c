@@ -240,16 +240,20 @@ void store_close(struct store *store) {
 
 // --- transactions -----------------------------------------------------------------------------------------
 
-// What the log repeats would be missing elsewhere on a small disk, and bringing it home needs room, too. Readers are not
-// waited for, and a failure loses nothing.
-static void make_room(struct store *store) {
-    struct store_room room;
-    if (store->wal_bytes == 0 || !store_room(store->directory, &room) || store->wal_bytes <= room.free / 2)
-        return;
+bool store_truncate_wal(struct store *store) {
+    if (store->wal_bytes == 0) return false;
     (void)sqlite3_busy_timeout(store->db, 0);
     if (sqlite3_wal_checkpoint_v2(store->db, NULL, SQLITE_CHECKPOINT_TRUNCATE, NULL, NULL) == SQLITE_OK)
         store->wal_bytes = 0;
     (void)sqlite3_busy_timeout(store->db, WRITER_PATIENCE_MS);
+    return store->wal_bytes == 0;
+}
+
+// On a small disk the write-ahead log must not take the space that its own checkpoint needs.
+static void make_room(struct store *store) {
+    struct store_room room;
+    if (store->wal_bytes > 0 && store_room(store->directory, &room) && store->wal_bytes > room.free / 2)
+        (void)store_truncate_wal(store);
 }
 
 int store_begin(struct store *store, struct err *err) {

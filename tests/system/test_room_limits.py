@@ -4,26 +4,19 @@ import json
 import select
 import socket
 import sqlite3
-from contextlib import closing, contextmanager
+from contextlib import closing
 
 import pytest
 from herald_harness import eventually
 from herald_harness.clock import patience
 from herald_harness.cluster import needs_etcd
 from herald_harness.freezer import frozen
+from herald_harness.places import Volume
 from herald_harness.room_requests import texts
 from herald_harness.rooms import Pupil, School
 from test_cluster_stream import await_tree
 from test_room_delivery import Subscriber, message, post, posted, request
 from test_rooms import basic
-
-
-@contextmanager
-def database_locked(server):
-    """The server cannot commit while this lock is held."""
-    with closing(sqlite3.connect(server.directory / "state.db", isolation_level=None, timeout=patience())) as database:
-        database.execute("BEGIN IMMEDIATE")
-        yield
 
 
 def test_a_reused_key_does_not_reveal_which_groups_and_users_exist(start):
@@ -71,6 +64,21 @@ def test_closed_connections_cannot_queue_messages_without_limit(start):
     eventually(lambda: post(school, "x", "to=7b", 1).status == 202, "messages are accepted again")
 
 
+def test_a_full_disk_keeps_old_messages_and_accepts_new_ones_after_a_deletion(start, tmp_path):
+    volume = start.keep(Volume(tmp_path / "data", "16m"))
+    server = start(data=volume.directory, under=volume.under, max_message="1MiB", publish_limit=0)
+    server.directory = volume.inside()
+    school = School(server, {"7b": ["x"]})
+    oldest = posted(school, "x", "to=7b", "oldest")["id"]
+    for _ in range(100):
+        if (response := post(school, "x", "to=7b", "x" * 200_000)).status != 202:
+            break
+    assert response.code == "storage_unavailable" and "free some disk space" in response.json["detail"]
+    assert request(school, "x", "GET", "/v1/messages?to=7b&after=0&limit=1").json["messages"][0]["id"] == oldest
+    school.ask("DELETE", "/v1/messages?to=7b")
+    eventually(lambda: post(school, "x", "to=7b", "x" * 200_000).status == 202, "messages are accepted again")
+
+
 def test_a_slow_search_returns_early_and_can_be_continued(start):
     school = School(start(max_message="1MiB", publish_limit=0), {"7b": ["x"]})
     wanted = posted(school, "x", "to=7b", "needle")["id"]
@@ -78,8 +86,9 @@ def test_a_slow_search_returns_early_and_can_be_continued(start):
     def search(before=""):
         return request(school, "x", "GET", f"/v1/messages?to=7b&q=needle{before}").json
 
-    for _ in range(100):
-        posted(school, "x", "to=7b", "Éé " * 70_000)
+    for doubling in range(7):
+        for _ in range(2 ** doubling):
+            posted(school, "x", "to=7b", "Éé " * 70_000)
         if (page := search())["next"]:
             break
     assert page["next"], "The search reaches its time limit."
@@ -112,9 +121,10 @@ def test_a_cluster_ticks_after_a_message_adopts_a_new_rate_and_restarts_without_
     school.change_group("ticker", history=False)
     cluster.await_all_on()
 
-    def time_has_advanced():
+    def messages_before_the_last_tick():
         with closing(sqlite3.connect(f"file:{first.directory}/state.db?mode=ro", uri=True)) as database:
-            return database.execute("SELECT count(*) FROM messages, meta WHERE messages.elapsed_ms < meta.elapsed_ms").fetchone()[0]
+            query = "SELECT count(*) FROM messages, meta WHERE messages.elapsed_ms < meta.elapsed_ms"
+            return database.execute(query).fetchone()[0]
 
     def store(text, node=first):
         assert request(school, "x", "POST", "/v1/activities?to=team", {"text": text}, server=node).status == 202
@@ -124,7 +134,7 @@ def test_a_cluster_ticks_after_a_message_adopts_a_new_rate_and_restarts_without_
     school.set("herald.history.rate", "2MiB")
     store("fast")
     store("elsewhere", cluster.members[2])
-    eventually(lambda: time_has_advanced() == 3, "a tick follows the last message", 30)
+    eventually(lambda: messages_before_the_last_tick() == 3, "a tick follows the last message", 30)
 
     for number in range(3):
         cluster.kill(number)
