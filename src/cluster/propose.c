@@ -141,6 +141,7 @@ static bool gather(struct proposer *proposer) {
 }
 
 static struct proposal *take_batch(struct proposer *proposer) {
+    proposer->queue.clock = proposer->replica.clock;
     struct proposal_list batch = queue_take_batch(&proposer->queue, now_us());
     proposer->together = batch.count;
     return batch.first;

@@ -86,11 +86,12 @@ bool queue_is_congested(const struct propose_queue *queue, uint64_t now_us) {
 
 // Returns an upper bound on the encoded size of the messages that it took.
 static size_t take_messages(struct propose_queue *queue, struct proposal_list *taken, uint64_t now_us) {
-    uint64_t cost = 0;
+    bool yields = queue->accounts.first != NULL || queue->clock != queue->batch_clock;
+    uint64_t cost = 0, limit = yields ? QUEUE_YIELD_BYTES : QUEUE_MESSAGE_BYTES;
     size_t size = 0;
     if (is_throttled(queue, now_us)) return 0;
     for (const struct proposal *next; (next = queue->messages.first) != NULL;) {
-        if (cost > 0 && cost + message_cost(next) > QUEUE_MESSAGE_BYTES) break;
+        if (cost > 0 && cost + message_cost(next) > limit) break;
         cost += message_cost(next);
         size += batch_room(next);
         move_first_message(queue, taken);
@@ -104,6 +105,7 @@ static size_t take_messages(struct propose_queue *queue, struct proposal_list *t
 struct proposal_list queue_take_batch(struct propose_queue *queue, uint64_t now_us) {
     struct proposal_list batch = {0}, messages = {0};
     size_t size = take_messages(queue, &messages, now_us);
+    queue->batch_clock = queue->clock;
     while (queue->accounts.first && batch.count < BATCH_CHANGES) {
         size += batch_room(queue->accounts.first);
         if (size > BATCH_BYTES) break;

@@ -5,6 +5,9 @@
 //                                                                               ├──► batch
 //   room messages ──► rate limit ──► QUEUE_MESSAGE_BYTES, or one larger message ┘
 //
+// An account change waits for its own batch and for the batches that other nodes have in flight. While accounts
+// are changing anywhere in the cluster, every node therefore puts only QUEUE_YIELD_BYTES of messages in a batch.
+//
 // Each queue is first in, first out. This module does no I/O and takes no lock; times are in microseconds.
 #pragma once
 
@@ -15,6 +18,7 @@
 #include <stdint.h>
 
 #define QUEUE_MESSAGE_BYTES (64u * 1024) // of messages in one batch, each with MESSAGE_OVERHEAD
+#define QUEUE_YIELD_BYTES   (8u * 1024)  // the same while accounts are changing
 // Publishers stop at PROPOSER_MESSAGE_MEMORY, but the messages of closed connections stay in the queue. Above
 // this many bytes, new messages are refused.
 #define QUEUE_MEMORY_MAX (64u << 20)
@@ -31,6 +35,8 @@ struct propose_queue { // zero-initialised
     uint64_t rate;          // bytes of messages per second; 0 means unlimited
     uint64_t paid_us;       // the messages taken so far have used up the rate until this time
     uint64_t ready_us;      // when a batch could last be taken; the caller sets it
+    uint64_t clock;         // the current database revision; the caller sets it
+    uint64_t batch_clock;   // `clock` when the previous batch was taken
 };
 
 void queue_add(struct propose_queue *queue, struct proposal *proposal);

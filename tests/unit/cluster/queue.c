@@ -41,15 +41,24 @@ static size_t size_of(struct proposal_list batch) {
     return size;
 }
 
-static void an_account_change_overtakes_a_flood_and_takes_64_kib_of_it_along(void **state) {
+static void an_account_change_overtakes_a_flood_and_takes_8_kib_of_it_along(void **state) {
     (void)state;
     struct proposal *messages = add(1000, CHANGE_MESSAGE, 1024 - MESSAGE_OVERHEAD);
     struct proposal *account = add(1, CHANGE_CREATE, 0);
     struct proposal_list batch = queue_take_batch(&queue, START);
     assert_ptr_equal(batch.first, account);
-    assert_int_equal(batch.count, 1 + 64);
+    assert_int_equal(batch.count, 1 + 8);
     for (const struct proposal *p = account->next; p; p = p->next) assert_ptr_equal(p, messages++);
     assert_ptr_equal(queue_take_batch(&queue, START).first, messages);
+}
+
+static void messages_yield_for_one_batch_after_an_account_change_on_another_node(void **state) {
+    (void)state;
+    add(1000, CHANGE_MESSAGE, 1024 - MESSAGE_OVERHEAD);
+    assert_int_equal(queue_take_batch(&queue, START).count, 64);
+    queue.clock++;
+    assert_int_equal(queue_take_batch(&queue, START).count, 8);
+    assert_int_equal(queue_take_batch(&queue, START).count, 64);
 }
 
 static void the_largest_message_shares_a_batch_with_a_flood_of_account_changes(void **state) {
@@ -108,7 +117,8 @@ static void a_message_expires_only_while_no_batch_can_be_taken(void **state) {
 
 int main(void) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup(an_account_change_overtakes_a_flood_and_takes_64_kib_of_it_along, setup),
+        cmocka_unit_test_setup(an_account_change_overtakes_a_flood_and_takes_8_kib_of_it_along, setup),
+        cmocka_unit_test_setup(messages_yield_for_one_batch_after_an_account_change_on_another_node, setup),
         cmocka_unit_test_setup(the_largest_message_shares_a_batch_with_a_flood_of_account_changes, setup),
         cmocka_unit_test_setup(the_rate_limit_delays_messages_but_not_account_changes, setup),
         cmocka_unit_test_setup(publishers_wait_when_the_queue_is_full_or_the_rate_is_used_up, setup),
