@@ -561,7 +561,10 @@ bool import_next(struct call *call) {
         }
         if (next_group(call) || next_departure(call)) return true;
         if (!read_one(call, &result, &err)) return false;
-        if (import->reader.offset <= import->after) continue;
+        if (import->reader.offset <= import->after) { // Skipping finished lines does not count as work.
+            import->until_ms = clock_monotonic_ms() + PIECE_MS;
+            continue;
+        }
         if (result == LIST_WRONG) refuse(import, str_of(err.text));
         import->present += result == LIST_AGAIN;
         if (result == LIST_RECORD && take_person(call)) return true;
