@@ -2,13 +2,11 @@
 
 import contextlib
 import dataclasses
-import http.client
 import json
 import pathlib
 import socket
 import time
 from collections.abc import Iterator
-from typing import Any
 
 from cluster.members import MEMBERS, PORT, Members
 from cluster.replicas import children
@@ -17,7 +15,7 @@ from rooms.room_cases import SUBSCRIBERS
 from shared import peers
 from shared.campaign import processor
 from shared.common import BUILD, Failed
-from shared.servers import HERALDD, PATIENCE, admin, heraldds, seat
+from shared.servers import HERALDD, PATIENCE, heraldds, seat
 from stream.fanout import http_of
 
 
@@ -30,35 +28,6 @@ class Deployment:
     http: str = ""                      # the HTTP address of the first node
     directory: pathlib.Path = pathlib.Path()    # the data directory of the first node
     logins: pathlib.Path | None = None  # the file for `load --login`
-
-
-class Api:
-    """A persistent HTTP connection to Herald, which keeps a session cookie."""
-
-    def __init__(self, address: str, headers: dict[str, str]) -> None:
-        self.connection = http.client.HTTPConnection(address, timeout=PATIENCE)
-        self.headers = {"Content-Type": "application/json", **headers}
-
-    def close(self) -> None:
-        self.connection.close()
-
-    def send(self, method: str, path: str, body: Any = None) -> bytes:
-        """Returns the response body. Raises Failed unless the status is 2xx."""
-        self.connection.request(method, path, None if body is None else json.dumps(body).encode(), self.headers)
-        response = self.connection.getresponse()
-        data = response.read()
-        if response.status >= 300:
-            raise Failed(f"{method} {path} returned {response.status}: {data.decode(errors='replace')}")
-        if cookie := response.getheader("Set-Cookie"):
-            self.headers["Cookie"] = cookie.partition(";")[0]
-        return data
-
-    def get(self, path: str) -> Any:
-        return json.loads(self.send("GET", path))
-
-
-def admin_api(deployment: Deployment) -> contextlib.closing[Api]:
-    return contextlib.closing(Api(deployment.http, {"Authorization": f"Bearer {admin(deployment)}"}))
 
 
 @contextlib.contextmanager
@@ -83,17 +52,6 @@ def create_rooms(deployment: Deployment, rooms: int, folder: pathlib.Path) -> No
     """Creates the groups r0000, r0001... and their members. The first room has one more member, who never connects."""
     deployment.logins = seat(f"{BUILD}/herald", deployment, deployment.http,
                              rooms * SUBSCRIBERS + 1, rooms, folder)
-
-
-def groups(api: Api) -> list[str]:
-    """Returns the UUIDs of all groups, sorted by name."""
-    return [group["uuid"] for group in sorted(api.get("/v1/groups?limit=1000")["groups"], key=lambda group: group["name"])]
-
-
-def turn_history_off(deployment: Deployment) -> None:
-    with admin_api(deployment) as api:
-        for group in groups(api):
-            api.send("PATCH", f"/v1/groups/{group}", {"history": False})
 
 
 def create_stream(address: str, replicas: int) -> bool:

@@ -11,8 +11,9 @@ import time
 from collections.abc import Callable
 from typing import Any
 
-from rooms.deployments import Api, Deployment, admin_api, groups
+from rooms.deployments import Deployment
 from shared.common import Failed
+from shared.herald_api import Api, admin_api, groups
 from shared.servers import CHEAP_SECRET
 
 READER, READER_ROOMS = "user01000", 20     # With 100 rooms, this is the one user that the load generator leaves out.

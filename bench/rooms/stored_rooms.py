@@ -18,6 +18,7 @@ from rooms.room_cases import ALWAYS, CASES, EARLIER, FLOODED, LARGE, SUBSCRIBERS
 from shared import peers
 from shared.campaign import LONGEST, Campaign, bound, go, processor
 from shared.common import BUILD, HERALD, PLAIN, Failed, run_load
+from shared.herald_api import turn_history_off
 from shared.servers import HERALDD
 
 SECONDS = 1.0
@@ -79,7 +80,7 @@ def herald_with_rooms(system: str, case: Case, folder: pathlib.Path, arguments: 
         if case.rooms:
             deployments.create_rooms(deployment, case.rooms, folder)
         if case.kind == "live" and system == HERALD:
-            deployments.turn_history_off(deployment)
+            turn_history_off(deployment)
         if case.kind in ("history", "accounts"):
             history_reads.add_reader_to_rooms(deployment)
         yield deployment

@@ -14,6 +14,7 @@ import time
 from shared import peers
 from shared.campaign import LONGEST, Campaign, bound, go, processor
 from shared.common import ARGON2ID, BUILD, HERALD, LIMIT, ROOT, Failed, hash_bare, run_load
+from shared.herald_api import turn_history_off
 from shared.limits import limit
 from shared.servers import heraldds, register, seat, say_line
 from stream import cases
@@ -104,7 +105,9 @@ def load_command(system, case, variant, servers, folder, arguments):
     dialect = CURSORS if variant == CURSORS else DIALECTS[system] + ("-web" if case.web else "")
     if case.rooms and system == HERALD:
         dialect = ROOMS
-        words += ["--login", seat(f"{BUILD}/herald", servers[0], http_of(servers[0]), case.readers, case.rooms, folder)]
+        servers[0].http = http_of(servers[0])
+        words += ["--login", seat(f"{BUILD}/herald", servers[0], servers[0].http, case.readers, case.rooms, folder)]
+        turn_history_off(servers[0])  # NATS without JetStream stores nothing either.
     command = [*(processor(1) if case.pinned else []), f"{BUILD}/bench/load",
                "--dialect", dialect, "--servers", ",".join(addresses),
                "--pid", ",".join(str(server.pid) for server in servers), *words, "--json"]
