@@ -197,9 +197,18 @@ static enum normalized timestamp_normalize(struct str text, struct buf *out) {
 
 // --- normal forms -----------------------------------------------------------------------------------------
 
+// Returns whether the text is ASCII without capitals and spaces, as most logins are.
+static bool is_plainly_normal(struct str text) {
+    for (size_t i = 0; i < text.len; i++) {
+        unsigned char c = (unsigned char)text.ptr[i];
+        if (c <= ' ' || c > '~' || (c >= 'A' && c <= 'Z')) return false;
+    }
+    return true;
+}
+
 enum normalized string_normalize(struct str text, unsigned trim, struct buf *out) {
     size_t start = out->len, end = start;
-    if (text.len == 0) return NORMALIZED;
+    if (is_plainly_normal(text)) return buf_append_str(out, text) == 0 ? NORMALIZED : NORMALIZED_NO_MEMORY;
     if (!text_is_utf8(text)) return NORMALIZED_INVALID;
     if (normal_write(text, NORMAL_FOLDED, out) != 0) return NORMALIZED_NO_MEMORY;
     for (size_t i = start; i < out->len; i++) {

@@ -1,13 +1,21 @@
-// BER on top of liblber. See codec.h.
+// BER elements. See codec.h. liblber decodes the input. Responses need only one-byte tags and definite lengths,
+// and are encoded here, because liblber's encoder took a fifth of the instructions of a search.
 #include "ldap/codec.h"
 
+#include <assert.h>
+#include <endian.h>
 #include <lber.h>
+#include <limits.h>
 #include <stdlib.h>
 
 #define KEPT_BYTES ((size_t)64 * 1024) // The write buffer is freed after a message that is longer.
+#define DEPTH_MAX  8                   // Responses nest at most five elements.
 
 struct codec {
-    BerElement *reader, *writer;
+    BerElement *reader;
+    struct buf message;       // that is being written
+    size_t starts[DEPTH_MAX]; // where the contents of each unfinished element start in `message`
+    unsigned depth;
     bool failed; // Writing the current message has failed.
 };
 
@@ -15,8 +23,7 @@ struct codec *codec_open(void) {
     struct codec *codec = calloc(1, sizeof *codec);
     if (codec == NULL) return NULL;
     codec->reader = ber_alloc_t(0);
-    codec->writer = ber_alloc_t(LBER_USE_DER);
-    if (codec->reader != NULL && codec->writer != NULL) return codec;
+    if (codec->reader != NULL) return codec;
     codec_close(codec);
     return NULL;
 }
@@ -24,7 +31,7 @@ struct codec *codec_open(void) {
 void codec_close(struct codec *codec) {
     if (codec == NULL) return;
     if (codec->reader != NULL) ber_free(codec->reader, 0); // It only borrows its input.
-    if (codec->writer != NULL) ber_free(codec->writer, 1);
+    buf_free(&codec->message);
     free(codec);
 }
 
@@ -79,37 +86,71 @@ bool codec_get_bool(struct codec *codec, struct str *input, bool *value) {
 
 // --- writing ----------------------------------------------------------------------------------------------
 
-void codec_begin(struct codec *codec, unsigned long tag) {
-    codec->failed = codec->failed || ber_start_seq(codec->writer, tag) < 0;
+// Returns how many bytes follow the first byte of a length. Short lengths fit into that byte.
+static size_t extra_length_bytes(size_t length) {
+    size_t count = 0;
+    for (size_t rest = length < 0x80 ? 0 : length; rest > 0; rest >>= 8) count++;
+    return count;
 }
 
-void codec_end(struct codec *codec) {
-    codec->failed = codec->failed || ber_put_seq(codec->writer) < 0;
+static void write_length(char *at, size_t length, size_t extra) {
+    at[0] = (char)(extra == 0 ? length : 0x80 | extra);
+    for (size_t i = extra; i > 0; i--, length >>= 8) at[i] = (char)length;
+}
+
+// Adds `count` uninitialized bytes to the message. Returns them, or NULL if writing has failed.
+static char *extend(struct codec *codec, size_t count) {
+    struct buf *message = &codec->message;
+    if (message->cap - message->len < count && buf_reserve(message, count) != 0) codec->failed = true;
+    if (codec->failed) return NULL;
+    message->len += count;
+    return message->data + message->len - count;
 }
 
 void codec_put(struct codec *codec, unsigned long tag, struct str contents) {
-    const char *bytes = contents.len > 0 ? contents.ptr : "";
-    codec->failed = codec->failed || ber_put_ostring(codec->writer, bytes, contents.len, tag) < 0;
+    assert(tag <= UCHAR_MAX);
+    size_t extra = extra_length_bytes(contents.len);
+    char *at = extend(codec, 2 + extra + contents.len);
+    if (at == NULL) return;
+    at[0] = (char)tag;
+    write_length(at + 1, contents.len, extra);
+    if (contents.len > 0) memcpy(at + 2 + extra, contents.ptr, contents.len);
 }
 
 void codec_put_int(struct codec *codec, unsigned long tag, int number) {
-    codec->failed = codec->failed || ber_put_int(codec->writer, number, tag) < 0;
+    assert(number >= 0);
+    const uint32_t big_endian = htobe32((uint32_t)number);
+    size_t len = 1;
+    while (len < sizeof big_endian && number >> (8 * len - 1) != 0) len++; // The highest bit is the sign.
+    codec_put(codec, tag, (struct str){(const char *)&big_endian + sizeof big_endian - len, len});
+}
+
+void codec_begin(struct codec *codec, unsigned long tag) {
+    assert(codec->depth < DEPTH_MAX);
+    codec_put(codec, tag, (struct str){0});
+    codec->starts[codec->depth++] = codec->message.len;
+}
+
+// codec_begin has left room for a short length, so the contents move only if they are long.
+void codec_end(struct codec *codec) {
+    assert(codec->depth > 0);
+    size_t start = codec->starts[--codec->depth], length = codec->message.len - start;
+    size_t extra = extra_length_bytes(length);
+    if (codec->failed || extend(codec, extra) == NULL) return;
+    char *contents = codec->message.data + start;
+    if (extra > 0) memmove(contents + extra, contents, length);
+    write_length(contents - 1, length, extra);
 }
 
 void codec_discard(struct codec *codec) {
-    ber_free_buf(codec->writer);
-    ber_init2(codec->writer, NULL, LBER_USE_DER);
+    if (codec->message.cap > KEPT_BYTES) buf_free(&codec->message);
+    buf_truncate(&codec->message, 0);
+    codec->depth = 0;
     codec->failed = false;
 }
 
 int codec_flush(struct codec *codec, struct buf *out) {
-    struct berval message = {0};
-    const ber_len_t start = 0;
-    bool written = !codec->failed && ber_flatten2(codec->writer, &message, 0) == 0 &&
-                   buf_append(out, message.bv_val, message.bv_len) == 0;
-    if (written && message.bv_len <= KEPT_BYTES)
-        (void)ber_set_option(codec->writer, LBER_OPT_BER_BYTES_TO_WRITE, &start);
-    else
-        codec_discard(codec);
-    return written ? 0 : -1;
+    int rc = codec->failed || codec->depth > 0 ? -1 : buf_append_str(out, buf_str(&codec->message));
+    codec_discard(codec);
+    return rc;
 }

@@ -32,7 +32,7 @@ bool codec_decode_int(struct str contents, int *number);
 void codec_begin(struct codec *codec, unsigned long tag); // Starts an element that contains other elements.
 void codec_end(struct codec *codec);
 void codec_put(struct codec *codec, unsigned long tag, struct str contents);
-void codec_put_int(struct codec *codec, unsigned long tag, int number);
+void codec_put_int(struct codec *codec, unsigned long tag, int number); // The number must not be negative.
 // Appends the finished message to `out` and starts a new one. Returns -1 when out of memory.
 int codec_flush(struct codec *codec, struct buf *out);
 void codec_discard(struct codec *codec); // Drops an unfinished message.

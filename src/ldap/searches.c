@@ -28,7 +28,8 @@ struct search_cursor {
 
 struct ldap_search {
     int id;
-    struct buf name;         // the normalized base of the search
+    struct buf base; // the DN from which `name` was made, as the client sent it; empty if there is none
+    struct buf name; // the normalized base of the search
     struct dn_target target; // points into `name`
     enum ldap_scope scope;
     struct filter filter;
@@ -53,6 +54,7 @@ struct ldap_search *ldap_search_open(void) {
 
 void ldap_search_close(struct ldap_search *search) {
     if (search == NULL) return;
+    buf_free(&search->base);
     buf_free(&search->name);
     filter_free(&search->filter);
     buf_free(&search->terms);
@@ -109,6 +111,17 @@ static const struct ldap_response *outcome(struct ldap_search *search, struct vi
 
 // --- starting ---------------------------------------------------------------------------------------------
 
+// Applications send the same base again and again, so the result of the previous search is reused.
+static enum normalized locate_base(struct ldap_search *search, const struct view *view, struct str dn) {
+    if (dn.len > 0 && str_equal(dn, buf_str(&search->base))) return NORMALIZED;
+    buf_truncate(&search->base, 0);
+    buf_truncate(&search->name, 0);
+    enum normalized result = dn_normalize(dn, &search->name);
+    if (result != NORMALIZED) return result;
+    search->target = dn_locate(view->base, buf_str(&search->name));
+    return buf_append_str(&search->base, dn) == 0 ? NORMALIZED : NORMALIZED_NO_MEMORY;
+}
+
 static bool begin(struct ldap_search *search, struct view *view, const struct ldap_request *request) {
     search->id = request->id;
     search->paged = request->operation == OPERATION_SEARCH && request->search.paged;
@@ -116,13 +129,11 @@ static bool begin(struct ldap_search *search, struct view *view, const struct ld
     search->cursor = (struct search_cursor){0};
     search->members.group = 0;
     search->finished = search->planned = false;
-    buf_truncate(&search->name, 0);
-    enum normalized result = dn_normalize(request->name, &search->name);
+    enum normalized result = locate_base(search, view, request->name);
     (void)view_allocated(view, result == NORMALIZED_NO_MEMORY);
     if (result != NORMALIZED)
         return finish(search, CODE_INVALID_DN_SYNTAX,
                       "the DN is not valid; escape special characters as in RFC 4514");
-    search->target = dn_locate(view->base, buf_str(&search->name));
     return true;
 }
 
