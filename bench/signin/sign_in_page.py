@@ -12,26 +12,29 @@ SYSTEMS = {HERALD: ("Herald", "#0b7a5a"), "glewlwyd": ("Glewlwyd", "#c2571a"), "
 OPENING = """\
 # Sign-in compared with Glewlwyd and OpenLDAP
 
-`scripts/bench signin` writes this page. Herald and its peer alternate in {rounds} pairs of runs of {seconds:g} s, and each result is a
-median ([method](README.md#method)). Neither server uses TLS. Each connection has one request in flight. *CPU* covers all threads of
-the server, but not the kernel's background disk work.
+`scripts/bench signin` writes this page. Herald and its peer alternate in {rounds} pairs of runs of {seconds:g} s, and each
+result is a median ([method](README.md#method)). Neither server uses TLS. Each connection has one request in flight. *CPU*
+covers all threads of the server, but not the kernel's background disk work.
 
-\\* Other processes used more than {quiet} cores. † The load generator was saturated and may have limited the rate. ‡ Failed runs are excluded.
+\\* Other processes used more than {quiet} cores. † The load generator was saturated and may have limited the rate. ‡ Failed
+runs are excluded.
 
 ![Server CPU time per request](signin.svg)
 """
 COMPARISONS = {
     "tokens": ("glewlwyd", "Client credentials tokens", """\
-One client requests `client_credentials` tokens on 16 connections. Herald encrypts each token and stores nothing. Glewlwyd signs a JWT
-and records it in SQLite. It is configured for its lowest cost, with HS256 instead of RSA and a client secret that is not hashed."""),
+One client requests `client_credentials` tokens on 16 connections. Herald encrypts each token and stores nothing. Glewlwyd signs
+a JWT and records it in SQLite. It is configured for its lowest cost, with HS256 instead of RSA and a client secret that is not
+hashed."""),
     "searches": ("slapd", "LDAP searches by uid", """\
-100 connections search for random users among {records:,}, with `(uid=...)` and all attributes. Both servers return the same attributes,
-and the users are in no groups. Herald checks an application's access at every request. OpenLDAP uses LMDB with an index on `uid`, and
-the client binds as its root DN, which bypasses access control."""),
+100 connections search for random users among {records:,}, with `(uid=...)` and all attributes. Both servers return the same
+attributes, and the users are in no groups. Herald checks an application's access at every request. OpenLDAP uses LMDB with an
+index on `uid`, and the client binds as its root DN, which bypasses access control."""),
 }
 IDLE = """\
-The server has {idle_users:,} users, one application, and one worker thread. Its resident memory (RSS) is read after it has issued tokens
-and answered LDAP searches. The tables above show the memory with {records:,} users, all of which Herald caches."""
+The server has {idle_users:,} users, one application, and one worker thread. Its resident memory (RSS) is read after it has
+issued tokens and answered LDAP searches. The tables above show the memory with {records:,} users, all of which Herald
+caches."""
 
 
 def ratios(figures: Figures, case: str) -> list[float]:
