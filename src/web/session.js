@@ -7,7 +7,7 @@ const SELF = "/v1/sessions/self";
 export class SessionClient extends Herald {
   #channel = new BroadcastChannel(`session ${this.address}`);
   // Receives the announcements of other tabs.
-  /** @type {(news: SessionNews) => unknown} */
+  /** @type {(news: SessionNews) => void} */
   announced = () => {};
 
   /** @param {string} address */
