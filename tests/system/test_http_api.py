@@ -681,7 +681,8 @@ def test_a_setting_holds_64_kib_and_no_more(roll, http):
     key = "/v1/settings/" + new_name("big")
     assert http.request("PUT", key, b"x" * 65536, token=roll.token).status == 201
     assert len(http.get(key).body) == 65536
-    assert http.request("PUT", key, b"x" * 65537, token=roll.token).code == "body_too_large"
+    refusal = http.request("PUT", key, b"x" * 65537, token=roll.token)
+    assert refusal.code == "body_too_large" and "at most 65536 bytes" in refusal.json["detail"]
 
 
 def test_settings_are_written_by_admins(http):

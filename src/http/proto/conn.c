@@ -5,6 +5,7 @@
 #include "http/proto/reverse_proxy.h"
 
 #include <stdatomic.h>
+#include <stdio.h>
 #include <string.h>
 
 static void conn_ready(void *context, unsigned events);
@@ -145,8 +146,11 @@ void conn_stream_last(struct conn *conn) {
 static void conn_fault(struct conn *conn) {
     const struct http_fault *fault = &conn->http.fault;
     if (fault->status == 413 && conn->ops->too_large != NULL && conn->ops->too_large(conn)) return;
+    char with_limit[128];
+    (void)snprintf(with_limit, sizeof with_limit, "%s; send at most %zu bytes", fault->words, fault->limit);
     conn->route = NULL;
-    conn_write_problem(conn, true, problem_of_status(fault->status), fault->words, NULL, (struct str){0});
+    conn_write_problem(conn, true, problem_of_status(fault->status),
+                       fault->status == 413 ? with_limit : fault->words, NULL, (struct str){0});
 }
 
 // --- reading --------------------------------------------------------------------------------------------

@@ -142,7 +142,10 @@ static enum http_event whole(struct http *http) {
 }
 
 static enum http_event too_large(struct http *http) {
-    return http_broken(http, 413, "the body exceeds the size limit of this route");
+    size_t limit = http->work->limit;
+    enum http_event event = http_broken(http, 413, "the body exceeds the size limit of this route");
+    http->fault.limit = limit;
+    return event;
 }
 
 static enum http_event next_length(struct http *http, struct str *input) {

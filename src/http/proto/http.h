@@ -66,6 +66,7 @@ enum http_phase {
 struct http_fault {
     unsigned status;   // 400, 408, 413, 414, 417, 431, 501, 505
     const char *words; // what is wrong, and the cure
+    size_t limit;      // With 413, the largest body that the route accepts, in bytes.
 };
 
 struct http {
