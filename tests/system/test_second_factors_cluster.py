@@ -86,4 +86,4 @@ def test_a_recovery_keeps_factors_and_reports_the_revocations_that_it_lost(three
     assert first.basic(user, user.password).status == 401 and first.session(user, code=app.next_code()).status == 201
     goes_on(cluster, 1)
     conflicts = at_home(cluster, 1, "conflicts", "--json").stdout
-    assert "credential_remove" in conflicts and revoked["id"] in conflicts, conflicts
+    assert "credential_remove" in conflicts and user.login in conflicts, conflicts
