@@ -24,7 +24,7 @@ struct loss {
     reel_pos at;
     uint32_t source, origin; // the link that it came from, and the publishing server
     uint64_t after, until;
-    bool quietly; // do not tell clients, who may have received the messages without IDs
+    bool quietly; // Do not report the loss, because clients may have received the messages without IDs.
 };
 
 struct losses {
