@@ -21,8 +21,8 @@ from herald_harness.places import JOURNAL
 ROOT = Path(__file__).resolve().parents[2]
 FOLDER = ROOT / "docs" / "man"
 MANUALS = sorted(path.name for path in FOLDER.iterdir())
-ROLL = ["create", "lookup", "reverse-lookup", "modify", "delete", "list", "group", "link", "import", "export", "mirror", "backup", "restore", "settings", "admin", "app", "token", "cluster", "top",
-        "rooms", "history", "message"]
+ROLL = ["create", "lookup", "reverse-lookup", "modify", "delete", "list", "group", "link", "mail", "import", "export", "mirror",
+        "backup", "restore", "settings", "admin", "app", "credential", "token", "cluster", "top", "rooms", "history", "message"]
 STREAM = ["register", "login", "post", "follow", "chat", "logout"]
 ALL = {("-h", "--help"), ("--version",)}
 
