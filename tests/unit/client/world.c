@@ -86,6 +86,10 @@ static void on_tell(void *context, const struct herald_event *event) {
     case HERALD_MISSED_ROOMS:
     case HERALD_KEPT:
     case HERALD_LEFT_OUT:
+    case HERALD_STORED:
+    case HERALD_EDITED:
+    case HERALD_MARKED_READ:
+    case HERALD_ROOMS_CHANGED:
     case HERALD_ACTIVITY: fail_msg("the plan knows neither keys nor activities"); break;
     }
 }
