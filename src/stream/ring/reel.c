@@ -124,8 +124,7 @@ static uint64_t next_local(struct reel *reel) {
 }
 
 enum reel_result reel_append(struct reel *reel, const struct reel_frame *frame) {
-    uint64_t sequence;
-    return reel_append_numbered(reel, frame, &sequence);
+    return reel_append_numbered(reel, frame, NULL);
 }
 
 enum reel_result reel_append_numbered(struct reel *reel, const struct reel_frame *frame, uint64_t *sequence) {
@@ -146,7 +145,8 @@ enum reel_result reel_append_numbered(struct reel *reel, const struct reel_frame
     atomic_store_explicit(&entry->source, frame->source | (frame->gone ? ENTRY_GONE : 0),
                           memory_order_relaxed);
     entry->origin = frame->origin;
-    *sequence = entry->sequence = frame->origin == REEL_LOCAL ? next_local(reel) : frame->sequence;
+    entry->sequence = frame->origin == REEL_LOCAL ? next_local(reel) : frame->sequence;
+    if (sequence != NULL) *sequence = entry->sequence;
     entry->at_ms = frame->at_ms;
     entry->author = frame->author;
     if (reel->keep != NULL) entry->sum = keep_sum(head, entry, hash);

@@ -89,7 +89,7 @@ struct reel_frame {
 // Appends what is above `next` (REEL_MIN_FRAME <= bytes.len <= segment_size). With origin REEL_LOCAL the sequence is given
 // here, without gaps. BUSY: nothing has changed.
 enum reel_result reel_append(struct reel *reel, const struct reel_frame *frame);
-// Like reel_append, and on success sets *sequence to the message's sequence number.
+// Like reel_append, and on success sets *sequence to the message's sequence number, unless it is NULL.
 enum reel_result reel_append_numbered(struct reel *reel, const struct reel_frame *frame, uint64_t *sequence);
 
 // Returns where the next frame will begin. It first writes the new messages to the file, so call it before acknowledging a message.
