@@ -123,7 +123,8 @@ static void listen_to(struct traveller *one, size_t most) {
     world->servers[one->server]->listeners.now_ms = world->now_ms;
     enum subscriber_result result = subscriber_more(one->listen, &out, most);
     promise(world, result != SUBSCRIBER_MEMORY, "out of memory");
-    struct str text = buf_str(&out), line;
+    promise(world, buf_append(&out, "", 1) == 0, "out of memory"); // sscanf needs a terminated string.
+    struct str text = {buf_str(&out).ptr, out.len - 1}, line;
     while (text.len > 0 && memchr(text.ptr, '\n', text.len) != NULL && text_line(&text, &line))
         take(one, line);
     buf_free(&out);
