@@ -158,6 +158,11 @@ class ChatView {
     last.set(room.key);
     this.#showDrawer(false);
     if (room !== this.#open?.room) this.#openRoom(room);
+    else if (me?.admin) {
+      // No event reports other users' memberships, which the admin may just have changed on another page.
+      state.refresh();
+      this.#open.members.load();
+    }
     if (!wide.matches) this.#showPanel("");
     if (room.isDirect && !room.info) state.lookUp(room).catch(() => {});
     if (this.#open?.available) this.#open.timeline.open(id);

@@ -105,6 +105,7 @@ export class MemberList {
   #row(user, section) {
     return make("li", {}, make("button", { className: "member", "data-control": `user ${user.login}`, onclick: () => this.showProfile(user) },
       make("span", section === "Online" ? "presence online" : "presence", shield(user.login, user.name)), make("span", "cut-short", called(displayName(user))),
+      this.#state.people.hasNamesake(user) && make("span", "soft small cut-short", name(`@${user.login}`)),
       user.moderator && make("span", "role", "Moderator"), user.muted && make("span", "role", "Muted")));
   }
 

@@ -10,6 +10,7 @@ const RESULTS_MAX = 100;
 // A result shows this many characters, starting a little before the first match.
 const SNIPPET_LENGTH = 220;
 const SNIPPET_LEAD = 50;
+const NO_RESULTS = "No messages match. Try fewer or shorter words. Search covers only your own rooms and direct messages.";
 
 // Returns the part of a text around the first match, with the matches marked.
 /** @param {string} text @param {string[]} words Folded. */
@@ -93,7 +94,7 @@ export class Search {
       const count = list.children.length, full = count >= RESULTS_MAX;
       const more = () => (full && fill(list), this.#load(before));
       fill(this.#status, before ? make("button", { onclick: more }, full ? "Show older results" : "Show more results")
-        : count ? `${count} ${count === 1 ? "result" : "results"}` : "No messages match. Try fewer or shorter words.");
+        : count ? `${count} ${count === 1 ? "result" : "results"}` : NO_RESULTS);
       if (hadFocus) list.children[shown]?.querySelector("a")?.focus();
     } catch (why) {
       if (run !== this.#run) return;

@@ -188,7 +188,7 @@ export const open = (root, page) => {
       location.hash = address("groups", { open: uuid });
     }, closer("Cancel")));
   };
-  const look = columns(root, "Groups", "Each group has its own chat room.", [button("New group", async () => create(""), { className: "main" })],
+  const look = columns(root, "Groups", "Each group has its own chat room. Only members can read it, so admins must join too.", [button("New group", async () => create(""), { className: "main" })],
     [find.whole], [body, groups.foot], close);
   return {
     shown: async (query) => {

@@ -182,8 +182,9 @@ function chooser(users, offered, kind, start) {
 /**
  * Opens the dialog that creates passwords or invitation links.
  * @param {Page} page @param {string} title @param {{uuid: string, moderator?: true}[]} candidates @param {Kind} [kind] The preselected kind.
+ * @param {() => void} [finished] Called after the first attempt for the chosen users has ended.
  */
-export async function handOut(page, title, candidates, kind = "passwords") {
+export async function handOut(page, title, candidates, kind = "passwords", finished) {
   const bar = progressBar(), body = make("div", "form", bar, inRow(closer("Cancel")));
   const dialog = box(title, body);
   /** @type {Recipient[]} */
@@ -198,7 +199,7 @@ export async function handOut(page, title, candidates, kind = "passwords") {
   else {
     const offered = /** @type {Kind[]} */ (Object.keys(KINDS)).filter((one) => one !== "emails" || page.about.mail);
     fill(body, addressWarning(page), chooser(users, offered, kind,
-      (wanted, chosen) => (wanted === "emails" ? mailInvitations(page, body, chosen) : createSlips(page, dialog, body, wanted, chosen))));
+      (wanted, chosen) => (wanted === "emails" ? mailInvitations(page, body, chosen) : createSlips(page, dialog, body, wanted, chosen)).then(finished)));
   }
   /** @type {HTMLElement | null} */ (body.querySelector(":checked, button"))?.focus();
 }

@@ -63,7 +63,8 @@ export const open = (root, page) => {
   } }, make("legend", {}, "Options"), verified.whole, update.whole, refined);
   root.className = "admin";
   root.append(make("main", {}, make("div", "head", make("div", "grow", make("h1", {}, "Import"), about)), make("div", "form", make("div", "sheet form", make("label", {}, "File", input),
-    make("p", "soft", "Choose a spreadsheet (xlsx, ods or CSV), or a JSON, LDIF or htpasswd file. You see a preview first."), settings), body)));
+    make("p", "soft", "Choose a spreadsheet (xlsx, ods or CSV), or a JSON, LDIF or htpasswd file. You see a preview first."),
+    make("p", "soft", "A spreadsheet needs a header row and a “Username” column. Name, email, password and group (or class) columns are optional."), settings), body)));
 
   /** @param {Record<string, string>} more @returns {Promise<Read>} */
   const ask = (more) => {
@@ -102,7 +103,7 @@ export const open = (root, page) => {
       ...count("already exist", seen.present),
       ...count("cannot be imported:", seen.refused, ...(seen.refused ? listed(seen.lines) : [])),
       ...count("to review:", seen.notes.length, ...(seen.notes.length ? listed(seen.notes, "check.csv") : []))));
-    if (seen.trouble) fill(what, make("p", "wrong", !all && seen.columns.length ? "No username column found. Select it below, or name it “login” in the header row." : seen.trouble), ...what.childNodes);
+    if (seen.trouble) fill(what, make("p", "wrong", !all && seen.columns.length ? "No username column found. Select it below, or add a “Username” column to the file and choose the file again." : seen.trouble), ...what.childNodes);
     const label = seen.made ? `Import ${people(seen.made)}${seen.updated ? ` and update ${seen.updated.toLocaleString()}` : ""}`
       : seen.updated ? `Update ${people(seen.updated)}` : `Add ${people(seen.joined)} to groups`;
     if (!update.input.checked && (seen.present || seen.lines.some(({ why }) => why.includes("already taken")))) {
@@ -139,6 +140,8 @@ export const open = (root, page) => {
     body.inert = false;
     body.querySelectorAll("select")[focused]?.focus();
   };
+  // Browsers report no change when the same file is chosen again, although the admin may have corrected it.
+  input.onclick = () => void (input.value = "");
   input.onchange = async () => {
     if (!input.files?.[0]) return;
     [file] = input.files;
@@ -196,15 +199,21 @@ export const open = (root, page) => {
       const over = !stopped && !wrong;
       const made = over ? Math.min(seen.made, done.made + Math.max(0, done.present - seen.present)) : done.made;
       const results = [(made || !done.updated) && `${people(made)} imported`, done.updated && `${people(done.updated)} updated`].filter(Boolean).join(", ");
+      const nextStep = make("span", {}, `hand out logins. The import left ${people(withoutPassword.size)} without a password.`);
+      const handedOut = () => {
+        fill(nextStep, "choose moderators and room settings in ", make("a", { href: "#groups" }, "Groups"), ".");
+        place.querySelector(".main")?.classList.remove("main");
+      };
       const logins = over && withoutPassword.size > 0 && make("button", { className: "main",
-        onclick: () => handOut(page, "Logins for the imported users", Array.from(withoutPassword, (uuid) => ({ uuid }))) }, page.about.mail ? "Create passwords or send invitations…" : "Create passwords or invitation links…");
+        onclick: () => handOut(page, "Logins for the imported users", Array.from(withoutPassword, (uuid) => ({ uuid })), "passwords", handedOut) },
+      page.about.mail ? "Create passwords or send invitations…" : "Create passwords or invitation links…");
       const heading = make("h2", { tabIndex: -1 }, over ? results : `Stopped: ${results}`);
       settings.hidden = over;
       // Let the admin choose the same file again after correcting it.
       input.value = "";
       fill(place, heading, wrong && make("p", "wrong", wrong),
         ...(done.refused ? [make("p", {}, `${people(done.refused)} skipped:`), ...listed(lines)] : []),
-        logins && make("p", {}, make("b", {}, "Next step: "), `hand out logins. The import left ${people(withoutPassword.size)} without a password.`),
+        logins && make("p", {}, make("b", {}, "Next step: "), nextStep),
         inRow(logins, over ? make("a", { href: "#people" }, "View users") : button("Resume", go, { className: "main" })));
       (logins || heading).focus();
     };

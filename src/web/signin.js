@@ -25,6 +25,7 @@ function signInForm(fields, send, ...more) {
   const whole = form(fields, "Sign in", (values) => send(values).catch((why) => {
     // The limit on wrong codes lasts up to an hour, which is too long for an automatic retry.
     if (values.code && why.status === 429) throw new Error(why.message);
+    if (why.code === "credentials_wrong" && why.field === "password") why.message = "Incorrect username or password.";
     if (why.code !== "code_required" || !label.hidden) throw why;
     label.hidden = false;
     code.focus();

@@ -170,7 +170,8 @@ export async function person({ herald, about }, uuid, groups, on) {
   }).whole);
 
   draw();
-  whole.append(fields, make("fieldset", {}, make("legend", {}, "Permissions"), admin.whole, disabled.whole),
+  whole.append(fields, make("fieldset", {}, make("legend", {}, "Permissions"), admin.whole, disabled.whole,
+    make("p", "soft small", "To make this user a moderator, open the room in ", make("a", { href: "#groups" }, "Groups"), ".")),
     make("fieldset", {}, make("legend", {}, "Groups"), make("div", "ticks", ...ticks), ticks.length ? "" : make("a", { href: "#groups" }, "Create the first group")),
     factors, make("div", {}, make("h3", {}, "Sessions"), places, end),
     inRow(make("p", "soft small grow", `Created ${date(entry.now.created_at)}${entry.now.created_from && ` from ${entry.now.created_from}`}`),

@@ -106,6 +106,7 @@ def test_an_imported_class_gets_passwords_on_paper_and_the_teacher_keeps_hers(wi
     window.look(1440)
     window.press("Done")
     window.wait("!document.documentElement.outerHTML.includes(a[0])", slips[0][2])
+    window.reads("Next step: choose moderators")
 
 
 def test_selected_users_change_together(window, server):
