@@ -46,12 +46,18 @@ static bool is_domain(const char *domain) {
     return previous != '.' && previous != '-';
 }
 
+// Returns whether the address has exactly one "@", and no other character with a meaning in mail headers.
+static bool is_mailbox(const char *address) {
+    const char *at = strchr(address, '@');
+    return at != NULL && at == strrchr(address, '@') && strpbrk(address, "()<>[]:;\\,\"") == NULL;
+}
+
 int email_parse(struct str raw, struct email *email, struct err *err) {
     struct email parsed = {0};
     if (email_parse_stored(raw, &parsed, err) != 0) return -1;
-    // These characters have a meaning in mail headers. The "@" must be the only one in the address.
-    const char *special = strpbrk(parsed.fold, "()<>[]:;@\\,\"");
-    if (special == NULL || *special != '@' || !is_domain(special + 1)) return refuse(err);
+    // Check both forms, because folding merges "<" or ">" and a combining stroke into another symbol.
+    if (!is_mailbox(parsed.text) || !is_mailbox(parsed.fold) || !is_domain(strchr(parsed.fold, '@') + 1))
+        return refuse(err);
     *email = parsed;
     return 0;
 }

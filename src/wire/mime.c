@@ -15,10 +15,8 @@
 
 bool mime_address_is_safe(const char *address) {
     struct email email;
-    // email_parse checks the composed form, in which "<" and a combining stroke have merged into one symbol.
     // Some mail software decodes "=?" even inside an address.
-    return email_parse(str_of(address), &email, NULL) == 0 && strpbrk(address, "<>,;\"") == NULL &&
-           strstr(address, "=?") == NULL;
+    return email_parse(str_of(address), &email, NULL) == 0 && strstr(address, "=?") == NULL;
 }
 
 int mime_append_line(struct buf *out, struct str text) {

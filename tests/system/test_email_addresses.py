@@ -25,7 +25,8 @@ def new_address():
 def test_an_address_is_one_plain_mailbox(http):
     for email in ("x>,<y@z.example", "a@b.example,c@d.example", "a@b@c.example", "Ann<a@b.example>", '"a"@b.example',
                   "a(b)@c.example", "a;b@c.example", "a\\b@c.example", "mailto:a@b.example", "a@b.example>", "a@b..example",
-                  "a@b.example.", "a@.example", "a@-b.example", "a@b-.example", "a@b.example?bcc=c"):
+                  "a@b.example.", "a@.example", "a@-b.example", "a@b-.example", "a@b.example?bcc=c",
+                  "a>\u0338b@c.example", "a@b<\u0338c.example"):
         refused = http.post("/v1/identities", {"login": new_name(), "email": email})
         assert (refused.status, refused.json.get("field")) == (422, "email"), email
     for email in ("o'neil+7b@mail-1.Example.org", "root@localhost", "j\u00fcrgen@b\u00fccher.example", "a@xn--bcher-kva.example"):
