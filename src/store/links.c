@@ -1,7 +1,8 @@
 // The rules for password links and for links that verify an address. Links are rows of `sessions` (sessions.c).
 //
 // A change with the `strict` flag ends a link when:
-//   - the account gets a newer link (sessions.c), another e-mail address or admin rights;
+//   - the account gets another e-mail address or admin rights;
+//   - the account gets a newer link (sessions.c), but a "forgot password" link never ends an admin's link;
 //   - the token that issued the link is revoked;
 //   - the admin who issued the link is demoted, disabled or deleted, or gets another password.
 //
@@ -55,6 +56,7 @@ int link_issuer_holds(struct store *store, const struct stored_session *link, co
                       struct err *err) {
     struct uuid issuer;
     struct account admin;
+    if (strcmp(link->client, LINK_BY_MAIL) == 0) return !account->admin;
     if (!uuid_parse(str_of(link->client), &issuer)) return 1;
     int found = store_knows_token(store, &issuer, err);
     if (found != 0) return found < 0 ? -1 : !account->admin;

@@ -119,6 +119,17 @@ static int keep_few(struct store *store, uint64_t account, const struct change *
     return sessions_drop(store, &row, err);
 }
 
+// Anybody can request a "forgot password" link, so it replaces only links of its own sort and never an admin's.
+static int keep_one_reset(struct store *store, uint64_t account, const struct change *change,
+                          struct err *err) {
+    struct row row = row_begin(store, STATEMENT_LINKS_OTHERS_END);
+    row_put_natural(&row, account);
+    row_put_text(&row, LINK_BY_MAIL);
+    row_put_number(&row, SESSION_LINK);
+    row_put_id(&row, &change->uuid);
+    return sessions_drop(store, &row, err);
+}
+
 int session_note(struct store *store, const struct uuid *id, unsigned factors, const char *mailed_to,
                  struct err *err) {
     struct row row = row_begin(store, STATEMENT_SESSION_DETAILS);
@@ -169,12 +180,13 @@ enum outcome apply_session_add(struct store *store, const struct change *change,
     if (found <= 0) return found < 0 ? OUTCOME_FAILED : OUTCOME_ABSENT;
     enum outcome outcome = permit(store, change, &account, answer, err);
     if (outcome != OUTCOME_DONE) return outcome;
+    bool forgotten = link_is_forgotten_password(change);
     struct row row = row_begin(store, STATEMENT_SESSION_ADD);
     row_put_bytes(&row, change->uuid.bytes, sizeof change->uuid.bytes);
     row_put_bytes(&row, change->token.bytes, sizeof change->token.bytes);
     row_put_number(&row, change->session);
     row_put_natural(&row, account.created);
-    row_put_text(&row, link_is_forgotten_password(change) ? LINK_BY_MAIL : change->label);
+    row_put_text(&row, forgotten ? LINK_BY_MAIL : change->label);
     row_put_text(&row, change->created_from);
     row_put_number(&row, change->at_ms);
     row_put_natural(&row, change->lasts_ms);
@@ -182,7 +194,8 @@ enum outcome apply_session_add(struct store *store, const struct change *change,
     if (sqlite3_changes(store->db) == 0) return OUTCOME_TAKEN;
     store->meta.sessions++;
     if (note_signin_fields(store, change, account.created, err) != 0) return OUTCOME_FAILED;
-    return keep_few(store, account.created, change, err) == 0 ? OUTCOME_DONE : OUTCOME_FAILED;
+    int rc = (forgotten ? keep_one_reset : keep_few)(store, account.created, change, err);
+    return rc == 0 ? OUTCOME_DONE : OUTCOME_FAILED;
 }
 
 enum outcome apply_session_end(struct store *store, const struct change *change, struct answer *answer,

@@ -153,6 +153,8 @@
     X(SESSIONS_END_OTHERS, false, "DELETE FROM sessions WHERE account = ?1 AND id <> ?2")                    \
     X(LINK_RECENT, false,                                                                                    \
       "SELECT 1 FROM sessions WHERE account = ?1 AND client = ?2 AND made_ms > ?3 AND kind = ?4")            \
+    X(LINKS_OTHERS_END, false,                                                                               \
+      "DELETE FROM sessions WHERE account = ?1 AND client = ?2 AND kind = ?3 AND id != ?4")                  \
     X(LINKS_MAILED_END, false, "DELETE FROM sessions WHERE account = ?1 AND mailed_to IS NOT NULL")          \
     X(USED, true, "SELECT 1 FROM used_ids WHERE id = ?1")                                                    \
     X(USED_ADD, false, "INSERT INTO used_ids VALUES (?1, NULL) ON CONFLICT DO NOTHING")                      \

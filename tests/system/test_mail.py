@@ -136,6 +136,16 @@ def test_an_invitation_verifies_the_address_and_dies_when_the_address_changes(si
     assert invite(site, moved).status == 404
 
 
+@pytest.mark.parametrize("used", [0, 1], ids=["invitation", "reset"])
+def test_a_reset_request_does_not_end_an_invitation_but_using_either_link_ends_both(site, smtp, used):
+    user = add_user(site)
+    invite(site, user)
+    tokens = [smtp.wait(user.email).token]
+    assert reset(site, user.login)[1] == "queued"
+    tokens.append(smtp.wait(user.email, 2).token)
+    assert [use(site, tokens[used]).status, use(site, tokens[1 - used]).status] == [201, 401]
+
+
 def test_a_verification_link_only_verifies_and_only_for_its_own_user(site, smtp):
     user, other = add_user(site, verified=False, name="Buy cheap pills"), add_user(site)
     assert site.request("POST", f"{user.path}/verifications", user=other.basic).status == 403

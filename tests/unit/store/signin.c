@@ -420,6 +420,23 @@ static void a_forgotten_password_is_reset_only_for_verified_users_and_not_too_of
     expect(store, change_of(CHANGE_SESSION_END, LINK + 1), ABSENT);
 }
 
+// A cluster omits the `strict` flag while a node joins, so the promotion does not delete the link.
+static void a_forgotten_password_link_stops_working_when_its_user_becomes_an_admin(void **state) {
+    struct store *store = store_of(state);
+    struct change link = link_for(ANN, SESSION_LINK, "ann@example.org");
+    struct change promotion = from_machine(change_of(CHANGE_MODIFY, ANN));
+    struct stored_session session;
+    struct account owner;
+    promotion.sets = CHANGE_SETS_ADMIN;
+    promotion.is_admin = true;
+    promotion.strict = false;
+    expect(store, addressing(ANN, "ann@example.org", true), DONE);
+    expect(store, link, DONE);
+    assert_int_equal(store_find_session(store, &link.token, &session, &owner, NULL), 1);
+    assert_int_equal(apply_to(store, &promotion, &last_answer), OUTCOME_DONE);
+    assert_int_equal(store_find_session(store, &link.token, &session, &owner, NULL), 0);
+}
+
 static void a_mailed_link_verifies_the_address_that_it_was_sent_to(void **state) {
     struct store *store = store_of(state);
     expect(store, addressing(ANN, "ann@example.org", false), DONE);
@@ -460,6 +477,7 @@ int main(void) {
         TEST(a_new_password_ends_app_passwords_and_passkeys_unless_the_user_sets_it),
         TEST(with_totp_a_link_needs_a_code_unless_it_comes_from_the_machine),
         TEST(a_forgotten_password_is_reset_only_for_verified_users_and_not_too_often),
+        TEST(a_forgotten_password_link_stops_working_when_its_user_becomes_an_admin),
         TEST(a_mailed_link_verifies_the_address_that_it_was_sent_to),
     };
     return secret_init(NULL) != 0 || cmocka_run_group_tests(tests, NULL, NULL);
