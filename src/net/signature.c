@@ -2,18 +2,31 @@
 #include "net/signature.h"
 
 #include <limits.h>
+#include <openssl/bn.h>
+#include <openssl/core_names.h>
 #include <openssl/err.h>
 #include <openssl/evp.h>
 #include <openssl/x509.h>
 #include <string.h>
 
-#define RSA_BITS_MIN 2048
-#define RSA_BITS_MAX 4096 // Signatures are verified on an event loop, so their cost must be bounded.
+// Signatures are verified on an event loop, so their cost must be bounded. It grows with the exponent's length.
+#define RSA_BITS_MIN          2048
+#define RSA_BITS_MAX          4096
+#define RSA_EXPONENT_BITS_MAX 32
+
+static bool has_short_exponent(const EVP_PKEY *key) {
+    BIGNUM *exponent = NULL;
+    bool is_short = EVP_PKEY_get_bn_param(key, OSSL_PKEY_PARAM_RSA_E, &exponent) == 1 &&
+                    BN_num_bits(exponent) <= RSA_EXPONENT_BITS_MAX;
+    BN_free(exponent);
+    return is_short;
+}
 
 static bool is_supported(const EVP_PKEY *key) {
     char curve[32];
     if (EVP_PKEY_is_a(key, "RSA"))
-        return EVP_PKEY_get_bits(key) >= RSA_BITS_MIN && EVP_PKEY_get_bits(key) <= RSA_BITS_MAX;
+        return EVP_PKEY_get_bits(key) >= RSA_BITS_MIN && EVP_PKEY_get_bits(key) <= RSA_BITS_MAX &&
+               has_short_exponent(key);
     if (EVP_PKEY_is_a(key, "EC"))
         return EVP_PKEY_get_group_name(key, curve, sizeof curve, NULL) == 1 &&
                strcmp(curve, "prime256v1") == 0;

@@ -8,11 +8,12 @@ import shlex
 import sqlite3
 import time
 from contextlib import closing
+from types import SimpleNamespace
 from urllib.parse import parse_qs, urlsplit
 
 import pytest
 from cryptography.hazmat.primitives.asymmetric import ec, ed25519, rsa
-from herald_harness import Server, new_name, new_secret
+from herald_harness import Deadline, Server, new_name, new_secret
 from herald_harness.command import Command, herald, herald_run, url
 from herald_harness.directory import OPTIONS, Ldap, user_dn
 from herald_harness.factors import (ADDRESS, BACKED_UP, HOST, USER_PRESENT, USER_VERIFIED, Authenticator, Passkey, Site,
@@ -290,7 +291,8 @@ def test_each_part_of_a_passkey_response_is_checked(site):
               {"rp_id": "example.org"}, {"flags": 0x40 | USER_PRESENT}, {"flags": 0x40 | USER_VERIFIED},
               {"flags": 0x40 | USER_PRESENT | USER_VERIFIED | BACKED_UP}, {"type": "payment.get"}]
     passkey, challenge = Passkey(user), site.challenge("passkey", cookie)["challenge"]
-    unsupported = ec.generate_private_key(ec.SECP384R1()), rsa.generate_private_key(65537, 1024)
+    slow = SimpleNamespace(public_key=rsa.RSAPublicNumbers(e=2**3070 - 1, n=2**3072 - 1).public_key)
+    unsupported = ec.generate_private_key(ec.SECP384R1()), rsa.generate_private_key(65537, 1024), slow
     for created in (*(passkey.create(challenge, **fault) for fault in faults), passkey.create(site.challenge()["challenge"]),
                     passkey.create(site.challenge("passkey", site.sign_in(other))["challenge"]),
                     passkey.create(challenge) | {"id": "AAAA"}, passkey.create(challenge, flags=USER_PRESENT | USER_VERIFIED),
@@ -413,6 +415,17 @@ def test_admins_can_be_required_to_use_a_second_factor_without_being_locked_out(
     assert response.json["needs_second_factor"]
     assert site.send(site.enrol(chief, cookie_of(response)).cookie, "DELETE", POLICY).status == 204
     assert site.session(deputy).json["admin"]
+
+
+@pytest.mark.long
+def test_requiring_a_second_factor_closes_the_stream_that_an_admin_opened_with_a_password(start):
+    site = Site(start())
+    chief = site.add_admin()
+    with closing(websocket(site, chief, chief.password)) as stream:
+        assert site.send(site.sign_in(chief), "PUT", POLICY, b"on").status == 201
+        deadline = Deadline()
+        while stream.frame()[0] != 8:
+            assert not deadline.passed(), "the stream is still open"
 
 
 # --- the command --------------------------------------------------------------------------------------------

@@ -121,8 +121,10 @@ static bool send_heartbeat(struct follow *follow, uint64_t now) {
 static bool is_revoked(struct follow *follow, uint64_t now) {
     struct account account;
     if (principal_has_expired(&follow->principal, clock_wall_ms())) return true;
-    if (!principal_needs_polling(&follow->principal) || now - follow->looked_ms < PRINCIPAL_POLL_MS)
-        return false;
+    // An admin loses the rights without a notification when the server starts to require a second factor.
+    bool polls =
+        principal_needs_polling(&follow->principal) || (follow->admin && follow->asker == ASKER_ACCOUNT);
+    if (!polls || now - follow->looked_ms < PRINCIPAL_POLL_MS) return false;
     follow->looked_ms = now;
     int valid = credentials_check(follow->conn->worker, &follow->principal, &account, NULL);
     return valid == 0 || (valid == 1 && follow->admin && !account.admin);
