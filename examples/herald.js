@@ -278,13 +278,15 @@ export class Herald {
   }
 
   /**
-   * Sends an API request and returns its JSON. Throws Refused for an error response, or Error if there is no response.
+   * Sends an API request and returns its JSON, or null if the response has no body. Throws Refused for an error response,
+   * or Error if there is no response.
    * @param {string} method @param {string} path @param {unknown} [body] @param {Record<string, string>} [headers]
    * @returns {Promise<any>}
    */
   async request(method, path, body, headers) {
     const response = await this.ask(method, path, body, headers);
-    return response.status === 204 ? null : response.json();
+    const text = await response.text();
+    return text ? JSON.parse(text) : null;
   }
 
   /**

@@ -115,6 +115,7 @@ await until(() => seen.length === 5);
 assert.deepEqual([seen, tokens], [["page 12", "built", [id, "page 21"], id, ["log.rooms", id]], 2]);
 await admin.purge({ by: "bot" });
 while ((await ann.history({ to: "7b" })).messages.length > 0);
+assert.equal(await ann.request("POST", "/v1/resets", { login: "bob" }), null);
 await bob.signOut();
 await assert.rejects(bob.rooms(), { status: 401 });
 process.exit();
