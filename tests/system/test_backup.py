@@ -444,7 +444,7 @@ def test_how_far_it_is_is_shown(backup, home, start, tmp_path):
     giver = start.keep(Giver(backup * 9, len(backup) * 5, stalls=True))
     window = start.keep(Window(home, f"{herald()} backup {tmp_path}/roll --server http://{giver.address}; sleep 60",
                                HERALD_TOKEN="t"))
-    window.wait(r"^\[=+> +\] 55%  5 MiB ")
+    window.wait(rf"^\[=+> +\] 55%  {round(len(backup) * 5 / 2**20)} MiB ")
     window.keys("C-c")
     window.wait("^herald: interrupted")
 

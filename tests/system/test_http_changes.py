@@ -33,7 +33,7 @@ def test_an_activity_over_http_is_heard_and_stamped_like_any_other(start):
     with Http(server) as http:
         _, user = create(http, new_secret())
         posted = http.post("/v1/activities", {"type": "Note", "authenticated_user": "mallory", "n": 1}, user=user)
-        assert (posted.status, posted.json) == (202, {"authenticated_user": user[0]})
+        assert (posted.status, posted.json) == (202, {"authenticated_user": user[0], "name": [posted.json["name"][0], 1]})
         heard = listener.expect("ACTIVITY_BROADCAST")
         assert heard["activity"] == {"type": "Note", "n": 1, "authenticated_user": user[0]}
         number = b'{"n":1.10,"big":123456789012345678901234567890,"e":1e400}'
@@ -67,8 +67,8 @@ def test_what_is_no_activity_is_refused_and_not_heard(start):
             body = b'{"a":"' + b"x" * (size - 8) + b'"}'
             answer = http.request("POST", "/v1/activities", body, user=user, Content_Type="application/json")
             assert (answer.status, answer.code) == (413, "body_too_large"), size
-        repeated = http.post("/v1/activities", {}, user=user, Idempotency_Key="k")
-        assert (repeated.code, repeated.json["field"]) == ("header_invalid", "Idempotency-Key")
+        long_key = http.post("/v1/activities", {}, user=user, Idempotency_Key="k" * 256)
+        assert (long_key.code, long_key.json["field"]) == ("header_invalid", "Idempotency-Key")
         assert http.post("/v1/activities", {}).code == "credentials_missing"
         assert http.post("/v1/activities", {}, token=token).code == "forbidden"
         assert http.post("/v1/activities", {"a": "x" * 5000}, user=user).code == "body_too_large"

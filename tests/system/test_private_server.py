@@ -13,6 +13,8 @@ from herald_harness.command import herald_run
 from herald_harness.server import ROOT
 
 PUBLIC = {"GET /openapi.yaml", "GET /v1/about", "GET /health/live", "GET /health/ready"}
+# These routes are part of signing in, so they need no credentials.
+SIGN_IN = {"POST /v1/challenges": 409, "POST /v1/resets": 202, "POST /v1/authorizations": 422}
 # The server validates a body before it checks permissions, so each route gets a valid one.
 BODIES = {"NewIdentity": {"login": "visitor", "password": "long enough"}, "IdentityPatch": {"name": "Visitor"},
           "SignIn": {"login": "visitor", "password": "long enough"}, "NewGroup": {"name": "visitors"},
@@ -37,22 +39,22 @@ def add_user(http, token):
 def body_of(operation):
     if "requestBody" not in operation:
         return None
-    schema = next(iter(operation["requestBody"]["content"].values()))["schema"]
-    return BODIES[schema.get("$ref", "Value").rsplit("/", 1)[-1]]
+    content = next(iter(operation["requestBody"]["content"].values()))
+    return BODIES.get(content["schema"].get("$ref", "Value").rsplit("/", 1)[-1], content["example"])
 
 
 def test_a_private_server_refuses_unauthenticated_clients_on_every_route(private):
     with Http(private) as http:
         account = add_user(http, admin(private))[0].rsplit("/", 1)[1]
     values = {"uuid": account, "member": account, "session": uuid.uuid4(), "key": "motd",
-              "origin": "x", "number": 1, "name": "s1"}
+              "origin": "x", "number": 1, "name": "s1", "login": "visitor", "grant": uuid.uuid4(), "credential": uuid.uuid4()}
     statuses = {}
     for path, operations in openapi()["paths"].items():
         for method, operation in operations.items():
             with Http(private) as http:
                 answer = http.request(method.upper(), path.format(**values), body_of(operation))
             statuses[f"{method.upper()} {path}"] = answer.status
-    assert statuses == dict.fromkeys(statuses, 401) | dict.fromkeys(PUBLIC, 200)
+    assert {route: status for route, status in statuses.items() if status != 401} == dict.fromkeys(PUBLIC, 200) | SIGN_IN
     with Http(private) as http:
         assert set(http.get("/v1/about").json) == {"name", "version", "registration", "anonymous", "max_message", "has_admin",
                                                    "stream_port", "stream_tls"}

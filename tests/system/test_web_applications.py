@@ -109,7 +109,7 @@ def test_an_application_is_added_edited_given_a_new_secret_and_deleted(window, s
 
     window.press("Delete…")
     window.keys(name, "Enter")
-    window.wait("!document.querySelector('aside')")
+    window.wait("!document.querySelector('.admin aside')")
     assert name not in [one["name"] for one in ask(server, "GET", "/v1/apps")["apps"]]
 
 

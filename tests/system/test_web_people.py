@@ -111,7 +111,7 @@ def test_people_are_found_by_their_first_letters_and_by_their_group(window):
     lists(window, "carol", "tom")
     assert text(window, "aside [name=login]") == "carol"
     window.keys("art")  # nobody is to take her for him
-    window.wait("!document.querySelector('aside') && !location.hash.includes('open=')")
+    window.wait("!document.querySelector('.admin aside') && !location.hash.includes('open=')")
     assert window.run("return document.activeElement.value") == "cart"
 
 
