@@ -4239,7 +4239,7 @@ components:
         queued: {type: integer}
         sent: {type: integer}
         failed: {type: integer, description: E-mails that were rejected or given up.}
-        trouble: {type: string, description: Why the mail server was unavailable at the latest attempt.}
+        trouble: {type: string, description: Why the latest attempt to send failed.}
         last_failure:
           type: object
           additionalProperties: false

@@ -14,7 +14,8 @@ static void check_lines(struct str message) {
     unsigned headers = 0;
     bool in_body = false;
     for (struct str line; text_line(&message, &line);) {
-        if (line.len == 0 || line.len > 999 || line.ptr[--line.len] != '\r') abort();
+        if (line.len == 0 || line.len > 999 || line.ptr[line.len - 1] != '\r') abort();
+        line.len--;
         bool is_recipient = !in_body && line.len > 3 && memcmp(line.ptr, "To:", 3) == 0;
         for (size_t i = 0; i < line.len; i++) {
             unsigned char c = (unsigned char)line.ptr[i];

@@ -240,8 +240,8 @@ const char *const core_schemas[] = {
      "post, or null to let all members post.\"}"),
     "        history: {type: boolean}",
     "        past: {enum: [joined, all]}",
-    "        max_age: {type: [string, 'null'], description: \"null means the setting "
-    "`herald.history.age`.\"}",
+    ("        max_age: {type: [string, 'null'], description: \"null means the setting "
+     "`herald.history.age`.\"}"),
     "    GroupPatch:",
     "      type: object",
     "      additionalProperties: false",
