@@ -1853,43 +1853,6 @@ paths:
           $ref: '#/components/responses/Problem'
         "503":
           $ref: '#/components/responses/Problem'
-  /v1/backup:
-    get:
-      operationId: getBackup
-      tags: [backup]
-      summary: Download a backup
-      description: >-
-        Returns a consistent snapshot of the account database, including password hashes. `herald restore` creates a data directory from the file. The response starts only when the snapshot is complete, which can take some time.
-      security: [{account: []}, {session: []}, {admin: []}]
-      parameters:
-        - name: with
-          in: query
-          schema: {type: string}
-          description: "The login or UUID of the other user of a direct conversation."
-        - name: Herald-Clock
-          in: header
-          schema: {type: string}
-          description: "A database revision (EPOCH.CLOCK) from an earlier response. The server waits until it has reached this revision."
-        - name: Herald-Consistency
-          in: header
-          schema: {enum: [local, causal, linearizable]}
-          description: "The consistency level for reads."
-      responses:
-        "200":
-          description: OK.
-          content:
-            application/vnd.sqlite3:
-              schema: {type: string}
-        "400":
-          $ref: '#/components/responses/Problem'
-        "401":
-          $ref: '#/components/responses/Problem'
-        "403":
-          $ref: '#/components/responses/Problem'
-        "429":
-          $ref: '#/components/responses/Problem'
-        "503":
-          $ref: '#/components/responses/Problem'
   /openapi.yaml:
     get:
       operationId: document
@@ -2161,6 +2124,43 @@ paths:
             text/plain:
               schema: {type: string}
               example: "# TYPE herald_accounts gauge\nherald_accounts 42\n"
+        "400":
+          $ref: '#/components/responses/Problem'
+        "401":
+          $ref: '#/components/responses/Problem'
+        "403":
+          $ref: '#/components/responses/Problem'
+        "429":
+          $ref: '#/components/responses/Problem'
+        "503":
+          $ref: '#/components/responses/Problem'
+  /v1/backup:
+    get:
+      operationId: getBackup
+      tags: [backup]
+      summary: Download a backup
+      description: >-
+        Returns a consistent snapshot of the database, including password hashes, TOTP seeds and room messages. `herald restore` creates a data directory from the file. The response starts only when the snapshot is complete, which can take some time.
+      security: [{account: []}, {session: []}, {admin: []}]
+      parameters:
+        - name: with
+          in: query
+          schema: {enum: [key]}
+          description: "`key` includes the TLS key and certificate that the server generated."
+        - name: Herald-Clock
+          in: header
+          schema: {type: string}
+          description: "A database revision (EPOCH.CLOCK) from an earlier response. The server waits until it has reached this revision."
+        - name: Herald-Consistency
+          in: header
+          schema: {enum: [local, causal, linearizable]}
+          description: "The consistency level for reads."
+      responses:
+        "200":
+          description: OK.
+          content:
+            application/vnd.sqlite3:
+              schema: {type: string}
         "400":
           $ref: '#/components/responses/Problem'
         "401":

@@ -65,9 +65,10 @@ static const char *const more[OPTION_COUNT] = {
         "registrations at federated servers are not checked. The web UI always asks for at least 8 "
         "characters.",
     [OPTION_address] =
-        "Password reset links (`herald link`) start with this URL. Without it, they start with the address "
-        "at which the link was requested. Include the path if a reverse proxy serves Herald under one, as in "
-        "`https://example.org/herald`.",
+        "This URL is the OpenID Connect issuer, names the site for passkeys, and starts the links in "
+        "e-mails and from `herald link`. Set the same URL on all nodes. Without it, `herald link` uses the "
+        "address at which the link was requested. Include the path if a reverse proxy serves Herald under "
+        "one, as in `https://example.org/herald`.",
     [OPTION_speakers] =
         "Give a group name, such as `teachers`. Among this server's clients, only unmuted members of the "
         "group can post to the public stream, and nobody can post as `anonymous`. Rooms have their own "
@@ -156,7 +157,7 @@ static const char *const more[OPTION_COUNT] = {
     [OPTION_login_delay_max] =
         "The failure count resets after this long without a failure, or after one minute if that is longer.",
     [OPTION_reel_segments] =
-        "The ring buffer holds the most recent messages, so its size determines message retention. As it "
+        "The ring buffer holds the latest public messages, so its size determines their retention. As it "
         "fills, it grows to `reel_segments` times `reel_segment_size` bytes plus an index, in memory and in "
         "the file `reel` in the data directory. Its contents survive a restart and a change of size. A "
         "client that falls behind by about seven eighths of the buffer is disconnected as a slow consumer. "

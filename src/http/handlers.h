@@ -47,6 +47,7 @@ void cluster_remove(struct call *call);
 void servers_get(struct call *call);
 void load_get(struct call *call);
 
+extern const struct api_section backup_api;
 void backup_get(struct call *call);
 void changes_follow(struct call *call);
 void activities_hear(struct call *call);

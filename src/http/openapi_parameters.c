@@ -61,8 +61,6 @@ const struct openapi_parameter core_parameters[] = {
      "The server sends a heartbeat that scripts can see after this many seconds of silence."},
     {"lastEventId", "query", "{type: string}",
      "The same as the `Last-Event-ID` header, for scripts that cannot set headers."},
-    {"with", "query", "{enum: [key]}",
-     "`key` includes the TLS key and certificate that the server generated."},
     {"If-Match", "header", "{type: string}",
      "One or more ETags. The request fails with 412 unless the current version matches."},
     {"If-None-Match", "header", "{type: string}",

@@ -212,13 +212,6 @@ static const struct route routes[] = {
               "setting values. An idle stream gets a comment line every 15 seconds.",
      .gives = "200 Events,410"},
 
-    {METHOD_GET, "/v1/backup", WHO_ADMIN, TAKES_NOTHING, JSON_MAX, .handle = backup_get, .query = "with",
-     .operation = "getBackup", .tag = "backup", .summary = "Download a backup",
-     .about = "Returns a consistent snapshot of the account database, including password hashes. `herald "
-              "restore` creates a data directory from the file. The response starts only when the snapshot "
-              "is complete, which can take some time.",
-     .gives = "200 Backup"},
-
     {METHOD_GET, "/openapi.yaml", WHO_ANYONE, TAKES_NOTHING, JSON_MAX, .handle = openapi_get,
      .operation = "document", .tag = "health", .summary = "Get the OpenAPI document",
      .about = "Returns this document.", .gives = "200 Document"},
@@ -269,8 +262,8 @@ static const struct api_section core_api = {routes, sizeof routes / sizeof *rout
                                             core_schemas, core_examples};
 
 static const struct api_section *const sections[] = {
-    &core_api,        &oauth_api, &apps_api,    &link_check_api,
-    &credentials_api, &mail_api,  &history_api, &read_markers_api,
+    &core_api,        &backup_api, &oauth_api,   &apps_api,         &link_check_api,
+    &credentials_api, &mail_api,   &history_api, &read_markers_api,
 };
 #define SECTIONS (sizeof sections / sizeof sections[0])
 

@@ -1,5 +1,6 @@
 // Creates backups for GET /v1/backup. See backups.h.
 #include "http/ops/backups.h"
+#include "http/api_section.h"
 
 #include "http/call_answer.h"
 #include "http/call_audit.h"
@@ -188,3 +189,20 @@ int body_file_next(struct body_file *file, struct buf *out) {
     file->at += (uint64_t)got;
     return 0;
 }
+
+static const struct route routes[] = {
+    {METHOD_GET, "/v1/backup", WHO_ADMIN, TAKES_NOTHING, JSON_MAX, .handle = backup_get, .query = "with",
+     .operation = "getBackup", .tag = "backup", .summary = "Download a backup",
+     .about = "Returns a consistent snapshot of the database, including password hashes, TOTP seeds and room "
+              "messages. `herald restore` creates a data directory from the file. The response starts only "
+              "when the snapshot is complete, which can take some time.",
+     .gives = "200 Backup"},
+};
+
+static const struct openapi_parameter parameters[] = {
+    {"with", "query", "{enum: [key]}",
+     "`key` includes the TLS key and certificate that the server generated."},
+    {NULL, NULL, NULL, NULL},
+};
+
+const struct api_section backup_api = {routes, sizeof routes / sizeof *routes, parameters, NULL, NULL};
