@@ -203,6 +203,10 @@ static struct slow {
 } slow;
 
 static void append_slowly(struct order *order, struct batch *batch) {
+    if (batch->first == NULL) { // The replica appends an empty batch by itself after the order has changed.
+        slow.alone->append(order, batch);
+        return;
+    }
     slow.batches++;
     slow.turns++;
     do (void)poll(NULL, 0, 12);
