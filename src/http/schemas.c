@@ -251,8 +251,8 @@ const char *const core_schemas[] = {
     "        speakers: {type: [string, 'null']}",
     "        history: {type: boolean}",
     "        past: {enum: [joined, all]}",
-    "        max_age: {type: [string, 'null'], description: \"null means the setting "
-    "`herald.history.age`.\"}",
+    ("        max_age: {type: [string, 'null'], description: \"null means the setting "
+     "`herald.history.age`.\"}"),
     "    Membership:",
     "      type: object",
     "      additionalProperties: false",

@@ -23,6 +23,7 @@ static int refusing_server(struct smtp_settings *settings) {
     struct sockaddr_in address = {.sin_family = AF_INET, .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
     socklen_t size = sizeof address;
     int fd = socket(AF_INET, SOCK_STREAM, 0);
+    if (fd < 0) abort();
     assert_int_equal(bind(fd, (struct sockaddr *)&address, size), 0);
     assert_int_equal(getsockname(fd, (struct sockaddr *)&address, &size), 0);
     (void)snprintf(settings->url, sizeof settings->url, "smtp://127.0.0.1:%d", ntohs(address.sin_port));
