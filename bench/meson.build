@@ -7,11 +7,11 @@ executable('bench_tls', 'parts/tls.c', dependencies: [net_tls])
 executable('limit', 'stream/limit.c', 'shared/door.c')
 executable('limit_lookup', 'identity/limit_lookup.c', 'identity/record.c', 'shared/door.c', dependencies: base)
 measuring = files('shared/argument.c', 'shared/connections.c', 'shared/gauge.c', 'shared/histogram.c', 'shared/place.c', 'shared/print.c',
-  'shared/websocket.c')
+  'shared/chunked.c', 'shared/tls_client.c', 'shared/websocket.c')
 executable('load',
   'stream/load.c', 'stream/calm.c', 'stream/crowd.c', 'stream/dialect.c', 'stream/dialect_mqtt.c', 'stream/dialect_nats.c',
   'stream/dialect_redis.c', 'stream/dialect_seed004.c', 'stream/ledger.c', 'stream/note.c', 'stream/options.c', 'stream/report.c',
-  'stream/traffic.c', measuring, dependencies: [base, wire])
+  'stream/dialect_browser.c', 'stream/traffic.c', measuring, dependencies: [base, wire, openssl])
 # The one way of sending that needs a library which Herald itself does not have.
 uring = dependency('liburing', required: false)
 if uring.found()
@@ -21,4 +21,4 @@ endif
 nghttp2 = dependency('libnghttp2')
 executable('inquire',
   'identity/inquire.c', 'identity/inquirer.c', 'identity/manner_etcd.c', 'identity/manner_herald.c', 'identity/manner_ldap.c',
-  'identity/manner_redis.c', 'identity/manner_stream.c', 'identity/record.c', measuring, dependencies: [base, wire, nghttp2.as_system()])
+  'identity/manner_redis.c', 'identity/manner_stream.c', 'identity/record.c', measuring, dependencies: [base, wire, openssl, nghttp2.as_system()])

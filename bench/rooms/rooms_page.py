@@ -53,14 +53,8 @@ UNSTORED = "A cell shows CPU µs per message, including all of its deliveries ·
 def paired_ratio(figures: Figures, case: Case, path: tuple[str, ...], above: tuple[str, str],
                  below: tuple[str, str]) -> float | None:
     """Returns the median of the ratios within each round. `above` and `below` are each a variant and a system."""
-    def value(run: Any) -> float:
-        for step in path:
-            run = run[step]
-        return float(run)
-
-    rounds = zip(figures.runs.get((case.name, *above), []), figures.runs.get((case.name, *below), []))
-    ratios = [value(first) / value(second) for first, second in rounds if "failure" not in first | second]
-    return statistics.median(ratios) if ratios else None
+    ratios = figures.pairs(case.name, path, above, below)
+    return float(statistics.median(ratios)) if ratios else None
 
 
 def cpu_ratio(figures: Figures, case: Case, other: str) -> float | None:

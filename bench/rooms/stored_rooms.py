@@ -6,7 +6,6 @@ import concurrent.futures
 import contextlib
 import os
 import pathlib
-import tempfile
 import time
 from collections.abc import Iterator
 from typing import Any
@@ -17,6 +16,7 @@ from rooms.deployments import Deployment
 from rooms.room_cases import ALWAYS, CASES, EARLIER, FLOODED, LARGE, SUBSCRIBERS, SYSTEMS, Case
 from shared import peers
 from shared.campaign import LONGEST, Campaign, bound, go, processor
+from shared.case_servers import CaseServers
 from shared.common import BUILD, HERALD, PLAIN, Failed, run_load
 from shared.herald_api import turn_history_off
 from shared.servers import HERALDD
@@ -99,34 +99,11 @@ def deploy(system: str, case: Case, variant: str, folder: pathlib.Path,
     return deployments.single_node(folder)
 
 
-class CaseServers:
-    """The servers of the current case. Each starts on first use, and all stop when the next case begins."""
-
-    def __init__(self, arguments: Any) -> None:
-        self.arguments = arguments
-        self.stack = contextlib.ExitStack()
-        self.case: Case | None = None
-        self.running: dict[tuple[str, str], Deployment] = {}
-
-    def close(self) -> None:
-        self.running.clear()
-        self.stack.close()
-
-    def get(self, system: str, case: Case, variant: str) -> Deployment:
-        if case != self.case:
-            self.case = case
-            self.close()
-        key = (system, variant if case.kind == "history" else PLAIN)
-        if key not in self.running:
-            folder = pathlib.Path(self.stack.enter_context(tempfile.TemporaryDirectory(dir=self.arguments.rolls)))
-            self.running[key] = self.stack.enter_context(deploy(system, case, variant, folder, self.arguments))
-        return self.running[key]
-
-
 # --- the mode ---------------------------------------------------------------------------------------------------
 
 def measure(system: str, case: Case, variant: str, arguments: Any) -> dict[str, Any]:
-    deployment, seconds = arguments.servers.get(system, case, variant), arguments.seconds or SECONDS
+    key, seconds = (system, variant if case.kind == "history" else PLAIN), arguments.seconds or SECONDS
+    deployment = arguments.servers.get(case, key, lambda folder: deploy(system, case, variant, folder, arguments))
     if case.kind == "stored":
         return publish(deployment, case, "stored" if system == HERALD else "jetstream", seconds)
     if case.kind == "history":
@@ -169,7 +146,7 @@ def settle(arguments: Any) -> bool:
 
 @contextlib.contextmanager
 def during(arguments: Any) -> Iterator[dict[str, Any]]:
-    with disk_of(arguments) as disk, contextlib.closing(CaseServers(arguments)) as arguments.servers:
+    with disk_of(arguments) as disk, contextlib.closing(CaseServers(arguments.rolls)) as arguments.servers:
         yield disk | {"earlier": arguments.earlier_name}
 
 

@@ -29,7 +29,7 @@ LONGEST = 180.0        # seconds that the load program may take
 class Campaign:
     name: str                    # of the mode, the page and the picture
     about: str
-    cases: list                  # each with name, systems, variants, repeats, usual, quick
+    cases: list                  # each with name, systems, variants, repeats, usual, quick; with `once`, only in round 1
     kinds: dict                  # of peers, by system
     systems: tuple               # that are measured: all
     quick_systems: tuple         # and with --quick
@@ -37,8 +37,8 @@ class Campaign:
     run_once: typing.Callable    # (system, case, variant, arguments): a report, with `failure` if it is not to be counted
     brief: typing.Callable       # (result): a line about a run, while it goes on
     page: typing.Callable        # (results)
-    picture: typing.Callable     # (results)
     targets: typing.Callable     # (results): the checks against performance targets; printed, not in the page
+    picture: typing.Callable = None  # (results): the chart, if the page has one
     more_options: typing.Callable = lambda parser: None
     # (arguments): whether its own options leave the measurement whole; it may fill in what they leave open.
     settle: typing.Callable = lambda arguments: True
@@ -93,7 +93,7 @@ def plan(chosen, systems, rounds):
     """(round, case, variant, system), in the order in which they are run."""
     for number in range(rounds):
         for case in chosen:
-            for repeat in range(case.repeats):
+            for repeat in range(0 if number and getattr(case, "once", False) else case.repeats):
                 mine = [system for system in case.systems if system in systems or system == ARGON2ID]
                 turn = (number + repeat) % len(mine) if mine else 0
                 for system in mine[turn:] + mine[:turn]:
@@ -114,7 +114,8 @@ def measure(campaign, chosen, arguments, more):
                "seconds": arguments.seconds or (1 if arguments.quick else campaign.seconds),
                "begun": time.strftime("%d %B %Y, %H:%M"),
                "packages": {name: f"{kind.package} {peers.fetch(kind.package, say).version}"
-                            for name, kind in campaign.kinds.items() if name in arguments.systems}, **more}
+                            for name, kind in campaign.kinds.items()
+                            if name in arguments.systems and any(name in case.systems for case in chosen)}, **more}
     for what, text in results["facts"].items():
         say(f"{what:<9} {text}")
     say(f"{'peers':<9} {', '.join(results['packages'].values()) or 'none'}")
@@ -134,7 +135,7 @@ def measure(campaign, chosen, arguments, more):
             words += (f", HIGH INTER-CORE LATENCY ({result['apart_ns']} ns)" if apart.is_far(result["apart_ns"]) else
                       f", OTHER PROCESSES used {result['others_cpu']:.2f} cores")
         say(f"{done + 1:>4}/{len(runs)}{f', {left:.0f} min left' if done else '':<14} round {number} "
-            f"{name:<20} {system:<9} {words}")
+            f"{name:<20} {system:<10} {words}")
         keep(results, arguments.folder)
     for one in results["runs"]:  # what near is may have become known later
         one["result"]["disturbed"] = disturbed(one["result"], apart)
@@ -147,12 +148,13 @@ def report(campaign, results, folder, whole):
     folder.mkdir(parents=True, exist_ok=True)
     page = campaign.page(results)
     (folder / f"{campaign.name}.md").write_text(page)
-    (folder / f"{campaign.name}.svg").write_text(campaign.picture(results))
+    if campaign.picture:
+        (folder / f"{campaign.name}.svg").write_text(campaign.picture(results))
     say()
     if not whole:
         say(page)
     say(campaign.targets(results))
-    say(f"written   {folder / campaign.name}.md, {campaign.name}.svg")
+    say(f"written   {folder / campaign.name}.md")
 
 
 # --- words --------------------------------------------------------------------------------------------------
@@ -217,7 +219,7 @@ def go(campaign, words):
             more = stack.enter_context(campaign.during(arguments))
             results = measure(campaign, chosen, arguments, more)
             report(campaign, results, page, arguments.whole)
-            wrong = [one for one in results["runs"] if one["system"] == HERALD and "failure" in one["result"]]
+            wrong = [one for one in results["runs"] if one["system"].startswith(HERALD) and "failure" in one["result"]]
             return 1 if wrong else 0
     except (Failed, peers.Unavailable) as failure:
         sys.stdout.flush()

@@ -5,7 +5,9 @@
 //                                    └─────► connection_send: the rest of `out`
 #pragma once
 
+#include "chunked.h"
 #include "place.h"
+#include "tls_client.h"
 #include "websocket.h"
 
 #include "base/buf.h"
@@ -13,15 +15,21 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+// The framing that a connection removes from the bytes that it receives.
+enum framing { FRAMING_NONE, FRAMING_WEBSOCKET, FRAMING_CHUNKED };
+
 // Embedded as the first member of what the owner keeps of it.
 struct connection {
-    int fd;          // -1: none
-    bool dialling;   // not open yet
-    bool writing;    // waits for its socket to take more
-    uint32_t serial; // how often it was hung up
-    struct buf out;  // not yet sent
-    struct buf tail; // the beginning of what has not come whole
+    int fd;               // -1: none
+    bool dialling;        // not open yet
+    bool writing;         // waits for its socket to take more
+    uint32_t serial;      // how often it was hung up
+    struct buf out;       // not yet sent
+    struct buf tail;      // the beginning of what has not come whole
+    SSL *tls;             // It is NULL without TLS.
+    enum framing framing; // The owner sets it before it dials.
     struct websocket websocket;
+    struct chunked chunked;
 };
 
 // `lost`: it cannot go on; what, and more about that or "". The owner may hang up in each of them, and dial anew.
@@ -39,8 +47,10 @@ struct connections {
     int epoll;
     char *input;
     size_t longest;              // that may come whole at last
-    const char *path, *protocol; // of WebSockets, which are opened first; NULL: they are none
-    bool stopped;                // by the owner: the turn ends after the callback
+    const char *path, *protocol; // for connections with FRAMING_WEBSOCKET
+    SSL_CTX *tls;      // If the owner sets it, all connections use TLS, and connections_close frees it.
+    uint64_t received; // bytes of all connections, with their framing but without the overhead of TLS
+    bool stopped;      // by the owner: the turn ends after the callback
 };
 
 int connections_open(struct connections *connections, size_t longest, const struct connections_ops *ops,

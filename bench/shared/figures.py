@@ -48,6 +48,16 @@ class Figures:
         mine = self.median(case, system, path)
         return mine / best(theirs) if mine is not None and theirs else None
 
+    def pairs(self, case, path, above, below):
+        """Returns the ratio within each round in which neither run failed. `above` and `below` are (variant, system)."""
+        def value(run):
+            for step in path:
+                run = run[step]
+            return run
+
+        rounds = zip(self.runs.get((case, *above), []), self.runs.get((case, *below), []))
+        return [value(first) / value(second) for first, second in rounds if "failure" not in first | second and value(second)]
+
     def saturates(self, case):
         """Whether the load program does as much as it can."""
         return True

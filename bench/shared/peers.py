@@ -45,7 +45,8 @@ class Package:
 
     def environment(self):
         libraries = [str(path) for path in sorted(self.root.glob("usr/lib/*-linux-gnu*"))]
-        return os.environ | ({"LD_LIBRARY_PATH": ":".join(libraries)} if libraries else {})
+        # DO_NOT_TRACK turns off the crash reports that Bun would upload.
+        return os.environ | {"DO_NOT_TRACK": "1"} | ({"LD_LIBRARY_PATH": ":".join(libraries)} if libraries else {})
 
 
 def cache():
@@ -93,8 +94,20 @@ def unpack(name, folder, root):
     return wanted[name]
 
 
+def fetch_bun():
+    """Returns Bun, which comes from npm instead of Debian. scripts/bench has usually fetched it already."""
+    script = pathlib.Path(__file__).resolve().parents[1] / "stream" / "fetch-bun"
+    done = subprocess.run([script], capture_output=True, text=True, check=False, stdin=subprocess.DEVNULL)
+    if done.returncode != 0:
+        raise Unavailable(f"{done.stderr.strip()}; run {script} outside scripts/env")
+    root = pathlib.Path(done.stdout.strip()).parents[2]
+    return Package("bun", root.name.removeprefix("bun-"), root)
+
+
 def fetch(name, say=lambda text: None):
     """The package, from the cache if it is there. Several processes may ask at a time: one of them fetches."""
+    if name == "bun":
+        return fetch_bun()
     place = cache()
     root, mark = place / name, place / name / "package.json"
     with open(place / "lock", "w", encoding="utf-8") as lock:

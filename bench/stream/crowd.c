@@ -62,22 +62,23 @@ static void dial(struct crowd *crowd, struct member *member, unsigned at) {
 }
 
 // Of a WebSocket each thing that is said is a frame.
-static bool wrap(const struct crowd *crowd, struct buf *out, size_t at) {
-    return crowd->dialect->path == NULL || out->len == at || websocket_wrap(out, at) != 0;
+static bool wrap(struct connection *connection, size_t at) {
+    struct buf *out = &connection->out;
+    return connection->framing != FRAMING_WEBSOCKET || out->len == at || websocket_wrap(out, at) != 0;
 }
 
-static bool pong(const struct crowd *crowd, struct buf *out) {
-    size_t at = out->len;
-    return buf_append_text(out, crowd->dialect->pong) == 0 && wrap(crowd, out, at);
+static bool pong(const struct crowd *crowd, struct connection *connection) {
+    size_t at = connection->out.len;
+    return buf_append_text(&connection->out, crowd->dialect->pong) == 0 && wrap(connection, at);
 }
 
 static void on_opened(void *context, struct connection *connection) {
     struct crowd *crowd = context;
     struct member *member = (struct member *)connection;
-    set_state(crowd, member, ASKING);
+    set_state(crowd, member, member->index < crowd->posters ? IN : ASKING);
     struct greeter greeter = crowd_greeter(crowd, member);
     size_t at = connection->out.len;
-    if (crowd->dialect->greet(&connection->out, &greeter) != 0 || !wrap(crowd, &connection->out, at))
+    if (crowd->dialect->greet(&connection->out, &greeter) != 0 || !wrap(connection, at))
         lose(crowd, member, "out of memory", "");
     else
         crowd_send(crowd, member);
@@ -121,7 +122,7 @@ static void take_frame(struct crowd *crowd, struct member *member, struct str fr
         set_state(crowd, member, IN);
         break;
     case SIGHT_PING:
-        if (!pong(crowd, &member->connection.out))
+        if (!pong(crowd, &member->connection))
             lose(crowd, member, "out of memory", "");
         else
             crowd_send(crowd, member);
@@ -189,7 +190,8 @@ int crowd_bring(struct crowd *crowd, const struct options *options, struct err *
         bool more = start_some(crowd, options);
         uint64_t now = gauge_now_ns();
         bool settled = crowd->in + crowd->gone == crowd->count;
-        uint64_t until = crowd->changed_ns + (settled ? QUIET_NS : deadline_ns);
+        uint64_t quiet_ns = crowd->dialect->path == NULL ? QUIET_NS : 0; // HTTP clients are never redirected.
+        uint64_t until = crowd->changed_ns + (settled ? quiet_ns : deadline_ns);
         if (now >= until) break;
         if (options->progress && now - said_ns >= 1000000000u) {
             fprintf(stderr, "load: %u of %u clients are logged in\n", crowd->in, crowd->count);
@@ -218,8 +220,12 @@ unsigned crowd_hops(const struct crowd *crowd, uint32_t hops[CROWD_MAX_HOPS + 1]
 }
 
 struct greeter crowd_greeter(const struct crowd *crowd, const struct member *member) {
-    struct greeter greeter = {member->index, crowd->publishes,
-                              buf_str(&crowd->logins[member->index % crowd->login_count]), DIALECT_CHANNEL};
+    struct greeter greeter = {.index = member->index,
+                              .publishes = crowd->publishes,
+                              .events = member->connection.framing == FRAMING_CHUNKED,
+                              .credentials = buf_str(&crowd->logins[member->index % crowd->login_count]),
+                              .header = crowd->header,
+                              .room = DIALECT_CHANNEL};
     if (crowd->rooms > 0)
         snprintf(greeter.room, sizeof greeter.room, DIALECT_ROOM, member->index % crowd->rooms);
     return greeter;
@@ -262,10 +268,20 @@ static int read_logins(struct crowd *crowd, const char *path, struct err *err) {
     return 0;
 }
 
+// With one server, the first members are the publishers.
+static enum framing framing_of(const struct options *options, uint32_t index) {
+    const struct dialect *dialect = options->dialect;
+    bool publishes = index < options->publishers;
+    if (dialect->path == NULL || (dialect->posts && publishes)) return FRAMING_NONE;
+    return dialect->events && !publishes ? FRAMING_CHUNKED : FRAMING_WEBSOCKET;
+}
+
 int crowd_open(struct crowd *crowd, const struct options *options, size_t max_frame, struct err *err) {
     *crowd = (struct crowd){.dialect = options->dialect,
                             .count = options->clients,
                             .stuck = options->stuck,
+                            .posters = options->dialect->posts ? options->publishers : 0,
+                            .header = options->header,
                             .rooms = options->rooms,
                             .publishes = options->mode == MODE_LOAD,
                             .changed_ns = gauge_now_ns()};
@@ -274,9 +290,12 @@ int crowd_open(struct crowd *crowd, const struct options *options, size_t max_fr
     if (connections_open(&crowd->connections, max_frame, &ops, crowd, err) != 0) return -1;
     crowd->connections.path = options->dialect->path;
     crowd->connections.protocol = options->dialect->protocol;
-    if (crowd->members == NULL || crowd->parser == NULL) return err_set(err, ERR_MEMORY, "out of memory");
+    if (options->tls) crowd->connections.tls = tls_client_context();
+    if (crowd->members == NULL || crowd->parser == NULL || (options->tls && crowd->connections.tls == NULL))
+        return err_set(err, ERR_MEMORY, "out of memory");
     for (uint32_t i = 0; i < crowd->count; i++)
-        crowd->members[i] = (struct member){.connection.fd = -1, .index = i};
+        crowd->members[i] =
+            (struct member){.connection = {.fd = -1, .framing = framing_of(options, i)}, .index = i};
     for (size_t i = 0; i < options->server_count; i++) {
         struct place place;
         if (place_parse(&place, options->servers[i], err) != 0 || keep_place(crowd, &place, err) < 0)

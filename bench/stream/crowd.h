@@ -39,6 +39,8 @@ struct crowd {
     const struct dialect *dialect;
     struct member *members;
     uint32_t count, stuck;      // of them, the last `stuck` will not read
+    uint32_t posters;           // The first members publish over HTTP and do not subscribe.
+    const char *header;         // as options->header
     uint32_t rooms;             // as options->rooms
     bool publishes;             // somebody will
     uint32_t started, in, gone; // members that have left WAITING; that are IN; that are GONE

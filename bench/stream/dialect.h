@@ -38,17 +38,21 @@ struct sighting {
 struct greeter {
     uint32_t index;         // of the client
     bool publishes;         // it may have to
+    bool events;            // It subscribes to Server-Sent Events.
     struct str credentials; // "username":...,"secret":... as JSON members
+    const char *header;     // an HTTP header with credentials, for dialect_post
     char room[16];          // where it hears and speaks; without --rooms DIALECT_CHANNEL
 };
 
 struct dialect {
     const char *name;
-    char last;                   // byte of a delivery
-    bool rooms;                  // it goes by greeter->room
-    bool acknowledged;           // Publications have a DIALECT_KEY, and publishers await SIGHT_STORED.
-    const char *pong;            // NULL: there are no pings
-    const char *after;           // what ends a publication
+    char last;         // byte of a delivery
+    bool rooms;        // it goes by greeter->room
+    bool acknowledged; // Publishers await SIGHT_STORED. Publications may have a DIALECT_KEY.
+    bool events;       // Clients that do not publish receive Server-Sent Events instead of a WebSocket.
+    bool posts;        // Publishers send HTTP requests instead of opening a WebSocket, and do not subscribe.
+    const char *pong;  // NULL: there are no pings
+    const char *after; // what ends a publication
     const char *path, *protocol; // of a WebSocket that all of it goes through; NULL: it does not
 
     // What a client says first. -1: memory is out.
@@ -70,6 +74,8 @@ extern const struct dialect dialect_redis;   // publish and subscribe in RESP3
 extern const struct dialect dialect_mqtt;    // MQTT 3.1.1, QoS 0
 // The same over WebSockets.
 extern const struct dialect dialect_seed004_web, dialect_nats_web, dialect_mqtt_web;
+// WebSocket publishers with SSE subscribers, and HTTP publishers with WebSocket subscribers.
+extern const struct dialect dialect_sse, dialect_post;
 // Stored rooms, in heraldd and in NATS JetStream.
 extern const struct dialect dialect_stored, dialect_jetstream;
 

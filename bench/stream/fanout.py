@@ -1,178 +1,121 @@
-"""scripts/bench fanout: compares message delivery in Herald, a minimal baseline, NATS, Redis and Mosquitto.
+"""scripts/bench fanout: compares message delivery in Herald, Bun (uWebSockets), NATS, Redis and a minimal baseline.
 
-    its servers ──► processor 0        the load program ──► processor 1        ──► results.json
-    results.json ──► tables.py: the page;  plot.py: the picture"""
+    the servers of one case, up for all of its rounds ──► core 0        the load generator ──► core 1
+    results.json ──► tables.py: the page and the targets;  plot.py: the chart"""
 
 import contextlib
-import pathlib
-import selectors
-import subprocess
-import tempfile
-import threading
-import time
+import dataclasses
+import json
 
 from shared import peers
 from shared.campaign import LONGEST, Campaign, bound, go, processor
-from shared.common import ARGON2ID, BUILD, HERALD, LIMIT, ROOT, Failed, hash_bare, run_load
-from shared.herald_api import turn_history_off
+from shared.case_servers import CaseServers
+from shared.common import BUILD, HERALD, LIMIT, ROOT, Failed, run_load
+from shared.herald_api import publisher_headers, turn_history_off
 from shared.limits import limit
-from shared.servers import heraldds, register, seat, say_line
-from stream import cases
+from shared.servers import heraldds, seat
 from stream import plot
 from stream import tables
-from stream.cases import CASES, CURSORS, DIALECTS, DISTURBED_BY, ROOMS
+from stream.cases import BUN, CASES, SSE, SYSTEMS
 
-LOGINS_PER_SECOND = 20
+from herald_harness import make_certificate  # shared.servers has put the tests on the path.
 
-
-# --- systems ------------------------------------------------------------------------------------------------
-
-def heraldd_words(case):
-    words = [] if not case.pinned else ["--shards", 1, "--hash-threads", 1]
-    words += ["--http", "127.0.0.1:0"] if case.web or case.rooms else []
-    return [*words, "--connections-per-address", 0, *case.heraldd]
+SECONDS = 1.0
 
 
-def started(system, case, folder):
-    """Context manager: the system's servers, each with address and pid."""
-    prefix = processor(0) if case.pinned else []
-    if system == HERALD:
-        return heraldds(case.servers, folder, heraldd_words(case), prefix, may_lap=case.kind == "stuck")
-    if system == LIMIT:
-        return limit([*prefix, f"{BUILD}/bench/limit"])
-    return peers.peers((peers.WEB if case.web else peers.KINDS)[system], case.servers, folder, prefix)
+@dataclasses.dataclass
+class Deployment:
+    """The running servers of one system, and the options that the load generator needs for them."""
 
+    addresses: list
+    pids: list
+    words: tuple = ()
 
-# --- accounts and logins ------------------------------------------------------------------------------------
-
-class Logins(threading.Thread):
-    """LOGIN with a secret so many times a second, each on a connection of its own, until stop()."""
-
-    def __init__(self, address, accounts):
-        super().__init__(daemon=True)
-        self.address, self.accounts = address, accounts
-        self.sent = self.succeeded = 0
-        self.over = False
-        self.begun = time.monotonic()
-
-    def run(self):
-        with selectors.DefaultSelector() as waiting:
-            while not self.over:
-                due = self.begun + self.sent / LOGINS_PER_SECOND
-                if time.monotonic() >= due:
-                    name, secret = self.accounts[self.sent % len(self.accounts)]
-                    waiting.register(say_line(self.address, "LOGIN", name, secret), selectors.EVENT_READ)
-                    self.sent += 1
-                for key, _ in waiting.select(max(0.0, due - time.monotonic())):
-                    waiting.unregister(key.fileobj)
-                    self.succeeded += b"LOGIN_SUCCESS" in key.fileobj.recv(4096)
-                    key.fileobj.close()
-            for key in list(waiting.get_map().values()):
-                key.fileobj.close()
-
-    def stop(self):
-        seconds = time.monotonic() - self.begun
-        self.over = True
-        self.join()
-        if self.succeeded < (seconds * 0.8 - 1) * LOGINS_PER_SECOND:  # the last second's may be on their way
-            raise Failed(f"only {self.succeeded} of {self.sent} logins succeeded in {seconds:.1f} s")
-        return {"sent": self.sent, "succeeded": self.succeeded}
-
-
-@contextlib.contextmanager
-def hashes():
-    """What Logins make Herald hash, in a process of its own beside the bare limit."""
-    words = [f"{BUILD}/bench/bench_hash", str(LOGINS_PER_SECOND * int(LONGEST)), str(LOGINS_PER_SECOND)]
-    with subprocess.Popen(words, cwd=ROOT, stdout=subprocess.DEVNULL, process_group=0) as process:
-        try:
-            yield
-        finally:
-            process.kill()
-
-
-# --- one run ------------------------------------------------------------------------------------------------
 
 def http_of(server):
     return ":".join(server.wait_for(r'HTTP" address=([\d.]+):(\d+)').groups())
 
 
-def load_command(system, case, variant, servers, folder, arguments):
-    quick = arguments.quick and case.kind != "stuck"  # to be lapped takes its time
-    words = case.words(variant, arguments.seconds or (1 if quick else case.seconds))
-    addresses = [server.address for server in servers]
-    if case.web and system == HERALD:
-        addresses = [http_of(servers[0])]
-    dialect = CURSORS if variant == CURSORS else DIALECTS[system] + ("-web" if case.web else "")
-    if case.rooms and system == HERALD:
-        dialect = ROOMS
-        servers[0].http = http_of(servers[0])
-        words += ["--login", seat(f"{BUILD}/herald", servers[0], servers[0].http, case.readers, case.rooms, folder)]
-        turn_history_off(servers[0])  # NATS without JetStream stores nothing either.
-    command = [*(processor(1) if case.pinned else []), f"{BUILD}/bench/load",
-               "--dialect", dialect, "--servers", ",".join(addresses),
-               "--pid", ",".join(str(server.pid) for server in servers), *words, "--json"]
-    if case.kind == "hashing":
-        (folder / "logins").write_text("".join(f"{name} {secret}\n" for name, secret in register(servers[0])))
-        command += ["--login", folder / "logins"]
-    return [str(word) for word in command]
+@contextlib.contextmanager
+def herald(case, folder, prefix):
+    options = ["--connections-per-address", 0, "--http", "127.0.0.1:0"]
+    options += ["--shards", 1, "--hash-threads", 1] if case.pinned else []
+    if case.tls:
+        certificate, key = make_certificate(folder)
+        options += ["--tls", "file", "--tls-certificate", certificate, "--tls-key", key]
+    with heraldds(case.servers, folder, options, prefix, may_lap=case.kind == "stuck") as servers:
+        first, words = servers[0], ()
+        first.http = http_of(first)
+        if case.rooms:
+            words = "--login", seat(f"{BUILD}/herald", first, first.http, case.readers, case.rooms, folder)
+            turn_history_off(first)  # NATS without JetStream stores nothing either.
+        if case.credential:
+            words = "--header", publisher_headers(first, host="bench")[case.credential]
+        yield Deployment([first.http] if case.web else [one.address for one in servers], [one.pid for one in servers], words)
+
+
+def bun(certificate=None, key=None):
+    """Returns the peer that runs bun_server.js, with TLS if the paths of a certificate and a key are given."""
+    def config(site):
+        return [json.dumps({"port": site.port, **({"cert": str(certificate), "key": str(key)} if certificate else {})})]
+    return peers.Kind(BUN, BUN, "seed004-web", config, (str(ROOT / "bench" / "stream" / "bun_server.js"),))
+
+
+@contextlib.contextmanager
+def peer(system, case, folder, prefix):
+    if system == LIMIT:
+        started = limit([*prefix, f"{BUILD}/bench/limit"])
+    elif system == BUN:
+        started = peers.peers(bun(*make_certificate(folder)) if case.tls else bun(), 1, folder, prefix)
+    else:
+        started = peers.peers((peers.WEB if case.web else peers.KINDS)[system], case.servers, folder, prefix)
+    with started as servers:
+        words = ("--header", "Authorization: unchecked") if case.credential else ()
+        yield Deployment([one.address for one in servers], [one.pid for one in servers], words)
+
+
+def deploy(system, case, folder):
+    prefix = processor(0) if case.pinned else []
+    return herald(case, folder, prefix) if system in (HERALD, SSE) else peer(system, case, folder, prefix)
 
 
 def run_once(system, case, variant, arguments):
-    """Its report, with `failure` if it is not to be counted."""
-    if system == ARGON2ID:
-        return hash_bare(case.readers // 2)
-    (ROOT / BUILD).mkdir(exist_ok=True)
+    """Returns the load generator's report, with `failure` if the run does not count."""
     try:
-        with tempfile.TemporaryDirectory(dir=ROOT / BUILD, prefix="run-") as name, bound(case.pinned), \
-                contextlib.ExitStack() as stack:
-            folder = pathlib.Path(name)
-            servers = stack.enter_context(started(system, case, folder))
-            command = load_command(system, case, variant, servers, folder, arguments)
-            logins = None
-            if case.kind == "logins" and system == LIMIT:
-                stack.enter_context(hashes() if variant == DISTURBED_BY else contextlib.nullcontext())
-            elif case.kind == "logins":
-                accounts = register(servers[0])  # in both variants, so that they differ in the logins alone
-                if variant == DISTURBED_BY:
-                    logins = Logins(servers[0].address, accounts)
-                    logins.start()
-            report, failure = run_load(command, LONGEST)
-            if logins:
-                report["logins"] = logins.stop()
+        with bound(case.pinned):
+            servers = arguments.servers.get(case, (system, variant), lambda folder: deploy(system, case, folder))
+            seconds = SECONDS if case.kind == "idle" else arguments.seconds or SECONDS
+            command = [*(processor(1) if case.pinned else []), f"{BUILD}/bench/load", "--json",
+                       "--dialect", case.dialect(system, variant), "--servers", ",".join(servers.addresses),
+                       "--pid", ",".join(map(str, servers.pids)), *case.words(variant, seconds), *servers.words]
+            report, failure = run_load([str(word) for word in command], LONGEST)
     except (Failed, peers.Unavailable, OSError) as error:
         return {"failure": str(error)}
     if failure:
-        report["failure"] = failure
-    if case.kind == "stuck" and system == HERALD:
-        report["lapped"] = int(servers[0].wait_for(r"lapped=(\d+)").group(1))
-    if case.kind == "hashing" and not failure:
-        report["per_cpu_second"] = case.readers / report["server_cpu_seconds"]
+        return report | {"failure": failure}
+    if case.kind == "idle":
+        report["server_rss_per_connection"] = (report["server_rss"] - report["server_rss_before"]) / case.readers
     return report
 
 
-# --- the mode -----------------------------------------------------------------------------------------------
-
 def brief(result):
-    """A line about a run, while it goes on."""
-    parts = []
-    for name, form in [("server_cpu_per_million", "{:.4f} CPU s/M"), ("seconds", "{:.3f} s"),
-                       ("server_rss_per_connection", "{:.0f} B per connection"), ("per_cpu_second", "{:.1f} per CPU s")]:
-        if name in result and not (name == "seconds" and "server_cpu_per_million" in result):
-            parts.append(form.format(result[name]))
-    if "deliveries_per_second" in result:
-        parts.append(f"{result['deliveries_per_second'] / 1e6:.2f} M/s")
-    if "latency" in result:
-        parts.append("p50 {p50:.3f} p99 {p99:.3f} ms".format(**result["latency"]))
-    if "own_cpu_share" in result:
-        parts.append(f"generator {result['own_cpu_share']:.2f}")
-    return ", ".join(parts)
+    """Returns the progress line for a run."""
+    if "server_rss_per_connection" in result:
+        return "{server_rss_per_connection:,.0f} B per connection".format(**result)
+    return ("{server_cpu_per_million:.3f} us CPU, {deliveries_per_second:,.0f}/s, {bytes_per_delivery:.0f} B, "
+            "p99 {latency[p99]:.2f} ms, generator {own_cpu_share:.2f}").format(**result)
+
+
+@contextlib.contextmanager
+def during(arguments):
+    with contextlib.closing(CaseServers(ROOT / BUILD)) as arguments.servers:
+        yield {}
 
 
 CAMPAIGN = Campaign(
-    name="fanout", about=__doc__.splitlines()[0], cases=CASES, kinds=peers.KINDS, systems=tuple(DIALECTS),
-    quick_systems=cases.FAST, programs=("heraldd", "herald", "bench/load", "bench/limit", "bench/bench_hash"),
-    run_once=run_once, brief=brief, page=tables.page, picture=lambda results: plot.picture(tables.Figures(results)),
-    targets=lambda results: tables.targets(tables.Figures(results)))
+    name="fanout", about=__doc__.splitlines()[0], cases=CASES, kinds={BUN: bun(), **peers.KINDS}, systems=SYSTEMS,
+    quick_systems=SYSTEMS, programs=("heraldd", "herald", "bench/load", "bench/limit"), run_once=run_once, brief=brief,
+    page=tables.page, picture=plot.picture, targets=tables.targets, during=during, rounds=7, seconds=SECONDS, paired=True)
 
 
 def main(words):

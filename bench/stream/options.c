@@ -16,7 +16,11 @@ static const char help[] =
     "  --servers LIST     servers to connect to; a client follows up to 5 redirects\n"
     "  --dialect NAME     protocol: seed004 (heraldd), cursors (heraldd with resume cursors), rooms\n"
     "                     (heraldd with rooms), nats, redis, mqtt, or bare (bench/limit) (seed004);\n"
-    "                     with stored (heraldd) and jetstream, publishers await acknowledgements\n"
+    "                     with stored (heraldd) and jetstream, publishers await acknowledgements;\n"
+    "                     seed004-web, nats-web and mqtt-web use WebSocket; sse publishes over WebSocket\n"
+    "                     to SSE subscribers; post publishes over HTTP to WebSocket subscribers\n"
+    "  --tls              use TLS 1.3 with AES-128-GCM; the certificate is not verified\n"
+    "  --header TEXT      for post: the header with the credentials, such as 'Cookie: NAME=VALUE'\n"
     "  --clients N        number of connections; each subscribes to all messages (100)\n"
     "  --publishers P     number of clients that also publish (1)\n"
     "  --rooms R          client i publishes and subscribes only in room i % R; the rooms are the\n"
@@ -58,6 +62,7 @@ enum {
     DEADLINE,
     PIDS,
     LOGIN,
+    HEADER,
     HELP
 };
 
@@ -92,12 +97,13 @@ static int take(struct options *options, int option, const char *name, char *val
                    ? 0
                    : argument_wrong(err, name,
                                     "seed004, cursors, rooms, stored, nats, jetstream, redis, mqtt, bare; "
-                                    "seed004-web, nats-web, mqtt-web");
+                                    "seed004-web, nats-web, mqtt-web, sse, post");
     case SECONDS: return argument_number(name, value, &options->seconds, err);
     case WARMUP: return argument_number(name, value, &options->warmup, err);
     case DEADLINE: return argument_number(name, value, &options->deadline, err);
     case PIDS: return argument_pids(name, value, &options->gauge, err);
     case LOGIN: options->login = value; return 0;
+    case HEADER: options->header = value; return 0;
     case HELP: fputs(help, stdout); return 1;
     default: return 0; // a flag that getopt has set
     }
@@ -111,13 +117,26 @@ static void choose_defaults(struct options *options) {
 
 static int check_rooms(const struct options *options, struct err *err) {
     if (options->rooms == 0)
-        return options->dialect == &dialect_rooms || options->dialect->acknowledged
+        return options->dialect == &dialect_rooms ||
+                       (options->dialect->acknowledged && options->dialect->rooms)
                    ? argument_wrong(err, "rooms", "given for this dialect")
                    : 0;
     if (!options->dialect->rooms)
         return argument_wrong(err, "dialect", "rooms or nats (or stored or jetstream), with --rooms");
     if (options->clients % options->rooms != 0) return argument_wrong(err, "rooms", "a divisor of --clients");
     return options->stuck > 0 ? argument_wrong(err, "stuck", "0, with --rooms") : 0;
+}
+
+static int check(const struct options *options, struct err *err) {
+    if (options->server_count == 0) return err_set(err, ERR_INVALID, "--servers HOST:PORT is required");
+    if (options->stuck >= options->clients) return argument_wrong(err, "stuck", "less than --clients");
+    if (options->publishers > options->clients - options->stuck)
+        return argument_wrong(err, "publishers", "at most the number of reading clients");
+    if (options->dialect->posts && options->publishers == options->clients - options->stuck)
+        return argument_wrong(err, "publishers", "less than --clients, so that a subscriber remains");
+    if (options->dialect->posts && options->header == NULL)
+        return argument_wrong(err, "header", "given for this dialect");
+    return check_rooms(options, err);
 }
 
 int options_parse(struct options *options, int argc, char **argv, struct err *err) {
@@ -130,7 +149,7 @@ int options_parse(struct options *options, int argc, char **argv, struct err *er
                                 .warmup = 1,
                                 .deadline = 10,
                                 .login = LOGIN_ANONYMOUS};
-    int mode = MODE_LOAD, json = 0, progress = 0, at = 0, result = 0;
+    int mode = MODE_LOAD, json = 0, progress = 0, tls = 0, at = 0, result = 0;
     const struct option table[] = {{"servers", required_argument, NULL, SERVERS},
                                    {"dialect", required_argument, NULL, DIALECT},
                                    {"clients", required_argument, NULL, CLIENTS},
@@ -148,6 +167,8 @@ int options_parse(struct options *options, int argc, char **argv, struct err *er
                                    {"deadline", required_argument, NULL, DEADLINE},
                                    {"pid", required_argument, NULL, PIDS},
                                    {"login", required_argument, NULL, LOGIN},
+                                   {"header", required_argument, NULL, HEADER},
+                                   {"tls", no_argument, &tls, 1},
                                    {"help", no_argument, NULL, HELP},
                                    {"idle", no_argument, &mode, MODE_IDLE},
                                    {"storm", no_argument, &mode, MODE_STORM},
@@ -165,10 +186,7 @@ int options_parse(struct options *options, int argc, char **argv, struct err *er
     choose_defaults(options);
     options->json = json != 0;
     options->progress = progress != 0;
+    options->tls = tls != 0;
     if (optind < argc) return err_set(err, ERR_INVALID, "unexpected argument %s; see --help", argv[optind]);
-    if (options->server_count == 0) return err_set(err, ERR_INVALID, "--servers HOST:PORT is required");
-    if (options->stuck >= options->clients) return argument_wrong(err, "stuck", "less than --clients");
-    if (options->publishers > options->clients - options->stuck)
-        return argument_wrong(err, "publishers", "at most the number of reading clients");
-    return check_rooms(options, err);
+    return check(options, err);
 }

@@ -32,7 +32,8 @@ struct options {
     double deadline;    // how long the last deliveries, a login or a redirected client may take
     struct gauge gauge; // --pid
     const char *login;  // "anonymous", or a file of "NAME SECRET" lines, taken in turn
-    bool json, progress;
+    const char *header; // an HTTP header with credentials, for the dialect post
+    bool json, progress, tls;
 };
 
 // 0: go on. 1: --help was printed. -1: err says what is wrong.

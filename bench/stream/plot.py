@@ -1,37 +1,19 @@
-"""The picture of scripts/bench fanout: CPU per million deliveries."""
+"""The chart of scripts/bench fanout: server CPU time per delivery."""
 
 from shared import chart
-from shared.common import HERALD, LIMIT
-from stream.cases import ALL, CASES, MOSQUITTO, NATS, REDIS
-from stream.tables import CPU, NAMES
+from shared.common import HERALD
+from stream.cases import BUN, NATS, REDIS, SSE, TCP_CASES, TLS_CASES, WEB_CASES
+from stream.tables import CPU, NAMES, Figures
 
-COLOURS = {HERALD: "#0b6e4f", LIMIT: "#8a8f98", NATS: "#2563b8", REDIS: "#c0392b", MOSQUITTO: "#8e5bb5"}
-
-
-def label(case):
-    """What distinguishes a case, in few words."""
-    words = f"{case.readers:,} subscribers, {case.publishers} publisher{'s' if case.publishers > 1 else ''}"
-    if case.rooms:
-        words = f"{case.rooms:,} rooms of ten, window {case.window // case.rooms} in each"
-    elif case.rate:
-        words = f"{case.readers:,} subscribers, {case.rate:,}/s"
-    elif case.window != 256:
-        words += f", window {case.window}"
-    if case.wire:
-        words += f", {case.wire:,} B on the wire"
-    if case.size != 300:
-        words += f", {case.size:,} B"
-    if case.servers > 1:
-        words += f", {case.servers} servers"
-    return words + ("" if case.pinned else ", unpinned")
+COLOURS = {HERALD: "#0b6e4f", SSE: "#6cc3a0", BUN: "#e08a1e", NATS: "#2563b8", REDIS: "#c0392b"}
 
 
-def picture(figures):
-    rows = []
-    for case in CASES:
-        values = {system: figures.median(case.name, system, CPU) for system in ALL}
-        values = {system: value for system, value in values.items() if value}
-        if len(values) > 1 and case.kind == "load":
-            rows.append((label(case), values))
-    return chart.draw("Server CPU seconds per million deliveries", rows,
-                      {system: (NAMES[system], COLOURS[system]) for system in ALL})
+def picture(results):
+    figures, rows = Figures(results), []
+    for transport, cases in (("WebSocket", WEB_CASES), ("TLS WebSocket", TLS_CASES), ("TCP", TCP_CASES)):
+        for case in cases:
+            values = {system: value for system in COLOURS if (value := figures.median(case.name, system, CPU))}
+            if values:
+                rows.append((f"{transport}, {case.readers:,} clients, window {case.window}", values))
+    return chart.draw("Server CPU time per delivery, µs", rows,
+                      {system: (NAMES[system], colour) for system, colour in COLOURS.items()})

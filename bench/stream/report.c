@@ -50,6 +50,8 @@ static void json_traffic(const struct options *options, const struct traffic_rep
     print_json_count("window", options->rate > 0 ? 0 : options->window);
     print_json_count("size", report->size);
     print_json_count("wire", report->wire);
+    print_json_number("bytes_per_delivery",
+                      print_ratio((double)report->measured_bytes, (double)report->measured));
     print_json_number("seconds", seconds);
     print_json_count("published", report->published);
     printf(",\"deliveries\":{\"expected\":%llu", (unsigned long long)report->expected);

@@ -25,7 +25,7 @@ struct publisher {
     struct member *member;
     struct buf frame;   // a publication, to be filled in
     size_t fields;      // where
-    size_t key;         // the offset of DIALECT_KEY, if the dialect is acknowledged
+    size_t key;         // the offset of DIALECT_KEY, or 0 if there is none
     uint32_t room, nth; // it is that one of the room's publishers: so the ledger knows it
     bool pending;       // its connection.out has grown
     uint32_t published;
@@ -44,8 +44,10 @@ struct traffic {
     uint32_t share, mask;     // of the window: one publisher's; its rings' size less one
     size_t size;              // of a Note
     size_t frame,
-        fields;        // length of the last delivery, and where its fields were: so are the next ones, mostly
-    uint64_t began_ns; // the run's zero
+        fields; // length of the last delivery, and where its fields were: so are the next ones, mostly
+    char
+        penultimate; // byte of the last delivery; an event that is one byte longer also has a newline at its end
+    uint64_t began_ns;   // the run's zero
     uint64_t measure_ns; // since then: latencies count from here
     uint64_t due;        // at a rate: how many are due or published
     uint32_t probing;    // the publisher that is asked about
@@ -99,6 +101,7 @@ static void hear_note(struct traffic *traffic, struct member *member, uint32_t r
 static const char *find_fields(struct traffic *traffic, const char *data, size_t left) {
     const struct dialect *dialect = traffic->options->dialect;
     if (traffic->frame > 0 && left >= traffic->frame && data[traffic->frame - 1] == dialect->last &&
+        data[traffic->frame - 2] == traffic->penultimate &&
         memcmp(data + traffic->fields, traffic->form.mark, NOTE_MARK_LEN) == 0)
         return data + traffic->fields;
     size_t frame = dialect->frame(data, left);
@@ -106,6 +109,7 @@ static const char *find_fields(struct traffic *traffic, const char *data, size_t
     const char *fields = memmem(data, frame, traffic->form.mark, NOTE_MARK_LEN);
     if (fields == NULL || (size_t)(data + frame - fields) < NOTE_FIELDS_LEN) return NULL;
     traffic->frame = frame;
+    traffic->penultimate = data[frame - 2];
     traffic->fields = (size_t)(fields - data);
     return fields;
 }
@@ -141,12 +145,12 @@ static void put_note(struct traffic *traffic, struct publisher *publisher, const
         return;
     }
     note_fill(out->data + at + publisher->fields, note);
-    if (traffic->options->dialect->acknowledged) {
+    if (publisher->key > 0) {
         size_t len = strlen(DIALECT_KEY);
         memcpy(out->data + at + publisher->key, out->data + at + publisher->fields + NOTE_FIELDS_LEN - len,
                len);
-        publisher->member->unacknowledged++;
     }
+    if (traffic->options->dialect->acknowledged) publisher->member->unacknowledged++;
     publisher->pending = true;
 }
 
@@ -220,7 +224,7 @@ static int probe(struct traffic *traffic, uint32_t index, struct err *err) {
     struct crowd *crowd = traffic->crowd;
     struct publisher *publisher = &traffic->publishers[index];
     uint64_t next_ns = 0, end_ns = gauge_now_ns() + (uint64_t)(traffic->options->deadline * 1e9);
-    uint32_t wanted = crowd->count / traffic->rooms; // who will be stuck still reads
+    uint32_t wanted = (crowd->count - crowd->posters) / traffic->rooms; // who will be stuck still reads
     traffic->probing = index;
     traffic->probed_count = 0;
     memset(traffic->probed, 0, crowd->count * sizeof *traffic->probed);
@@ -282,7 +286,7 @@ static void await_outstanding(struct traffic *traffic) {
 
 // Waits a moment for duplicates and other deliveries that must not arrive.
 static void linger(struct traffic *traffic) {
-    uint64_t end_ns = run_ns(traffic) + SECOND_NS / 4;
+    uint64_t end_ns = run_ns(traffic) + SECOND_NS / 10;
     while (!traffic->crowd->failed && run_ns(traffic) < end_ns)
         crowd_turn(traffic->crowd, traffic->began_ns + end_ns);
 }
@@ -295,10 +299,12 @@ static int measure(struct traffic *traffic, struct err *err) {
     publish_until(traffic, "warming up", traffic->measure_ns);
     if (gauge_read(&options->gauge, &report->from, err) != 0) return -1;
     uint64_t seen = traffic->ledger.seen, published = report->published;
+    uint64_t received = traffic->crowd->connections.received;
     publish_until(traffic, "measuring", traffic->measure_ns + (uint64_t)(options->seconds * 1e9));
     // Stored messages complete in large batches, so cutting off in the middle of one would distort the cost.
     if (options->dialect->acknowledged) await_outstanding(traffic);
     report->measured = traffic->ledger.seen - seen;
+    report->measured_bytes = traffic->crowd->connections.received - received;
     report->measured_published = report->published - published;
     if (gauge_read(&options->gauge, &report->to, err) != 0) return -1;
     if (!options->dialect->acknowledged) await_outstanding(traffic);
@@ -346,11 +352,10 @@ static int frame_notes(struct traffic *traffic, size_t size, struct err *err) {
             note_write(&traffic->form, size, frame, &publisher->fields) != 0 ||
             buf_append_text(frame, dialect->after) != 0)
             return err_set(err, ERR_MEMORY, "out of memory");
-        if (dialect->acknowledged)
-            publisher->key =
-                (size_t)((char *)memmem(frame->data, frame->len, DIALECT_KEY, strlen(DIALECT_KEY)) -
-                         frame->data);
-        if (dialect->path != NULL) publisher->fields += websocket_wrap(frame, 0);
+        const char *key = memmem(frame->data, frame->len, DIALECT_KEY, strlen(DIALECT_KEY));
+        publisher->key = key != NULL ? (size_t)(key - frame->data) : 0;
+        if (publisher->member->connection.framing == FRAMING_WEBSOCKET)
+            publisher->fields += websocket_wrap(frame, 0);
     }
     return 0;
 }
@@ -360,7 +365,7 @@ static int traffic_open(struct traffic *traffic, struct err *err) {
     struct crowd *crowd = traffic->crowd;
     note_form_init(&traffic->form, (uint32_t)gauge_now_ns() ^ (uint32_t)getpid());
     traffic->rooms = options->rooms > 0 ? options->rooms : 1;
-    traffic->audience = (crowd->count - crowd->stuck) / traffic->rooms;
+    traffic->audience = (crowd->count - crowd->stuck - crowd->posters) / traffic->rooms;
     traffic->share = options->window / options->publishers;
     if (traffic->share == 0) traffic->share = 1;
     for (traffic->mask = 1; traffic->mask < 4 * (traffic->share | 256); traffic->mask *= 2) {

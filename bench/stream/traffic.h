@@ -15,6 +15,7 @@ struct traffic_report {
     uint64_t wrong_room; // heard by who is not in the room that it was said to
     uint64_t measured;   // deliveries between `from` and `to`
     uint64_t measured_published;
+    uint64_t measured_bytes;  // as connections.received
     size_t size, wire;        // bytes of a Note, and of what delivers it
     struct reading before;    // before anyone connected (filled by the caller)
     struct reading from, to;  // the measured time

@@ -282,7 +282,7 @@ def results(values):
     """As measured, of {(case, variant, system): [(CPU seconds per million, disturbed), ...]}."""
     runs = [{"round": number, "case": case, "variant": variant, "system": system,
              "result": {"disturbed": disturbed, "server_cpu_per_million": cpu, "deliveries_per_second": 1e6 / cpu,
-                        "own_cpu_share": 0.5, "wire": 378, "server_rss": 1 << 20,
+                        "own_cpu_share": 0.5, "wire": 378, "server_rss": 1 << 20, "server_rss_per_connection": 600,
                         "latency": {"p50": cpu, "p99": 2 * cpu, "p999": 3 * cpu}}}
             for (case, variant, system), several in values.items()
             for number, (cpu, disturbed) in enumerate(several, 1)]
@@ -297,34 +297,35 @@ def test_medians_leave_out_what_was_disturbed_if_enough_remains():
     assert tables.Figures(results({key: many})).median(key[0], key[2], tables.CPU) == 50.0
 
 
-def test_a_target_is_met_or_not_by_the_better_of_the_peers():
-    page = {("sat-100-1-300", "", "herald"): [(0.05, False)], ("sat-100-1-300", "", "limit"): [(0.04, False)],
-            ("sat-100-1-300", "", "nats"): [(0.2, False)], ("sat-100-1-300", "", "redis"): [(0.08, False)]}
-    rows = {row[0]: row for row in tables.target_rows(tables.Figures(results(page)))}
-    assert rows["1 100 / 1: CPU, × best peer"][1:] == ["0.625", "≤ 0.5", "**not met**"]
-    assert rows["1 100 / 1: CPU, × baseline"][1:] == ["1.25", "≤ 1.5", "met"]
-    assert rows["1 1,000 / 1: CPU, × baseline"][3] == "not measured"
+def test_a_target_is_judged_by_the_median_of_the_ratios_within_each_round():
+    found = results({("web-100", "", "herald"): [(1.0, False), (2.0, False), (9.0, False)],
+                     ("web-100", "", "bun"): [(4.0, False), (1.0, False), (10.0, False)],
+                     ("web-100", "", "herald-sse"): [(1.0, False), (2.0, False), (9.0, False)]})
+    rows = {row[0]: row[1:] for row in tables.target_rows(tables.Figures(found))}
+    assert rows["WebSocket, 100 subscribers, window 256: CPU, × Bun"] == ["0.900", "≤ 0.5", "**not met**"]
+    assert rows["SSE, 100 subscribers, window 256: CPU, × Herald"] == ["1.00", "≤ 1.1", "met"]
+    assert rows["WebSocket, 1,000 subscribers, window 256: CPU, × Bun"][2] == "not measured"
+    assert "| 0.90 (0.25–2.00) |" in tables.page(found)
 
 
 def test_a_failed_run_is_told_and_not_counted():
-    found = results({("sat-100-1-300", "", "herald"): [(0.05, False), (0.07, False)]})
+    found = results({("tcp-100", "", "herald"): [(0.05, False), (0.07, False)]})
     found["runs"][1]["result"]["failure"] = "lost"
     assert "0.050 · 20.0‡" in tables.page(found)
 
 
 def test_the_page_and_its_picture_can_be_made_of_all_cases():
-    values = {(case.name, variant, system): [(0.1, False)] * 5
-              for case in cases.CASES for variant in case.variants for system in case.systems}
-    page = tables.page(results(values))
-    assert "not measured" not in [row[3] for row in tables.target_rows(tables.Figures(results(values)))][:19]
-    picture = plot.picture(tables.Figures(results(values)))
-    assert page.count("\n## ") >= 8 and picture.count("<circle") > 100
+    found = results({(case.name, variant, system): [(0.1, False)] * 5
+                     for case in cases.CASES for variant in case.variants for system in case.systems})
+    assert "not measured" not in [row[3] for row in tables.target_rows(tables.Figures(found))]
+    assert tables.page(found).count("\n## ") == 10
+    assert plot.picture(found).count("<title>") == 4 * 3 + 4 * 2 + 4 * 3
 
 
 def test_every_round_has_every_run_once_and_the_order_rotates():
-    chosen = [cases.BY_NAME["sat-100-1-300"], cases.BY_NAME["stuck"]]
-    runs = list(campaign.plan(chosen, list(cases.DIALECTS), 2))
-    first = [system for number, case, _, system in runs if number == 1 and case.name == "sat-100-1-300"]
-    second = [system for number, case, _, system in runs if number == 2 and case.name == "sat-100-1-300"]
-    assert first != second and sorted(first) == sorted(second) == sorted(cases.DIALECTS)
-    assert sum(case.name == "stuck" for _, case, _, _ in runs) == 2 * 2 * 2
+    chosen = [cases.BY_NAME["tcp-100"], cases.BY_NAME["stuck"]]
+    runs = list(campaign.plan(chosen, cases.SYSTEMS, 2))
+    first = [system for number, case, _, system in runs if number == 1 and case.name == "tcp-100"]
+    second = [system for number, case, _, system in runs if number == 2 and case.name == "tcp-100"]
+    assert first != second and sorted(first) == sorted(second) == sorted(cases.TCP)
+    assert [number for number, case, _, _ in runs if case.name == "stuck"] == [1] * 3 * 2  # It runs in one round only.
