@@ -15,7 +15,7 @@ from collections.abc import Iterator
 from typing import Any
 
 from cluster.members import PATIENCE, PORT, Members
-from cluster.replicas_page import page, picture, targets
+from cluster.replicas_page import page, targets
 from identity.identity import disk_of, herald, inquire, seconds
 from shared import peers
 from shared.campaign import Campaign, bound, go, processor
@@ -146,7 +146,7 @@ CAMPAIGN = Campaign(
     name="replicas", about=(__doc__ or "").splitlines()[0], cases=CASES,
     kinds={name: kind for name, (kind, _) in peers.REPLICATED.items()}, systems=SYSTEMS, quick_systems=SYSTEMS,
     programs=("heraldd", "herald", "bench/inquire"), run_once=run_once, brief=brief,
-    page=lambda results: page(results, CASES), picture=lambda results: picture(results, CASES), targets=targets,
+    page=lambda results: page(results, CASES), targets=targets,
     more_options=more_options, during=disk_of)
 
 

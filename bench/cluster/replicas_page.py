@@ -1,10 +1,9 @@
-"""The page and the picture of scripts/bench replicas."""
+"""The page of scripts/bench replicas."""
 
 from collections.abc import Iterator
 from typing import Any
 
-from identity.identity_page import COLOURS, CPU, MIB, P50, P99, RATE, RSS, as_many, disk
-from shared import chart
+from identity.identity_page import CPU, MIB, P50, P99, RATE, RSS, as_many, disk
 from shared.common import HERALD, QUIET
 from shared.figures import NONE, Figures, cell, configuration, judged, section, setting, table, times, verdicts
 from shared.peers import REPLICATED, Site
@@ -26,8 +25,6 @@ Herald serves `POST /v1/identities`, etcd serves `Put`, and Redis serves `SET` f
 
 \\* Other processes used more than {quiet:g} cores, or the latency between the cores was high. † The load generator was
 saturated and may have limited the rate. ‡ Failed runs are excluded.
-
-![Server CPU time per request](replicas.svg)
 """
 
 
@@ -52,17 +49,6 @@ def target_rows(figures: Figures) -> Iterator[list[str]]:
 
 def targets(results: dict[str, Any]) -> str:
     return "\n".join(verdicts(target_rows(Figures(results))))
-
-
-def picture(results: dict[str, Any], cases: list[Any]) -> str:
-    figures, rows = Figures(results), []
-    for case in cases:
-        values = {system: value for system in NAMES if (value := figures.median(case.name, system, CPU))}
-        if len(values) > 1:
-            rows.append((case.title, values))
-    colours = COLOURS | {ALONE: "#7fb8a4"}
-    return str(chart.draw("Server CPU time per request, µs", rows,
-                          {system: (name, colours[system]) for system, name in NAMES.items()}))
 
 
 def page(results: dict[str, Any], cases: list[Any]) -> str:

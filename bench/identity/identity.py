@@ -328,7 +328,7 @@ CAMPAIGN = Campaign(
     quick_systems=LOOKED_UP,
     programs=("heraldd", "herald", "bench/inquire", "bench/bench_hash", "bench/limit_lookup"), run_once=run_once,
     brief=brief, page=lambda results: identity_page.page(results, CASES),
-    picture=lambda results: identity_page.picture(results, CASES), targets=identity_page.targets,
+    targets=identity_page.targets,
     more_options=more_options, settle=settle, during=during)
 
 

@@ -1,13 +1,11 @@
-"""The page and the picture of scripts/bench identity."""
+"""The page of scripts/bench identity."""
 
-from shared import chart
 from shared.common import ARGON2ID, HERALD, LIMIT, PLAIN, QUIET
 from shared.figures import (NONE, Figures, cell, configuration, judged, number, quotient, section, setting, table, times,
                             verdicts)
 from shared.peers import ROLLS, Site
 
 NAMES = {HERALD: "Herald", LIMIT: "baseline", "redis": "Redis", "slapd": "OpenLDAP", "etcd": "etcd"}
-COLOURS = {HERALD: "#0b6e4f", LIMIT: "#8a8f98", "redis": "#c0392b", "slapd": "#8e5bb5", "etcd": "#2563b8"}
 PEERS = tuple(ROLLS)
 MANY = "many"
 RATE, CPU, RSS = ("per_second",), ("server_cpu_us",), ("server_rss",)
@@ -112,16 +110,6 @@ def targets(results):
 
 # --- the page -----------------------------------------------------------------------------------------------
 
-def picture(results, cases):
-    figures, rows = Figures(results), []
-    for case in cases:
-        values = {system: figures.median(case.name, system, CPU) for system in NAMES}
-        values = {system: value for system, value in values.items() if value}
-        if len(values) > 1:
-            rows.append((case.title, values))
-    return chart.draw("Server CPU time per request, µs", rows, {system: (NAMES[system], COLOURS[system]) for system in NAMES})
-
-
 OPENING = """\
 # Account operations compared with Redis, OpenLDAP and etcd
 
@@ -132,8 +120,6 @@ background disk work.
 
 \\* Other processes used more than {quiet:g} cores, or the latency between the cores was high. † The load generator was
 saturated and may have limited the rate. ‡ Failed runs are excluded.
-
-![Server CPU time per request](identity.svg)
 """
 LOOKUPS = """\
 Each request fetches one of {records:,} records by a random username. Herald serves `GET /v1/identities?login=`. Redis (`GET`) and

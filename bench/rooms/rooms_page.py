@@ -1,19 +1,17 @@
-"""The page, the chart and the targets of scripts/bench rooms."""
+"""The page and the targets of scripts/bench rooms."""
 
 import statistics
 from collections.abc import Iterator
 from typing import Any
 
-from identity.identity_page import COLOURS, MIB, P99, RATE, RSS, disk
+from identity.identity_page import MIB, P99, RATE, RSS, disk
 from rooms.room_cases import ALWAYS, CASES, DEFAULT, EARLIER, FLOODED, LARGE, SMALL, Case
-from shared import chart
 from shared.common import HERALD, PLAIN, QUIET
 from shared.figures import Figures, cell, judged, number, section, setting, table, times, verdicts
 
 CPU, MESSAGES = ("message_cpu_us",), ("published_per_second",)
 PAGE, UNREAD = ("page_ms",), ("unread_ms",)
-STORING = {HERALD: ("Herald", COLOURS[HERALD]), ALWAYS: ("JetStream, sync always", "#2563b8"),
-           DEFAULT: ("JetStream, default sync", "#8a8f98")}
+STORING = {HERALD: "Herald", ALWAYS: "JetStream, sync always", DEFAULT: "JetStream, default sync"}
 MEMORY_TARGET = 1.1
 
 OPENING = """\
@@ -26,8 +24,6 @@ load generator has the other core, and checks that every subscriber receives eve
 
 \\* Other processes used more than {quiet:g} cores. † The load generator was saturated and may have limited the rate.
 ‡ Failed runs are excluded.
-
-![Server CPU time per stored message](rooms.svg)
 """
 
 STORED = """\
@@ -79,7 +75,7 @@ def optional_table(head: list[str], rows: list[list[str]]) -> list[str]:
 
 def stored_table(figures: Figures) -> list[str]:
     return optional_table(
-        ["", *(name for name, _ in STORING.values()), "CPU, × sync always", "CPU, × default sync"],
+        ["", *STORING.values(), "CPU, × sync always", "CPU, × default sync"],
         [[case.title, *(cell(figures, case.name, system, CPU, MESSAGES) for system in STORING),
           times(cpu_ratio(figures, case, ALWAYS)), times(cpu_ratio(figures, case, DEFAULT))]
          for case in measured(figures, "stored")])
@@ -125,13 +121,6 @@ def target_rows(figures: Figures) -> Iterator[list[str]]:
 
 def targets(results: dict[str, Any]) -> str:
     return "\n".join(verdicts(target_rows(Figures(results))))
-
-
-def picture(results: dict[str, Any]) -> str:
-    figures = Figures(results)
-    rows = [(case.title, {system: value for system in STORING if (value := figures.median(case.name, system, CPU))})
-            for case in measured(figures, "stored")]
-    return str(chart.draw("Server CPU time per stored message, µs", [row for row in rows if row[1]], STORING))
 
 
 def page(results: dict[str, Any]) -> str:

@@ -154,7 +154,7 @@ CAMPAIGN = Campaign(
     name="rooms", about=(__doc__ or "").splitlines()[0], cases=CASES, kinds={ALWAYS: peers.JETSTREAM[ALWAYS]},
     systems=SYSTEMS, quick_systems=SYSTEMS, programs=("heraldd", "herald", "bench/load", "bench/inquire"),
     run_once=run_once, brief=brief,
-    page=rooms_page.page, picture=rooms_page.picture, targets=rooms_page.targets, more_options=more_options, settle=settle,
+    page=rooms_page.page, targets=rooms_page.targets, more_options=more_options, settle=settle,
     during=during, rounds=7, seconds=SECONDS, paired=True)
 
 

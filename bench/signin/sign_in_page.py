@@ -3,12 +3,11 @@
 import statistics
 from typing import Any
 
-from shared import chart
 from shared.common import HERALD, PLAIN, QUIET
 from shared.figures import NONE, Figures, cell, judged, number, section, setting, table, verdicts
 
 CPU, RSS, MIB = ("server_cpu_us",), ("server_rss",), 2**-20
-SYSTEMS = {HERALD: ("Herald", "#0b7a5a"), "glewlwyd": ("Glewlwyd", "#c2571a"), "slapd": ("OpenLDAP", "#5b6bb5")}
+NAMES = {HERALD: "Herald", "glewlwyd": "Glewlwyd", "slapd": "OpenLDAP"}
 OPENING = """\
 # Sign-in compared with Glewlwyd and OpenLDAP
 
@@ -18,8 +17,6 @@ covers all threads of the server, but not the kernel's background disk work.
 
 \\* Other processes used more than {quiet} cores. † The load generator was saturated and may have limited the rate. ‡ Failed
 runs are excluded.
-
-![Server CPU time per request](signin.svg)
 """
 COMPARISONS = {
     "tokens": ("glewlwyd", "Client credentials tokens", """\
@@ -39,12 +36,11 @@ caches."""
 
 def ratios(figures: Figures, case: str) -> list[float]:
     """Returns Herald's CPU time divided by its peer's, for each pair in which neither run failed."""
-    ours, theirs = (figures.runs.get((case, PLAIN, system), []) for system in (HERALD, COMPARISONS[case][0]))
-    return [a["server_cpu_us"] / b["server_cpu_us"] for a, b in zip(ours, theirs) if "failure" not in a | b]
+    return list(figures.pairs(case, CPU, (PLAIN, HERALD), (PLAIN, COMPARISONS[case][0])))
 
 
 def comparison(figures: Figures, case: str) -> list[str]:
-    rows = [[SYSTEMS[system][0], cell(figures, case, system, CPU), cell(figures, case, system, ("per_second",)),
+    rows = [[NAMES[system], cell(figures, case, system, CPU), cell(figures, case, system, ("per_second",)),
              cell(figures, case, system, ("latency", "p99")), cell(figures, case, system, RSS, scale=[MIB])]
             for system in (HERALD, COMPARISONS[case][0])]
     pairs = ratios(figures, case)
@@ -65,13 +61,6 @@ def page(results: dict[str, Any]) -> str:
         lines += section(title, comparison(figures, case), text.format(**results))
     lines += section("Idle memory", table(["", "RSS, MiB"], [["Herald", number(idle_mib(figures))]]), IDLE.format(**results))
     return "\n".join([*lines, *section("Hardware and configuration", setting(figures))])
-
-
-def picture(results: dict[str, Any]) -> str:
-    figures = Figures(results)
-    rows = [(title, {system: cpu for system in SYSTEMS if (cpu := figures.median(case, system, CPU))})
-            for case, (_, title, _) in COMPARISONS.items()]
-    return str(chart.draw("Server CPU time per request, µs", [row for row in rows if row[1]], SYSTEMS))
 
 
 def targets(results: dict[str, Any]) -> str:

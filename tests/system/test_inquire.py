@@ -351,13 +351,12 @@ def test_targets_compare_what_they_say():
     assert rows["3 1,000,000 accounts: time of a lookup, × that of 1,000"] == ["2.00", "≤ 1.3", "**not met**"]
 
 
-def test_the_page_and_its_picture_can_be_made_of_all_cases():
+def test_the_page_can_be_made_of_all_cases():
     found = results({(case.name, variant, system): (1000, 10)
                      for case in identity.CASES for variant in case.variants for system in case.systems})
     page = identity_page.page(found, identity.CASES)
     assert "not measured" not in identity_page.targets(found)
     assert page.count("\n## ") == 9 and page.count("| baseline |") == 3
-    assert identity_page.picture(found, identity.CASES).count("<circle") >= 16
 
 
 def test_so_can_that_of_several_servers():
@@ -365,7 +364,6 @@ def test_so_can_that_of_several_servers():
     page = replicas_page.page(found, replicas.CASES)
     targets = replicas_page.targets(found)
     assert "not measured" not in targets and page.count("\n## ") == 8 and targets.count("| 1.00 | ≥ 5 | **not met** |") == 1
-    assert replicas_page.picture(found, replicas.CASES).count("<circle") >= 20
 
 
 def test_what_is_a_full_measurement_and_what_is_a_part():
