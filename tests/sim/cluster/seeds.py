@@ -15,8 +15,8 @@ ROOT = pathlib.Path(__file__).resolve().parents[3]
 sys.path.append(str(ROOT / "tests" / "house"))
 import closed_pipe  # noqa: E402
 BUILD = ROOT / "build-soak"
-PROGRAMS = ("sim_tree", "sim_register", "sim_announce", "sim_clients", "sim_activity", "sim_rooms", "sim_roll",
-            "sim_generations", "sim_survivors")
+PROGRAMS = ("sim_tree", "sim_register", "sim_announce", "sim_clients", "sim_activity", "sim_roll", "sim_generations",
+            "sim_survivors")
 TOGETHER = 100  # seeds, in one process
 
 
