@@ -451,6 +451,7 @@ struct subscriber *subscriber_other(struct listeners *listeners, const struct su
     }
     listen->ask.since = str_of(listen->since);
     DL_APPEND(listeners->others, listen);
+    if (listeners->fresh == NULL) listeners->fresh = listen;
     atomic_fetch_add(listeners->count, 1);
     return listen;
 }
@@ -458,6 +459,7 @@ struct subscriber *subscriber_other(struct listeners *listeners, const struct su
 void subscriber_end(struct subscriber *listen) {
     if (listen == NULL) return;
     if (listen->since != NULL) {
+        if (listen->listeners->fresh == listen) listen->listeners->fresh = listen->next;
         DL_DELETE(listen->listeners->others, listen);
         atomic_fetch_sub(listen->listeners->count, 1);
     }
@@ -516,7 +518,10 @@ void listeners_tell(struct listeners *listeners) {
     if (listeners->others == NULL || !atomic_load(listeners->open)) return;
     listeners->told = head;
     listeners->told_lost = lost;
-    DL_FOREACH_SAFE(listeners->others, listen, next) {
+    // This runs in every iteration of the event loop, so it must not visit idle subscribers without a reason.
+    struct subscriber *first = news ? listeners->others : listeners->fresh;
+    listeners->fresh = NULL;
+    DL_FOREACH_SAFE(first, listen, next) {
         if (news || !listen->begun) listen->ask.more(listen->ask.context);
     }
 }
