@@ -35,7 +35,8 @@
  * @property {() => void} [missedRooms] Some room messages may be missing.
  * @property {(lost: {id: string, count?: number}[]) => void} [missed] Reports lost public messages, counted by server.
  * @property {(name: [string, number]) => void} [deleted] The message with this ID was deleted.
- * @property {() => void} [connected] Also called after each reconnect.
+ * @property {(session?: Me) => void} [connected] Also called after each reconnect. A browser that subscribes to rooms with its
+ *   session cookie gets the current state of that session.
  * @property {(why: Error) => void} [disconnected] The client keeps trying to reconnect.
  * @property {Listener["message"]} [heard] Alias of `message`.
  * @property {Listener["deleted"]} [gone] Alias of `deleted`.
@@ -525,11 +526,14 @@ export class Herald {
     };
     stop.addEventListener("abort", end);
     try {
+      /** @type {Me | undefined} */
+      let session;
       // A browser drops an expired cookie. The server would then see a guest, whose cursor passes over room messages.
       if (rooms && this.me && !this.#basic && !this.#tokenSource && this.#cookies.size === 0) {
-        const session = await this.#fetch("GET", "/v1/sessions/self", undefined, {}, line.signal);
-        if (!session.ok) throw await refusal(session);
-        if ((await session.json()).uuid !== this.me?.uuid) throw new Refused(401, { detail: "Another user has signed in." }, 0);
+        const check = await this.#fetch("GET", "/v1/sessions/self", undefined, {}, line.signal);
+        if (!check.ok) throw await refusal(check);
+        session = await check.json();
+        if (session?.uuid !== this.me?.uuid) throw new Refused(401, { detail: "Another user has signed in." }, 0);
       }
       const again = this.#names.heard.size + this.#names.room.size > 0;
       const query = queryOf({
@@ -549,7 +553,7 @@ export class Herald {
       const now = Date.parse(response.headers.get("date") || "");
       well();
       this.#connected = true;
-      on.connected?.();
+      on.connected?.(session);
       this.#goOn();
       for await (const { event, id, data: said } of received) {
         stop.throwIfAborted();

@@ -91,6 +91,7 @@ class ChatView {
       },
       seen: (key) => this.#notifier.withdraw(key),
       stale: () => this.#open?.available && this.#open.timeline.reload(),
+      resumed: () => this.#open?.members.retry(),
       accountChanged: () => {
         page.checkSession();
         this.#open?.members.load();

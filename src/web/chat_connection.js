@@ -145,8 +145,8 @@ export class SharedConnection {
       deleted: (name) => emit({ type: "deleted", key: name.join("/") }),
       missed: (lost) => emit({ type: "missedPublic", count: lost.reduce((sum, { count }) => sum + (count || 0), 0) }),
       disconnected: () => emit({ type: "disconnected" }),
-      connected: () => {
-        emit({ type: "connected", resumed });
+      connected: (session) => {
+        emit({ type: "connected", resumed, session });
         resumed = true;
       },
     });

@@ -66,6 +66,11 @@ export class MemberList {
     await this.loadPresence();
   }
 
+  // Loads the list again if the last attempt failed.
+  retry() {
+    if (this.#problem) this.load();
+  }
+
   // Presence is visible only within a room, so a direct conversation takes it from General.
   async loadPresence() {
     const { herald, general } = this.#state, { info, isDirect, uuid } = this.#room;

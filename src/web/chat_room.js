@@ -48,8 +48,6 @@ export class Room {
   hasActivity = false;
   /** @type {Set<number>} The IDs of the messages that are known to mention the user. */
   mentions = new Set();
-  // The history has been searched for mentions up to this ID.
-  mentionsCheckedTo = 0;
   #me;
 
   /** @param {string} key @param {Me | null} me */

@@ -21,6 +21,7 @@ const RETRY_MS = 2000;
  * @property {(key: string) => void} deleted
  * @property {(key: string) => void} seen Another tab shows this message to the user.
  * @property {() => void} stale Events were missed, so the loaded history must be read again.
+ * @property {() => void} resumed The subscription has reconnected and continues without a gap.
  * @property {() => void} accountChanged The user's name or memberships may have changed.
  * @property {(pending: PendingMessage) => void} refused
  */
@@ -51,6 +52,10 @@ export class ChatState {
   #deleted = new Set();
   /** @type {Set<Room>} The rooms whose read marker the server does not have yet. */
   #unsavedMarkers = new Set();
+  /** @type {Set<Room>} The rooms whose history has been searched for mentions. Later mentions arrive with the subscription. */
+  #searched = new Set();
+  // The user's groups and permissions in the last room list, for comparison with the next list.
+  #memberships = "";
   /** @type {ChatEvent[]} The events that arrived before the room list. */
   #early = [];
   // Stored messages up to this ID existed when the page was loaded.
@@ -120,6 +125,7 @@ export class ChatState {
   }
 
   async #loadRooms() {
+    const searched = this.#searched; // If a gap replaces the set meanwhile, this list is too old to count for the new set.
     /** @type {{rooms: RoomInfo[], general: boolean, direct: string}} */
     const { rooms, general, direct } = await this.herald.request("GET", "/v1/read");
     const listed = new Set(rooms.map((info) => this.#describe(info)));
@@ -127,10 +133,17 @@ export class ChatState {
     for (const room of this.rooms.values()) if (!listed.has(room) && (!room.isDirect || direct === "off")) room.info = null;
     [this.general, this.direct] = [general, direct];
     if (!this.loaded) this.#lastAtStart = Math.max(0, ...rooms.map(({ last }) => last));
+    const memberships = JSON.stringify(rooms.filter(({ group }) => group).map((info) => ({ ...info, read: 0, last: 0, unread: 0, members: 0 })));
+    if (this.loaded && memberships !== this.#memberships) this.#observer.accountChanged();
+    this.#memberships = memberships;
     this.loaded = true;
     for (const event of this.#early.splice(0)) this.#apply(event);
     this.#observer.changed();
-    for (const room of listed) await this.#findMentions(room);
+    for (const room of searched) if (!listed.has(room)) searched.delete(room);
+    for (const room of listed) {
+      if (!searched.has(room)) await this.#findMentions(room);
+      searched.add(room);
+    }
   }
 
   // Loads the description of a room that is not listed, such as a new direct conversation.
@@ -153,11 +166,9 @@ export class ChatState {
   // Searches the unread part of a room for mentions that arrived while the page was closed.
   /** @param {Room} room */
   async #findMentions(room) {
-    const from = Math.max(room.read, room.mentionsCheckedTo), last = room.info?.last ?? 0;
-    if (room.isDirect || !room.info?.unread || from >= last) return;
-    const { messages } = await this.request(`${room.query}&after=${from}&limit=${UNREAD_MAX}&q=${encodeURIComponent(`@${this.herald.me?.login}`)}`);
+    if (room.isDirect || !room.info?.unread || room.read >= room.info.last) return;
+    const { messages } = await this.request(`${room.query}&after=${room.read}&limit=${UNREAD_MAX}&q=${encodeURIComponent(`@${this.herald.me?.login}`)}`);
     for (const { message } of messages) if (this.mentionsMe(message)) room.mentions.add(message.id);
-    room.mentionsCheckedTo = last;
     this.#observer.changed();
   }
 
@@ -231,14 +242,25 @@ export class ChatState {
       case "disconnected": this.offline = true; break;
       case "missedRooms": this.#resynchronize(); break;
       case "missedPublic": this.publicGap = `${event.count || "Some"} public ${event.count === 1 ? "message was" : "messages were"} missed.`; break;
-      case "connected":
-      case "changed":
-        if (event.type === "connected") this.offline = false;
-        if (event.type === "connected" && !event.resumed) this.#resynchronize();
-        else this.refresh();
-        this.#observer.accountChanged();
+      case "connected": this.#connect(event); break;
+      case "changed": this.refresh();
     }
     this.#observer.changed();
+  }
+
+  // All browsers resume at once after a restart, so each sends only one request. The room list has the changes that a subscription
+  // does not replay: read markers and memberships.
+  /** @param {{resumed: boolean, session?: Me}} event */
+  #connect({ resumed, session }) {
+    const { me } = this.herald;
+    this.offline = false;
+    if (resumed) {
+      this.refresh();
+      this.#observer.resumed();
+    } else {
+      this.#resynchronize();
+    }
+    if (!resumed || session?.login !== me?.login || session?.admin !== me?.admin) this.#observer.accountChanged();
   }
 
   // Forgets the stored messages that arrived live, because their edits and deletions may have been missed.
@@ -246,8 +268,8 @@ export class ChatState {
     for (const room of this.rooms.values()) {
       room.recent = room.recent.filter(({ id }) => !id);
       room.mentions.clear();
-      room.mentionsCheckedTo = 0;
     }
+    this.#searched = new Set();
     this.outbox.forgetSent();
     this.refresh();
     this.#observer.stale();

@@ -38,7 +38,7 @@ type ChatEvent =
   | { type: "changed" | "missedRooms" | "disconnected" }
   | { type: "missedPublic"; count: number }
   // `resumed` is false for a new subscription, before which events may have been missed.
-  | { type: "connected"; resumed: boolean }
+  | { type: "connected"; resumed: boolean; session?: Me }
   // The recent messages that the server does not store, for a tab that has just opened.
   | { type: "backlog"; messages: WireMessage[] }
   // Another tab shows this message to the user, so it needs no notification.

@@ -27,6 +27,16 @@ LOSE_ONE_RESPONSE = """
         return response;
     };"""
 
+# Lists the requests that get a response from now on, without their cursors.
+RECORD_REQUESTS = """
+    const real = fetch;
+    window.requests = [];
+    window.fetch = async (address, how) => {
+        const response = await real(address, how);
+        requests.push(`${how.method} ${address.replace(/^.*\\/v1|since=[^&]*&/g, "")}`);
+        return response;
+    };"""
+
 
 @pytest.fixture(scope="module")
 def browsers():
@@ -267,6 +277,34 @@ def test_a_retried_message_appears_once_and_unsent_messages_survive_a_kill_and_a
     assert ann.draft() == "cancelled"
     assert team.history("ann", "7b") == [("bob", "connected"), ("ann", "once")]
     assert team.history("ann", "10a") == [("ann", "while away")]
+
+
+def test_a_reconnect_sends_three_requests_and_still_shows_what_changed(team, browse):
+    team.post("bob", "10a", "before the page, @ann")
+    ann = browse(team).visit("ann", "7b")
+    ann.reads("Offline")
+    ann.counts(_10a=1)
+    ann.click("[aria-label='Close members']")  # An open list polls for presence.
+    ann.hide()
+    team.server.kill()
+    ann.reads("Reconnecting…")
+    ann.run(RECORD_REQUESTS)
+    team.restart()
+    team.post("bob", "10a", "missed, @ann")
+    ann.counts(_10a=2)
+    ann.wait("requests.includes('GET /read')")
+    team.post("bob", "7b", "live")
+    ann.receives("live")
+    # bench/rooms/reconnect.py sends the same requests.
+    assert ann.run("return requests") == ["GET /sessions/self", "GET /activities?rooms=all", "GET /read"]
+
+    team.server.kill()
+    ann.reads("Reconnecting…")
+    ann.run("window.online = fetch; window.fetch = () => Promise.reject(new TypeError('offline'))")
+    team.restart()
+    team.ask("PUT", f"/v1/groups/{team.groups['7b']}/members/{team['ann'].uuid}", {"moderator": True})
+    ann.run("window.fetch = online")
+    ann.wait("requests.some((one) => one.includes('/members?'))")
 
 
 def test_tabs_share_one_connection_on_plain_http_and_leave_nothing_to_the_next_user(team, browse):
