@@ -176,6 +176,14 @@ static int check_hello(struct tls *tls, struct str cipher, struct buf *out, stru
 
 // --- receiving --------------------------------------------------------------------------------------------
 
+// OpenSSL keeps the peer's ephemeral public key, which takes 6 KiB with ML-KEM, although only the handshake uses
+// it. Assigning a type to a key frees its contents.
+static void free_peer_key(SSL *ssl) {
+    EVP_PKEY *key = NULL;
+    if (SSL_get_peer_tmp_key(ssl, &key) == 1) (void)EVP_PKEY_set_type(key, EVP_PKEY_X25519);
+    EVP_PKEY_free(key);
+}
+
 // True when the handshake is done. False: more must come, or *rc is -1.
 static bool shake_hands(struct tls *tls, int *rc, struct err *err) {
     *rc = 0;
@@ -183,6 +191,7 @@ static bool shake_hands(struct tls *tls, int *rc, struct err *err) {
     ERR_clear_error();
     int done = SSL_do_handshake(tls->ssl);
     tls->ready = done == 1;
+    if (tls->ready) free_peer_key(tls->ssl);
     if (done != 1 && SSL_get_error(tls->ssl, done) != SSL_ERROR_WANT_READ) *rc = tls_break(tls, err);
     return tls->ready;
 }
