@@ -26,6 +26,7 @@ void connection_set_fini(struct connection_set *set) {
     set->input = NULL;
     buf_wipe(&set->plain);
     buf_wipe(&set->scratch);
+    buf_free(&set->sealed);
 }
 
 static void set_deadline(struct connection *connection, enum connection_wait wait, uint64_t after_ms) {
@@ -172,30 +173,51 @@ bool connection_is_backlogged(const struct connection *connection) {
     return connection->out.len + connection->set->scratch.len > CONNECTION_OUTPUT_MAX;
 }
 
-// Moves the new output into `out` as TLS records, followed by close_notify if the connection is finished.
-static int seal_output(struct connection *connection) {
+// Appends the new output to `sealed` as TLS records, followed by close_notify if the connection is finished.
+static int seal_output(struct connection *connection, struct str plain, struct buf *sealed) {
     struct tls *tls = connection->tls;
-    struct buf *scratch = &connection->set->scratch;
-    struct err err;
-    bool failed = scratch->len > 0 && !connection->tls_closed &&
-                  (!tls_ready(tls) || tls_send(tls, buf_str(scratch), &connection->out, &err) != 0);
-    buf_truncate(scratch, 0);
-    if (failed) return -1;
-    if (connection->phase != CONNECTION_CLOSING || connection->tls_closed) return 0;
+    if (connection->tls_closed) return 0;
+    if (plain.len > 0 && (!tls_ready(tls) || tls_send(tls, plain, sealed, NULL) != 0)) return -1;
+    if (connection->phase != CONNECTION_CLOSING) return 0;
     connection->tls_closed = true;
-    return tls_ready(tls) ? tls_finish(tls, &connection->out, &err) : -1;
+    return tls_ready(tls) ? tls_finish(tls, sealed, NULL) : -1;
+}
+
+// Sends `out` and then `fresh`, and keeps in `out` what the socket does not take.
+static int send_output(struct connection *connection, struct str fresh) {
+    int rc = 0;
+    if (connection->tls != NULL) {
+        struct buf *sealed = &connection->set->sealed;
+        buf_truncate(sealed, 0);
+        rc = seal_output(connection, fresh, sealed);
+        fresh = buf_str(sealed);
+    }
+    size_t unsent = connection->out.len + fresh.len;
+    if (unsent == 0) return rc;
+    if (send_held(sock_fd(connection->sock), &connection->out, fresh) == SENT_LOST) rc = -1;
+    if (connection->wait == CONNECTION_WAIT_SEND && connection->out.len < unsent)
+        connection->progressed = true;
+    return rc;
 }
 
 int connection_flush(struct connection *connection) {
     struct buf *scratch = &connection->set->scratch;
-    int rc = connection->tls != NULL ? seal_output(connection) : 0;
-    size_t unsent = connection->out.len + scratch->len;
-    if (unsent == 0) return rc;
-    if (send_held(sock_fd(connection->sock), &connection->out, buf_str(scratch)) == SENT_LOST) rc = -1;
-    if (connection->wait == CONNECTION_WAIT_SEND && connection->out.len < unsent)
-        connection->progressed = true;
+    int rc = send_output(connection, buf_str(scratch));
     buf_truncate(scratch, 0);
     return rc;
+}
+
+int connection_send(struct connection *connection, struct str *bytes) {
+    assert(connection->phase == CONNECTION_OPEN);
+    if (connection->out.len > 0 || connection->set->scratch.len > 0) return 0;
+    if (connection->tls == NULL) return send_bytes(sock_fd(connection->sock), bytes) == SENT_LOST ? -1 : 0;
+    // Records cannot be taken back, so no more are encrypted at a time than a connection may keep.
+    while (bytes->len > 0 && connection->out.len == 0) {
+        size_t len = bytes->len < CONNECTION_OUTPUT_MAX ? bytes->len : CONNECTION_OUTPUT_MAX;
+        if (send_output(connection, (struct str){bytes->ptr, len}) != 0) return -1;
+        *bytes = (struct str){bytes->ptr + len, bytes->len - len};
+    }
+    return 0;
 }
 
 // --- waiting ----------------------------------------------------------------------------------------------

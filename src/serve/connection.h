@@ -41,6 +41,7 @@ struct connection_set {
     char *input;        // CONNECTION_INPUT bytes
     struct buf plain;   // decrypted input
     struct buf scratch; // output of the connection that is being served
+    struct buf sealed;  // its TLS records
     struct connection *all;
     struct connection *waits[CONNECTION_WAIT_NONE];
 };
@@ -111,6 +112,8 @@ enum connection_event connection_discard(struct connection *connection);
 struct buf *connection_output(struct connection *connection); // Returns the buffer to append responses to.
 // Returns true while more than CONNECTION_OUTPUT_MAX bytes are unsent.
 bool connection_is_backlogged(const struct connection *connection);
+// Sends from the caller's memory, unless earlier output is waiting, and advances *bytes past what was taken.
+int connection_send(struct connection *connection, struct str *bytes);
 int connection_flush(struct connection *connection);   // Sends as much as the socket takes.
 void connection_finish(struct connection *connection); // Starts to close once everything is sent.
 

@@ -63,6 +63,21 @@ static int write_event(struct buf *out, const struct subscriber_thing *thing) {
     return rc | write_missed(out, thing);
 }
 
+// The subscriber_write callback for HTTP/1.1. Each event is a chunk of its own, so that subscribers can share the
+// bytes that go to their sockets.
+static int write_chunked_event(struct buf *out, const struct subscriber_thing *thing) {
+    size_t at = out->len;
+    return write_event(out, thing) == 0 ? http_make_chunk(out, at) : -1;
+}
+
+static size_t send_events(void *context, struct str bytes) {
+    struct conn *conn = context;
+    size_t len = bytes.len;
+    if (conn->doomed || connection_send(&conn->transport, &bytes) != 0) conn->doomed = true;
+    conn->follow->spoke_ms = loop_now(conn->worker->loop);
+    return len - bytes.len;
+}
+
 // It comes again, and is told what it missed.
 static void close_lapped(struct conn *conn) {
     char from[ADDRESS_TEXT_SIZE];
@@ -92,7 +107,7 @@ static void on_more(void *context) {
     if (conn->rests) websocket_retry(conn);
     buf_truncate(body, 0);
     if (conn->transport.out.len > 0 && conn->follow != NULL) hear_more(conn, 0);
-    if (body->len > 0) (void)conn_stream(conn, buf_str(body)); // where it begins
+    if (body->len > 0) (void)conn_write(conn, buf_str(body)); // where it begins
     conn_settle(conn);
 }
 
@@ -184,7 +199,7 @@ static struct follow *subscribe(struct call *call, struct subscriber_ask ask,
 }
 
 struct follow *activities_follow(struct call *call, subscriber_write *write) {
-    struct subscriber_ask ask = {.write = write, .more = on_more, .context = call->conn};
+    struct subscriber_ask ask = {.write = write, .more = on_more, .send = send_events, .context = call->conn};
     struct room_selection selection;
     struct buf room = {0};
     struct follow *follow = NULL;
@@ -203,6 +218,6 @@ struct follow *activities_follow(struct call *call, subscriber_write *write) {
 void activities_hear(struct call *call) {
     if (call->worker->draining)
         follow_later(call, "the server is stopping");
-    else if (activities_follow(call, write_event) != NULL)
+    else if (activities_follow(call, call->request->minor > 0 ? write_chunked_event : write_event) != NULL)
         (void)follow_answer(call);
 }

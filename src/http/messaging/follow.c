@@ -79,7 +79,7 @@ bool follow_pump(struct conn *conn) {
     buf_truncate(body, 0);
     if (!(is_log(follow) ? changes_pump : activities_pump)(conn) || body->len == 0) return false;
     follow->spoke_ms = loop_now(conn->worker->loop);
-    return conn_stream(conn, buf_str(body));
+    return (is_log(follow) ? conn_stream : conn_write)(conn, buf_str(body));
 }
 
 void follow_end(struct conn *conn) {

@@ -1,9 +1,10 @@
 // GET /v1/stream: the client protocol over a WebSocket (RFC 6455), for clients that HTTP has authenticated.
-// This is the only file that uses libwslay.
+// This is the only file that uses libwslay. A wslay context takes 9 KiB, so a connection has one only while a
+// message is partly received or the connection is closing.
 //
 //   incoming messages ──► wslay ──► `said` buffer ──► stream_publish_line, for each line
 //   outgoing frames   ◄── subscriber_more ◄── write_frame: built once for all subscribers at the same position
-//                     ◄── wslay: pings and pongs
+//                     ◄── wslay: pongs
 //                     ◄── send_close: the close frame, after all messages received before it are published
 #include "http/messaging/websocket.h"
 
@@ -25,18 +26,22 @@
 
 #define CLOSING_PUMPS 16u  // A closing connection is sent at most this many pieces of pending events.
 #define HEAD_MOST     10u  // maximum size of a frame header
+#define MASK_LEN      4u   // size of the masking key in a client's frame
 #define KEY_LEN       24u  // length of Sec-WebSocket-Key: 16 bytes in base64
 #define CONTROL_MAX   125u // The payload of a control frame has at most this many bytes.
 
 struct websocket {
     struct publisher publisher; // This must be the first field.
     struct conn *conn;
-    wslay_event_context_ptr frames;
+    wslay_event_context_ptr frames; // NULL between messages
+    // The bytes given to wslay, minus the sizes of the frames that it has begun. It is 0 between frames.
+    uint64_t unparsed;
     struct str *input; // the received bytes that are being parsed
     struct buf said;   // `whole` bytes of complete lines, followed by the partly received message
     size_t whole;
     bool rejected;          // A result has ended the connection, so later lines are discarded.
     bool text;              // whether the current frame is a data frame, not a control frame
+    bool fragmented;        // More frames of the current message follow.
     uint16_t code;          // the close code that the server is sending, or 0 while open
     const char *reason;     // This static string goes into the close frame.
     struct buf control;     // wslay writes its frames here during a flush.
@@ -47,11 +52,16 @@ struct websocket {
 
 // --- sending to the client --------------------------------------------------------------------------------
 
+// Returns the size of the extended length field in the header of a frame with `len` bytes of payload.
+static unsigned length_field_size(uint64_t len) {
+    return len < 126 ? 0 : len <= UINT16_MAX ? 2 : 8;
+}
+
 // Wraps the line that starts at offset `at` in a text frame. wslay is not used, because its frames cannot be
 // shared between connections.
 static int put_in_frame(struct buf *out, size_t at) {
     size_t len = out->len - at;
-    unsigned wide = len < 126 ? 0 : len <= UINT16_MAX ? 2 : 8; // size of the extended length field
+    unsigned wide = length_field_size(len);
     unsigned char head[HEAD_MOST] = {0x80 | WSLAY_TEXT_FRAME};
     head[1] = (unsigned char)(wide == 0 ? len : wide == 2 ? 126 : 127);
     for (unsigned i = 0; i < wide; i++) head[2 + i] = (unsigned char)(len >> (8 * (wide - 1 - i)));
@@ -76,7 +86,7 @@ static int write_frame(struct buf *out, const struct subscriber_thing *thing) {
 static void end(struct websocket *socket, uint16_t code, const char *reason) {
     socket->code = code;
     socket->reason = reason;
-    wslay_event_shutdown_read(socket->frames);
+    if (socket->frames != NULL) wslay_event_shutdown_read(socket->frames);
 }
 
 // Sends an error message and then closes the connection, as the TCP protocol does.
@@ -84,7 +94,7 @@ static void refuse(struct websocket *socket, enum command command, const char *i
     struct buf line = {0};
     if (message_write_info(&line, command, info) != 0 || put_in_frame(&line, 0) != 0)
         socket->conn->doomed = true;
-    (void)conn_stream(socket->conn, buf_str(&line));
+    (void)conn_write(socket->conn, buf_str(&line));
     buf_free(&line);
     end(socket, WSLAY_CODE_POLICY_VIOLATION,
         command == COMMAND_INVALID_MESSAGE ? "a message was invalid; see the preceding INVALID_MESSAGE"
@@ -98,7 +108,7 @@ static void on_report(struct publisher *publisher, const struct publish_result *
     if (rc < 0 || result->status == PUBLISH_NO_MEMORY || (line.len > 0 && put_in_frame(&line, 0) != 0))
         socket->conn->doomed = true;
     else if (rc == 0)
-        (void)conn_stream(socket->conn, buf_str(&line));
+        (void)conn_write(socket->conn, buf_str(&line));
     else if (result->status == PUBLISH_REVOKED)
         end(socket, WSLAY_CODE_POLICY_VIOLATION, FOLLOW_ACCOUNT_CHANGED);
     else if (result->status == PUBLISH_IN_DOUBT)
@@ -164,6 +174,7 @@ static ssize_t on_input(wslay_event_context_ptr frames, uint8_t *data, size_t le
         return -1;
     }
     memcpy(data, input->ptr, len);
+    socket->unparsed += len;
     *input = (struct str){input->ptr + len, input->len - len};
     return (ssize_t)len;
 }
@@ -180,7 +191,9 @@ static void on_frame(wslay_event_context_ptr frames, const struct wslay_event_on
     struct websocket *socket = context;
     size_t room = socket->conn->worker->settings.max_message - (socket->said.len - socket->whole);
     (void)frames;
+    socket->unparsed -= 2 + length_field_size(frame->payload_length) + MASK_LEN + frame->payload_length;
     socket->text = !wslay_is_ctrl_frame(frame->opcode);
+    if (socket->text) socket->fragmented = !frame->fin;
     if (frame->opcode == WSLAY_BINARY_FRAME)
         end(socket, WSLAY_CODE_UNSUPPORTED_DATA, "binary messages are not supported; send JSON as text");
     else if (socket->text && frame->payload_length > room)
@@ -234,6 +247,21 @@ static void on_message(wslay_event_context_ptr frames, const struct wslay_event_
     socket->whole = said->len;
 }
 
+static int open_parser(struct websocket *socket) {
+    static const struct wslay_event_callbacks callbacks = {.recv_callback = on_input,
+                                                           .send_callback = on_output,
+                                                           .on_frame_recv_start_callback = on_frame,
+                                                           .on_frame_recv_chunk_callback = on_piece,
+                                                           .on_msg_recv_callback = on_message};
+    wslay_event_context_ptr frames;
+    if (socket->frames != NULL) return 0;
+    if (wslay_event_context_server_init(&frames, &callbacks, socket) != 0) return -1;
+    // Without wslay's buffering, memory use depends on the message length and not on the number of fragments.
+    wslay_event_config_set_no_buffering(frames, 1);
+    socket->frames = frames;
+    return 0;
+}
+
 // wslay's own close frames for protocol errors contain no reason text. The server therefore writes every
 // close frame itself, except the reply to the client's close frame.
 static void send_close(struct websocket *socket) {
@@ -244,20 +272,14 @@ static void send_close(struct websocket *socket) {
     frame[2] = (unsigned char)(socket->code >> 8);
     frame[3] = (unsigned char)socket->code;
     memcpy(frame + 4, socket->reason, len);
-    (void)conn_stream(socket->conn, (struct str){(const char *)frame, 4 + len});
+    (void)conn_write(socket->conn, (struct str){(const char *)frame, 4 + len});
 }
 
-// Sends the pending control frames. After a close frame the connection is closing, and `socket` has been freed.
-static void flush(struct websocket *socket) {
-    struct conn *conn = socket->conn;
+// Collects wslay's frames in `control`. Returns true if one of them is a close frame.
+static bool take_control_frames(struct websocket *socket) {
     wslay_event_context_ptr frames = socket->frames;
-    if (!wslay_event_get_read_enabled(frames)) { // The results of all requests precede the close frame.
-        conn->rests = conn->rests || socket->publisher.outstanding > 0;
-        if (conn->rests) return;
-        struct room_subscription *rooms = room_subscription_of(conn->follow->listen);
-        for (unsigned i = 0; i < CLOSING_PUMPS && room_subscription_owes(rooms); i++) (void)follow_pump(conn);
-    }
-    if (wslay_event_send(frames) != 0) conn->doomed = true;
+    if (frames == NULL) return false;
+    if (wslay_event_send(frames) != 0) socket->conn->doomed = true;
     bool closed = wslay_event_get_close_sent(frames);
     if (closed && socket->code == 0 && !wslay_event_get_close_received(frames)) {
         uint16_t code = wslay_event_get_status_code_sent(frames);
@@ -265,12 +287,34 @@ static void flush(struct websocket *socket) {
             code == WSLAY_CODE_INVALID_FRAME_PAYLOAD_DATA ? "the text is not valid UTF-8"
                                                           : "a frame violates RFC 6455");
     }
+    return closed;
+}
+
+static bool is_closing(const struct websocket *socket) {
+    return socket->code != 0 || (socket->frames != NULL && !wslay_event_get_read_enabled(socket->frames));
+}
+
+// Sends the pending control frames. After a close frame the connection is closing, and `socket` has been freed.
+static void flush(struct websocket *socket) {
+    struct conn *conn = socket->conn;
+    if (is_closing(socket)) { // The results of all requests precede the close frame.
+        conn->rests = conn->rests || socket->publisher.outstanding > 0;
+        if (conn->rests) return;
+        struct room_subscription *rooms = room_subscription_of(conn->follow->listen);
+        for (unsigned i = 0; i < CLOSING_PUMPS && room_subscription_owes(rooms); i++) (void)follow_pump(conn);
+    }
+    bool closed = take_control_frames(socket);
     if (socket->code != 0)
         send_close(socket);
     else if (socket->control.len > 0)
-        (void)conn_stream(conn, buf_str(&socket->control));
+        (void)conn_write(conn, buf_str(&socket->control));
     buf_free(&socket->control);
-    if (closed || socket->code != 0) conn_finish(conn);
+    if (closed || socket->code != 0) {
+        conn_finish(conn);
+    } else if (socket->unparsed == 0 && !socket->fragmented) {
+        wslay_event_context_free(socket->frames);
+        socket->frames = NULL;
+    }
 }
 
 // Closes the connection at once, and drops the client's messages that are not yet published.
@@ -291,7 +335,9 @@ void websocket_talk(struct conn *conn, struct str *input) {
     struct websocket *socket = conn->follow->socket;
     socket->input = input;
     if (input->len > 0) note_alive(socket);
-    if (wslay_event_recv(socket->frames) == WSLAY_ERR_NOMEM) conn->doomed = true;
+    if (!is_closing(socket) &&
+        (open_parser(socket) != 0 || wslay_event_recv(socket->frames) == WSLAY_ERR_NOMEM))
+        conn->doomed = true;
     if (!conn->doomed) say_lines(socket);
     flush(socket);
 }
@@ -316,8 +362,8 @@ bool websocket_tick(struct conn *conn) {
     if (now - socket->ping_ms < interval_ms || conn->transport.out.len > 0) return false;
     socket->ping_ms = now;
     if (socket->unanswered_ms == 0) socket->unanswered_ms = now;
-    (void)wslay_event_queue_msg(socket->frames, &(struct wslay_event_msg){.opcode = WSLAY_PING});
-    flush(socket);
+    static const unsigned char ping[] = {0x80 | WSLAY_PING, 0};
+    (void)conn_write(conn, (struct str){(const char *)ping, sizeof ping});
     return true;
 }
 
@@ -326,7 +372,7 @@ void websocket_heartbeat(struct conn *conn) {
     if (buf_append_text(&line, "{\"command\":\"HERALD\",\"heartbeat\":true}\n") != 0 ||
         put_in_frame(&line, 0) != 0)
         conn->doomed = true;
-    (void)conn_stream(conn, buf_str(&line));
+    (void)conn_write(conn, buf_str(&line));
     buf_free(&line);
 }
 
@@ -341,11 +387,6 @@ void websocket_dismiss(struct conn *conn, const char *reason) {
 // --- opening and closing ----------------------------------------------------------------------------------
 
 static struct websocket *websocket_new(struct call *call) {
-    static const struct wslay_event_callbacks callbacks = {.recv_callback = on_input,
-                                                           .send_callback = on_output,
-                                                           .on_frame_recv_start_callback = on_frame,
-                                                           .on_frame_recv_chunk_callback = on_piece,
-                                                           .on_msg_recv_callback = on_message};
     static const struct publisher_ops publisher_ops = {.report = on_report, .resume = on_resume};
     struct websocket *socket = calloc(1, sizeof *socket);
     if (socket == NULL) return NULL;
@@ -354,12 +395,6 @@ static struct websocket *websocket_new(struct call *call) {
     note_alive(socket);
     str_copy(str_of(call->asker == ASKER_ACCOUNT ? call->account.login : LOGIN_ANONYMOUS), socket->user,
              sizeof socket->user);
-    if (wslay_event_context_server_init(&socket->frames, &callbacks, socket) != 0) {
-        free(socket);
-        return NULL;
-    }
-    // Without wslay's buffering, memory use depends on the message length and not on the number of fragments.
-    wslay_event_config_set_no_buffering(socket->frames, 1);
     return socket;
 }
 

@@ -82,8 +82,10 @@ void conn_reply(struct conn *conn, const struct http_reply *reply) {
     if (http_write(conn_out(conn), request, &last, worker_date(worker)) != 0) conn->doomed = true;
     conn->transport.progressed = true;
     conn->ops->answered(conn, reply->status);
-    if (conn->follow != NULL || conn->file != NULL) return;
-    if (last.close || !request->keep_alive)
+    if (conn->file != NULL) return;
+    if (conn->follow != NULL)
+        http_release(&conn->http);
+    else if (last.close || !request->keep_alive)
         conn_finish(conn);
     else
         http_done(&conn->http);
@@ -130,9 +132,12 @@ void conn_problem(struct conn *conn, enum problem problem, const char *detail, c
 }
 
 bool conn_stream(struct conn *conn, struct str piece) {
-    int rc = conn->talks ? buf_append_str(conn_out(conn), piece)
-                         : http_write_chunk(conn_out(conn), &conn->http.request, piece);
-    if (rc != 0) conn->doomed = true;
+    if (http_write_chunk(conn_out(conn), &conn->http.request, piece) != 0) conn->doomed = true;
+    return !conn->doomed;
+}
+
+bool conn_write(struct conn *conn, struct str bytes) {
+    if (buf_append_str(conn_out(conn), bytes) != 0) conn->doomed = true;
     return !conn->doomed;
 }
 

@@ -68,13 +68,14 @@ void conn_problem(struct conn *conn, enum problem problem, const char *detail, c
                   struct str headers);
 // Begins an answer whose bytes follow by conn_stream, until conn_finish.
 void conn_reply_stream(struct conn *conn, const char *type, struct str headers);
-// Answers 101: from here on it talks, and conn_stream sends bytes as they are.
+// Responds with 101. From then on the connection `talks` another protocol, whose output goes to conn_write.
 void conn_reply_upgrade(struct conn *conn, struct str headers);
 // Answers 200 with a file, whatever its length; file->done is called in any case.
 void conn_reply_file(struct conn *conn, const char *type, struct str headers, struct body_file *file);
 // Bytes of an answer without a length; conn_settle sends them. False: memory is out, and it is doomed.
 bool conn_stream(struct conn *conn, struct str piece);
-void conn_stream_last(struct conn *conn); // that was all
+bool conn_write(struct conn *conn, struct str bytes); // Like conn_stream, for bytes that are already framed.
+void conn_stream_last(struct conn *conn);             // that was all
 // Sends what there is to send, goes on with what is held, arms the deadline, closes if it is doomed: the last
 // thing that is done with a connection in any callback, for it may be gone afterwards.
 void conn_settle(struct conn *conn);

@@ -45,6 +45,12 @@ void http_done(struct http *http) {
     http->phase = HTTP_IDLE;
 }
 
+void http_release(struct http *http) {
+    unsigned minor = http->request.minor;
+    forget(http);
+    http->request.minor = minor;
+}
+
 enum http_event http_broken(struct http *http, unsigned status, const char *words) {
     http->fault = (struct http_fault){.status = status, .words = words};
     http->phase = HTTP_BROKEN;
@@ -336,12 +342,24 @@ int http_write_continue(struct buf *out) {
     return buf_append_text(out, "HTTP/1.1 100 Continue\r\n\r\n");
 }
 
+int http_make_chunk(struct buf *out, size_t at) {
+    size_t len = out->len - at, digits = 0;
+    assert(len > 0);
+    for (size_t rest = len; rest > 0; rest /= 16) digits++;
+    if (buf_reserve(out, digits + 4) != 0) return -1;
+    char *chunk = out->data + at;
+    memmove(chunk + digits + 2, chunk, len);
+    for (size_t i = 0; i < digits; i++) chunk[digits - 1 - i] = "0123456789abcdef"[(len >> (4 * i)) % 16];
+    chunk[digits] = '\r';
+    chunk[digits + 1] = '\n';
+    out->len += digits + 2;
+    return buf_append_text(out, "\r\n");
+}
+
 int http_write_chunk(struct buf *out, const struct http_request *request, struct str piece) {
     size_t before = out->len;
     if (piece.len == 0) return 0; // would end the stream
-    if (request->minor == 0) return buf_append_str(out, piece);
-    if (buf_printf(out, "%zx\r\n", piece.len) == 0 && buf_append_str(out, piece) == 0 &&
-        buf_append_text(out, "\r\n") == 0)
+    if (buf_append_str(out, piece) == 0 && (request->minor == 0 || http_make_chunk(out, before) == 0))
         return 0;
     buf_truncate(out, before);
     return -1;

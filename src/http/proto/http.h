@@ -94,6 +94,9 @@ bool http_is_whole(const struct http *http);
 // forgotten, and the next one may come.
 void http_done(struct http *http);
 
+// Frees and wipes the request once its response has begun and will never end. Only `request.minor` stays valid.
+void http_release(struct http *http);
+
 // The owner's deadline is over: a fault of 408.
 void http_late(struct http *http);
 
@@ -134,6 +137,8 @@ int http_write(struct buf *out, const struct http_request *request, const struct
 int http_write_continue(struct buf *out);
 // One piece of a stream: a chunk for HTTP/1.1, as it is for 1.0.
 int http_write_chunk(struct buf *out, const struct http_request *request, struct str piece);
+// Turns the bytes of `out` from offset `at` into one chunk. There must be at least one.
+int http_make_chunk(struct buf *out, size_t at);
 int http_write_last(struct buf *out, const struct http_request *request);
 
 #define HTTP_DATE_SIZE 80 // "Fri, 20 Nov 2026 14:30:00 GMT" and the terminator, with room to spare

@@ -478,9 +478,16 @@ static enum subscriber_result more(struct subscriber *listen, struct buf *out, s
     struct listeners *listeners = listen->listeners;
     if (reel_lapped(listeners->reel, &listen->cursor, listeners->tail)) return SUBSCRIBER_LAPPED;
     reel_pos head = reel_head(listeners->reel);
+    bool direct = listen->ask.send != NULL && out->len == 0;
     while (out->len < most) {
         struct str bytes = subscriber_next(listen, &listen->cursor, head);
         if (bytes.len == 0) return listen->failed ? SUBSCRIBER_MEMORY : SUBSCRIBER_DONE;
+        if (direct) {
+            size_t sent = listen->ask.send(listen->ask.context, bytes);
+            direct = sent == bytes.len;
+            subscriber_sent(listen, &listen->cursor, sent);
+            continue;
+        }
         if (bytes.len > most - out->len) bytes.len = most - out->len;
         if (buf_append_str(out, bytes) != 0) return SUBSCRIBER_MEMORY;
         subscriber_sent(listen, &listen->cursor, bytes.len);

@@ -62,6 +62,9 @@ struct subscriber_ask {
     // Called from the worker's event loop when more events may be ready. It may call subscriber_more, and
     // subscriber_end for this subscriber. For TCP clients it is called only for room messages.
     void (*more)(void *context);
+    // Optional. subscriber_more offers the shared encoding of events to this function, which sends them without
+    // a copy. It returns how many bytes it took; the remaining events are copied to `out`.
+    size_t (*send)(void *context, struct str bytes);
     void *context;
     struct subscriber_rooms *rooms; // NULL without chat rooms; the cursor's room position is then unchanged
     bool rooms_only;                // The subscriber receives no public messages.
@@ -77,8 +80,8 @@ enum subscriber_result {
     SUBSCRIBER_LAPPED,
     SUBSCRIBER_MEMORY, // out of memory; close the connection
 };
-// Appends the next events until `out` holds `most` bytes, and then completes the current event. If `most` is
-// 0, it only checks whether the next message has been overwritten.
+// Passes the next events to ask->send while `out` is empty. Appends the others until `out` holds `most` bytes, and
+// then completes the current event. If `most` is 0, it only checks whether the next message has been overwritten.
 enum subscriber_result subscriber_more(struct subscriber *listen, struct buf *out, size_t most);
 void subscriber_end(struct subscriber *listen); // Accepts NULL.
 

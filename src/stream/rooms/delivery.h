@@ -6,7 +6,7 @@
 #include "stream/clients/subscriber.h"
 #include "wire/room.h"
 
-#define DELIVERY_FORMATS 3u // TCP, WebSocket and SSE
+#define DELIVERY_FORMATS 4u // TCP, WebSocket, and SSE with and without chunked encoding
 
 struct delivery {
     struct room_event event; // Its strings are in `text`.
