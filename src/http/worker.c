@@ -99,7 +99,9 @@ static void on_tick(void *context) {
 }
 
 static void on_turned(void *context) {
-    worker_let_go(context);
+    struct http_worker *worker = context;
+    worker_let_go(worker);
+    worker->has_published = false;
 }
 
 static void on_told(uint64_t clock, const struct ended *ended, void *context) {
@@ -173,6 +175,7 @@ void worker_stop(struct http_worker *worker) {
     if (worker->watch != NULL) proposer_unwatch(worker->proposer, worker->watch);
     worker->watch = NULL;
     worker->draining = true; // Requests that resume after this point are rejected.
+    if (worker->mailbox != NULL) mailbox_drain(worker->mailbox); // Responses to publications need the stream.
     follow_stop(worker);
 }
 

@@ -53,6 +53,7 @@ struct http_worker {
     struct follow *followers;
     struct provider *provider; // the caches of the OpenID Connect provider
     bool draining;
+    bool has_published; // A request has published a message in this iteration of the event loop.
     uint64_t drain_until_ms;
     struct mail *drained;
     struct metrics metrics;

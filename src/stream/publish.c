@@ -262,9 +262,12 @@ enum publish_progress stream_publish(struct stream *stream, unsigned worker, con
     else
         progress = refuse_invalid(sender, request, &err);
     parser_forget(shard->parser);
-    // The ring buffer's file is written when its head is read, which must happen before the response is sent.
-    (void)reel_head(shard->hub->reel);
     return progress;
+}
+
+void stream_save(struct stream *stream, unsigned worker) {
+    (void)reel_head(
+        stream->shards[worker].hub->reel); // The ring buffer's file is written when its head is read.
 }
 
 // As on TCP, a line may name the authenticated user, in any spelling, or `anonymous`.

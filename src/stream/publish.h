@@ -121,6 +121,8 @@ const char *publish_reason(enum publish_status status);
 // `activity` is the JSON text for request->activity, or has a NULL pointer if the command takes none.
 enum publish_progress stream_publish(struct stream *stream, unsigned worker, const struct sender *sender,
                                      struct message *request, struct str activity, uint64_t *wait_ms);
+// Writes the new public messages to the ring buffer's file. Call it before acknowledging stream_publish to a client.
+void stream_save(struct stream *stream, unsigned worker);
 // Takes a line of the client protocol, and ignores its `secret`.
 enum publish_progress stream_publish_line(struct stream *stream, unsigned worker, const struct sender *sender,
                                           struct str line, uint64_t *wait_ms);

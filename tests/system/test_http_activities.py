@@ -101,6 +101,30 @@ def test_who_comes_for_the_first_time_hears_the_latest(start, hear):
     assert late.numbers(1) == [10]
 
 
+def test_simultaneous_posts_are_all_acknowledged_and_survive_a_kill(start, hear):
+    server = start(http="127.0.0.1:0", shards=1)
+    user = server.register()
+    clients = [start.keep(Http(server)) for _ in range(10)]
+    cookie = clients[0].post("/v1/sessions", {"login": user[0], "password": user[1]}).header("Set-Cookie").partition(";")[0]
+    for client in clients:
+        assert client.get("/v1/sessions/self", Cookie=cookie).status == 200
+    server.halt()  # All requests then arrive in one iteration of the event loop.
+    for index, client in enumerate(clients):
+        client.send("".join(f"POST /v1/activities HTTP/1.1\r\nHost: herald\r\nCookie: {cookie}\r\nSec-Fetch-Site: none\r\n"
+                            f'Content-Type: application/json\r\nContent-Length: 8\r\n\r\n{{"n":{number:2}}}'
+                            for number in (2 * index, 2 * index + 1)))
+    clients.pop(5).close()  # Its response has nowhere to go.
+    server.signal(signal.SIGCONT)
+    answers = [client.answer("POST") for client in clients for _ in range(2)]
+    assert [answer.status for answer in answers] == [202] * 18
+    server.kill()
+    reader = hear(start.restart(server), "?last=20")
+    missing = {answer.json["name"][1] for answer in answers}
+    assert len(missing) == 18
+    while missing:
+        missing.discard(reader.event()[1]["name"][1])
+
+
 def test_who_comes_again_hears_what_came_meanwhile(start, hear):
     """A browser asks with its old address; what its header says counts."""
     server = start()

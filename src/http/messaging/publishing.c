@@ -128,6 +128,28 @@ static void on_resume(struct publisher *publisher) {
     conn_settle(conn);
 }
 
+static void on_batch_complete(struct mail *mail, void *context) {
+    struct call *call = (struct call *)mail;
+    (void)context;
+    stream_save(call->worker->stream, call->worker->index);
+    on_resume(call->kept);
+}
+
+// A message is written to the ring buffer's file before its response is sent. The first request in an iteration of
+// the event loop does that at once. The others wait in the mailbox, so that their messages share one write.
+static void save_and_respond(struct publication *publication) {
+    struct call *call = publication->call;
+    struct http_worker *worker = call->worker;
+    if (worker->has_published && !worker->draining) {
+        call->mail.deliver = on_batch_complete;
+        call_again(call);
+        return;
+    }
+    worker->has_published = true;
+    stream_save(worker->stream, worker->index);
+    respond(publication);
+}
+
 // --- requests ----------------------------------------------------------------------------------------------
 
 // Creates the request's state, or reuses it if the request runs again. Returns NULL after it has responded.
@@ -178,7 +200,7 @@ static void submit(struct publication *publication, struct message *request) {
         PUBLISH_TAKEN)
         retry(call, wait_ms);
     else if (publication->reported)
-        respond(publication);
+        save_and_respond(publication);
 }
 
 // Reads the parameter `as`, with which a backend publishes on behalf of a user. Returns false after it has responded.
