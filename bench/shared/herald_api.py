@@ -24,7 +24,8 @@ class Api:
     def send(self, method: str, path: str, body: Any = None) -> bytes:
         """Sends a string as a form, and any other body as JSON. Returns the response body, or raises Failed unless it is 2xx."""
         if isinstance(body, str):
-            self.connection.request(method, path, body.encode(), self.headers | {"Content-Type": "application/x-www-form-urlencoded"})
+            form = {"Content-Type": "application/x-www-form-urlencoded"}
+            self.connection.request(method, path, body.encode(), self.headers | form)
         else:
             self.connection.request(method, path, None if body is None else json.dumps(body).encode(), self.headers)
         response = self.connection.getresponse()

@@ -309,7 +309,9 @@ static int measure(struct traffic *traffic, struct err *err) {
     if (gauge_read(&options->gauge, &report->to, err) != 0) return -1;
     if (!options->dialect->acknowledged) await_outstanding(traffic);
     linger(traffic);
-    return all_acknowledged(traffic) ? 0 : err_set(err, ERR_SYSTEM, "some messages were never acknowledged");
+    if (traffic->crowd->failed || all_acknowledged(traffic))
+        return 0; // The caller reports a client's failure.
+    return err_set(err, ERR_SYSTEM, "some messages were never acknowledged");
 }
 
 // --- life --------------------------------------------------------------------------------------------------

@@ -10,15 +10,17 @@ import sys
 from pathlib import Path
 
 import pytest
-from herald_harness import Deadline, Http, admin, built
+from herald_harness import Deadline, Http, admin, built, make_certificate
 from test_load import LOAD, Faulty, all_well, load, run_faulty
 
 sys.path.append(str(Path(__file__).resolve().parents[2] / "bench"))
 from shared import campaign  # noqa: E402
+from shared import herald_api  # noqa: E402
 from shared import limits  # noqa: E402
 from shared import peers  # noqa: E402
 from shared import servers  # noqa: E402
 from stream import cases  # noqa: E402
+from stream import fanout  # noqa: E402
 from stream import plot  # noqa: E402
 from stream import tables  # noqa: E402
 
@@ -99,6 +101,47 @@ def test_every_stored_message_is_acknowledged_delivered_and_has_its_own_key(star
     with contextlib.closing(sqlite3.connect(Path(server.directory) / "state.db")) as database:
         rows, keys = database.execute("SELECT count(*), count(DISTINCT key) FROM messages").fetchone()
     assert rows == keys > report["published"] >= 7  # The generator's probes are stored too.
+
+
+def browser_load(address, dialect, *words):
+    """Publishes at full speed, checks the counts, and returns the bytes per delivery."""
+    report = load([address], *words, dialect=dialect, clients=12, publishers=4, window=4 if dialect == "post" else 1024,
+                  seconds=0.2, warmup=0)
+    all_well(report, 8 if dialect == "post" else 12)
+    return report["bytes_per_delivery"]
+
+
+@pytest.mark.parametrize("tls", [(), ("--tls",)])
+def test_every_delivery_over_http_is_counted(start, tls):
+    server = start(http="127.0.0.1:0", tls="auto")
+    server.http = f"127.0.0.1:{server.http_port}"
+    browser_load(server.address, "seed004", *tls)
+    browser_load(server.http, "seed004-web", *tls)
+    browser_load(server.http, "sse", *tls)
+    for header in herald_api.publisher_headers(server, "bench").values():
+        browser_load(server.http, "post", "--header", header, *tls)
+
+
+def test_a_refused_post_is_a_failure(start):
+    address = f"127.0.0.1:{start(http='127.0.0.1:0').http_port}"
+    _, said = load([address], dialect="post", header="Authorization: Bearer wrong", clients=2, seconds=0.1, warmup=0, status=1)
+    assert "HTTP/1.1 401" in said
+
+
+def test_tls_to_a_server_without_it_is_a_failure(start):
+    _, said = load([start()], "--tls", clients=1, deadline=2, status=1)
+    assert "only 0 of 1 clients are logged in" in said
+
+
+def test_every_delivery_of_bun_is_counted_and_has_herald_s_size(start, tmp_path):
+    try:
+        package = peers.fetch(cases.BUN)
+    except peers.Unavailable as error:
+        pytest.skip(f"Bun cannot be fetched: {error}")
+    ours = browser_load(f"127.0.0.1:{start(http='127.0.0.1:0').http_port}", "seed004-web")
+    with peers.peers(fanout.bun(*make_certificate(tmp_path)), 1, tmp_path, package=package) as (bun,):
+        assert browser_load(bun.address, "seed004-web", "--tls") == pytest.approx(ours, rel=0.03)
+        browser_load(bun.address, "post", "--tls", "--header", "Authorization: unchecked")
 
 
 def test_every_delivery_of_the_bare_limit_is_counted_and_has_herald_s_size(start):
@@ -222,6 +265,82 @@ class Mqtt(Faulty):
         body = b"\0\3act" + json.dumps(activity).encode()
         assert 128 <= len(body) < 16384
         return bytes([0x30, len(body) & 0x7F | 0x80, len(body) >> 7]) + body
+
+
+class Web(Faulty):
+    """Serves WebSockets, SSE and POST. The fault affects one subscriber, which uses SSE if any does."""
+
+    def __init__(self, fault):
+        self.subscribers = {}  # The values are true for SSE.
+        super().__init__(fault)
+
+    def split(self, data):
+        messages = []
+        while data:
+            if data[0] == 0x81:  # The load generator's frames have a two-byte length and a mask of zeros.
+                begin, end = 8, 8 + int.from_bytes(data[2:4])
+            else:
+                head, found, _ = data.partition(b"\r\n\r\n")
+                length = int(head.partition(b"Content-Length: ")[2] or 0) if found else 0
+                begin, end = 0, len(head) + 4 + length
+            if end > len(data):
+                break
+            messages.append(data[begin:end])
+            data = data[end:]
+        return messages, data
+
+    def answer(self, client, message):
+        if message.startswith(b"GET /v1/stream"):
+            self.subscribers[client] = False
+            self.send(client, b"HTTP/1.1 101 Switching Protocols\r\n\r\n" + self.frame({"command": "HERALD", "version": 1}))
+        elif message.startswith(b"GET /v1/activities"):
+            self.subscribers[client] = True
+            self.send(client, b"HTTP/1.1 200 OK\r\n\r\n" + self.chunk("id: a\nretry: 1000\n\n"))
+        elif message.startswith(b"POST"):
+            self.send(client, b"HTTP/1.1 202 Accepted\r\nContent-Length: 2\r\n\r\n{}")
+            self.broadcast(json.loads(message.partition(b"\r\n\r\n")[2]))
+        else:
+            self.broadcast(json.loads(message)["activity"])
+
+    @staticmethod
+    def frame(message):
+        line = json.dumps(message, separators=(",", ":")).encode() + b"\n"
+        return (struct.pack(">BB", 0x81, len(line)) if len(line) < 126 else struct.pack(">BBH", 0x81, 126, len(line))) + line
+
+    @staticmethod
+    def chunk(text):
+        return f"{len(text):x}\r\n{text}\r\n".encode()
+
+    def delivery(self, activity, sse):
+        if sse:
+            return self.chunk(f"id: b\ndata: {json.dumps({'activity': activity})}\n\n")
+        return self.frame({"command": "ACTIVITY_BROADCAST", "activity": activity})
+
+    def line(self, activity):
+        return self.delivery(activity, any(self.subscribers.values()))
+
+    def broadcast(self, activity):
+        _, _, publisher, sequence, _ = activity["id"].split(":")
+        *others, victim = sorted(self.subscribers, key=self.subscribers.get)
+        for client in others:
+            self.send(client, self.delivery(activity, self.subscribers[client]))
+        line = self.line(activity)
+        self.send(victim, self.spoil(victim, activity, int(sequence), line) if int(publisher) == 0 else line)
+
+
+@pytest.mark.parametrize("dialect", ["seed004-web", "sse", "post"])
+@pytest.mark.parametrize("fault, counts", [
+    ("sends in pieces", {}),
+    ("loses", {"lost": 1}),
+    ("doubles", {"doubled": 1}),
+    ("swaps", {"out_of_order": 1}),
+    ("forges", {"garbled": 1, "lost": 1}),
+])
+def test_every_fault_is_found_over_http(dialect, fault, counts):
+    with contextlib.closing(Web(fault)) as server:
+        result = run_faulty(server, 1 if counts else 0, dialect=dialect, header="Cookie: unchecked")
+    deliveries = (result[0] if counts else result)["deliveries"]
+    assert {name: deliveries[name] for name in ("lost", "doubled", "out_of_order", "garbled") if deliveries[name]} == counts
 
 
 FAKES = {"nats": Nats, "redis": Redis, "mqtt": Mqtt}
