@@ -3,8 +3,8 @@
     its server, on an empty roll ──► processor 0      inquire: fill, then look up, create or log in ──► processor 1
 
 Everyone keeps its data in the same file system (--data), and says that something is done when it is on the disk. The
-case `million` is Herald's alone: a roll of 1,000,000 accounts, made by `herald import`, beside one of 1,000. Searches
-compare such rolls, and the same people in slapd."""
+case `million` is Herald's alone: a roll of 1,000,000 accounts, made by `herald import`, beside one of 10,000. Searches
+compare such rolls, and the smaller one with slapd."""
 
 import contextlib
 import dataclasses
@@ -29,7 +29,8 @@ LOOKED_UP = (HERALD, LIMIT, *peers.ROLLS)
 MANY = "many"          # the variant of a case: many accounts, instead of few
 MILLION, QUICK_MILLION = 1_000_000, 20_000
 SEARCHED = 10_000      # accounts, beside the million
-HASHES = 100           # of the bare argon2id
+SECONDS = 1            # the duration of a run
+HASHES = 50            # of the bare argon2id
 SYNCS = 200            # of the disk alone
 POLL = 0.02            # s between two looks at what cannot be waited for
 HERALD_IS_TOLD = ("--shards", 1, "--hash-threads", 1, "--connections-per-address", 0, "--registers-per-minute", 0,
@@ -48,23 +49,25 @@ class Case:
     begins: str = ""            # what is searched for
     variants: tuple = (PLAIN,)
     repeats: int = 1            # in each round
+    once: bool = False          # The case runs only in the first round.
     usual: bool = True          # measured without --all
     quick: bool = True
 
 
 CASES = [
-    Case("lookups", "lookup", "Lookups, 100 connections", systems=LOOKED_UP),
-    Case("lookups-2", "lookup", "Lookups, 100 connections, pipeline depth 2", depth=2, systems=LOOKED_UP,
+    Case("lookups", "lookup", "Lookups, 100 connections"),
+    Case("lookups-2", "lookup", "Lookups, 100 connections, pipeline depth 2", depth=2, systems=LOOKED_UP, usual=False,
          quick=False),
-    Case("lookups-1", "lookup", "Lookups, 1 connection", connections=1, systems=LOOKED_UP, quick=False),
-    Case("creates", "create", "Creates, 100 connections"),
-    Case("creates-1", "create", "Creates, 1 connection", connections=1, quick=False),
+    Case("lookups-1", "lookup", "Lookups, 1 connection", connections=1, systems=LOOKED_UP, usual=False, quick=False),
+    Case("creates", "create", "Creations, 100 connections"),
+    Case("creates-1", "create", "Creations, 1 connection", connections=1, systems=(HERALD, "redis"), quick=False),
     Case("logins", "login", "Logins, password hashed", connections=16, systems=(HERALD, ARGON2ID),
          heraldd=("--verified-ttl", 0)),
-    Case("logins-known", "login", "Logins, password cached", connections=16, systems=(HERALD,)),
-    Case("million", "million", "Lookups, 1,000,000 accounts", systems=(HERALD,), variants=(PLAIN, MANY)),
-    *(Case(f"search-{name}", "search", f"Searches for {begins}", connections=16, begins=begins, systems=(HERALD, "slapd"),
-           variants=(PLAIN, MANY), quick=name == "name")
+    Case("logins-known", "login", "Logins, password cached", connections=16, systems=(HERALD,), usual=False),
+    Case("search", "search", "Searches, 16 connections", connections=16, begins="kam", systems=(HERALD, "slapd")),
+    Case("million", "million", "Lookups, 1,000,000 accounts", systems=(HERALD,), variants=(PLAIN, MANY), once=True),
+    *(Case(f"search-{name}", "search", f"Searches for {begins}", connections=16, begins=begins, systems=(HERALD,),
+           variants=(PLAIN, MANY), once=True, usual=name == "name", quick=name == "name")
       for name, begins in (("name", "kam"), ("logins", "user"), ("letter", "k"))),
 ]
 
@@ -209,8 +212,10 @@ def run_search(system, case, variant, arguments):
     words = ("search", "--begins", case.begins, "--connections", case.connections, *seconds(arguments))
     if system == HERALD:
         with herald(roll_of(count, arguments)) as server:
-            seconds_until_cached(server, count)  # it is busy until then,
-            await_rest(server)                   # and with its index of names
+            seconds_until_cached(server, count)
+            if count not in arguments.idle:
+                await_rest(server)
+                arguments.idle.add(count)
             report, failure = inquire("herald", server.http, server.pid, *words)
     else:
         folder = arguments.rolls / f"{system}-{count}"
@@ -221,7 +226,7 @@ def run_search(system, case, variant, arguments):
 
 
 def run_million(variant, arguments):
-    count = arguments.million if variant == MANY else arguments.records
+    count = arguments.million if variant == MANY else SEARCHED
     folder = roll_of(count, arguments)
     with herald(folder) as server:
         cached = seconds_until_cached(server, count)
@@ -288,6 +293,8 @@ def disk_of(arguments):
 @contextlib.contextmanager
 def during(arguments):
     arguments.imports = {}
+    arguments.idle = set()  # The sizes of the databases whose search index has been merged.
+    arguments.seconds = arguments.seconds or SECONDS
     with disk_of(arguments) as told:
         yield {**told, "million": arguments.million}
 
@@ -329,7 +336,7 @@ CAMPAIGN = Campaign(
     programs=("heraldd", "herald", "bench/inquire", "bench/bench_hash", "bench/limit_lookup"), run_once=run_once,
     brief=brief, page=lambda results: identity_page.page(results, CASES),
     targets=identity_page.targets,
-    more_options=more_options, settle=settle, during=during)
+    more_options=more_options, settle=settle, during=during, rounds=7, seconds=SECONDS, paired=True)
 
 
 def main(words):

@@ -1,5 +1,7 @@
 """The page of scripts/bench identity."""
 
+import statistics
+
 from shared.common import ARGON2ID, HERALD, LIMIT, PLAIN, QUIET
 from shared.figures import (NONE, Figures, cell, configuration, judged, number, quotient, section, setting, table, times,
                             verdicts)
@@ -23,18 +25,25 @@ def as_many(figures, case, path, other, less=False):
 
 # --- tables -------------------------------------------------------------------------------------------------
 
+def rate_ratios(figures, case, other):
+    """Returns Herald's rate divided by another system's rate, for each round."""
+    return figures.pairs(case, RATE, (PLAIN, HERALD), (PLAIN, other))
+
+
+def median(ratios):
+    return statistics.median(ratios) if ratios else None
+
+
 def comparison(figures, case):
-    if not figures.has(case):
-        return
     rows = []
     for system in NAMES:
-        if figures.median(case, system, RATE) is None:
+        if (case, PLAIN, system) not in figures.runs:
             continue
-        rows.append([NAMES[system], *(cell(figures, case, system, path, scale=(scale,)) for path, scale in
-                                      ((RATE, 1), (CPU, 1), (P50, 1), (P99, 1), (RSS, MIB))),
-                     NONE if system == HERALD else times(as_many(figures, case, RATE, system))])
+        ratios = [] if system == HERALD else rate_ratios(figures, case, system)
+        rows.append([NAMES[system], *(cell(figures, case, system, path) for path in (RATE, CPU, P99)),
+                     times(median(ratios)), " ".join(map(times, ratios)) or NONE])
     if rows:
-        yield from table(["", "requests/s", "CPU/request, µs", "p50, ms", "p99, ms", "RSS, MiB", "Herald's relative rate"], rows)
+        yield from table(["", "requests/s", "CPU/request, µs", "p99, ms", "Herald's relative rate", "in each pair"], rows)
 
 
 def logins(figures):
@@ -48,60 +57,35 @@ def logins(figures):
         yield from table(["", "logins/s", "per CPU second", "p50, ms", "p99, ms"], rows)
 
 
-def sizes(figures):
-    if not figures.has("million"):
-        return
-    head = [f"{figures.results[name]:,} accounts" for name in ("records", "million")]
-    rows = []
-    for title, path, scale in (("time until ready, s", READY, 1), ("time to load the cache, s", CACHED, 1),
-                               ("account cache, MiB", ("cached_bytes",), MIB), ("database files, MiB", SIZE, MIB),
-                               ("RSS after lookups, MiB", RSS, MIB), ("lookups/s", RATE, 1),
-                               ("CPU/lookup, µs", CPU, 1), ("lookup p99, ms", P99, 1),
-                               ("accounts imported/s", IMPORT, 1)):
-        rows.append([title, *(cell(figures, "million", HERALD, path, scale=(scale,), variant=variant)
-                              for variant in (PLAIN, MANY))])
-    yield from table(["", *head], rows)
-
-
 SEARCHES = (("search-name", "`kam` (some names)"), ("search-logins", "`user` (all usernames)"), ("search-letter", "`k`"))
+SIZE_ROWS = (("accounts imported/s", "million", IMPORT, 1), ("database files, MiB", "million", SIZE, MIB),
+             ("time until ready, s", "million", READY, 1), ("time to load the cache, s", "million", CACHED, 1),
+             ("RSS after lookups, MiB", "million", RSS, MIB), ("CPU/lookup, µs", "million", CPU, 1),
+             *((f"CPU/search for {title}, µs", case, CPU, 1) for case, title in SEARCHES))
 
 
-def searches(figures):
-    rows = []
-    for case, title in SEARCHES:
-        for system in (HERALD, "slapd"):
-            if not figures.has(case) or (case, PLAIN, system) not in figures.runs:
-                continue
-            rows.append([title, NAMES[system],
-                         *(cell(figures, case, system, path, variant=variant)
-                           for path in (CPU, P50, P99) for variant in (PLAIN, MANY)),
-                         times(quotient(figures.median(case, system, CPU, MANY), figures.median(case, system, CPU)))])
+def sizes(figures):
+    rows = [[title, *(cell(figures, case, HERALD, path, scale=(scale,), variant=variant) for variant in (PLAIN, MANY))]
+            for title, case, path, scale in SIZE_ROWS if figures.has(case)]
     if rows:
-        few, many = "10,000", f"{figures.results['million']:,}"
-        yield from table(["prefix", "", *(f"{what}: {count}" for what in ("CPU/request, µs", "p50, ms", "p99, ms")
-                                          for count in (few, many)), "CPU ratio"], rows)
+        yield from table(["", "10,000 accounts", f"{figures.results['million']:,} accounts"], rows)
 
 
 # --- targets ------------------------------------------------------------------------------------------------
 
 def target_rows(figures):
-    for case, where in (("lookups", ""), ("lookups-2", ", pipeline depth 2")):
-        for system, least in (("redis", 0.5), ("slapd", 3)):
-            yield judged(f"1 lookups per CPU second{where}: × {NAMES[system]}",
-                         as_many(figures, case, CPU, system, less=True), least=least)
-        yield judged(f"1 baseline lookups per CPU second{where}: × OpenLDAP",
-                     quotient(figures.median(case, "slapd", CPU), figures.median(case, LIMIT, CPU)))
-    for system, least in (("redis", 0.4), ("slapd", 3), ("etcd", 3)):
-        yield judged(f"2 creates per second, × {NAMES[system]}", as_many(figures, "creates", RATE, system), least=least)
+    for system, least in (("redis", 0.5), ("slapd", 3)):
+        yield judged(f"lookups per CPU second, × {NAMES[system]}",
+                     median(figures.pairs("lookups", CPU, (PLAIN, system), (PLAIN, HERALD))), least=least)
+    for system, least in (("redis", 0.7), ("slapd", 3), ("etcd", 3)):
+        yield judged(f"creations per second, 100 connections, × {NAMES[system]}",
+                     median(rate_ratios(figures, "creates", system)), least=least)
     many = f"{figures.results['million']:,} accounts"
-    yield judged(f"3 {many}: time until ready, s", figures.median("million", HERALD, READY, MANY), most=2)
-    for title, path, turned in (("CPU of a lookup", CPU, False), ("time of a lookup", RATE, True)):
-        few, more = (figures.median("million", HERALD, path, variant) for variant in (PLAIN, MANY))
-        yield judged(f"3 {many}: {title}, × that of {figures.results['records']:,}",
-                     quotient(few, more) if turned else quotient(more, few), most=1.3)
-    for case, title in SEARCHES:
-        few, more = (figures.median(case, HERALD, CPU, variant) for variant in (PLAIN, MANY))
-        yield judged(f"4 {many}: CPU of a search for {title}, × that of 10,000", quotient(more, few), most=1.3)
+    yield judged(f"{many}: time until ready, s", figures.median("million", HERALD, READY, MANY), most=2)
+    for case, title in (("million", "lookup"), *((case, f"search for {title}") for case, title in SEARCHES)):
+        if figures.has(case):
+            yield judged(f"{many}: CPU of a {title}, × that of 10,000",
+                         median(figures.pairs(case, CPU, (MANY, HERALD), (PLAIN, HERALD))), most=1.3)
 
 
 def targets(results):
@@ -113,32 +97,29 @@ def targets(results):
 OPENING = """\
 # Account operations compared with Redis, OpenLDAP and etcd
 
-`scripts/bench identity` writes this page. Each result is the median of {rounds} runs of {seconds:g} s
-([method](README.md#method)).
-Each connection has one request in flight unless stated otherwise. *CPU* covers all threads of the server, but not the kernel's
-background disk work.
+`scripts/bench identity` writes this page. The systems alternate for {rounds} rounds of {seconds:g} s
+([method](README.md#method)). A figure is the median of its runs, and a ratio is the median of the ratios within each round.
+Each connection has one request in flight. *CPU* covers all threads of the server, but not the kernel's background disk work.
 
-\\* Other processes used more than {quiet:g} cores, or the latency between the cores was high. † The load generator was
-saturated and may have limited the rate. ‡ Failed runs are excluded.
+\\* Other processes used more than {quiet:g} cores. † The load generator was saturated and may have limited the rate.
+‡ Failed runs are excluded.
 """
 LOOKUPS = """\
 Each request fetches one of {records:,} records by a random username. Herald serves `GET /v1/identities?login=`. Redis (`GET`) and
-etcd (serializable `Range`) return the same JSON. OpenLDAP serves an indexed one-level search for `(uid=...)` with all attributes.
-The *baseline* (`bench/identity/limit_lookup.c`) sends the same HTTP response as Herald without looking anything up."""
+etcd (serializable `Range`) return the same JSON, and OpenLDAP serves an indexed search for `(uid=...)`."""
+BASELINE = "The *baseline* (`bench/identity/limit_lookup.c`) sends the same HTTP response as Herald without looking anything up."
 CREATES = """\
 Each system starts empty and acknowledges a record only when it is on disk. Herald serves `POST /v1/identities` **without a
-password**; with a password, hashing limits the rate as it does for logins. Redis serves `SET`, OpenLDAP adds an
-`inetOrgPerson`, and etcd serves `Put`."""
+password**; with a password, hashing limits the rate as it does for logins. Herald also updates its search index, change feed and
+audit log. Redis serves `SET`, OpenLDAP adds an `inetOrgPerson`, and etcd serves `Put`."""
 LOGINS = """\
-Sixteen clients log in to 20 accounts over TCP, with a new connection for each login. The hash is argon2id with 19 MiB and 2
-passes. Herald caches a verified password for one minute."""
+Sixteen clients log in over TCP, with a new connection for each login. The hash is argon2id with 19 MiB and 2 passes."""
 SIZES = """\
-`herald import` creates the accounts from a CSV file without passwords. The database is in the page cache when the server starts.
-Lookups use 100 connections and begin once the account cache (`account_cache`, 256 MiB) is loaded."""
+These figures are from a single run. `herald import` creates the accounts without passwords, and the database is in the page cache
+when the server starts. Requests begin once the account cache is loaded."""
 FINDS = """\
-Sixteen connections request the first 50 users whose username, or a word of whose full name, starts with a prefix. Usernames
-count up from `user00000000`, and full names are two words of three syllables. Herald serves `GET /v1/identities?begins=`.
-OpenLDAP serves `(|(uid=kam*)(cn=kam*)(sn=kam*))` with `index uid,cn,sn eq,subinitial`. A run fails if a page is not full."""
+Each request asks for the first 50 of 10,000 users whose username, or a word of whose full name, starts with `kam`. Herald serves
+`GET /v1/identities?begins=`. OpenLDAP serves `(|(uid=kam*)(cn=kam*)(sn=kam*))` with `index uid,cn,sn eq,subinitial`."""
 HERALD_IS_TOLD = """\
 - Herald: `--shards 1 --hash-threads 1 --connections-per-address 0 --registers-per-minute 0`. The case that hashes every
   password adds `--verified-ttl 0`."""
@@ -152,13 +133,13 @@ def disk(results):
 def page(results, cases):
     figures = Figures(results)
     titles = {case.name: case.title for case in cases}
-    words = {"lookups": LOOKUPS.format(records=results["records"]), "creates": CREATES}
+    words = {"lookups": LOOKUPS.format(records=results["records"]), "lookups-2": BASELINE, "creates": CREATES,
+             "search": FINDS}
     return "\n".join([
         OPENING.format(rounds=results["rounds"], seconds=results["seconds"], quiet=QUIET),
-        *(line for name in ("lookups", "lookups-2", "lookups-1", "creates", "creates-1")
+        *(line for name in ("lookups", "lookups-2", "lookups-1", "search", "creates", "creates-1")
           for line in section(titles[name], comparison(figures, name), words.get(name, ""))),
         *section("Logins", logins(figures), LOGINS),
         *section("Database size", sizes(figures), SIZES),
-        *section("Searches", searches(figures), FINDS),
         *section("Hardware and configuration", setting(figures, disk(results))),
         HERALD_IS_TOLD, *(configuration(NAMES[name], kind.config(Site())) for name, kind in ROLLS.items()), ""])

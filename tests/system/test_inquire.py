@@ -336,19 +336,24 @@ def results(values):
 
 def test_targets_compare_what_they_say():
     measured = {("lookups", "", "herald"): (1, 10), ("lookups", "", "redis"): (1, 4), ("lookups", "", "slapd"): (1, 40),
-                ("lookups", "", "limit"): (1, 5),
                 ("creates", "", "herald"): (500, 1), ("creates", "", "redis"): (1000, 1), ("creates", "", "etcd"): (250, 1),
                 ("million", "", "herald"): (1000, 10), ("million", "many", "herald"): (500, 11)}
     rows = {row[0]: row[1:] for row in identity_page.target_rows(identity_page.Figures(results(measured)))}
-    assert rows["1 lookups per CPU second: × Redis"] == ["0.400", "≥ 0.5", "**not met**"]
-    assert rows["1 lookups per CPU second: × OpenLDAP"] == ["4.00", "≥ 3", "met"]
-    assert rows["1 baseline lookups per CPU second: × OpenLDAP"] == ["8.00", "–", ""]
-    assert rows["2 creates per second, × Redis"] == ["0.500", "≥ 0.4", "met"]
-    assert rows["2 creates per second, × etcd"] == ["2.00", "≥ 3", "**not met**"]
-    assert rows["2 creates per second, × OpenLDAP"][2] == "not measured"
-    assert rows["3 1,000,000 accounts: time until ready, s"] == ["0.500", "≤ 2", "met"]
-    assert rows["3 1,000,000 accounts: CPU of a lookup, × that of 1,000"] == ["1.10", "≤ 1.3", "met"]
-    assert rows["3 1,000,000 accounts: time of a lookup, × that of 1,000"] == ["2.00", "≤ 1.3", "**not met**"]
+    assert rows["lookups per CPU second, × Redis"] == ["0.400", "≥ 0.5", "**not met**"]
+    assert rows["lookups per CPU second, × OpenLDAP"] == ["4.00", "≥ 3", "met"]
+    assert rows["creations per second, 100 connections, × Redis"] == ["0.500", "≥ 0.7", "**not met**"]
+    assert rows["creations per second, 100 connections, × etcd"] == ["2.00", "≥ 3", "**not met**"]
+    assert rows["creations per second, 100 connections, × OpenLDAP"][2] == "not measured"
+    assert rows["1,000,000 accounts: time until ready, s"] == ["0.500", "≤ 2", "met"]
+    assert rows["1,000,000 accounts: CPU of a lookup, × that of 10,000"] == ["1.10", "≤ 1.3", "met"]
+
+
+def test_a_ratio_is_the_median_of_the_pairs_and_each_pair_is_shown():
+    found = results({})
+    for number, (herald, redis) in enumerate([(900, 1000), (100, 200), (300, 1000)], 1):
+        one = results({("creates", "", "herald"): (herald, 1), ("creates", "", "redis"): (redis, 1)})
+        found["runs"] += [run | {"round": number} for run in one["runs"]]
+    assert "| 0.50 | 0.90 0.50 0.30 |" in identity_page.page(found, identity.CASES)
 
 
 def test_the_page_can_be_made_of_all_cases():
@@ -356,7 +361,7 @@ def test_the_page_can_be_made_of_all_cases():
                      for case in identity.CASES for variant in case.variants for system in case.systems})
     page = identity_page.page(found, identity.CASES)
     assert "not measured" not in identity_page.targets(found)
-    assert page.count("\n## ") == 9 and page.count("| baseline |") == 3
+    assert page.count("\n## ") == 9 and page.count("| baseline |") == 2
 
 
 def test_so_can_that_of_several_servers():
