@@ -43,7 +43,7 @@ void audit(enum audit_event event, const struct audit *what) {
     }
     if (what->via) fields[count++] = L_STR("via", what->via);
     memcpy(fields + count, what->details, sizeof what->details);
-    log_write(LOG_INFO, fields);
+    (what->buffered ? log_buffer : log_write)(LOG_INFO, fields);
 }
 
 void audit_from(enum audit_event event, const struct address *from, struct audit what) {

@@ -79,6 +79,7 @@ struct audit {
     const struct account *by;                // an authenticated user
     const char *via;                         // another kind of actor: "link" or AUDIT_CONTROL_SOCKET
     struct log_field details[AUDIT_DETAILS]; // They end at the first NULL key.
+    bool buffered;                           // The caller will call log_flush.
 };
 
 // These functions may be called on any thread.

@@ -1,7 +1,7 @@
 // Log lines.
 //
-//   fields ──► log_render: escape, quote, cut to the line's size ──► sink_write: stderr, at once or not at all
-//                                                                         └──► lost: counted, and told later
+//   fields ──► log_render: escape, quote, cut ──► buffer ──► sink_write: stderr, at once or not at all
+//                                                                 └──► lost: counted, and reported later
 //
 // Under journald a line begins with its priority, <N> (sd-daemon(3)), which journald takes away.
 //
@@ -127,11 +127,10 @@ static struct str next_plain(struct str *text) {
 
 // In text, a value without blanks, quotes and the like stands bare.
 static bool needs_quotes(struct str value) {
-    if (value.len == 0) return true;
-    (void)next_plain(&value);
     while (value.len > 0) {
         int32_t character;
         char shown[16];
+        if (*value.ptr == ' ') return true;
         bool valid = next_character(&value, &character);
         if (character == '=' || escape(LOG_TEXT, character, valid, shown)) return true;
         if (utf8proc_category(character) == UTF8PROC_CATEGORY_ZS) return true;
@@ -142,13 +141,13 @@ static bool needs_quotes(struct str value) {
 // --- fields -----------------------------------------------------------------------------------------------
 
 static void put_value(struct line *line, enum log_format format, struct str value) {
-    bool quoted = format == LOG_JSON || needs_quotes(value);
+    struct str plain = next_plain(&value);
+    bool quoted = format == LOG_JSON || plain.len + value.len == 0 || needs_quotes(value);
     if (quoted) put(line, "\"", 1);
     if (line->full) return;
-    while (value.len > 0 && !line->full) {
+    for (; !line->full; plain = next_plain(&value)) {
         char shown[16];
         int32_t character;
-        struct str plain = next_plain(&value);
         size_t room = line->limit - line->len;
         put(line, plain.ptr, plain.len < room ? plain.len : room);
         line->full |= plain.len > room;
@@ -222,6 +221,13 @@ static pthread_mutex_t writing = PTHREAD_MUTEX_INITIALIZER;
 static _Atomic uint64_t lost;   // lines since the start
 static _Atomic uint64_t untold; // of them, those that no line has told of yet
 
+// Whole lines that wait for one write. All threads share the buffer, so that the lines stay in order.
+static struct {
+    char bytes[LINE_MAX_BYTES];
+    size_t len;
+    atomic_uint lines; // It may be read without the mutex.
+} buffered;
+
 static bool in_journal;
 
 static void find_journal(void) {
@@ -273,16 +279,49 @@ static bool tell_lost(void) {
     return true;
 }
 
-void log_write(enum log_level level, const struct log_field *fields) {
-    if ((int)level > atomic_load_explicit(&configured_level, memory_order_relaxed)) return;
-    int saved = errno; // callers log between a failed call and looking at why
-    pthread_mutex_lock(&writing);
-    if (!tell_lost() || !write_line(level, fields)) {
-        atomic_fetch_add(&lost, 1);
-        atomic_fetch_add(&untold, 1);
+// The caller holds the mutex.
+static void write_buffered(void) {
+    if (buffered.len == 0) return;
+    if (!tell_lost() || !sink_write(buffered.bytes, buffered.len)) {
+        atomic_fetch_add(&lost, buffered.lines);
+        atomic_fetch_add(&untold, buffered.lines);
     }
+    buffered.len = 0;
+    buffered.lines = 0;
+}
+
+static void add_line(enum log_level level, const struct log_field *fields, bool flush) {
+    char line[LINE_MAX_BYTES];
+    if ((int)level > atomic_load_explicit(&configured_level, memory_order_relaxed)) return;
+    int saved = errno; // Callers log between a failed call and their look at errno.
+    pthread_mutex_lock(&writing);
+    size_t len = make_line(level, fields, line);
+    if (len > sizeof buffered.bytes - buffered.len) write_buffered();
+    memcpy(buffered.bytes + buffered.len, line, len);
+    buffered.len += len;
+    buffered.lines++;
+    if (flush) write_buffered();
     pthread_mutex_unlock(&writing);
-    errno = saved; // a log that cannot be written is no reason to stop
+    errno = saved;
+}
+
+void log_write(enum log_level level, const struct log_field *fields) {
+    add_line(level, fields, true);
+}
+
+void log_buffer(enum log_level level, const struct log_field *fields) {
+    add_line(level, fields, false);
+}
+
+bool log_is_flushed(void) {
+    return buffered.lines == 0;
+}
+
+void log_flush(void) {
+    if (log_is_flushed()) return;
+    pthread_mutex_lock(&writing);
+    write_buffered();
+    pthread_mutex_unlock(&writing);
 }
 
 uint64_t log_lost(void) {

@@ -1,7 +1,7 @@
 // Log lines to stderr: levelled, `key=value` or one JSON object a line. Never give it a secret.
 //
 // The logger is the process's one piece of shared state besides argv: its level and format are set
-// by log_configure() and read by every thread. Each line is one write(2), so lines never interleave. Nobody waits for
+// by log_configure() and read by every thread. A write(2) has whole lines, so they never interleave. Nobody waits for
 // who reads them: a line that stderr does not take at once is dropped and counted, and the next one that it takes says
 // how many were.
 //
@@ -38,6 +38,12 @@ struct log_field {
 
 void log_configure(enum log_level most, enum log_format format); // any thread, any time
 void log_write(enum log_level level, const struct log_field *fields);
+
+// Like log_write, but the line may wait in a buffer, so that a burst of lines needs few system calls. The caller
+// must call log_flush soon. A log_write also writes the buffered lines, before its own. Any thread may call these.
+void log_buffer(enum log_level level, const struct log_field *fields);
+void log_flush(void);
+bool log_is_flushed(void);
 
 uint64_t log_lost(void); // lines dropped since the start; any thread
 void log_catch_up(void); // tells of dropped lines now, if that was not done and stderr takes it; any thread

@@ -183,16 +183,22 @@ void call_begin_answer(struct call *call, const struct answer *answer) {
     put_copies(call);
 }
 
+static void put_location(struct call *call, const char *collection, const struct uuid *uuid) {
+    struct buf *header = &call->worker->header;
+    char text[UUID_TEXT_SIZE];
+    uuid_format(uuid, text);
+    if ((buf_append_text(header, "Location: ") |
+         buf_append_text(header, reverse_proxy_prefix(call->worker->settings.address, call->request)) |
+         buf_append_text(header, collection) | buf_append_text(header, text) |
+         buf_append_text(header, "\r\n")) != 0)
+        call->conn->doomed = true;
+}
+
 static void answer_account(struct call *call, const struct answer *answer) {
     struct http_worker *worker = call->worker;
-    char uuid[UUID_TEXT_SIZE];
     call_begin_answer(call, answer);
     call_put_tag(call, answer->version);
-    if (answer->kind == CHANGE_CREATE) {
-        uuid_format(&answer->account.uuid, uuid);
-        (void)buf_printf(&worker->header, "Location: %s/v1/identities/%s\r\n",
-                         reverse_proxy_prefix(worker->settings.address, call->request), uuid);
-    }
+    if (answer->kind == CHANGE_CREATE) put_location(call, "/v1/identities/", &answer->account.uuid);
     // Include the private fields, because only the user or an admin can create or change an account.
     if (identity_write(&worker->body, &answer->account,
                        &(struct identity_more){.address = true, .own = true}) != 0)
@@ -216,7 +222,6 @@ static void answer_setting(struct call *call, const struct answer *answer) {
 static void answer_group(struct call *call, const struct answer *answer) {
     struct group group;
     struct err err;
-    char uuid[UUID_TEXT_SIZE];
     int found = store_group(worker_store(call->worker), &answer->account.uuid, &group, &err);
     if (found <= 0) {
         if (found < 0)
@@ -228,10 +233,7 @@ static void answer_group(struct call *call, const struct answer *answer) {
     }
     call_begin_answer(call, answer);
     call_put_tag(call, group.version);
-    uuid_format(&group.uuid, uuid);
-    if (answer->kind == CHANGE_GROUP_ADD)
-        (void)buf_printf(&call->worker->header, "Location: %s/v1/groups/%s\r\n",
-                         reverse_proxy_prefix(call->worker->settings.address, call->request), uuid);
+    if (answer->kind == CHANGE_GROUP_ADD) put_location(call, "/v1/groups/", &group.uuid);
     if (group_write(&call->worker->body, &group) != 0) call->conn->doomed = true;
     call_json(call, answer->kind == CHANGE_GROUP_ADD ? 201 : 200);
 }

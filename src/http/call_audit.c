@@ -25,7 +25,7 @@ void call_audit_change(struct call *call) {
     struct account target;
     // "End all sessions" succeeds even if the last session that it tried to end was already gone.
     if (answer->outcome != OUTCOME_DONE && !(call->edit->all && answer->outcome == OUTCOME_ABSENT)) return;
-    struct audit what = with_actor(call, (struct audit){0}, address);
+    struct audit what = with_actor(call, (struct audit){.buffered = call->buffers_audit}, address);
     bool links = change->kind == CHANGE_SESSION_ADD && change->session == SESSION_LINK;
     bool ends =
         change->kind == CHANGE_SESSION_END && call->route->who != WHO_SESSION; // Signing out is not logged.

@@ -27,7 +27,7 @@
 
 #define CLOCK_WAIT_MS 5000u // maximum wait for the database to reach a client's revision
 
-static step_function step_repeat, step_who_or_retry, step_copies, step_tell, step_import_result;
+static step_function step_repeat, step_who_or_retry, step_copies, step_audit, step_tell, step_import_result;
 
 // --- the standard lists of steps. steps.h describes the shared steps ---------------------------------------
 
@@ -38,7 +38,7 @@ static const struct step read_steps[] = {
     STEP(step_who),     STEP(step_may),     STEP(step_look),
 };
 
-const struct step write_result_steps[] = {STEP(step_copies), STEP(step_tell)};
+const struct step write_result_steps[] = {STEP(step_copies), STEP(step_audit), STEP(step_tell)};
 
 static const struct step prepared_write_steps[] = {
     STEP_OR(step_repeat, write_result_steps),         // Jumps if the Idempotency-Key has an earlier result.
@@ -566,8 +566,19 @@ static enum step_result step_copies(struct call *call) {
     return STEP_DONE;
 }
 
-static enum step_result step_tell(struct call *call) {
+// Buffers the audit line and lets the other requests of the same commit do so too. Their lines then share a
+// system call, which still precedes the responses.
+static enum step_result step_audit(struct call *call) {
+    if (call->buffers_audit) return STEP_DONE;
+    call->buffers_audit = true;
     call_audit_change(call);
+    if (log_is_flushed() || call->worker->draining) return STEP_DONE;
+    call_again(call);
+    return STEP_WAITING;
+}
+
+static enum step_result step_tell(struct call *call) {
+    log_flush();
     call_changed(call, &call->edit->proposal.answer);
     return STEP_OVER;
 }

@@ -240,6 +240,45 @@ static void each_line_is_one_write(void **state) {
     capture_end(&capture);
 }
 
+static void buffered_lines_share_a_write_and_keep_their_order(void **state) {
+    (void)state;
+    char text[PIPE_BUF + 1];
+    struct capture capture = capture_begin();
+    log_configure(LOG_INFO, LOG_TEXT);
+    log_buffer(LOG_INFO, (const struct log_field[]){L_MSG("first"), {0}});
+    bool flushed_early = log_is_flushed();
+    log_info(L_MSG("second"));
+    capture_next(&capture, text, sizeof text);
+    capture_end(&capture);
+    assert_false(flushed_early);
+    assert_true(log_is_flushed());
+    assert_non_null(strstr(text, " msg=first\ntime="));
+    assert_string_equal(strrchr(text, ' '), " msg=second\n");
+}
+
+static void buffer_lines(unsigned count) {
+    for (unsigned i = 0; i < count; i++)
+        log_buffer(LOG_INFO, (const struct log_field[]){L_UINT("number", i), {0}});
+    log_flush();
+}
+
+static void a_full_buffer_is_written_as_whole_lines(void **state) {
+    (void)state;
+    char text[PIPE_BUF + 1];
+    unsigned lines = 0, writes = 0, torn = 0;
+    struct capture capture = capture_begin();
+    log_configure(LOG_INFO, LOG_TEXT);
+    buffer_lines(200);
+    for (; capture_next(&capture, text, sizeof text), text[0] != '\0'; writes++) {
+        torn += text[strlen(text) - 1] != '\n';
+        for (const char *at = text; *at != '\0'; at++) lines += *at == '\n';
+    }
+    capture_end(&capture);
+    assert_int_equal(lines, 200);
+    assert_int_equal(writes, 3);
+    assert_int_equal(torn, 0);
+}
+
 static void a_line_that_cannot_be_written_is_dropped_and_errno_kept(void **state) {
     (void)state;
     int saved = dup(STDERR_FILENO), full = open("/dev/full", O_WRONLY | O_CLOEXEC);
@@ -395,6 +434,18 @@ static void a_pipe_without_a_reader_loses_lines_only(void **state) {
     log_catch_up();
 }
 
+static void every_buffered_line_that_is_dropped_is_counted(void **state) {
+    (void)state;
+    uint64_t before = log_lost();
+    int full = open("/dev/full", O_WRONLY | O_CLOEXEC);
+    int saved = stall_begin(full);
+    buffer_lines(200);
+    stall_end(saved);
+    close(full);
+    assert_int_equal(log_lost() - before, 200);
+    log_catch_up();
+}
+
 static int init(void **state) {
     (void)state;
     return secret_init(NULL);
@@ -411,12 +462,15 @@ int main(void) {
         cmocka_unit_test(a_cut_line_is_still_a_whole_one),
         cmocka_unit_test(whatever_a_value_holds_the_line_is_clean),
         cmocka_unit_test(each_line_is_one_write),
+        cmocka_unit_test(buffered_lines_share_a_write_and_keep_their_order),
+        cmocka_unit_test(a_full_buffer_is_written_as_whole_lines),
         cmocka_unit_test(a_line_that_cannot_be_written_is_dropped_and_errno_kept),
         cmocka_unit_test(lines_below_the_level_are_not_written),
         cmocka_unit_test(a_full_pipe_is_not_waited_for),
         cmocka_unit_test(a_full_socket_is_not_waited_for),
         cmocka_unit_test(a_terminal_that_hangs_is_not_waited_for),
         cmocka_unit_test(a_pipe_without_a_reader_loses_lines_only),
+        cmocka_unit_test(every_buffered_line_that_is_dropped_is_counted),
     };
     return cmocka_run_group_tests_name("log", tests, init, NULL);
 }
