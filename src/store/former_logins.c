@@ -12,10 +12,25 @@ struct former_login {
     struct uuid account;
 };
 
+// Most servers have no former logins, so a batch of new accounts needs only one query. Returns 1, 0 or -1.
+static int may_have_former(struct store *store, struct err *err) {
+    if (!store->writer || sqlite3_get_autocommit(store->db)) return 1;
+    if (store->former_logins == FORMER_LOGINS_UNKNOWN) {
+        struct row row = row_begin(store, STATEMENT_FORMER_LOGIN_ANY);
+        int found = row_next(&row, err);
+        row_end(&row);
+        if (found < 0) return -1;
+        store->former_logins = found == 1 ? FORMER_LOGINS_SOME : FORMER_LOGINS_NONE;
+    }
+    return store->former_logins == FORMER_LOGINS_SOME;
+}
+
 static int find_former(struct store *store, const char *fold, struct former_login *former, struct err *err) {
+    int found = may_have_former(store, err);
+    if (found != 1) return found;
     struct row row = row_begin(store, STATEMENT_FORMER_LOGIN);
     row_put_text(&row, fold);
-    int found = row_next(&row, err);
+    found = row_next(&row, err);
     if (found == 1 &&
         (!row_text(&row, 0, former->login, sizeof former->login) || !row_id(&row, 1, &former->account)))
         found = row_damaged(&row, err);
@@ -61,6 +76,7 @@ int former_login_keep(struct store *store, const struct change *change, const st
                       const char *fold, struct err *err) {
     int guarded = store_has_apps(store, err);
     if (guarded <= 0) return guarded;
+    store->former_logins = FORMER_LOGINS_SOME;
     struct row row = row_begin(store, STATEMENT_FORMER_LOGIN_ADD);
     row_put_natural(&row, store->meta.clock + 1);
     row_put_text(&row, fold);

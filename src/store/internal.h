@@ -32,6 +32,8 @@ struct store {
     struct history_state history;
     struct room_settings room_settings;
     bool history_changed, knows_room_settings;
+    // Whether the table `former_logins` has rows. The writer checks that once in a transaction.
+    enum { FORMER_LOGINS_UNKNOWN, FORMER_LOGINS_NONE, FORMER_LOGINS_SOME } former_logins;
     sqlite3_stmt *statements[STATEMENT_END];
 };
 

@@ -36,6 +36,7 @@ store_lib = static_library('herald-store',
     'settings.c',
     'store.c',
     'user_credentials.c',
+    'wal_buffer.c',
   ),
   include_directories: src,
   dependencies: [wire, dependency('sqlite3')])

@@ -110,6 +110,7 @@
     X(TOKEN_SCOPE_ADD, false, "INSERT OR REPLACE INTO token_scopes VALUES (?1, ?2)")                         \
     X(TOKEN_SCOPE_DROP, false, "DELETE FROM token_scopes WHERE token = ?1")                                  \
     X(FORMER_LOGIN, true, "SELECT login, uuid FROM former_logins WHERE fold = ?1")                           \
+    X(FORMER_LOGIN_ANY, false, "SELECT 1 FROM former_logins LIMIT 1")                                        \
     X(FORMER_LOGIN_ADD, false, "INSERT OR REPLACE INTO former_logins VALUES (?1, ?2, ?3, ?4, ?5)")           \
     X(FORMER_LOGIN_DROP, false, "DELETE FROM former_logins WHERE fold = ?1")                                 \
     X(KEYS, true,                                                                                            \

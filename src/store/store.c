@@ -8,10 +8,12 @@
 #include "store/messages_private.h"
 
 #include "base/atomic_file.h"
+#include "store/wal_buffer.h"
 
 #include <assert.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -160,7 +162,14 @@ static int use_wal(struct store *store, struct err *err) {
     return 0;
 }
 
+// Herald does not use SQLite's memory statistics, which make every allocation of every thread take one mutex.
+static void configure_sqlite(void) {
+    (void)sqlite3_config(SQLITE_CONFIG_MEMSTATUS, 0); // It fails harmlessly if SQLite is already in use.
+}
+
 static struct store *store_new(const char *directory, bool writer, struct err *err) {
+    static pthread_once_t once = PTHREAD_ONCE_INIT;
+    pthread_once(&once, configure_sqlite);
     size_t size = strlen(directory) + 1;
     struct store *store = calloc(1, sizeof *store);
     char *copy = malloc(size);
@@ -260,6 +269,7 @@ int store_begin(struct store *store, struct err *err) {
     make_room(store);
     if (store_run(store, STATEMENT_BEGIN, err) != 0) return -1;
     store->changed = false;
+    store->former_logins = FORMER_LOGINS_UNKNOWN;
     if (meta_read(store, &store->meta, err) == 0 && history_begin(store, err) == 0) return 0;
     store_rollback(store);
     return -1;
@@ -302,6 +312,7 @@ int store_commit(struct store *store, struct err *err) {
         goto fail;
     if (history_commit(store, err) != 0) goto fail;
     struct row row = row_begin(store, STATEMENT_COMMIT);
+    row.rc = wal_buffer_commit(row.statement);
     if (row_run(&row, err) == 0) {
         store->unsettled = false;
         return 0;

@@ -190,6 +190,17 @@ static void logins_are_protected_only_while_an_application_exists(void **state) 
     expect(store, change_creating("root", 6), TAKEN);
 }
 
+static void a_login_is_reserved_in_the_transaction_that_frees_it(void **state) {
+    struct store *store = store_of(state);
+    const struct change rename = from_machine(change_renaming(BOB, "robert")),
+                        create = change_creating("bob", 4);
+    struct answer answer;
+    assert_int_equal(store_begin(store, NULL), 0);
+    assert_int_equal(store_apply(store, &rename, &answer, NULL), OUTCOME_DONE);
+    assert_int_equal(store_apply(store, &create, &answer, NULL), OUTCOME_TAKEN);
+    assert_int_equal(store_commit(store, NULL), 0);
+}
+
 // --- keys --------------------------------------------------------------------------------------------------
 
 static void the_first_keys_win_and_a_rotation_withdraws_them_later(void **state) {
@@ -465,6 +476,7 @@ int main(void) {
         TEST(the_number_of_applications_is_limited),
         TEST(a_token_acts_only_for_enabled_users_in_its_scope_who_are_no_admins),
         TEST(logins_are_protected_only_while_an_application_exists),
+        TEST(a_login_is_reserved_in_the_transaction_that_frees_it),
         TEST(the_first_keys_win_and_a_rotation_withdraws_them_later),
         TEST(a_code_works_once_however_its_grant_has_ended),
         TEST(a_grant_needs_a_live_session_of_an_admitted_user),
