@@ -143,7 +143,8 @@ static bool gather(struct proposer *proposer) {
 static struct proposal *take_batch(struct proposer *proposer) {
     proposer->queue.clock = proposer->replica.clock;
     struct proposal_list batch = queue_take_batch(&proposer->queue, now_us());
-    proposer->together = batch.count;
+    if (batch.count > 0)
+        proposer->together = batch.count; // A turn that only handles news keeps the estimate.
     return batch.first;
 }
 

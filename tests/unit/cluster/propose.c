@@ -6,6 +6,7 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "cluster/order.h"
+#include "cluster/propose_private.h"
 #include "store/store.h"
 
 #include <errno.h>
@@ -276,6 +277,23 @@ static void news_does_not_part_who_comes_together(void **state) {
     }
 }
 
+// In a cluster, etcd's response to a write can arrive after the batch has been answered, while the queue is empty.
+static void news_on_an_empty_queue_keeps_the_expected_batch_size(void **state) {
+    struct world *world = *state;
+    struct err err = {0};
+    struct asked asked[3] = {0};
+    char login[3][16];
+    assert_int_equal(proposer_change_order(world->proposer, open_slow, NULL, NULL, &err), 0);
+    come_together(world, asked, login, 0);
+    unsigned turns = slow.turns;
+    proposer_news(world->proposer);
+    await_more(&slow.turns, turns);
+    pthread_mutex_lock(&world->proposer->mutex);
+    uint64_t together = world->proposer->together;
+    pthread_mutex_unlock(&world->proposer->mutex);
+    assert_int_equal(together, 2);
+}
+
 static void news_without_end_holds_up_nobody(void **state) {
     struct world *world = *state;
     struct err err = {0};
@@ -511,6 +529,7 @@ int main(void) {
         STORY(what_a_member_does_not_know_is_refused_with_its_name),
         STORY(who_was_together_may_come_alone_again),
         STORY(news_does_not_part_who_comes_together),
+        STORY(news_on_an_empty_queue_keeps_the_expected_batch_size),
         STORY(news_without_end_holds_up_nobody),
         STORY(a_batch_has_a_limit),
         STORY(a_refused_change_does_not_hurt_its_neighbours),
