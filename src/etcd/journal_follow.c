@@ -66,7 +66,10 @@ static bool take_event(struct etcd_journal *journal, struct str message) {
         following->end = broken("out of memory");
         return false;
     }
-    journal->news = true;
+    if (strcmp(event.member, journal->member) == 0)
+        journal->news = true;
+    else
+        pacer_add(&journal->pacer, clock_monotonic_ms());
     return true;
 }
 
