@@ -34,7 +34,18 @@ class Members:
                               env=self.environment, capture_output=True, check=False)
         if done.returncode != 0:
             raise Failed(f"scripts/cluster {' '.join(words)}: {done.stderr.strip()}")
-        return time.monotonic() - began
+        seconds = time.monotonic() - began
+        if words[0] in ("up", "heal"):
+            self.share_priority()
+        return seconds
+
+    def share_priority(self) -> None:
+        """Applies --urgent to the nodes. Each runs in its own session, which the kernel may schedule as a group."""
+        nice = os.getpriority(os.PRIO_PROCESS, 0)
+        for number in range(1, MEMBERS + 1):
+            group = pathlib.Path(f"/proc/{self.pid(number)}/autogroup")
+            if nice < 0 and group.exists():
+                group.write_text(str(nice), encoding="ascii")
 
     def pid(self, number: int) -> int:
         return int((self.folder / str(number) / "pid").read_text(encoding="utf-8"))

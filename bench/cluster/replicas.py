@@ -1,133 +1,160 @@
-"""scripts/bench replicas: compares account creation and lookups in replicated Herald, etcd and Redis.
+"""scripts/bench replicas: compares account creation and lookups in a Herald cluster with replicated etcd and Redis.
 
-    three Heralds, one Herald, three etcds, two Redis ──► processor 0      inquire, through one of them ──► processor 1
+    all nodes of the measured system ──► core 0        inquire, and the idle nodes of the other systems ──► core 1
 
-All keep their data in the same file system, and say that something is done when more than one of them has it on disk (one
-Herald: when it has)."""
+The systems of a case stay up for all of its rounds. They keep their data in the same file system."""
 
 import contextlib
 import dataclasses
+import functools
+import http.client
 import os
 import pathlib
-import tempfile
+import socket
 import time
 from collections.abc import Iterator
 from typing import Any
 
-from cluster.members import PATIENCE, PORT, Members
+from cluster.members import MEMBERS, PATIENCE, PORT, Members
+from cluster.replica_cases import ALL_NODES, ALONE, CASES, LEADER, SYSTEMS, Case
 from cluster.replicas_page import page, targets
-from identity.identity import disk_of, herald, inquire, seconds
+from identity.identity import disk_of, herald, inquire
 from shared import peers
 from shared.campaign import Campaign, bound, go, processor
-from shared.common import HERALD, PLAIN, Failed
+from shared.case_servers import CaseServers
+from shared.common import HERALD, Failed
 
-ALONE = "alone"
-SYSTEMS = (HERALD, ALONE, *peers.REPLICATED)
-
-
-@dataclasses.dataclass(frozen=True)
-class Case:
-    name: str
-    kind: str                   # lookup or create
-    title: str
-    connections: int
-    systems: tuple[str, ...] = SYSTEMS
-    variants: tuple[str, ...] = (PLAIN,)
-    repeats: int = 1            # in each round
-    usual: bool = True          # measured without --all
-    quick: bool = True
-    spread: bool = False        # over all members
-    password: str = ""          # of whom it makes
-
-
-CASES = [
-    Case("creates-1", "create", "Creates, 1 connection", 1),
-    Case("creates-16", "create", "Creates, 16 connections", 16, quick=False),
-    Case("creates", "create", "Creates, 100 connections", 100),
-    Case("creates-1000", "create", "Creates, 1,000 connections", 1000, quick=False),
-    Case("creates-spread", "create", "Creates on all nodes, 100 connections", 100, (HERALD, "etcd"), quick=False,
-         spread=True),
-    Case("creates-hashed", "create", "Creates with passwords, 100 connections", 100, (HERALD, ALONE),
-         quick=False, password="wonderland"),
-    Case("lookups", "lookup", "Lookups, 100 connections", 100),
-]
+SECONDS = 1.5
+WARMUP = 0.3
 
 
 @dataclasses.dataclass
-class Asked:
-    """How a roll is asked, and the processes that it is."""
-
-    manner: str
-    addresses: list[str]        # of which the first is asked, unless all are
-    pids: list[int]
-    own: int                    # the one that is asked
+class Node:
+    address: str                # where clients connect
+    pids: list[int]             # the server, followed by its child processes
+    metrics: str = ""           # the address or Unix socket at which its etcd serves /metrics, if it has an etcd
 
 
-def busy(pid: int) -> float:
-    """The seconds of a processor that it has taken."""
+@dataclasses.dataclass
+class Deployment:
+    manner: str                 # the protocol, for `inquire --manner`
+    nodes: list[Node]
+
+    @property
+    def pids(self) -> list[int]:
+        return [pid for node in self.nodes for pid in node.pids]
+
+    def inquire(self, nodes: list[Node], *words: Any, **options: Any) -> dict[str, Any]:
+        report, failure = inquire(self.manner, ",".join(node.address for node in nodes), ",".join(map(str, self.pids)),
+                                  *words, **options)
+        if failure:
+            raise Failed(failure)
+        return dict(report)
+
+
+# --- processes --------------------------------------------------------------------------------------------------
+
+def cpu_seconds(pid: int) -> float:
     words = pathlib.Path(f"/proc/{pid}/stat").read_text(encoding="ascii").rpartition(")")[2].split()
     return (int(words[11]) + int(words[12])) / os.sysconf("SC_CLK_TCK")
 
 
 def children(pid: int) -> list[int]:
-    """The processes that it has started."""
-    return [int(one) for task in pathlib.Path(f"/proc/{pid}/task").iterdir()
-            for one in (task / "children").read_text(encoding="ascii").split()]
+    return [int(child) for task in pathlib.Path(f"/proc/{pid}/task").iterdir()
+            for child in (task / "children").read_text(encoding="ascii").split()]
 
+
+def move_to_core(deployment: Deployment, core: int) -> None:
+    for pid in deployment.pids:
+        for thread in os.listdir(f"/proc/{pid}/task"):
+            with contextlib.suppress(ProcessLookupError):  # The thread has exited.
+                os.sched_setaffinity(int(thread), {core})
+
+
+def is_leader(node: Node) -> bool:
+    with contextlib.closing(http.client.HTTPConnection("localhost")) as connection:
+        if node.metrics.startswith("/"):
+            connection.sock = socket.socket(socket.AF_UNIX)
+            connection.sock.settimeout(PATIENCE)
+            connection.sock.connect(node.metrics)
+        else:
+            host, port = node.metrics.split(":")
+            connection.sock = socket.create_connection((host, int(port)), PATIENCE)
+        connection.request("GET", "/metrics")
+        return b"\netcd_server_is_leader 1\n" in connection.getresponse().read()
+
+
+def choose_nodes(deployment: Deployment, case: Case) -> list[Node]:
+    """Returns the nodes that receive the requests. A system without etcd accepts writes only on its first node."""
+    if case.through == ALL_NODES:
+        return deployment.nodes
+    for node in deployment.nodes:
+        if not node.metrics or is_leader(node) == (case.through == LEADER):
+            return [node]
+    raise Failed("etcd has no leader")
+
+
+# --- systems ----------------------------------------------------------------------------------------------------
 
 @contextlib.contextmanager
-def members(folder: pathlib.Path) -> Iterator[Asked]:
-    """Three Heralds with their etcds; asked is the second one, which need not have etcd's leader beside it."""
+def herald_cluster(folder: pathlib.Path) -> Iterator[Deployment]:
     cluster = Members(folder, processor(0))
     try:
-        cluster.do("up", "3")
-        heralds = [cluster.pid(number) for number in (1, 2, 3)]
-        yield Asked("herald", [f"127.0.0.1:{PORT + 10 * number + 1}" for number in (2, 1, 3)],
-                    [pid for one in heralds for pid in (one, *children(one))], heralds[1])
+        cluster.do("up", str(MEMBERS))
+        yield Deployment("herald", [
+            Node(f"127.0.0.1:{PORT + 10 * number + 1}", [cluster.pid(number), *children(cluster.pid(number))],
+                 str(folder / str(number) / "data" / "cluster" / "http.sock")) for number in range(1, MEMBERS + 1)])
     finally:
         cluster.do("down")
 
 
 @contextlib.contextmanager
-def opened(system: str, folder: pathlib.Path) -> Iterator[Asked]:
-    if system == HERALD:
-        with members(folder) as asked:
-            yield asked
-    elif system == ALONE:
-        with herald(folder) as server:
-            yield Asked("herald", [server.http], [server.pid], server.pid)
-    else:
-        kind, count = peers.REPLICATED[system]
-        with peers.peers(kind, count, folder, processor(0)) as servers:
-            yield Asked(kind.dialect, [server.address for server in servers], [server.pid for server in servers], servers[0].pid)
+def herald_standalone(folder: pathlib.Path) -> Iterator[Deployment]:
+    with herald(folder) as server:
+        yield Deployment("herald", [Node(server.http, [server.pid])])
 
 
-def await_first(where: tuple[str, str, str]) -> None:
-    """Until the servers have found each other, and something can be made."""
-    end = time.monotonic() + PATIENCE
-    while inquire(*where, "fill", "--records", 1, patience=PATIENCE)[1]:
-        if time.monotonic() > end:
-            raise Failed(f"{where[0]} accepts no writes {PATIENCE:.0f} s after starting")
+@contextlib.contextmanager
+def peer_cluster(system: str, folder: pathlib.Path) -> Iterator[Deployment]:
+    kind, count = peers.REPLICATED[system]
+    with peers.peers(kind, count, folder, processor(0)) as servers:
+        deployment = Deployment(kind.dialect, [Node(server.address, [server.pid], server.address if system == "etcd" else "")
+                                               for server in servers])
+        end = time.monotonic() + PATIENCE
+        while inquire(kind.dialect, servers[0].address, servers[0].pid, "fill", "--records", 1, patience=PATIENCE)[1]:
+            if time.monotonic() > end:
+                raise Failed(f"{system} accepts no writes {PATIENCE:.0f} s after starting")
+        yield deployment
+
+
+@contextlib.contextmanager
+def deploy(system: str, case: Case, records: int, folder: pathlib.Path) -> Iterator[Deployment]:
+    start = {HERALD: herald_cluster, ALONE: herald_standalone}.get(system, functools.partial(peer_cluster, system))
+    with start(folder) as deployment:
+        if case.kind == "lookup":
+            deployment.inquire(choose_nodes(deployment, case), "fill", "--records", records, patience=None)
+        yield deployment
+
+
+# --- the mode ---------------------------------------------------------------------------------------------------
+
+def measure(deployment: Deployment, case: Case, arguments: Any) -> dict[str, Any]:
+    nodes = choose_nodes(deployment, case)
+    before = cpu_seconds(nodes[0].pids[0])
+    report = deployment.inquire(
+        nodes, case.kind, "--connections", case.connections, "--records", arguments.records,
+        "--seconds", arguments.seconds or (1 if arguments.quick else SECONDS), "--warmup", WARMUP,
+        *(["--password", case.password] if case.password else []))
+    return report | {"own_cpu_us": (cpu_seconds(nodes[0].pids[0]) - before) * 1e6 / report["answers"]["asked"]}
 
 
 def run_once(system: str, case: Case, _variant: str, arguments: Any) -> dict[str, Any]:
     try:
-        with bound(), tempfile.TemporaryDirectory(dir=arguments.rolls, prefix="run-") as name, \
-                opened(system, pathlib.Path(name)) as asked:
-            where = (asked.manner, ",".join(asked.addresses if case.spread else asked.addresses[:1]),
-                     ",".join(map(str, asked.pids)))
-            if system in peers.REPLICATED:  # a Herald says that it is ready
-                await_first(where)
-            if case.kind == "lookup":
-                _, failure = inquire(*where, "fill", "--records", arguments.records, patience=None)
-                if failure:
-                    return {"failure": failure}
-            before = busy(asked.own)
-            report, failure = inquire(*where, case.kind, "--connections", case.connections, "--records", arguments.records,
-                                      *(["--password", case.password] if case.password else []), *seconds(arguments))
-            if failure:
-                return report | {"failure": failure}
-            return report | {"own_cpu_us": (busy(asked.own) - before) * 1e6 / report["answers"]["asked"]}
+        with bound():
+            deployment = arguments.servers.get(case, system, functools.partial(deploy, system, case, arguments.records))
+            for other in arguments.servers.running.values():  # The heartbeats of an idle cluster also take CPU time.
+                move_to_core(other, 0 if other is deployment else 1)
+            return measure(deployment, case, arguments)
     except (Failed, peers.Unavailable, OSError) as error:
         return {"failure": str(error)}
 
@@ -142,13 +169,19 @@ def more_options(parser: Any) -> None:
     parser.add_argument("--data", metavar="DIR", help="directory for the servers' data (default build-bench)")
 
 
+@contextlib.contextmanager
+def during(arguments: Any) -> Iterator[dict[str, Any]]:
+    with disk_of(arguments) as disk, contextlib.closing(CaseServers(arguments.rolls)) as arguments.servers:
+        yield disk
+
+
 CAMPAIGN = Campaign(
     name="replicas", about=(__doc__ or "").splitlines()[0], cases=CASES,
     kinds={name: kind for name, (kind, _) in peers.REPLICATED.items()}, systems=SYSTEMS, quick_systems=SYSTEMS,
     programs=("heraldd", "herald", "bench/inquire"), run_once=run_once, brief=brief,
-    page=lambda results: page(results, CASES), targets=targets,
-    more_options=more_options, during=disk_of)
+    page=page, targets=targets,
+    more_options=more_options, during=during, rounds=7, seconds=SECONDS, paired=True)
 
 
 def main(words: list[str]) -> int:
-    return go(CAMPAIGN, words)
+    return int(go(CAMPAIGN, words))

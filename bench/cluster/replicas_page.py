@@ -1,60 +1,78 @@
-"""The page of scripts/bench replicas."""
+"""The page and the targets of scripts/bench replicas."""
 
+import statistics
 from collections.abc import Iterator
 from typing import Any
 
-from identity.identity_page import CPU, MIB, P50, P99, RATE, RSS, as_many, disk
-from shared.common import HERALD, QUIET
+from cluster.replica_cases import ALONE, CASES, ETCD, REDIS, Case
+from identity.identity_page import CPU, MIB, P50, P99, RATE, RSS, disk
+from shared.common import HERALD, PLAIN, QUIET
 from shared.figures import NONE, Figures, cell, configuration, judged, section, setting, table, times, verdicts
 from shared.peers import REPLICATED, Site
 
-ALONE = "alone"
-OWN = ("own_cpu_us",)
-NAMES = {HERALD: "Herald cluster (3)", ALONE: "Herald standalone", "etcd": "etcd (3)", "redis": "Redis (2)"}
+NODE_CPU = ("own_cpu_us",)
+NAMES = {HERALD: "Herald (3 nodes)", ALONE: "Herald standalone", ETCD: "etcd (3 nodes)", REDIS: "Redis (2 nodes)"}
+COLUMNS = (("requests/s", RATE, 1), ("CPU/request, µs", CPU, 1), ("p50, ms", P50, 1), ("p99, ms", P99, 1), ("RSS, MiB", RSS, MIB))
 
 OPENING = """\
 # Replicated writes compared with etcd and Redis
 
-`scripts/bench replicas` writes this page. Each result is the median of {rounds} runs of {seconds:g} s
-([method](README.md#method)).
+`scripts/bench replicas` writes this page, and `--all` adds more cases. The systems alternate for {rounds} rounds, and each run
+takes {seconds:g} s. A figure is the median of its runs. The last column divides the rate of the Herald cluster by that of the
+other system within each round, and shows the median, the lowest and the highest of these ratios.
+
 All nodes of a system share one core and one disk, so the results show the total cost of replication, not the throughput of
-separate machines. *CPU* covers all processes of a system, including the etcd of each Herald node.
+separate machines. CPU time and memory cover all processes, including the etcd of each Herald node. The *leader* is the node
+whose etcd leads.
 
-Requests go to one node unless stated otherwise. The replicated systems acknowledge a write when it is on more than one disk.
-Herald serves `POST /v1/identities`, etcd serves `Put`, and Redis serves `SET` followed by `WAIT 1 0`.
+Herald serves `POST /v1/identities` without a password, etcd serves `Put`, and Redis serves `SET` followed by `WAIT 1 0`. All
+three acknowledge a write when it is on two disks. Herald writes each batch of accounts to etcd, and every node then adds
+the accounts to its own SQLite database. Herald's etcd uses TLS between the nodes, and the plain etcd does not.
 
-\\* Other processes used more than {quiet:g} cores, or the latency between the cores was high. † The load generator was
-saturated and may have limited the rate. ‡ Failed runs are excluded.
+\\* Other processes used more than {quiet:g} cores. † The load generator was saturated and may have limited the rate.
+‡ Failed runs are excluded.
 """
 
 
-def comparison(figures: Figures, case: str) -> Iterator[str]:
-    rows = []
-    for system, name in NAMES.items():
-        if figures.median(case, system, RATE) is None:
-            continue
-        rows.append([name, *(cell(figures, case, system, path, scale=(scale,)) for path, scale in
-                             ((RATE, 1), (CPU, 1), (P50, 1), (P99, 1), (RSS, MIB))),
-                     NONE if system == HERALD else times(as_many(figures, case, RATE, system))])
-    if rows:
-        yield from table(["", "requests/s", "CPU/request, µs", "p50, ms", "p99, ms", "RSS, MiB", "cluster's relative rate"], rows)
+def ratios(figures: Figures, case: str, path: tuple[str, ...], other: str) -> list[float]:
+    """Returns the Herald cluster's figure divided by that of the system `other`, for each round."""
+    return list(figures.pairs(case, path, (PLAIN, HERALD), (PLAIN, other)))
+
+
+def median(values: list[float]) -> float | None:
+    return statistics.median(values) if values else None
+
+
+def with_range(values: list[float]) -> str:
+    return f"{times(median(values))} ({times(min(values))} to {times(max(values))})" if values else NONE
+
+
+def case_rows(figures: Figures, case: Case) -> Iterator[list[str]]:
+    for system in case.systems:
+        yield [case.title if system == HERALD else "", NAMES[system],
+               *(cell(figures, case.name, system, path, scale=(scale,)) for _, path, scale in COLUMNS),
+               "" if system == HERALD else with_range(ratios(figures, case.name, RATE, system))]
 
 
 def target_rows(figures: Figures) -> Iterator[list[str]]:
-    yield judged("creates at 100 connections, × etcd", as_many(figures, "creates", RATE, "etcd"), least=5)
-    yield judged("creates at 1 connection, × etcd", as_many(figures, "creates-1", RATE, "etcd"), least=0.7)
-    yield judged("lookups, × standalone", as_many(figures, "lookups", RATE, ALONE), least=0.95)
-    yield judged("lookup CPU on the serving node, × standalone", as_many(figures, "lookups", OWN, ALONE), most=1.05)
+    for case in CASES:
+        if case.target:
+            rounds = ratios(figures, case.name, RATE, ETCD)
+            yield judged(f"{case.title}: rate, × etcd (rounds: {' '.join(map(times, rounds)) or NONE})", median(rounds),
+                         least=case.target)
+    yield judged("Lookups: rate, × standalone", median(ratios(figures, "lookups", RATE, ALONE)), least=0.95)
+    yield judged("Lookups: CPU on the serving node, × standalone", median(ratios(figures, "lookups", NODE_CPU, ALONE)), most=1.05)
 
 
 def targets(results: dict[str, Any]) -> str:
     return "\n".join(verdicts(target_rows(Figures(results))))
 
 
-def page(results: dict[str, Any], cases: list[Any]) -> str:
+def page(results: dict[str, Any]) -> str:
     figures = Figures(results)
     return "\n".join([
         OPENING.format(rounds=results["rounds"], seconds=results["seconds"], quiet=QUIET),
-        *(line for case in cases for line in section(case.title, comparison(figures, case.name))),
+        *table(["", "", *(title for title, _, _ in COLUMNS), "cluster's relative rate"],
+               [row for case in CASES if figures.has(case.name) for row in case_rows(figures, case)]),
         *section("Hardware and configuration", setting(figures, disk(results))),
         *(configuration(NAMES[name], kind.config(Site())) for name, (kind, _) in REPLICATED.items()), ""])

@@ -364,11 +364,14 @@ def test_the_page_can_be_made_of_all_cases():
     assert page.count("\n## ") == 9 and page.count("| baseline |") == 2
 
 
-def test_so_can_that_of_several_servers():
+def test_the_replicas_page_reports_the_median_of_the_ratios_within_each_round():
     found = results({(case.name, "", system): (1000, 10) for case in replicas.CASES for system in case.systems})
-    page = replicas_page.page(found, replicas.CASES)
+    for herald, etcd in ((300, 100), (2400, 3000)):
+        found["runs"] += results({("creates", "", "herald"): (herald, 10), ("creates", "", "etcd"): (etcd, 10)})["runs"]
     targets = replicas_page.targets(found)
-    assert "not measured" not in targets and page.count("\n## ") == 8 and targets.count("| 1.00 | ≥ 5 | **not met** |") == 1
+    assert "not measured" not in targets and "(rounds: 1.00 3.00 0.80) | 1.00 | ≥ 2 | **not met** |" in targets
+    page = replicas_page.page(found)
+    assert "| 1.00 (0.80 to 3.00) |" in page and all(case.title in page for case in replicas.CASES)
 
 
 def test_what_is_a_full_measurement_and_what_is_a_part():
