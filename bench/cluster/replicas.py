@@ -2,7 +2,7 @@
 
     all nodes of the measured system ──► core 0        inquire, and the idle nodes of the other systems ──► core 1
 
-The systems of a case stay up for all of its rounds. They keep their data in the same file system."""
+The systems of a creation case stay up for all of its rounds. All systems keep their data in the same file system."""
 
 import contextlib
 import dataclasses
@@ -24,7 +24,7 @@ from shared.campaign import Campaign, bound, go, processor
 from shared.case_servers import CaseServers
 from shared.common import HERALD, Failed
 
-SECONDS = 1.5
+SECONDS = 1.25
 WARMUP = 0.3
 
 
@@ -64,8 +64,8 @@ def children(pid: int) -> list[int]:
             for child in (task / "children").read_text(encoding="ascii").split()]
 
 
-def move_to_core(deployment: Deployment, core: int) -> None:
-    for pid in deployment.pids:
+def move_to_core(pids: list[int], core: int) -> None:
+    for pid in pids:
         for thread in os.listdir(f"/proc/{pid}/task"):
             with contextlib.suppress(ProcessLookupError):  # The thread has exited.
                 os.sched_setaffinity(int(thread), {core})
@@ -138,23 +138,28 @@ def deploy(system: str, case: Case, records: int, folder: pathlib.Path) -> Itera
 
 # --- the mode ---------------------------------------------------------------------------------------------------
 
-def measure(deployment: Deployment, case: Case, arguments: Any) -> dict[str, Any]:
+def measure(deployment: Deployment, idle_pids: list[int], case: Case, arguments: Any) -> dict[str, Any]:
     nodes = choose_nodes(deployment, case)
-    before = cpu_seconds(nodes[0].pids[0])
+    began, node_before, idle_before = time.monotonic(), cpu_seconds(nodes[0].pids[0]), sum(map(cpu_seconds, idle_pids))
     report = deployment.inquire(
         nodes, case.kind, "--connections", case.connections, "--records", arguments.records,
         "--seconds", arguments.seconds or (1 if arguments.quick else SECONDS), "--warmup", WARMUP,
         *(["--password", case.password] if case.password else []))
-    return report | {"own_cpu_us": (cpu_seconds(nodes[0].pids[0]) - before) * 1e6 / report["answers"]["asked"]}
+    idle_cores = (sum(map(cpu_seconds, idle_pids)) - idle_before) / (time.monotonic() - began)
+    return report | {"own_cpu_us": (cpu_seconds(nodes[0].pids[0]) - node_before) * 1e6 / report["answers"]["asked"],
+                     "others_cpu": max(0, report["others_cpu"] - idle_cores)}
 
 
 def run_once(system: str, case: Case, _variant: str, arguments: Any) -> dict[str, Any]:
+    # Lookups can saturate the load generator, so no idle system may share its core.
+    lifetime = (case, system) if case.kind == "lookup" else case
     try:
         with bound():
-            deployment = arguments.servers.get(case, system, functools.partial(deploy, system, case, arguments.records))
-            for other in arguments.servers.running.values():  # The heartbeats of an idle cluster also take CPU time.
-                move_to_core(other, 0 if other is deployment else 1)
-            return measure(deployment, case, arguments)
+            deployment = arguments.servers.get(lifetime, system, functools.partial(deploy, system, case, arguments.records))
+            idle_pids = [pid for other in arguments.servers.running.values() if other is not deployment for pid in other.pids]
+            move_to_core(idle_pids, 1)  # The heartbeats of an idle cluster also take CPU time.
+            move_to_core(deployment.pids, 0)
+            return measure(deployment, idle_pids, case, arguments)
     except (Failed, peers.Unavailable, OSError) as error:
         return {"failure": str(error)}
 

@@ -23,7 +23,7 @@ other system within each round, and shows the median, the lowest and the highest
 
 All nodes of a system share one core and one disk, so the results show the total cost of replication, not the throughput of
 separate machines. CPU time and memory cover all processes, including the etcd of each Herald node. The *leader* is the node
-whose etcd leads.
+whose etcd leads. While one system creates accounts, the idle systems share the load generator's core.
 
 Herald serves `POST /v1/identities` without a password, etcd serves `Put`, and Redis serves `SET` followed by `WAIT 1 0`. All
 three acknowledge a write when it is on two disks. Herald writes each batch of accounts to etcd, and every node then adds
