@@ -93,7 +93,8 @@ def run_once(system, case, variant, arguments):
         return {"failure": str(error)}
     if failure:
         return report | {"failure": failure}
-    if case.kind == "idle":
+    if case.kind == "idle":  # The CPU time of other processes does not distort memory.
+        report["others_cpu"] = 0
         report["server_rss_per_connection"] = (report["server_rss"] - report["server_rss_before"]) / case.readers
     return report
 

@@ -125,7 +125,7 @@ A cell shows CPU µs per request · requests per second."""
 ROOMS = "Each room, a subject in NATS, has ten TCP subscribers, of which one publishes. Nothing is stored."
 STUCK = """\
 One run shows 20 TCP subscribers without → with another that never reads. Herald disconnects it when it falls a whole ring
-buffer behind. Redis is configured not to."""
+buffer (64 MiB, most of its memory here) behind. Redis is configured not to."""
 MEMORY = "One run shows the growth of the server's RSS in bytes per connection, after 10,000 clients have each received messages."
 CONFIGURATION = "Herald runs with `--shards 1`. `bench/shared/peers.py` has the configurations of NATS and Redis.\n"
 
@@ -146,7 +146,7 @@ def page(results):
                                                     [(HERALD, BUN)], scale=()), POST),
         *section("Live-only rooms", comparison(figures, [case for case in CASES if case.rooms], "rooms, window in each",
                                                lambda case: f"{case.rooms:,}, {case.window // case.rooms}",
-                                               [(HERALD, NATS)]), ROOMS),
+                                               [(HERALD, NATS)]), ROOMS + sizes(figures, BY_NAME["rooms-100-1"])),
         *section("A stalled subscriber", stalled(figures), STUCK),
         *section("Memory per idle connection", memory(figures), MEMORY),
         *section("Other cases", others(figures)),
