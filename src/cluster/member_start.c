@@ -503,7 +503,7 @@ bool member_keep_state(struct member *member) {
     if (news) {
         if (state_write(member->home, &now, &err) != 0)
             log_warn(L_MSG("cannot save the cluster state"), L_STR("why", err.text));
-        member->state = now;
+        state_copy_roster(&member->state, &now);
     }
     secret_wipe(&now, sizeof now);
     return news;

@@ -263,3 +263,13 @@ void state_find(struct state *state) {
     }
     state->lost_count = kept;
 }
+
+void state_copy_roster(struct state *to, const struct state *from) {
+    to->votes = from->votes;
+    to->rank = from->rank;
+    to->count = from->count;
+    to->lost_count = from->lost_count;
+    memcpy(to->name, from->name, sizeof to->name);
+    memcpy(to->others, from->others, sizeof to->others);
+    memcpy(to->lost, from->lost, sizeof to->lost);
+}

@@ -46,6 +46,9 @@ struct state {
 // Adds `address` to state->lost, unless it is this node's own address or is in state->others.
 void state_lose(struct state *state, const char *address);
 void state_find(struct state *state); // removes from state->lost the addresses that are in state->others
+// Copies only the fields that follow the roster. Other threads read a running node's ID, address and secret
+// without a lock, so the whole struct must not be assigned, even if those fields keep their values.
+void state_copy_roster(struct state *to, const struct state *from);
 
 struct parser; // wire/message.h
 
