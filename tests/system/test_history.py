@@ -34,7 +34,11 @@ class User:
         return response.json["id"]
 
     def history(self, query, **more):
-        return contents(self.get(f"/v1/messages?{query}", **more))
+        """Returns the first page that has messages. On a busy machine, a search can run out of time before its first match."""
+        page = self.get(f"/v1/messages?{query}", **more)
+        while "q=" in query and not page["messages"] and page["next"] is not None:
+            page = self.get(f"/v1/messages?{query}&before={page['next']}", **more)
+        return contents(page)
 
     def conversation(self, room):
         return self.get(f"/v1/read?{room}")["rooms"][0]
