@@ -58,6 +58,9 @@ int member_note(struct member *member, struct member_write *made, struct err *er
 
 struct order *member_order(void *context, struct proposer *proposer, struct err *err) {
     struct member *member = context;
+    // A starting node can become a voter at this moment. With the mutex, the journal either opens with the new
+    // endpoints or is told about them.
+    pthread_mutex_lock(&member->mutex);
     struct journal *journal = etcd_journal_open(&member->place, member->state.id, member->state.journal,
                                                 proposer_news, proposer, err);
     struct order *order = journal ? order_journal_open(journal, member->state.id) : NULL;
@@ -66,6 +69,7 @@ struct order *member_order(void *context, struct proposer *proposer, struct err 
         (void)err_set(err, ERR_MEMORY, "out of memory");
     }
     if (order) atomic_store(&member->journal, journal);
+    pthread_mutex_unlock(&member->mutex);
     return order;
 }
 

@@ -119,12 +119,14 @@ static int look(struct member *member, struct proposer *proposer, uint64_t now_m
 
 static void move_etcd(struct member *member) {
     struct err err;
-    struct journal *journal = atomic_load(&member->journal);
     etcd_close(member->etcd);
-    member->etcd = NULL;
-    if (member_place(member, &err) == 0) member->etcd = etcd_open(&member->place, &err);
-    if (!member->etcd) log_error(L_MSG("cannot connect to etcd"), L_STR("why", err.text));
+    pthread_mutex_lock(&member->mutex); // member_order may be reading the endpoints on another thread.
+    int rc = member_place(member, &err);
+    struct journal *journal = atomic_load(&member->journal);
     if (journal) etcd_journal_move(journal, &member->place);
+    pthread_mutex_unlock(&member->mutex);
+    member->etcd = rc == 0 ? etcd_open(&member->place, &err) : NULL;
+    if (!member->etcd) log_error(L_MSG("cannot connect to etcd"), L_STR("why", err.text));
 }
 
 // Starts or stops the local etcd to match the role that the cluster has assigned to this node, and saves the
