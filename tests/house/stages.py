@@ -37,7 +37,10 @@ WORKERS = 3 * max(2, os.cpu_count() or 2)  # of pytest: its tests wait most of t
 FUZZ_SECONDS = 4
 SLOWEST = 20  # are named
 PATIENCE = 2700  # seconds for a command: to end one that hangs, also on a machine that is slow or busy
-THREADED = "tests/conformance/test_activities.py"  # many clients on all shards: the test for ThreadSanitizer
+# These tests of whole servers run again under ThreadSanitizer. Together they use the workers and the threads for storage,
+# history, catch-up, password hashing and mail.
+THREADED = ["tests/conformance/test_activities.py", "tests/system/test_room_delivery.py", "tests/system/test_history.py",
+            "tests/system/test_openid.py", "tests/system/test_ldap_server.py", "tests/system/test_mail_delivery.py"]
 # Unit tests of floors with threads that start none, and take long.
 UNTHREADED = ["cluster batch", "etcd wal", "stream listen", "stream reader", "stream reel", "stream reel_keep"]
 # What a single server does, once more by a member of a cluster (herald_harness/server.py).
@@ -195,14 +198,14 @@ def threaded():
 
 
 def build_threads():
-    return build("build-tsan", ["heraldd"]) or build("build-tsan", threaded().values())
+    return build("build-tsan", ["heraldd", "herald"]) or build("build-tsan", threaded().values())
 
 
 def threads():
-    """What runs on several threads, under ThreadSanitizer; and one whole server."""
+    """Runs the unit tests that start threads, and a selection of tests of whole servers, under ThreadSanitizer."""
     etcd.provide()
     return build_threads() or meson_tests("build-tsan", threaded()).add(
-        pytest(THREADED, "build-tsan", HERALD_DEADLINE="60"))
+        pytest(THREADED, "build-tsan", "servers", marks="not long", HERALD_DEADLINE="60"))
 
 
 def fuzz():
