@@ -30,7 +30,7 @@ MANY = "many"          # the variant of a case: many accounts, instead of few
 MILLION, QUICK_MILLION = 1_000_000, 20_000
 SEARCHED = 10_000      # accounts, beside the million
 SECONDS = 1            # the duration of a run
-HASHES = 50            # of the bare argon2id
+HASHES = 25            # of the bare argon2id
 SYNCS = 200            # of the disk alone
 POLL = 0.02            # s between two looks at what cannot be waited for
 HERALD_IS_TOLD = ("--shards", 1, "--hash-threads", 1, "--connections-per-address", 0, "--registers-per-minute", 0,
@@ -98,7 +98,7 @@ def inquire(manner, address, pid, work, *words, patience=LONGEST):
 
 
 def seconds(arguments):
-    return ["--seconds", arguments.seconds or (1 if arguments.quick else 2), "--warmup", 0.5]
+    return ["--seconds", arguments.seconds or (1 if arguments.quick else 2), "--warmup", 0.25]
 
 
 def measure(manner, address, pid, case, arguments):
@@ -230,7 +230,7 @@ def run_million(variant, arguments):
     folder = roll_of(count, arguments)
     with herald(folder) as server:
         cached = seconds_until_cached(server, count)
-        size = sum(file.stat().st_size for file in (folder / "data1").iterdir())
+        size = sum(file.stat().st_size for file in (folder / "data1").glob("state.db*"))
         report, failure = inquire("herald", server.http, server.pid, "lookup", "--records", count, *seconds(arguments))
         report |= {"startup_seconds": server.seconds, "file_bytes": size, "import": arguments.imports[count], **cached}
     return report | ({"failure": failure} if failure else {})
