@@ -67,13 +67,15 @@ void worker_let_go(struct http_worker *worker) {
 }
 
 // Read the revision before opening the snapshot. The snapshot then contains every write that was durable at
-// that revision (see proposer_clock).
+// that revision (see proposer_clock). Sessions, grants and messages do not advance the revision, so the number
+// of commits is compared too.
 struct store *worker_store(struct http_worker *worker) {
     struct err err;
-    uint64_t clock = proposer_clock(worker->proposer);
-    if (worker->held_clock != clock) worker_let_go(worker);
+    uint64_t clock = proposer_clock(worker->proposer), commits = proposer_commits(worker->proposer);
+    if (worker->held_clock != clock || worker->held_commits != commits) worker_let_go(worker);
     if (worker->holds) return worker->store;
     worker->held_clock = clock;
+    worker->held_commits = commits;
     worker->holds = store_hold(worker->store, clock, &err) == 0;
     return worker->store;
 }

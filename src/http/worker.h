@@ -36,6 +36,7 @@ struct http_worker {
     struct http_settings settings; // the worker's own copy
     struct store *store;           // read-only database connection; use worker_store
     uint64_t held_clock;           // the database revision on disk when the read snapshot was opened
+    uint64_t held_commits;         // proposer_commits at that time
     bool holds;                    // whether a read snapshot is open in this loop iteration
     struct parser *parser;
     struct timer *timer;

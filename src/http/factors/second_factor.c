@@ -86,7 +86,6 @@ static enum step_result accept_factor(struct call *call, unsigned factor, const 
     struct signin_fields *signin = &call->edit->proposal.change.signin;
     struct err err;
     if (once != NULL) {
-        worker_let_go(call->worker); // Session writes do not refresh the snapshot.
         int used = store_was_used(worker_store(call->worker), once, &err);
         if (used < 0) return fail(call, &err);
         if (used == 1 ||

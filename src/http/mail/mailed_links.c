@@ -137,7 +137,6 @@ static enum step_result step_find_verification(struct call *call) {
     struct stored_session link;
     struct account owner;
     struct err err;
-    worker_let_go(worker); // Reopen the snapshot, because writing a link does not refresh it.
     int found = signed_in_find(worker->server->signed_in, worker_store(worker), &change->token,
                                clock_wall_ms(), &link, &owner, &err);
     if (found < 0) {

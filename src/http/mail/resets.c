@@ -77,7 +77,6 @@ static bool find_recent_link(const struct stored_session *session, void *context
 static const char *refusal(struct reset *reset) {
     const struct account *account = &reset->account;
     bool recent = false;
-    worker_let_go(reset->worker); // Reopen the snapshot, because writing a link does not refresh it.
     struct store *store = worker_store(reset->worker);
     if (!find_account(store, reset->login, &reset->account)) return "unknown_user";
     if (account->disabled) return "disabled";

@@ -37,7 +37,6 @@ static bool put_grant(const struct grant *grant, void *context) {
 void grants_list(struct call *call) {
     struct err err;
     call_fresh(call);
-    worker_let_go(call->worker); // Writes of grants do not refresh the snapshot.
     struct listing listing = {json_begin(&call->worker->body), worker_store(call->worker), clock_wall_ms()};
     json_begin_array(&listing.json, "grants");
     if (store_grants(listing.store, &call->target, put_grant, &listing, &err) < 0) {

@@ -152,7 +152,6 @@ static enum step_result step_open_code(struct call *call) {
 static enum step_result step_check_expiry(struct call *call) {
     const struct oauth_token *code = &oauth_call_of(call)->code.token;
     if (clock_wall_ms() < code->expires_ms) return STEP_DONE;
-    worker_let_go(call->worker); // Writes of grants do not refresh the snapshot.
     if (store_was_used(worker_store(call->worker), &code->source, NULL) == 1) return STEP_JUMP;
     return refuse_grant(call, "the code has expired; redeem it within 60 seconds");
 }

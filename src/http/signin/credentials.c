@@ -189,8 +189,6 @@ void credentials_restrict(struct call *call) {
 
 int credentials_check(struct http_worker *worker, const struct principal *principal, struct account *account,
                       struct err *err) {
-    if (principal_needs_polling(principal))
-        worker_let_go(worker); // Session writes do not refresh the snapshot.
     return principal_check(principal, worker_store(worker), worker->server->signed_in, clock_wall_ms(),
                            account, err);
 }

@@ -31,7 +31,6 @@ static void link_check(struct call *call) {
     if (!fields_read(call, &link, 1)) return;
     token_digest(value_text(link.value), &digest);
     parser_forget(worker->parser);
-    worker_let_go(worker); // Reopen the snapshot, because writing a link does not refresh it.
     int found = signed_in_find(worker->server->signed_in, worker_store(worker), &digest, clock_wall_ms(),
                                &session, &account, &err);
     if (found < 0)

@@ -35,7 +35,6 @@ static bool is_expected_account(const struct call *call) {
 enum step_result sessions_find(struct call *call, enum session_kind kind, bool *found) {
     struct http_worker *worker = call->worker;
     struct err err;
-    worker_let_go(worker); // Reopen the snapshot: session writes do not refresh it.
     int rc = signed_in_find(worker->server->signed_in, worker_store(worker), &call->credentials.token,
                             clock_wall_ms(), &call->session, &call->account, &err);
     if (rc < 0) {
@@ -111,7 +110,6 @@ static enum step_result step_inherit_grants(struct call *call) {
     if (!call_cookie(call, &cookie)) return STEP_OVER;
     if (cookie.len == 0) return STEP_DONE;
     token_digest(cookie, &token);
-    worker_let_go(call->worker); // Reopen the snapshot: session writes do not refresh it.
     struct store *store = worker_store(call->worker);
     if (store_find_session(store, &token, &predecessor.session, &owner, NULL) == 1)
         (void)store_grants(store, &call->account.uuid, find_grant, &predecessor, NULL);
@@ -370,7 +368,6 @@ void sessions_list(struct call *call) {
     struct buf *out = &call->worker->body;
     struct err err;
     call_fresh(call);
-    worker_let_go(call->worker); // Reopen the snapshot: session writes do not refresh it.
     int rc = buf_append_text(out, "{\"sessions\":[");
     if (signed_in_each(call->worker->server->signed_in, worker_store(call->worker), &call->target,
                        clock_wall_ms(), write_session, &listed, &err) != 0) {
