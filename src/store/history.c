@@ -134,6 +134,7 @@ bool room_age_parse(struct str text, uint64_t *ms) {
            *ms <= ROOM_AGE_MAX_MS;
 }
 
+// The query selects a range of keys, because SQLite would build a temporary table for a list of them.
 static void take_setting(struct room_settings *settings, struct str key, struct str value) {
     uint64_t number;
     if (str_equal_text(key, "herald.history.size")) {
@@ -145,7 +146,7 @@ static void take_setting(struct room_settings *settings, struct str key, struct 
     } else if (str_equal_text(key, "herald.general")) {
         if (str_equal_text(value, "on")) settings->general = true;
         if (str_equal_text(value, "off")) settings->general = false;
-    } else {
+    } else if (str_equal_text(key, "herald.direct")) {
         for (enum direct_policy policy = DIRECT_OFF; policy <= DIRECT_ANYONE; policy++)
             if (str_equal_text(value, direct_policy_name(policy))) settings->direct = policy;
     }

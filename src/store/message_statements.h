@@ -38,8 +38,7 @@
       "UPDATE history SET last_id = ?1, generation_began = ?2, row_count = ?3, bytes = ?4, stored = ?5, "    \
       "evicted = ?6, markers = ?7")                                                                          \
     X(ROOM_SETTINGS, true,                                                                                   \
-      "SELECT key, value FROM settings WHERE key IN ('herald.history.size', 'herald.history.age', "          \
-      "'herald.history.rate', 'herald.general', 'herald.direct')")                                           \
+      "SELECT key, value FROM settings WHERE key BETWEEN 'herald.direct' AND 'herald.history.size'")         \
     X(ROOM_USER, true,                                                                                       \
       "SELECT created, enabled, credential_version FROM accounts WHERE uuid = ?1 AND NOT disabled")          \
     X(ROOM_OF_GROUP, true,                                                                                   \

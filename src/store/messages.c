@@ -2,6 +2,7 @@
 #include "store/messages_private.h"
 
 #include <assert.h>
+#include <stdlib.h>
 #include <string.h>
 
 enum { // the columns of MESSAGE_SELECT
@@ -212,6 +213,18 @@ int store_messages_in(struct store *store, const struct room_view *view, struct 
     struct filter filter = {.kinds = query->kinds, .each = each, .context = context};
     struct room_cursor cursor = cursor_of(view);
     return merge_rooms(store, &cursor, 1, query, &filter, err);
+}
+
+int store_messages_among(struct store *store, const struct room_view *views, size_t count,
+                         struct message_query *query, message_callback *each, void *context,
+                         struct err *err) {
+    struct filter filter = {.kinds = query->kinds, .each = each, .context = context};
+    struct room_cursor *cursors = calloc(count + 1, sizeof *cursors);
+    if (cursors == NULL) return err_set(err, ERR_MEMORY, "out of memory");
+    for (size_t i = 0; i < count; i++) cursors[i] = cursor_of(&views[i]);
+    int rc = merge_rooms(store, cursors, count, query, &filter, err);
+    free(cursors);
+    return rc;
 }
 
 static bool add_cursor(const struct room_view *view, void *cursors) {

@@ -238,12 +238,12 @@ static int token_may_act(struct store *store, const struct change *change, const
     return found == 1 ? store_token_acts_for(store, &change->admin, &author, err) : found;
 }
 
-static int is_speaker(struct store *store, const struct room_user *user, const struct room_view *view,
+static int is_speaker(struct store *store, const struct uuid *account, const struct room_view *view,
                       struct err *err) {
     struct membership membership;
     if (view->muted) return 0;
     if (view->moderator || uuid_is_nil(&view->speakers)) return 1;
-    return store_membership(store, &view->speakers, &user->uuid, &membership, err);
+    return store_membership(store, &view->speakers, account, &membership, err);
 }
 
 static enum outcome refusal(int found, enum outcome outcome) {
@@ -264,7 +264,7 @@ enum outcome room_may_post(struct store *store, const struct change *change, con
     if (found == 1 && room->direct && access->view.number != ROOM_UNUSED)
         found = find_recipient(store, user, &room->uuid, &recipient, err);
     if (found != 1 || !(access->member || backend)) return refusal(found, OUTCOME_ABSENT);
-    found = is_speaker(store, user, &access->view, err);
+    found = is_speaker(store, &user->uuid, &access->view, err);
     if (found != 1) return refusal(found, OUTCOME_MUTED);
     return access->view.options.live_only ? OUTCOME_LIVE_ONLY : OUTCOME_DONE;
 }
@@ -276,6 +276,15 @@ enum outcome store_may_post(struct store *store, const struct change *change, st
     enum outcome outcome = room_may_post(store, change, &change->message.room, &user, &access, err);
     *view = access.view;
     return outcome;
+}
+
+int store_view_may_post(struct store *store, const struct uuid *account, const struct room_view *view,
+                        struct err *err) {
+    struct room_user user;
+    struct account recipient;
+    if (!view->ref.direct) return is_speaker(store, account, view, err);
+    int found = room_user_find(store, account, 0, &user, err);
+    return found == 1 ? find_recipient(store, &user, &view->ref.uuid, &recipient, err) : found;
 }
 
 static enum outcome number_direct_room(struct store *store, const struct uuid *author, int64_t *number,

@@ -74,6 +74,10 @@ int store_room_views(struct store *store, const struct uuid *account, enum room_
 // wire/message_change.h. After DONE, LIVE_ONLY and MUTED, `view` describes the room.
 enum outcome store_may_post(struct store *store, const struct change *change, struct room_view *view,
                             struct err *err);
+// Returns 1 if `account` may post to a room that it can read, 0 if not, and -1 on error. `view` must come from
+// the current snapshot.
+int store_view_may_post(struct store *store, const struct uuid *account, const struct room_view *view,
+                        struct err *err);
 
 // --- read markers ----------------------------------------------------------------------------------------------
 

@@ -39,15 +39,13 @@ static int write_title(struct room_list *list, const struct room_view *view) {
 }
 
 static int write_permissions(struct room_list *list, const struct room_view *view) {
-    struct change post = {.kind = CHANGE_MESSAGE,
-                          .message = {.author = list->request->name.reader, .room = view->ref}};
-    struct room_view ignored;
-    enum outcome outcome = store_may_post(list->store, &post, &ignored, &list->request->job.err);
-    json_put_bool(&list->json, "can_post", outcome == OUTCOME_DONE || outcome == OUTCOME_LIVE_ONLY);
+    int may_post =
+        store_view_may_post(list->store, &list->request->name.reader, view, &list->request->job.err);
+    json_put_bool(&list->json, "can_post", may_post == 1);
     json_put_bool(&list->json, "muted", view->muted);
     json_put_bool(&list->json, "moderator", view->moderator);
     if (!uuid_is_nil(&view->speakers)) json_put_uuid(&list->json, "speakers", &view->speakers);
-    return outcome == OUTCOME_FAILED ? -1 : 0;
+    return may_post < 0 ? -1 : 0;
 }
 
 static int write_room(struct room_list *list, const struct room_view *view) {
@@ -139,7 +137,6 @@ static bool find_room(struct call *call, struct room_ref *room) {
         call_problem(call, PROBLEM_PARAMETER, "name the room with to=GROUP or with=USER", "to");
         return false;
     }
-    worker_let_go(call->worker); // The first message creates a direct room without advancing the revision.
     int found = room_name_find(&name, worker_store(call->worker), &view, &err);
     if (found < 0)
         call_broken(call, &err);

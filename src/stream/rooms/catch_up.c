@@ -22,26 +22,48 @@ struct scan {
     struct catch_up_page *page;
     struct store *store;
     struct err *err;
-    struct room_view view; // of the filter's single room
-    uint64_t clock;        // the database's revision
-    uint64_t too_new;      // the ID of the first row that is beyond page->clock, or 0
+    struct buf views; // struct room_view: the selected rooms that the account can read
+    uint64_t clock;   // the database's revision
+    uint64_t too_new; // the ID of the first row that is beyond page->clock, or 0
     size_t bytes;
     bool failed;
 };
 
-static int list_rows(struct scan *scan, struct message_query *query, message_callback *each) {
+static bool out_of_memory(struct scan *scan) {
+    err_set(scan->err, ERR_MEMORY, "out of memory");
+    scan->failed = true;
+    return false;
+}
+
+static bool add_view(const struct room_view *view, void *context) {
+    struct scan *scan = context;
+    if (!room_filter_selects(&scan->page->filter, &view->ref)) return true;
+    if (view->lost > scan->page->lost) scan->page->lost = view->lost;
+    return buf_append(&scan->views, view, sizeof *view) == 0 || out_of_memory(scan);
+}
+
+// Fills scan->views, and sets page->lost.
+static int find_rooms(struct scan *scan) {
     const struct room_filter *filter = &scan->page->filter;
-    int count = filter->single ? store_messages_in(scan->store, &scan->view, query, each, scan, scan->err)
-                               : store_messages_of(scan->store, &filter->account, filter->scope, query, each,
-                                                   scan, scan->err);
+    struct room_view view;
+    int found =
+        filter->single
+            ? store_room_view(scan->store, &filter->account, &filter->room, &view, scan->err)
+            : store_room_views(scan->store, &filter->account, filter->scope, add_view, scan, scan->err);
+    if (filter->single && found == 1) (void)add_view(&view, scan);
+    return found < 0 || scan->failed ? -1 : 0;
+}
+
+static int list_rows(struct scan *scan, struct message_query *query, message_callback *each) {
+    const struct room_view *views = (const void *)scan->views.data;
+    int count = store_messages_among(scan->store, views, scan->views.len / sizeof *views, query, each, scan,
+                                     scan->err);
     return count < 0 || scan->failed ? -1 : 0;
 }
 
 // Moves the start of the page back over one of the latest messages.
 static bool step_back(const struct stored_message *row, void *context) {
     struct catch_up_page *page = ((struct scan *)context)->page;
-    struct room_ref room = stored_message_room(row, &page->filter.account);
-    if (!room_filter_selects(&page->filter, &room)) return true;
     page->start.id = row->id - 1;
     return --page->start.last > 0;
 }
@@ -49,70 +71,52 @@ static bool step_back(const struct stored_message *row, void *context) {
 static bool add_row(const struct stored_message *row, void *context) {
     struct scan *scan = context;
     struct catch_up_page *page = scan->page;
-    struct room_ref room = stored_message_room(row, &page->filter.account);
-    char name[LOGIN_MAX_BYTES + 1];
+    const struct room_view *view = (const void *)scan->views.data;
+    char uuid[UUID_TEXT_SIZE];
     if (row->clock > page->clock && scan->clock > page->clock) {
         scan->too_new = row->id;
         return false;
     }
-    if (row->at_ms < page->since_ms || !room_filter_selects(&page->filter, &room)) return true;
+    if (row->at_ms < page->since_ms) return true;
+    while (view->number != row->room) view++; // Only the rows of these views are listed.
     struct room_event event = room_event_of_row(row);
-    scan->failed = room_event_set_room(&event, scan->store, &room, name, scan->err) != 0;
-    if (scan->failed) return false;
+    event.direct = view->ref.direct;
+    event.room = view->ref.uuid;
+    if (view->name[0] == '\0') uuid_format(&view->ref.uuid, uuid); // The other user was deleted.
+    event.room_name = str_of(view->name[0] != '\0' ? view->name : uuid);
     struct catch_up_row added = {row->id, delivery_new(&event)};
     if (added.delivery == NULL || buf_append(&page->rows, &added, sizeof added) != 0) {
         delivery_unref(added.delivery);
-        err_set(scan->err, ERR_MEMORY, "out of memory");
-        scan->failed = true;
-        return false;
+        return out_of_memory(scan);
     }
     scan->bytes += added.delivery->size;
     return scan->bytes < PAGE_BYTES;
 }
 
-static bool note_lost(const struct room_view *view, void *context) {
-    struct catch_up_page *page = context;
-    if (view->lost > page->lost && room_filter_selects(&page->filter, &view->ref)) page->lost = view->lost;
-    return true;
-}
-
-// Sets page->lost. Returns 1, or 0 if the account can no longer read the filter's single room, or -1.
-static int find_rooms(struct scan *scan) {
+static int read_rows(struct scan *scan) {
     struct catch_up_page *page = scan->page;
-    const struct room_filter *filter = &page->filter;
-    if (!filter->single)
-        return store_room_views(scan->store, &filter->account, filter->scope, note_lost, page, scan->err) < 0
-                   ? -1
-                   : 1;
-    int found = store_room_view(scan->store, &filter->account, &filter->room, &scan->view, scan->err);
-    if (found == 1) page->lost = scan->view.lost;
-    return found;
-}
-
-static int read_page(struct catch_up_page *page, struct store *store, struct err *err) {
-    struct scan scan = {.page = page, .store = store, .err = err};
-    struct generation generation;
-    struct history_state history;
-    if (generation_of(store, &generation, err) != 0 || store_history_state(store, &history, err) != 0)
-        return -1;
-    page->generation = generation.tag;
-    scan.clock = generation.clock;
-    int readable = find_rooms(&scan);
-    if (readable < 0) return -1;
     struct message_query query = {.position = page->start.id + 1,
                                   .backward = true,
                                   .kinds = MESSAGES_HISTORY,
                                   .scan_max = CATCH_UP_LAST_MAX};
-    if (readable && page->start.last > 0 && list_rows(&scan, &query, step_back) != 0) return -1;
+    if (page->start.last > 0 && list_rows(scan, &query, step_back) != 0) return -1;
     page->start.last = 0;
-    query = (struct message_query){.position = readable ? page->start.id : history.last_id,
-                                   .kinds = MESSAGES_LIVE | MESSAGE_IMPORTED,
-                                   .scan_max = PAGE_ROWS,
-                                   .finished = !readable};
-    if (readable && list_rows(&scan, &query, add_row) != 0) return -1;
-    page->reached = scan.too_new != 0 ? scan.too_new - 1 : query.position;
-    page->finished = scan.too_new == 0 && query.finished;
+    query = (struct message_query){
+        .position = page->start.id, .kinds = MESSAGES_LIVE | MESSAGE_IMPORTED, .scan_max = PAGE_ROWS};
+    if (list_rows(scan, &query, add_row) != 0) return -1;
+    page->reached = scan->too_new != 0 ? scan->too_new - 1 : query.position;
+    page->finished = scan->too_new == 0 && query.finished;
     return 0;
+}
+
+static int read_page(struct catch_up_page *page, struct store *store, struct err *err) {
+    struct generation generation;
+    if (generation_of(store, &generation, err) != 0) return -1;
+    page->generation = generation.tag;
+    struct scan scan = {.page = page, .store = store, .err = err, .clock = generation.clock};
+    int rc = find_rooms(&scan) == 0 ? read_rows(&scan) : -1;
+    buf_free(&scan.views);
+    return rc;
 }
 
 static void work(struct job *job) {
