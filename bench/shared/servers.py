@@ -159,16 +159,22 @@ def register(server):
     return accounts
 
 
-def seat(herald, server, http, clients, rooms, folder):
-    """An account for each client of `load --rooms`, in the group of its room, by that command. The file for --login."""
-    names = [f"user{number:05}" for number in range(clients)]
-    table, logins = folder / "people.csv", folder / "logins"
-    table.write_text("login,password_hash,groups\n" +
-                     "".join(f"{name},{CHEAP_HASH},r{number % rooms:04}\n" for number, name in enumerate(names)))
+def import_users(herald, server, http, folder, csv):
+    """Imports the text of a CSV file with the command `herald`."""
+    table = folder / "people.csv"
+    table.write_text(csv)
     done = subprocess.run([herald, "import", table, "--server", f"http://{http}", "--timeout", "2m"], cwd=ROOT,
                           env={**os.environ, "HOME": str(folder), "HERALD_TOKEN": admin(server)},
                           stdin=subprocess.DEVNULL, capture_output=True, text=True, check=False)
     if done.returncode != 0:
         raise Failed(f"herald import failed: {(done.stderr or done.stdout).strip()[-500:]}")
+
+
+def seat(herald, server, http, clients, rooms, folder):
+    """An account for each client of `load --rooms`, in the group of its room, by that command. The file for --login."""
+    names = [f"user{number:05}" for number in range(clients)]
+    import_users(herald, server, http, folder, "login,password_hash,groups\n" +
+                 "".join(f"{name},{CHEAP_HASH},r{number % rooms:04}\n" for number, name in enumerate(names)))
+    logins = folder / "logins"
     logins.write_text("".join(f"{name} {CHEAP_SECRET}\n" for name in names))
     return logins
