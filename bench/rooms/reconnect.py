@@ -90,7 +90,8 @@ class Browser:
 
     def publish(self, server: Server, room: str, published: dict[str, list[int]]) -> Task[None]:
         note = {"@context": "https://www.w3.org/ns/activitystreams", "type": "Create", "id": uuid.uuid4().urn,
-                "actor": {"type": "Person", "name": self.login}, "published": time.strftime("%Y-%m-%dT%H:%M:%S.000Z", time.gmtime()),
+                "actor": {"type": "Person", "name": self.login},
+                "published": time.strftime("%Y-%m-%dT%H:%M:%S.000Z", time.gmtime()),
                 "object": {"type": "Note", "mediaType": "text/plain", "content": "The meeting has moved to the second floor."}}
         response = yield from self.request(server, "POST", f"/v1/activities?to={room}", note)
         published[room].append(json.loads(response.body)["id"])
@@ -136,7 +137,8 @@ def publish(server: Server, browsers: list[Browser], rooms: slice, count: int = 
     """Lets a member of each of these rooms of every user publish `count` messages. Returns their IDs by room."""
     authors = {room: browser for browser in browsers for room in browser.rooms[rooms]}
     published: dict[str, list[int]] = collections.defaultdict(list)
-    run_tasks((author.publish(server, room, published) for _ in range(count) for room, author in authors.items()), SETUP_CONCURRENCY)
+    run_tasks((author.publish(server, room, published) for _ in range(count) for room, author in authors.items()),
+              SETUP_CONCURRENCY)
     return published
 
 
@@ -207,7 +209,7 @@ def measure(outage: Outage, name: str, tls: bool, runs: int) -> list[str]:
 
 
 def main(words: list[str]) -> int:
-    parser = argparse.ArgumentParser(prog="scripts/bench reconnect", description="measures a restart after which all browsers reconnect")
+    parser = argparse.ArgumentParser(prog="scripts/bench reconnect", description="measures a mass reconnect after a restart")
     parser.add_argument("--browsers", type=int, default=10_000, help="number of browsers (default 10000)")
     parser.add_argument("--runs", type=int, default=7, help="number of runs without TLS; the median is reported (default 7)")
     parser.add_argument("--tls-runs", type=int, default=3, help="number of runs with TLS (default 3)")
@@ -219,7 +221,8 @@ def main(words: list[str]) -> int:
                 urgency() if arguments.urgent else contextlib.nullcontext():
             describe()
             outage = prepare(pathlib.Path(name) / "prepared", ROOT / HERALDD, arguments.browsers)
-            rows = [measure(outage, *case) for case in (("HTTP", False, arguments.runs), ("HTTPS", True, arguments.tls_runs)) if case[2]]
+            cases = (("HTTP", False, arguments.runs), ("HTTPS", True, arguments.tls_runs))
+            rows = [measure(outage, title, tls, runs) for title, tls, runs in cases if runs]
     except (Failed, OSError) as failure:
         print(f"scripts/bench: {failure}", file=sys.stderr)
         return 1
