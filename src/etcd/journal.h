@@ -73,7 +73,7 @@ struct journal { // must be the first field of an implementation's struct
 struct etcd_place; // etcd/etcd.h
 
 // Starts a thread that talks to etcd, with separate connections for writes and for the watch. That thread
-// calls `ready`, which must not block, whenever `next` has new events. For the batches of other nodes, the call may be delayed by a few milliseconds (journal_pacer.h). `identity` is the expected value of
+// calls `ready`, which must not block, whenever `next` has new events. `identity` is the expected value of
 // the key herald/id, which every write and every `follow` checks. Returns NULL and sets `err` on failure.
 struct journal *etcd_journal_open(const struct etcd_place *place, const char *member, const char *identity,
                                   void (*ready)(void *context), void *context, struct err *err);

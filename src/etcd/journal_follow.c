@@ -66,10 +66,7 @@ static bool take_event(struct etcd_journal *journal, struct str message) {
         following->end = broken("out of memory");
         return false;
     }
-    if (strcmp(event.member, journal->member) == 0)
-        journal->news = true;
-    else
-        pacer_add(&journal->pacer, clock_monotonic_ms());
+    journal->news = true;
     return true;
 }
 

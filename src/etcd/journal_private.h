@@ -3,12 +3,10 @@
 //   journal_thread.c   the thread, and the calls that other threads make to it
 //   journal_write.c    writing to a slot: the transaction, its response and its timeout
 //   journal_follow.c   following the log: the identity check, then the watch
-//   journal_pacer.c    when to announce the batches of other nodes
 //   journal.c          shared helpers
 #pragma once
 
 #include "etcd/journal.h"
-#include "etcd/journal_pacer.h"
 #include "etcd/rpc.h"
 
 #include <pthread.h>
@@ -101,8 +99,7 @@ struct etcd_journal {
     unsigned write_url, follow_url;
     struct journal_slot slots[JOURNAL_SLOTS];
     struct following following;
-    struct pacer pacer; // counts the queued batches of other nodes
-    bool news;          // other events were queued, so `ready` must be called at once
+    bool news; // events were queued, so `ready` must be called
 };
 
 // Queues an event like feed_put, but retries while out of memory, because an event must not be lost.

@@ -58,9 +58,9 @@ static void take_ends(struct etcd_journal *journal) {
     }
 }
 
-// Handles expired timeouts. Returns the time of the next deadline.
-static uint64_t look_at_clock(struct etcd_journal *journal, uint64_t now) {
-    uint64_t next = now + 60000;
+// Handles expired timeouts. Returns the number of milliseconds until the next deadline.
+static int look_at_clock(struct etcd_journal *journal) {
+    uint64_t now = clock_monotonic_ms(), next = now + 60000;
     following_look(journal, now);
     if (journal->following.state != FOLLOW_IDLE && !journal->following.paused)
         next = journal->following.deadline;
@@ -69,17 +69,7 @@ static uint64_t look_at_clock(struct etcd_journal *journal, uint64_t now) {
         if (slot->asks && now >= slot->deadline) slot_give_up(journal, slot, "the request to etcd timed out");
         if (slot->asks && slot->deadline < next) next = slot->deadline;
     }
-    return next;
-}
-
-// Calls `ready` if queued events are due. Returns when the remaining events will be due, or UINT64_MAX.
-static uint64_t announce(struct etcd_journal *journal, uint64_t now) {
-    if (journal->news || pacer_due(&journal->pacer) <= now) {
-        journal->news = false;
-        pacer_announced(&journal->pacer, now);
-        journal->ready(journal->context);
-    }
-    return pacer_due(&journal->pacer);
+    return next > now ? (int)(next - now) : 0;
 }
 
 static void *journal_thread(void *context) {
@@ -90,10 +80,12 @@ static void *journal_thread(void *context) {
         fulfil(journal, &wishes);
         http2_work(journal->exchanges);
         take_ends(journal);
-        uint64_t now = clock_monotonic_ms(), next = look_at_clock(journal, now);
-        uint64_t due = announce(journal, now);
-        if (due < next) next = due;
-        http2_wait(journal->exchanges, next > now ? (int)(next - now) : 0);
+        int idle_ms = look_at_clock(journal);
+        if (journal->news) {
+            journal->news = false;
+            journal->ready(journal->context);
+        }
+        http2_wait(journal->exchanges, idle_ms);
     }
 }
 

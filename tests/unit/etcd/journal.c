@@ -67,23 +67,22 @@ static int finish(void **state) {
     return 0;
 }
 
-static void await_ready(struct world *world) {
-    struct timespec until;
-    int late = 0;
-    clock_gettime(CLOCK_REALTIME, &until);
-    until.tv_sec += MACHINE_PATIENCE_MS / 1000;
-    pthread_mutex_lock(&world->lock);
-    while (!world->ready && late == 0) late = pthread_cond_timedwait(&world->changed, &world->lock, &until);
-    world->ready = false;
-    pthread_mutex_unlock(&world->lock);
-    if (late != 0) fail_msg("no event came");
-}
-
 // The next event, when there is one: what `ready` says has to be enough.
 static struct journal_event next(struct world *world) {
     struct journal_event event;
-    while (!world->journal->ops->next(world->journal, &event)) await_ready(world);
-    return event;
+    struct timespec until;
+    clock_gettime(CLOCK_REALTIME, &until);
+    until.tv_sec += MACHINE_PATIENCE_MS / 1000;
+    for (;;) {
+        if (world->journal->ops->next(world->journal, &event)) return event;
+        pthread_mutex_lock(&world->lock);
+        int late = 0;
+        while (!world->ready && late == 0)
+            late = pthread_cond_timedwait(&world->changed, &world->lock, &until);
+        world->ready = false;
+        pthread_mutex_unlock(&world->lock);
+        if (late != 0) fail_msg("no event came");
+    }
 }
 
 static struct journal_event expect(struct world *world, enum journal_event_kind kind) {
@@ -378,25 +377,10 @@ static void a_key_of_a_newer_herald_stops_the_following(void **state) {
     assert_string_equal(event.text, "a newer Herald version writes to the replicated log: upgrade this node");
 }
 
-// The writes outlast the pacer's suspension, so some batches are delayed, and no other event follows them.
-static void delayed_batches_of_another_node_are_announced(void **state) {
-    struct world *world = *state;
-    uint64_t revision = 0;
-    world->journal->ops->follow(world->journal, 0);
-    expect_batch(world, 1, "", &revision);
-    uint64_t end_ms = clock_monotonic_ms() + 2 * PACER_SUSPEND_MS;
-    for (uint64_t version = 1; clock_monotonic_ms() < end_ms; version++) {
-        put(&world->machine, "log/ffeeddccbbaa9988/0", "other");
-        await_ready(world);
-        assert_int_equal(expect(world, JOURNAL_BATCH).version, version);
-    }
-}
-
 int main(void) {
     const struct CMUnitTest tests[] = {
 #define STORY(name) cmocka_unit_test_setup_teardown(name, begin, finish)
         STORY(batches_come_in_the_order_they_were_written),
-        STORY(delayed_batches_of_another_node_are_announced),
         STORY(the_following_has_a_connection_of_its_own),
         STORY(a_repeat_does_nothing_and_tells_what_is_there),
         STORY(batches_that_are_no_longer_kept_are_gone),
