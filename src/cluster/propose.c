@@ -143,8 +143,8 @@ static bool gather(struct proposer *proposer) {
 static struct proposal *take_batch(struct proposer *proposer) {
     proposer->queue.clock = proposer->replica.clock;
     struct proposal_list batch = queue_take_batch(&proposer->queue, now_us());
-    if (batch.count > 0)
-        proposer->together = batch.count; // A turn that only handles news keeps the estimate.
+    // An iteration that only handles events of the log keeps the expected batch size.
+    if (batch.count > 0) proposer->together = batch.count;
     return batch.first;
 }
 

@@ -67,7 +67,7 @@ int wal_buffer_commit(sqlite3_stmt *commit) {
     buffer.methods.xRead = read_flushed;
     file->pMethods = &buffer.methods;
     int rc = sqlite3_step(commit);
-    file->pMethods =
-        buffer.original; // Only a failed commit leaves frames in the buffer, and nobody needs them.
+    // Only a failed commit leaves frames in the buffer, and those are not needed.
+    file->pMethods = buffer.original;
     return rc;
 }

@@ -266,8 +266,8 @@ enum publish_progress stream_publish(struct stream *stream, unsigned worker, con
 }
 
 void stream_save(struct stream *stream, unsigned worker) {
-    (void)reel_head(
-        stream->shards[worker].hub->reel); // The ring buffer's file is written when its head is read.
+    // The ring buffer's file is written when its head is read.
+    (void)reel_head(stream->shards[worker].hub->reel);
 }
 
 // As on TCP, a line may name the authenticated user, in any spelling, or `anonymous`.
