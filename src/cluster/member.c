@@ -59,7 +59,7 @@ int member_note(struct member *member, struct member_write *made, struct err *er
 struct order *member_order(void *context, struct proposer *proposer, struct err *err) {
     struct member *member = context;
     // A starting node can become a voter at this moment. With the mutex, the journal either opens with the new
-    // endpoints or is told about them.
+    // endpoints or receives them later.
     pthread_mutex_lock(&member->mutex);
     struct journal *journal = etcd_journal_open(&member->place, member->state.id, member->state.journal,
                                                 proposer_news, proposer, err);

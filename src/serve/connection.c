@@ -211,7 +211,7 @@ int connection_send(struct connection *connection, struct str *bytes) {
     assert(connection->phase == CONNECTION_OPEN);
     if (connection->out.len > 0 || connection->set->scratch.len > 0) return 0;
     if (connection->tls == NULL) return send_bytes(sock_fd(connection->sock), bytes) == SENT_LOST ? -1 : 0;
-    // Records cannot be taken back, so no more are encrypted at a time than a connection may keep.
+    // Every encrypted record must be sent, so a piece is no larger than the output that a connection may keep.
     while (bytes->len > 0 && connection->out.len == 0) {
         size_t len = bytes->len < CONNECTION_OUTPUT_MAX ? bytes->len : CONNECTION_OUTPUT_MAX;
         if (send_output(connection, (struct str){bytes->ptr, len}) != 0) return -1;

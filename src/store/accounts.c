@@ -108,8 +108,8 @@ int store_email(struct store *store, const char *fold, unsigned limit,
 }
 
 int store_find_verified(struct store *store, const char *fold, struct account *account, struct err *err) {
-    if (strchr(fold, '@') == NULL)
-        return 0; // Every new login is looked up here, and few could be an address.
+    // Every new login is looked up here, and few could be an address.
+    if (strchr(fold, '@') == NULL) return 0;
     struct row row = row_begin(store, STATEMENT_EMAIL_FIND);
     row_put_text(&row, fold);
     row_put_number(&row, 1);
