@@ -141,6 +141,7 @@ static bool needs_quotes(struct str value) {
 // --- fields -----------------------------------------------------------------------------------------------
 
 static void put_value(struct line *line, enum log_format format, struct str value) {
+    if (value.len == 0) value = STR(""); // next_plain must not advance a null pointer.
     struct str plain = next_plain(&value);
     bool quoted = format == LOG_JSON || plain.len + value.len == 0 || needs_quotes(value);
     if (quoted) put(line, "\"", 1);
