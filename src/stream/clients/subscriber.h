@@ -102,8 +102,8 @@ struct listeners {
     reel_pos tail;                             // the oldest ring buffer position that may be read now
     struct subscriber *others;
     struct subscriber *fresh; // the first of `others` that was added since listeners_tell last ran, or NULL
-    reel_pos told;      // end of the ring buffer when listeners_tell last ran
-    uint64_t told_lost; // number of recorded message losses at that time
+    reel_pos told;            // end of the ring buffer when listeners_tell last ran
+    uint64_t told_lost;       // number of recorded message losses at that time
     struct subscriber_shared *shared;
 };
 

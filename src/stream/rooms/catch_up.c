@@ -46,11 +46,13 @@ static bool add_view(const struct room_view *view, void *context) {
 static int find_rooms(struct scan *scan) {
     const struct room_filter *filter = &scan->page->filter;
     struct room_view view;
-    int found =
-        filter->single
-            ? store_room_view(scan->store, &filter->account, &filter->room, &view, scan->err)
-            : store_room_views(scan->store, &filter->account, filter->scope, add_view, scan, scan->err);
-    if (filter->single && found == 1) (void)add_view(&view, scan);
+    int found;
+    if (filter->single) {
+        found = store_room_view(scan->store, &filter->account, &filter->room, &view, scan->err);
+        if (found == 1) (void)add_view(&view, scan);
+    } else {
+        found = store_room_views(scan->store, &filter->account, filter->scope, add_view, scan, scan->err);
+    }
     return found < 0 || scan->failed ? -1 : 0;
 }
 

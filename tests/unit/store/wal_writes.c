@@ -3,6 +3,9 @@
 #include "place.h"
 #include "store/image.h"
 
+#include <fcntl.h>
+#include <sys/sendfile.h>
+#include <unistd.h>
 
 #define ACCOUNTS 3000 // They fill more pages than the buffer holds.
 
@@ -43,15 +46,15 @@ static void assert_accounts_after_crash(const struct place *place, uint64_t coun
     assert_int_equal(scratch_make(&copy.scratch), 0);
     assert_int_equal(mkdir(copy.scratch.directory, 0700), 0);
     for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
-        char path[512], bytes[4096];
+        char path[512];
         (void)snprintf(path, sizeof path, "%s/%s", place->scratch.directory, names[i]);
-        FILE *from = fopen(path, "rb");
+        int from = open(path, O_RDONLY | O_CLOEXEC);
         (void)snprintf(path, sizeof path, "%s/%s", copy.scratch.directory, names[i]);
-        FILE *to = fopen(path, "wb");
-        assert_true(from != NULL && to != NULL);
-        for (size_t len; (len = fread(bytes, 1, sizeof bytes, from)) > 0;)
-            assert_int_equal(fwrite(bytes, 1, len, to), len);
-        assert_int_equal(fclose(from) | fclose(to), 0);
+        int to = open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
+        ssize_t copied = 1;
+        while (copied > 0) copied = sendfile(to, from, NULL, 1 << 20);
+        assert_int_equal(copied, 0);
+        assert_int_equal(close(from) | close(to), 0);
     }
     copy.store = place_writer(&copy.scratch);
     assert_int_equal(count_of(copy.store), count);
