@@ -51,38 +51,42 @@ def figures(page):
     return found
 
 
+# Each row of the README: (page, heading, first cell, column of Herald's figure, its unit, column of the comparison).
 FIGURES = {
-    "Deliveries of pipelined 300-byte messages to 100 TCP subscribers":
-        ("fanout.md", ("Maximum throughput, window 256", "100 / 1 / 300 B"), 0),
-    "HTTP account lookups on 100 connections": ("identity.md", ("Lookups, 100 connections", "Herald"), 0),
-    "Accounts created and synced to disk, without a password": ("identity.md", ("Creates, 100 connections", "Herald"), 0),
-    "Memory for a million accounts": ("identity.md", ("Database size", "account cache, MiB"), 1),
+    "WebSocket deliveries to 1,000 subscribers, 256 messages in flight":
+        ("fanout.md", "WebSocket and SSE", "1,000, 256", 0, 1e6, 3),
+    "The same with TLS": ("fanout.md", "WebSocket with TLS", "1,000, 256", 0, 1e6, 2),
+    "WebSocket deliveries to 1,000 subscribers, one message at a time": ("fanout.md", "WebSocket and SSE", "1,000, 1", 0, 1e6, 3),
+    "One message at a time with TLS": ("fanout.md", "WebSocket with TLS", "1,000, 1", 0, 1e6, 2),
+    "Room messages stored on disk, 1,000 TCP publishers": ("rooms.md", "Stored messages", "One node, 1,000 publishers", 0, 1, 3),
+    "Accounts created on disk, without a password": ("identity.md", "Creations, 100 connections", "Herald", 0, 1, ("Redis", 3)),
+    "Sign-ins with an argon2id password": ("identity.md", "Logins", "password hashed", 0, 1, None),
+    "Memory per idle WebSocket": ("fanout.md", "Memory per idle connection", "WebSocket or SSE", 0, 1, 2),
+    "Memory per idle WebSocket with TLS": ("fanout.md", "Memory per idle connection", "WebSocket or SSE with TLS", 0, 1, 2),
+    "Server memory with a million accounts": ("identity.md", "Database size", "RSS after lookups, MiB", 1, 1, None),
 }
-# These figures are in the text of docs/benchmarks/README.md.
-QUOTED_FIGURES = {
-    "Accounts created with an argon2id password": "about {} per second per core",
-    "Memory per idle TCP connection": "{} bytes of server memory over TCP",
-    "Memory per idle SSE connection": "{} over Server-Sent Events",
-    "Memory per idle WebSocket connection": "{} over WebSocket",
-    "Disk space for a million accounts": "about {} MiB of disk",
-}
+PERFORMANCE = {row: cells for row, *cells in re.findall(r"(?m)^\| (.*?) \| (\d.*?) \|(.*)\|$", README)}
 
 
-def test_its_other_figures_are_those_of_the_benchmark_overview():
-    rows = dict(re.findall(r"(?m)^\| (.*) \| (\d[\d.,]*)", README))
-    assert set(rows) == {*FIGURES, *QUOTED_FIGURES}
-    overview = " ".join((ROOT / "docs" / "benchmarks" / "README.md").read_text().split())
-    for row, sentence in QUOTED_FIGURES.items():
-        assert f" {sentence.format(rows[row])}" in overview, row
+def number_in(cell):
+    """Returns the first number of a cell, or the first after its "·". An empty cell has None."""
+    found = re.search(r"\d[\d.,]*", cell.split("·")[-1])
+    return found and float(found[0].replace(",", ""))
+
+
+def test_every_performance_figure_has_a_source():
+    assert set(PERFORMANCE) == set(FIGURES)
 
 
 @pytest.mark.parametrize("row", FIGURES)
 def test_its_figures_are_those_that_were_measured(row):
     """The README may round a figure by up to 1%."""
-    page, place, column = FIGURES[row]
-    told = float(re.search(rf"(?m)^\| {row} \| ([\d.,]+)", README)[1].replace(",", ""))
-    measured = float(figures(page)[place][column].split("·")[-1].strip(" †*").replace(",", ""))
-    assert abs(told - measured) <= measured / 100, measured
+    page, heading, first, column, unit, comparison = FIGURES[row]
+    table, (own, compared) = figures(page), PERFORMANCE[row]
+    assert number_in(own) == pytest.approx(number_in(table[heading, first][column]) * unit, rel=0.01)
+    if isinstance(comparison, tuple):
+        first, comparison = comparison
+    assert number_in(compared) == (comparison and number_in(table[heading, first][comparison]))
 
 
 @pytest.fixture
