@@ -59,6 +59,8 @@ struct row {
     int rc;
 };
 
+// Prepares a statement unless it is prepared already, and returns SQLite's result code.
+int statement_prepare(struct store *store, enum statement which);
 struct row row_begin(struct store *store, enum statement which);
 void row_put_number(struct row *row, int64_t number);
 void row_put_natural(struct row *row, uint64_t number);

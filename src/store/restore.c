@@ -248,7 +248,8 @@ static int make_roll(const struct restoring *restoring, struct err *err) {
     char path[PATH_MOST + 32];
     struct store *store = store_open_writer(restoring->home, err); // migrates an older schema
     if (!store) return -1;
-    int rc = take_papers(restoring, store, err) == 0 && begin_anew(restoring, store, err) == 0
+    int rc = store_prepare_all(store, err) == 0 && take_papers(restoring, store, err) == 0 &&
+                     begin_anew(restoring, store, err) == 0
                  ? tell(restoring, store, err)
                  : -1;
     store_close(store);

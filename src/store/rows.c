@@ -7,10 +7,25 @@
 
 // --- binding ----------------------------------------------------------------------------------------------
 
+int statement_prepare(struct store *store, enum statement which) {
+    static const struct {
+        bool reads;
+        const char *sql;
+    } texts[] = {
+#define STATEMENT_TEXT(name, reads, sql) {reads, sql},
+        STATEMENTS(STATEMENT_TEXT)
+#undef STATEMENT_TEXT
+    };
+    if (store->statements[which] != NULL) return SQLITE_OK;
+    assert(store->writer || texts[which].reads);
+    return sqlite3_prepare_v3(store->db, texts[which].sql, -1, SQLITE_PREPARE_PERSISTENT,
+                              &store->statements[which], NULL);
+}
+
 struct row row_begin(struct store *store, enum statement which) {
-    struct row row = {.store = store, .statement = store->statements[which], .rc = SQLITE_OK};
-    assert(row.statement && !sqlite3_stmt_busy(row.statement));
-    return row;
+    int rc = statement_prepare(store, which);
+    assert(!sqlite3_stmt_busy(store->statements[which]));
+    return (struct row){.store = store, .statement = store->statements[which], .rc = rc};
 }
 
 static void put(struct row *row, int rc) {
@@ -66,6 +81,7 @@ int row_next(struct row *row, struct err *err) {
 }
 
 void row_end(struct row *row) {
+    if (row->statement == NULL) return; // It could not be prepared.
     (void)sqlite3_reset(row->statement);
     (void)sqlite3_clear_bindings(row->statement);
 }

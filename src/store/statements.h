@@ -51,8 +51,8 @@ enum {
                     "factors, mailed_to IS NOT NULL "                                                        \
                     "FROM sessions JOIN accounts ON created = account "
 
-// These SQL statements stay prepared while the database is open. Read-only connections prepare only the
-// queries.
+// A connection prepares each of these SQL statements at its first use, and keeps it until it closes. The second
+// column marks the statements that a read-only connection may use.
 #define STATEMENTS(X)                                                                                        \
     MESSAGE_STATEMENTS(X)                                                                                    \
     SIGNIN_STATEMENTS(X)                                                                                     \

@@ -34,26 +34,6 @@
 #define READER_PATIENCE_MS 250
 #define ROOM_LEAST         (1u << 20) // bytes that are free on a disk that is not full
 
-// --- statements -------------------------------------------------------------------------------------------
-
-static int prepare_all(struct store *store, struct err *err) {
-    static const struct {
-        bool reads;
-        const char *sql;
-    } texts[] = {
-#define STATEMENT_TEXT(name, reads, sql) {reads, sql},
-        STATEMENTS(STATEMENT_TEXT)
-#undef STATEMENT_TEXT
-    };
-    for (int i = 0; i < STATEMENT_END; i++) {
-        if (!store->writer && !texts[i].reads) continue;
-        int rc = sqlite3_prepare_v3(store->db, texts[i].sql, -1, SQLITE_PREPARE_PERSISTENT,
-                                    &store->statements[i], NULL);
-        if (rc != SQLITE_OK) return store_refused(store, rc, err);
-    }
-    return 0;
-}
-
 // --- the directory ----------------------------------------------------------------------------------------
 
 static int lock_directory(const char *directory, int fd, int *lock, struct err *err) {
@@ -188,6 +168,13 @@ static struct store *store_new(const char *directory, bool writer, struct err *e
     return store;
 }
 
+// Prepared in advance, so that a lack of memory cannot keep a transaction from ending.
+static int prepare_endings(struct store *store, struct err *err) {
+    int rc = statement_prepare(store, STATEMENT_COMMIT);
+    if (rc == SQLITE_OK && store->writer) rc = statement_prepare(store, STATEMENT_ROLLBACK);
+    return rc == SQLITE_OK ? 0 : store_refused(store, rc, err);
+}
+
 struct store *store_open_writer(const char *directory, struct err *err) {
     int64_t version;
     assert(sqlite3_threadsafe() != 0); // each connection is one thread's, but there are several
@@ -196,7 +183,7 @@ struct store *store_open_writer(const char *directory, struct err *err) {
     if (atomic_file_directory(directory, err) != 0 || enter_directory(store, err) != 0 ||
         open_database(store, err) != 0 || schema_check(store, &version, err) != 0 ||
         use_wal(store, err) != 0 || store_exec(store, WRITER_PRAGMAS, err) != 0 ||
-        schema_migrate(store, version, err) != 0 || prepare_all(store, err) != 0) {
+        schema_migrate(store, version, err) != 0 || prepare_endings(store, err) != 0) {
         store_close(store);
         return NULL;
     }
@@ -208,11 +195,19 @@ struct store *store_open_reader(const char *directory, struct err *err) {
     struct store *store = store_new(directory, false, err);
     if (!store) return NULL;
     if (open_database(store, err) != 0 || store_exec(store, READER_PRAGMAS, err) != 0 ||
-        schema_check(store, &version, err) != 0 || prepare_all(store, err) != 0) {
+        schema_check(store, &version, err) != 0 || prepare_endings(store, err) != 0) {
         store_close(store);
         return NULL;
     }
     return store;
+}
+
+int store_prepare_all(struct store *writer, struct err *err) {
+    for (int i = 0; i < STATEMENT_END; i++) {
+        int rc = statement_prepare(writer, (enum statement)i);
+        if (rc != SQLITE_OK) return store_refused(writer, rc, err);
+    }
+    return 0;
 }
 
 void store_use(struct store *store, struct cache *cache) {

@@ -18,12 +18,13 @@ struct cache; // cache.h
 #define STORE_REQUESTS_KEPT_MS (24 * 3600 * 1000L) // ... for this long, in elapsed time (store_tick),
 #define STORE_REQUESTS_MIN_MS  (60 * 1000L)        // and for this long however many there are
 
-// Makes the directory (0700) when it is not there, the database and its schema likewise, migrates an older
-// schema, refuses a newer one (ERR_VERSION), refuses a directory that others may read (says chmod 700), and
-// refuses a directory that another process's writer holds open (ERR_BUSY, names the directory).
+// Creates the directory (0700) and the database if needed, and migrates an older schema. It refuses a newer
+// schema (ERR_VERSION), a directory that others can write to, and one that another writer holds (ERR_BUSY).
 struct store *store_open_writer(const char *directory, struct err *err);
 struct store *store_open_reader(const char *directory, struct err *err); // after the writer
-void store_close(struct store *store);                                   // NULL is fine
+// Prepares every statement now instead of at its first use. It fails if the database lacks a table or column.
+int store_prepare_all(struct store *writer, struct err *err);
+void store_close(struct store *store); // NULL is fine
 
 // What a reader finds by login it looks for in memory first, and leaves there (once it has held: before, it does not know
 // what its view is worth). What a writer changes is forgotten there. Not owned; NULL: none, as at first.

@@ -1,9 +1,11 @@
 """What a server lives on runs out, or goes wrong: descriptors, the disk, the clock. It says so, loses nothing, and
 recovers by itself where it can. (A taken port: test_command_line.py; descriptors for clients: test_failures.py.)"""
 
+import contextlib
 import re
 import resource
 import shutil
+import sqlite3
 import time
 from pathlib import Path
 
@@ -134,6 +136,17 @@ def test_a_server_does_not_start_on_a_full_disk(tmp_path):
     done = run("--data", disk.directory, "--listen", "127.0.0.1:0", under=disk.under)
     assert done.returncode == 1, done.stderr
     assert re.search("(?i)full|no space", why(done)), done.stderr
+
+
+def test_a_server_does_not_start_with_a_database_that_lacks_a_table(start):
+    """Otherwise the first request that needs the table would be the first sign of the damage."""
+    first = start()
+    first.stop()
+    with contextlib.closing(sqlite3.connect(first.directory / "state.db")) as database:
+        database.execute("DROP TABLE reads")
+    done = run("--data", first.directory, "--listen", "127.0.0.1:0")
+    assert done.returncode == 1, done.stderr
+    assert "the database failed" in done.stderr and "state.db" in done.stderr
 
 
 def told(http, accounts):

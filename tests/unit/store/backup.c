@@ -217,6 +217,18 @@ static void a_newer_one_is_refused_and_a_copy_of_the_database_taken(void **state
     scratch_remove(&other);
 }
 
+static void a_database_that_lacks_a_table_is_not_restored(void **state) {
+    struct place *place = *state;
+    struct scratch other;
+    char path[128];
+    fill(place->store, 20);
+    assert_int_equal(scratch_make(&other), 0);
+    assert_int_equal(store_exec(place->store, "DROP TABLE reads", NULL), 0);
+    back_up(place, false, path);
+    assert_int_equal(refused(path, other.directory), ERR_STORAGE);
+    scratch_remove(&other);
+}
+
 static void papers_travel_when_asked_and_never_replace_others(void **state) {
     struct place *place = *state;
     struct scratch other;
@@ -344,6 +356,7 @@ int main(void) {
         STORY(a_directory_with_a_roll_is_left_alone),
         STORY(what_is_damaged_or_cut_short_is_refused),
         STORY(a_newer_one_is_refused_and_a_copy_of_the_database_taken),
+        STORY(a_database_that_lacks_a_table_is_not_restored),
         STORY(papers_travel_when_asked_and_never_replace_others),
         STORY(what_is_stopped_leaves_nothing),
         STORY(killed_while_restoring_there_is_no_roll_or_all_of_it),

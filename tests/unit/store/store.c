@@ -247,6 +247,23 @@ static void a_newer_schema_is_refused(void **state) {
     store_close(open_writer(scratch));
 }
 
+static void a_statement_that_cannot_be_prepared_fails_and_is_prepared_again_later(void **state) {
+    struct scratch *scratch = *state;
+    struct err err = {0};
+    struct account account;
+    struct store *store = open_writer(scratch);
+    create(store, "alice", 1);
+    store_close(store);
+    sql(scratch, "ALTER TABLE accounts RENAME TO elsewhere");
+    store = store_open_reader(scratch->directory, &err);
+    assert_non_null(store);
+    assert_int_equal(store_find(store, "alice", &account, NULL, &err), -1);
+    assert_int_equal(err.code, ERR_STORAGE);
+    sql(scratch, "ALTER TABLE elsewhere RENAME TO accounts");
+    assert_int_equal(store_find(store, "alice", &account, NULL, &err), 1);
+    store_close(store);
+}
+
 static void another_programs_database_is_refused_and_left_alone(void **state) {
     struct scratch *scratch = *state;
     assert_int_equal(mkdir(scratch->directory, 0700), 0);
@@ -529,6 +546,7 @@ int main(void) {
         STORY(a_directory_without_permission_is_refused),
         STORY(a_second_writer_is_refused_until_the_first_has_closed),
         STORY(a_newer_schema_is_refused),
+        STORY(a_statement_that_cannot_be_prepared_fails_and_is_prepared_again_later),
         STORY(another_programs_database_is_refused_and_left_alone),
         STORY(a_file_that_is_no_database_is_refused_and_left_alone),
         STORY(a_damaged_database_says_so),
