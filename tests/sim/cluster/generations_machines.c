@@ -1,5 +1,6 @@
 // Machines of the simulated generations: each does what a member does (cluster/recover.c, member_image.c,
 // member_start.c), with the same orders, rolls and conflicts.
+#include "base/atomic_file.h"
 #include "cluster/conflicts.h"
 #include "cluster/merge.h"
 #include "generations.h"
@@ -410,6 +411,21 @@ void start(struct world *world, struct machine *machine) {
     if (moved) has_moved(world, machine);
 }
 
+// Every run starts from the same empty database. Only the first run creates it, because creating the schema
+// takes longer than most of a run.
+static struct str empty_database(struct world *world, const char *journal) {
+    static struct buf bytes;
+    struct err err = {0};
+    char path[160];
+    if (bytes.len > 0) return buf_str(&bytes);
+    struct store *store = store_open_writer(world->scratch.directory, &err);
+    if (!store || order_begin(store, journal, false, &err) != 0) wrong(world, "no database: %s", err.text);
+    store_close(store);
+    (void)snprintf(path, sizeof path, "%s/" STORE_FILE, world->scratch.directory);
+    if (atomic_file_read(path, true, &bytes, &err) != 0) wrong(world, "no database: %s", err.text);
+    return buf_str(&bytes);
+}
+
 void prepare_machines(struct world *world) {
     struct err err = {0};
     char path[160];
@@ -421,12 +437,8 @@ void prepare_machines(struct world *world) {
         give_disk(world, machine);
         machine->generation = first;
         (void)snprintf(path, sizeof path, "%s/" STORE_FILE, machine->directory);
-        if (i > 0 && store_image_make(world->machines[0].directory, path, NULL, &err) != 0)
-            wrong(world, "no image: %s", err.text);
-        struct store *store = i == 0 ? store_open_writer(machine->directory, &err) : NULL;
-        if (i == 0 && (!store || order_begin(store, first->journal, false, &err) != 0))
-            wrong(world, "no roll: %s", err.text);
-        store_close(store);
+        if (atomic_file_write(path, 0600, empty_database(world, first->journal), &err) != 0)
+            wrong(world, "no database: %s", err.text);
         admit(first, machine);
     }
     for (unsigned i = 0; i < MACHINES; i++) start(world, &world->machines[i]);
