@@ -208,16 +208,8 @@ static struct room_cursor cursor_of(const struct room_view *view) {
     return (struct room_cursor){.room = view->number, .floor = view->floor, .since = view->since};
 }
 
-int store_messages_in(struct store *store, const struct room_view *view, struct message_query *query,
-                      message_callback *each, void *context, struct err *err) {
-    struct filter filter = {.kinds = query->kinds, .each = each, .context = context};
-    struct room_cursor cursor = cursor_of(view);
-    return merge_rooms(store, &cursor, 1, query, &filter, err);
-}
-
-int store_messages_among(struct store *store, const struct room_view *views, size_t count,
-                         struct message_query *query, message_callback *each, void *context,
-                         struct err *err) {
+int store_messages_in(struct store *store, const struct room_view *views, size_t count,
+                      struct message_query *query, message_callback *each, void *context, struct err *err) {
     struct filter filter = {.kinds = query->kinds, .each = each, .context = context};
     struct room_cursor *cursors = calloc(count + 1, sizeof *cursors);
     if (cursors == NULL) return err_set(err, ERR_MEMORY, "out of memory");
@@ -227,21 +219,18 @@ int store_messages_among(struct store *store, const struct room_view *views, siz
     return rc;
 }
 
-static bool add_cursor(const struct room_view *view, void *cursors) {
-    struct room_cursor cursor = cursor_of(view);
-    return buf_append(cursors, &cursor, sizeof cursor) == 0;
+static bool add_view(const struct room_view *view, void *views) {
+    return buf_append(views, view, sizeof *view) == 0;
 }
 
 int store_messages_of(struct store *store, const struct uuid *account, enum room_scope scope,
                       struct message_query *query, message_callback *each, void *context, struct err *err) {
-    struct filter filter = {.kinds = query->kinds, .each = each, .context = context};
-    struct buf cursors = {0};
-    int rc = store_room_views(store, account, scope, add_cursor, &cursors, err);
-    size_t count = cursors.len / sizeof(struct room_cursor);
+    struct buf views = {0};
+    int rc = store_room_views(store, account, scope, add_view, &views, err);
+    size_t count = views.len / sizeof(struct room_view);
     if (rc >= 0 && (size_t)rc != count) rc = err_set(err, ERR_MEMORY, "out of memory");
-    void *array = cursors.data;
-    if (rc >= 0) rc = merge_rooms(store, array, count, query, &filter, err);
-    buf_free(&cursors);
+    if (rc >= 0) rc = store_messages_in(store, (const void *)views.data, count, query, each, context, err);
+    buf_free(&views);
     return rc;
 }
 

@@ -96,12 +96,9 @@ struct message_query {
 // Lists the rows of all rooms, forwards, without checking permissions. Live delivery and merging use this.
 int store_messages_all(struct store *store, struct message_query *query, message_callback *each,
                        void *context, struct err *err);
-// Lists the rows of one room that the view allows.
-int store_messages_in(struct store *store, const struct room_view *view, struct message_query *query,
-                      message_callback *each, void *context, struct err *err);
 // Lists the rows that any of `count` views allows, in the order of their IDs.
-int store_messages_among(struct store *store, const struct room_view *views, size_t count,
-                         struct message_query *query, message_callback *each, void *context, struct err *err);
+int store_messages_in(struct store *store, const struct room_view *views, size_t count,
+                      struct message_query *query, message_callback *each, void *context, struct err *err);
 // Lists the rows that `account` can read in any of its rooms, in the order of their IDs. The time depends on
 // the number of those rooms and rows, and not on the traffic of other rooms.
 int store_messages_of(struct store *store, const struct uuid *account, enum room_scope scope,

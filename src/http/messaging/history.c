@@ -158,9 +158,10 @@ static int write_messages(struct page *page, uint64_t *next) {
                                   .scan_max = SCAN_ROWS};
     json_begin_array(&page->json, "messages");
     while (page->state == PAGE_OPEN) {
-        int count = name->given ? store_messages_in(page->store, &page->view, &query, take_message, page, err)
-                                : store_messages_of(page->store, &name->reader, name->scope, &query,
-                                                    take_message, page, err);
+        int count =
+            name->given
+                ? store_messages_in(page->store, &page->view, 1, &query, take_message, page, err)
+                : store_messages_of(page->store, &name->reader, name->scope, &query, take_message, page, err);
         if (count < 0 || page->state == PAGE_FAILED) return -1;
         if (query.finished && page->state != PAGE_FULL) page->state = PAGE_AT_END;
         if (page->state == PAGE_OPEN && clock_monotonic_ms() >= page->deadline_ms) page->state = PAGE_LATE;

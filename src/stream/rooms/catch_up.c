@@ -58,8 +58,8 @@ static int find_rooms(struct scan *scan) {
 
 static int list_rows(struct scan *scan, struct message_query *query, message_callback *each) {
     const struct room_view *views = (const void *)scan->views.data;
-    int count = store_messages_among(scan->store, views, scan->views.len / sizeof *views, query, each, scan,
-                                     scan->err);
+    int count =
+        store_messages_in(scan->store, views, scan->views.len / sizeof *views, query, each, scan, scan->err);
     return count < 0 || scan->failed ? -1 : 0;
 }
 

@@ -112,7 +112,7 @@ static inline void assert_history(struct store *store, unsigned reader, struct r
     struct room_view view = view_of(store, reader, room);
     struct message_query query = {.kinds = MESSAGES_HISTORY, .scan_max = 10000};
     struct buf text = {0};
-    assert_true(store_messages_in(store, &view, &query, append_body, &text, NULL) >= 0);
+    assert_true(store_messages_in(store, &view, 1, &query, append_body, &text, NULL) >= 0);
     assert_text(&text, expected);
 }
 
