@@ -166,7 +166,6 @@ static bool end_mark(struct call *call) {
     call->certain = call->mark->answer.outcome == OUTCOME_DONE;
     free(call->mark);
     call->mark = NULL;
-    worker_let_go(call->worker); // The open snapshot may lack the writes just waited for.
     return call->certain;
 }
 

@@ -30,8 +30,13 @@ int worker_init(struct http_worker *worker, const char *directory, struct err *e
     return 0;
 }
 
+static void release_snapshot(struct http_worker *worker) {
+    if (worker->holds) store_release(worker->store);
+    worker->holds = false;
+}
+
 void worker_fini(struct http_worker *worker) {
-    if (worker->store != NULL) worker_let_go(worker);
+    if (worker->store != NULL) release_snapshot(worker);
     store_close(worker->store);
     if (worker->parser != NULL) parser_close(worker->parser);
     connection_set_fini(&worker->connections);
@@ -61,18 +66,13 @@ const char *worker_date(struct http_worker *worker) {
 
 // --- database snapshots -----------------------------------------------------------------------------------
 
-void worker_let_go(struct http_worker *worker) {
-    if (worker->holds) store_release(worker->store);
-    worker->holds = false;
-}
-
 // Read the revision before opening the snapshot. The snapshot then contains every write that was durable at
 // that revision (see proposer_clock). Sessions, grants and messages do not advance the revision, so the number
 // of commits is compared too.
 struct store *worker_store(struct http_worker *worker) {
     struct err err;
     uint64_t clock = proposer_clock(worker->proposer), commits = proposer_commits(worker->proposer);
-    if (worker->held_clock != clock || worker->held_commits != commits) worker_let_go(worker);
+    if (worker->held_clock != clock || worker->held_commits != commits) release_snapshot(worker);
     if (worker->holds) return worker->store;
     worker->held_clock = clock;
     worker->held_commits = commits;
@@ -102,7 +102,7 @@ static void on_tick(void *context) {
 
 static void on_turned(void *context) {
     struct http_worker *worker = context;
-    worker_let_go(worker);
+    release_snapshot(worker);
     worker->has_published = false;
 }
 

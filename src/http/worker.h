@@ -69,9 +69,8 @@ void worker_fini(struct http_worker *worker); // Wipes and frees the buffers.
 void worker_tick_soon(struct http_worker *worker);
 const char *worker_date(struct http_worker *worker);
 // Returns a database snapshot that includes every write acknowledged so far. All callers share the snapshot
-// until the loop iteration ends (worker_let_go) or the database changes.
+// until the loop iteration ends or the database changes.
 struct store *worker_store(struct http_worker *worker);
-void worker_let_go(struct http_worker *worker);
 
 // --- called on the main thread ----------------------------------------------------------------------------
 // Attaches to worker `index` (serve/workers.h) before its thread starts. On failure it frees everything and

@@ -136,7 +136,6 @@ static bool prepare(struct call *call, enum change_kind kind) {
         call_problem(call, PROBLEM_BUSY, "the server is out of memory; try again later", NULL);
         return false;
     }
-    worker_let_go(call->worker);
     struct str name = kind == CHANGE_APP_ADD ? STR("") : call->conn->params[0];
     if (app_prepare(worker_store(call->worker), name, body, call->kept, change, &refusal)) return true;
     respond_refusal(call, &refusal);

@@ -56,7 +56,6 @@ bool grants_end(struct call *call) {
     if (!edit_new(call, CHANGE_SESSION_END)) return false;
     struct change *change = &call->edit->proposal.change;
     change->request.key[0] = '\0'; // Ending a grant is already idempotent.
-    worker_let_go(call->worker);
     if (uuid_parse(call->conn->params[1], &call->member) &&
         store_grant(worker_store(call->worker), &call->member, &grant, &owner, NULL) == 1 &&
         uuid_equal(&owner.uuid, &call->target))

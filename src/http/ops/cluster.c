@@ -80,7 +80,6 @@ void cluster_get(struct call *call) {
 // A new node receives the signing keys, so a join token would let an admin token sign in as anybody.
 static bool permit_join(struct call *call) {
     if (call->asker != ASKER_ADMIN) return true;
-    worker_let_go(call->worker);
     if (store_has_apps(worker_store(call->worker), NULL) == 0) return true;
     call_problem(
         call, PROBLEM_FORBIDDEN,

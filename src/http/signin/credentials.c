@@ -332,7 +332,6 @@ static const char *cure(const struct call *call) {
 // Returns whether the account in the path is an admin. A failed lookup counts as yes, so that the checks below fail closed.
 static bool targets_admin(struct call *call) {
     struct account target;
-    worker_let_go(call->worker);
     int found = store_find_uuid(worker_store(call->worker), &call->target, &target, NULL, NULL);
     return found < 0 || (found == 1 && target.admin);
 }

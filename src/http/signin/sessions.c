@@ -393,7 +393,6 @@ static bool look_for(const struct stored_session *session, void *context) {
 // false and leaves the write unchanged.
 static bool choose(struct call *call, const struct uuid *wanted) {
     struct listed listed = {.call = call, .wanted = wanted};
-    worker_let_go(call->worker);
     (void)store_sessions(worker_store(call->worker), &call->target, look_for, &listed, NULL);
     return listed.found;
 }
