@@ -116,22 +116,10 @@ bool address_parse(const char *host, uint16_t port, struct address *address) {
     return true;
 }
 
-// inet_ntop would call sprintf, which is slow for something that every audit line needs.
-static void format_ipv4(const struct in_addr *address, char *text) {
-    const uint8_t *bytes = (const uint8_t *)address;
-    for (size_t i = 0; i < sizeof *address; i++) {
-        if (bytes[i] >= 100) *text++ = (char)('0' + bytes[i] / 100);
-        if (bytes[i] >= 10) *text++ = (char)('0' + bytes[i] / 10 % 10);
-        *text++ = (char)('0' + bytes[i] % 10);
-        *text++ = '.';
-    }
-    text[-1] = '\0';
-}
-
 void address_format_host(const struct address *address, char text[ADDRESS_TEXT_SIZE]) {
     int family = address->storage.any.sa_family;
     if (family == AF_INET) {
-        format_ipv4(&address->storage.v4.sin_addr, text);
+        inet_ntop(AF_INET, &address->storage.v4.sin_addr, text, ADDRESS_TEXT_SIZE);
     } else if (family == AF_INET6) {
         inet_ntop(AF_INET6, &address->storage.v6.sin6_addr, text, ADDRESS_TEXT_SIZE);
         uint32_t scope = address->storage.v6.sin6_scope_id;
