@@ -22,7 +22,7 @@ from identity.identity import disk_of, herald, inquire
 from shared import peers
 from shared.campaign import Campaign, bound, go, processor
 from shared.case_servers import CaseServers
-from shared.common import HERALD, Failed
+from shared.common import HERALD, Failed, cpu_seconds
 
 SECONDS = 1.25
 WARMUP = 0.3
@@ -53,11 +53,6 @@ class Deployment:
 
 
 # --- processes --------------------------------------------------------------------------------------------------
-
-def cpu_seconds(pid: int) -> float:
-    words = pathlib.Path(f"/proc/{pid}/stat").read_text(encoding="ascii").rpartition(")")[2].split()
-    return (int(words[11]) + int(words[12])) / os.sysconf("SC_CLK_TCK")
-
 
 def children(pid: int) -> list[int]:
     return [int(child) for task in pathlib.Path(f"/proc/{pid}/task").iterdir()

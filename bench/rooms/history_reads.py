@@ -4,7 +4,6 @@ import contextlib
 import json
 import pathlib
 import random
-import re
 import sqlite3
 import statistics
 import time
@@ -12,7 +11,7 @@ from collections.abc import Callable
 from typing import Any
 
 from rooms.deployments import Deployment
-from shared.common import Failed
+from shared.common import Failed, memory_bytes
 from shared.herald_api import Api, admin_api, groups
 from shared.servers import CHEAP_SECRET
 
@@ -82,7 +81,6 @@ def measure_reads(deployment: Deployment, rooms: int, count: int, seconds: float
         page = median_ms(api, seconds / 2, random_page, lambda body: len(body["messages"]) == PAGE)
         unread = median_ms(api, seconds / 2, lambda: "/v1/read",
                            lambda body: sum(room["unread"] == UNREAD_LIMIT for room in body["rooms"]) == READER_ROOMS)
-    status = pathlib.Path(f"/proc/{deployment.pids[0]}/status").read_text(encoding="ascii")
     return {"page_ms": page, "unread_ms": unread, "messages": count,
-            "server_rss": 1024 * int(re.findall(r"VmRSS:\s*(\d+)", status)[0]),
+            "server_rss": memory_bytes(deployment.pids[0], "VmRSS"),
             "database_bytes": (deployment.directory / "state.db").stat().st_size}

@@ -12,7 +12,6 @@ import collections
 import contextlib
 import dataclasses
 import json
-import os
 import pathlib
 import re
 import resource
@@ -27,7 +26,7 @@ from collections.abc import Iterator
 from typing import Any
 
 from rooms.browsers import Connection, Response, Task, run_tasks
-from shared.common import BUILD, ROOT, Failed, build, describe, say, stoppable, urgency
+from shared.common import BUILD, ROOT, Failed, build, cpu_seconds, describe, memory_bytes, say, stoppable, urgency
 from shared.figures import number, table
 from shared.servers import CHEAP_HASH, CHEAP_SECRET, HERALDD, heraldds, import_users
 from stream.fanout import http_of
@@ -47,13 +46,6 @@ class Server:
     tls: ssl.SSLContext | None
     retries: int = 0
     spare_connections: int = 0          # how many more the open file limit allows, besides one for each browser
-
-    def cpu_seconds(self) -> float:
-        fields = pathlib.Path(f"/proc/{self.pid}/stat").read_text(encoding="ascii").rpartition(")")[2].split()
-        return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
-
-    def peak_mib(self) -> float:
-        return int(re.findall(r"VmHWM:\s*(\d+)", pathlib.Path(f"/proc/{self.pid}/status").read_text(encoding="ascii"))[0]) / 1024
 
 
 class Browser:
@@ -183,14 +175,14 @@ def run(outage: Outage, tls: bool, idle: bool) -> dict[str, float]:
             missed[room] = missed[room] + messages
         began = time.monotonic()
         run_tasks(browser.reconnect(server, outage.cursor, missed) for browser in browsers)
-        result = {"cpu": server.cpu_seconds(), "wall": time.monotonic() - began, "retries": server.retries}
+        result = {"cpu": cpu_seconds(server.pid), "wall": time.monotonic() - began, "retries": server.retries}
         live = publish(server, browsers, slice(1))
         run_tasks(browser.receive(live) for browser in browsers)
-        result["memory"] = server.peak_mib()
+        result["memory"] = memory_bytes(server.pid, "VmHWM") / 2**20
         if idle:
-            before = server.cpu_seconds()
+            before = cpu_seconds(server.pid)
             time.sleep(IDLE_SECONDS)
-            result["idle"] = 100 * (server.cpu_seconds() - before) / IDLE_SECONDS
+            result["idle"] = 100 * (cpu_seconds(server.pid) - before) / IDLE_SECONDS
         return result
 
 

@@ -58,6 +58,17 @@ def describe():
         say(f"{what:<9} {text}")
 
 
+def cpu_seconds(pid: int) -> float:
+    fields = pathlib.Path(f"/proc/{pid}/stat").read_text(encoding="ascii").rpartition(")")[2].split()
+    return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
+
+
+def memory_bytes(pid: int, field: str) -> int:
+    """Returns a process's resident memory: `field` is VmRSS for the current amount, or VmHWM for the peak."""
+    status = pathlib.Path(f"/proc/{pid}/status").read_text(encoding="ascii")
+    return 1024 * int(re.findall(rf"{field}:\s*(\d+)", status)[0])
+
+
 @contextlib.contextmanager
 def urgency():
     """Before all other processes: by our niceness, and that of our session where the kernel groups by these."""

@@ -99,8 +99,8 @@ static void opened(struct connections *connections, struct connection *connectio
     socklen_t len = sizeof failure;
     (void)getsockopt(connection->fd, SOL_SOCKET, SO_ERROR, &failure, &len);
     if (failure == 0 && connections->tls != NULL) failure = shake_hands(connections, connection);
-    if (failure ==
-        EAGAIN) { // A new socket has space for the client's part, so the handshake waits for input.
+    // A new socket has space for the client's part, so an unfinished handshake waits for input.
+    if (failure == EAGAIN) {
         if (connection->writing) watch(connections, connection, EPOLL_CTL_MOD, false);
         return;
     }
