@@ -70,7 +70,7 @@ static void assert_reads(unsigned account, unsigned group, const char *expected)
     struct room_view view;
     struct buf text = {0};
     assert_int_equal(store_room_view(cluster, &reader, &room, &view, NULL), 1);
-    assert_true(store_messages_in(cluster, &view, &query, append_body, &text, NULL) >= 0);
+    assert_true(store_messages_in(cluster, &view, 1, &query, append_body, &text, NULL) >= 0);
     assert_int_equal(buf_append(&text, "", 1), 0);
     assert_string_equal(text.data, expected);
     buf_free(&text);

@@ -104,7 +104,7 @@ static void newcomers_and_reenabled_members_see_the_past_only_if_the_room_shows_
     struct message_query query = {.kinds = MESSAGES_LIVE, .scan_max = 100};
     struct buf text = {0};
     view = view_of(store, CEM, ROOM);
-    assert_int_equal(store_messages_in(store, &view, &query, append_body, &text, NULL), 2);
+    assert_int_equal(store_messages_in(store, &view, 1, &query, append_body, &text, NULL), 2);
     assert_text(&text, "middle new ");
     set_options(store, CLASS, ROOM_SETS_PAST, (struct room_options){.past_all = true});
     assert_history(store, CEM, ROOM, "edited middle new ");
@@ -293,7 +293,7 @@ static uint64_t steps_to_read(struct store *store, unsigned reader) {
     struct buf text = {0};
     uint64_t steps = 0;
     for (int i = 0; i < STATEMENT_END; i++) (void)steps_of(store, (enum statement)i);
-    assert_true(store_messages_in(store, &view, &back, append_body, &text, NULL) >= 0);
+    assert_true(store_messages_in(store, &view, 1, &back, append_body, &text, NULL) >= 0);
     (void)unread_of(store, reader);
     for (int i = 0; i < STATEMENT_END; i++) steps += steps_of(store, (enum statement)i);
     buf_free(&text);
