@@ -283,6 +283,7 @@ static void markers_only_advance_and_unread_counts_skip_own_and_deleted_messages
 }
 
 static uint64_t steps_of(struct store *store, enum statement which) {
+    assert_int_equal(statement_prepare(store, which), SQLITE_OK);
     return (uint64_t)sqlite3_stmt_status(store->statements[which], SQLITE_STMTSTATUS_VM_STEP, 1);
 }
 
