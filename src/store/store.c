@@ -171,7 +171,7 @@ static struct store *store_new(const char *directory, bool writer, struct err *e
 // Prepared in advance, so that a lack of memory cannot keep a transaction from ending.
 static int prepare_endings(struct store *store, struct err *err) {
     int rc = statement_prepare(store, STATEMENT_COMMIT);
-    if (rc == SQLITE_OK && store->writer) rc = statement_prepare(store, STATEMENT_ROLLBACK);
+    if (rc == SQLITE_OK) rc = statement_prepare(store, STATEMENT_ROLLBACK);
     return rc == SQLITE_OK ? 0 : store_refused(store, rc, err);
 }
 
