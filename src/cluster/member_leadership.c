@@ -167,10 +167,14 @@ void member_judge_etcd(struct member *member, uint64_t now_ms) {
         member->able.fails = false;
         member->able.pause_ms = 0;
     } else if (own->role == ROSTER_LEARNER) {
+        member->able.learner_ms = now_ms;
         if (!member->child && member->able.stumbled_ms == 0) member->able.stumbled_ms = now_ms;
         if (!member->able.fails && fails(member, now_ms)) give_up(member, now_ms);
     } else if (now_ms >= member->able.look_ms) {
         look_at_program(member, now_ms);
     }
-    if (own->role != ROSTER_LEARNER) member->able.stumbled_ms = 0;
+    // A learner whose etcd keeps exiting abandons its data, and is a standby until the coordinator adds it
+    // again. That moment must not restart the count, or the coordinator would choose this node forever.
+    if (own->role == ROSTER_VOTER || member->able.fails || now_ms - member->able.learner_ms >= STUMBLE_MS)
+        member->able.stumbled_ms = 0;
 }

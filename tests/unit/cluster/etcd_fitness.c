@@ -1,0 +1,64 @@
+// A node decides whether its etcd can run. The tests play the roles that the coordinator would assign to it.
+#include "cluster/member_private.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+static struct member node;
+static uint64_t now_ms;
+
+// The node has no etcd process, as if each start failed.
+static int reset_node(void **state) {
+    (void)state;
+    memset(&node, 0, sizeof node);
+    strcpy(node.state.id, "node");
+    strcpy(node.view.roster.members[0].id, "node");
+    node.view.roster.count = 1;
+    node.able.look_ms = UINT64_MAX; // The executable has been found.
+    now_ms = 1000000;
+    return 0;
+}
+
+static void spend(unsigned seconds, enum roster_role role) {
+    node.view.roster.members[0].role = role;
+    for (unsigned i = 0; i < seconds; i++) member_judge_etcd(&node, now_ms += 1000);
+}
+
+static void a_learner_gives_up_after_fifteen_seconds_of_failures(void **state) {
+    (void)state;
+    spend(15, ROSTER_LEARNER);
+    assert_false(node.able.fails);
+    spend(1, ROSTER_LEARNER);
+    assert_true(node.able.fails);
+}
+
+static void a_moment_as_a_standby_between_attempts_does_not_restart_the_count(void **state) {
+    (void)state;
+    for (int attempt = 0; attempt < 5; attempt++) {
+        spend(3, ROSTER_LEARNER);
+        spend(1, ROSTER_STANDBY);
+    }
+    assert_true(node.able.fails);
+}
+
+static void failures_of_long_ago_do_not_count(void **state) {
+    (void)state;
+    spend(10, ROSTER_LEARNER);
+    spend(15, ROSTER_STANDBY);
+    spend(10, ROSTER_LEARNER);
+    assert_false(node.able.fails);
+}
+
+int main(void) {
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup(a_learner_gives_up_after_fifteen_seconds_of_failures, reset_node),
+        cmocka_unit_test_setup(a_moment_as_a_standby_between_attempts_does_not_restart_the_count, reset_node),
+        cmocka_unit_test_setup(failures_of_long_ago_do_not_count, reset_node),
+    };
+    return cmocka_run_group_tests_name("etcd fitness", tests, NULL, NULL);
+}
