@@ -73,6 +73,7 @@ def test_a_week_of_two_users_and_a_moderator(start, tmp_path, browse):
         chat.shows(*said)
 
     # Day 5: Bob has seven tabs, and the tab with the connection crashes.
+    eventually(lambda: team.unread("ann")["7b"] == 0, "Ann's read marker is stored")
     clock.jump(-3 * DAY)
     ann.close()
     tabs = [bob.ask("GET", "/window")] + [bob.new_tab(f"{team.address}#stream?{team.key('7b')}") for _ in range(6)]
