@@ -1,5 +1,4 @@
 # Measurements, not tests: scripts/bench runs them. Here and not in their folders, so that they are build-bench/bench/NAME.
-executable('apart', 'parts/apart.c', dependencies: [threads])
 executable('bench_hash', 'parts/hash.c', dependencies: base)
 executable('bench_reel', 'parts/reel.c', '../src/stream/ring/reel.c', '../src/stream/ring/reel_file.c',
   '../src/stream/ring/reel_save.c', dependencies: [base, threads])

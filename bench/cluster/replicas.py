@@ -180,7 +180,7 @@ CAMPAIGN = Campaign(
     kinds={name: kind for name, (kind, _) in peers.REPLICATED.items()}, systems=SYSTEMS, quick_systems=SYSTEMS,
     programs=("heraldd", "herald", "bench/inquire"), run_once=run_once, brief=brief,
     page=page, targets=targets,
-    more_options=more_options, during=during, rounds=7, seconds=SECONDS, paired=True)
+    more_options=more_options, during=during, seconds=SECONDS)
 
 
 def main(words: list[str]) -> int:

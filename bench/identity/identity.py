@@ -336,7 +336,7 @@ CAMPAIGN = Campaign(
     programs=("heraldd", "herald", "bench/inquire", "bench/bench_hash", "bench/limit_lookup"), run_once=run_once,
     brief=brief, page=lambda results: identity_page.page(results, CASES),
     targets=identity_page.targets,
-    more_options=more_options, settle=settle, during=during, rounds=7, seconds=SECONDS, paired=True)
+    more_options=more_options, settle=settle, during=during, seconds=SECONDS)
 
 
 def main(words):

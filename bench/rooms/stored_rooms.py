@@ -155,7 +155,7 @@ CAMPAIGN = Campaign(
     systems=SYSTEMS, quick_systems=SYSTEMS, programs=("heraldd", "herald", "bench/load", "bench/inquire"),
     run_once=run_once, brief=brief,
     page=rooms_page.page, targets=rooms_page.targets, more_options=more_options, settle=settle,
-    during=during, rounds=7, seconds=SECONDS, paired=True)
+    during=during, seconds=SECONDS)
 
 
 def main(words: list[str]) -> int:

@@ -1,10 +1,10 @@
 """A comparison: several systems do the same work, in turn.
 
-    for each round, for each case, for each system in rotated order:  run_once ──► results.json
+    for each case, for each round, for each system in rotated order:  run_once ──► results.json
     results.json ──► a page of medians, ratios, targets; a picture
 
-A run during which other processes took more than QUIET of a processor, or the host moved the processors apart (apart.py),
-is repeated, three times at most; the quietest counts, and says so if it was not quiet. A run begins when they are near."""
+All rounds of a case run before the next case, so that its servers can stay up. The results are ratios within a round. A run
+during which other processes used more than QUIET of a core is marked as disturbed."""
 
 import argparse
 import contextlib
@@ -17,11 +17,9 @@ import time
 import typing
 
 from shared import peers
-from shared.apart import Apart
 from shared.common import ARGON2ID, BUILD, HERALD, QUIET, ROOT, Failed, build, facts, say, stoppable, urgency
 
 DOCS = ROOT / "docs" / "benchmarks"
-REPEATS = 3            # of a disturbed run, at most
 LONGEST = 180.0        # seconds that the load program may take
 
 
@@ -44,11 +42,8 @@ class Campaign:
     settle: typing.Callable = lambda arguments: True
     # (arguments): a context manager around all runs; gives what else is to be kept with the results.
     during: typing.Callable = lambda arguments: contextlib.nullcontext({})
-    rounds: int = 5              # the default of --rounds
+    rounds: int = 7              # the default of --rounds
     seconds: float = 2           # the default of --seconds
-    # All rounds of a case run before the next case, so that its servers can stay up. The results are ratios within a
-    # round, and a disturbed run is marked but not repeated.
-    paired: bool = False
 
 
 def processor(number):
@@ -69,30 +64,15 @@ def bound(pinned=True):
 
 # --- runs ---------------------------------------------------------------------------------------------------
 
-def disturbed(report, apart):
-    return report["others_cpu"] > QUIET or apart.is_far(report["apart_ns"])
-
-
-def run(campaign, system, case, variant, arguments, apart):
-    """The quietest of up to four tries that did not fail. Who goes before all others has one: what these use then is
-    what the run leaves idle."""
-    tries = []
-    hurried = arguments.quick or campaign.paired
-    for _ in range(1 if hurried or arguments.urgent else 1 + REPEATS):
-        before = 0 if hurried else apart.wait()
-        report = {"others_cpu": 0, **campaign.run_once(system, case, variant, arguments)}
-        tries.append(report | {"apart_ns": 0 if hurried else max(before, apart.now())})
-        hopeless = apart.patience <= 0 and report["others_cpu"] <= QUIET  # they would be as far the next time
-        if "failure" not in report and (hopeless or not disturbed(tries[-1], apart)):
-            break
-    best = min(tries, key=lambda report: ("failure" in report, apart.is_far(report["apart_ns"]), report["others_cpu"]))
-    return best | {"tries": len(tries), "disturbed": disturbed(best, apart)}
+def run(campaign, system, case, variant, arguments):
+    report = {"others_cpu": 0, **campaign.run_once(system, case, variant, arguments)}
+    return report | {"disturbed": report["others_cpu"] > QUIET}
 
 
 def plan(chosen, systems, rounds):
     """(round, case, variant, system), in the order in which they are run."""
-    for number in range(rounds):
-        for case in chosen:
+    for case in chosen:
+        for number in range(rounds):
             for repeat in range(0 if number and getattr(case, "once", False) else case.repeats):
                 mine = [system for system in case.systems if system in systems or system == ARGON2ID]
                 turn = (number + repeat) % len(mine) if mine else 0
@@ -120,26 +100,19 @@ def measure(campaign, chosen, arguments, more):
         say(f"{what:<9} {text}")
     say(f"{'peers':<9} {', '.join(results['packages'].values()) or 'none'}")
     runs = list(plan(chosen, arguments.systems, arguments.rounds))
-    if campaign.paired:
-        runs.sort(key=lambda planned: chosen.index(planned[1]))
-    begun, apart = time.monotonic(), Apart()
+    begun = time.monotonic()
     for done, (number, case, variant, system) in enumerate(runs):
         left = (time.monotonic() - begun) / done * (len(runs) - done) / 60 if done else 0
         name = case.name + (f" {variant}" if variant else "")
-        result = run(campaign, system, case, variant, arguments, apart)
-        results["facts"]["processors"] = apart.fact()
+        result = run(campaign, system, case, variant, arguments)
         results["runs"].append({"round": number, "case": case.name, "variant": variant, "system": system,
                                 "result": result})
         words = "FAILED: " + result["failure"].splitlines()[0][:150] if "failure" in result else campaign.brief(result)
         if result["disturbed"] and "failure" not in result:
-            words += (f", HIGH INTER-CORE LATENCY ({result['apart_ns']} ns)" if apart.is_far(result["apart_ns"]) else
-                      f", OTHER PROCESSES used {result['others_cpu']:.2f} cores")
+            words += f", OTHER PROCESSES used {result['others_cpu']:.2f} cores"
         say(f"{done + 1:>4}/{len(runs)}{f', {left:.0f} min left' if done else '':<14} round {number} "
             f"{name:<20} {system:<10} {words}")
         keep(results, arguments.folder)
-    for one in results["runs"]:  # what near is may have become known later
-        one["result"]["disturbed"] = disturbed(one["result"], apart)
-    keep(results, arguments.folder)
     return results
 
 
@@ -213,7 +186,7 @@ def go(campaign, words):
             chosen = choose(campaign, arguments)
             if len(os.sched_getaffinity(0)) < 2:
                 raise Failed("two cores are required: one for the servers, one for the load generator")
-            build("bench/apart", *campaign.programs)
+            build(*campaign.programs)
             if arguments.urgent:
                 stack.enter_context(urgency())
             more = stack.enter_context(campaign.during(arguments))

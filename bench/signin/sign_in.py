@@ -150,7 +150,7 @@ def during(arguments: argparse.Namespace) -> Iterator[dict[str, Any]]:
 CAMPAIGN = Campaign(
     name="signin", about=__doc__.splitlines()[0], cases=CASES, kinds=KINDS, systems=(HERALD, *KINDS),
     quick_systems=(HERALD, *KINDS), programs=("heraldd", "bench/inquire"), run_once=run_once, brief=identity.brief,
-    page=sign_in_page.page, targets=sign_in_page.targets, during=during, rounds=7, paired=True)
+    page=sign_in_page.page, targets=sign_in_page.targets, during=during)
 
 
 def main(words: list[str]) -> int:

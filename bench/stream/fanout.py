@@ -116,7 +116,7 @@ def during(arguments):
 CAMPAIGN = Campaign(
     name="fanout", about=__doc__.splitlines()[0], cases=CASES, kinds={BUN: bun(), **peers.KINDS}, systems=SYSTEMS,
     quick_systems=SYSTEMS, programs=("heraldd", "herald", "bench/load", "bench/limit"), run_once=run_once, brief=brief,
-    page=tables.page, picture=plot.picture, targets=tables.targets, during=during, rounds=7, seconds=SECONDS, paired=True)
+    page=tables.page, picture=plot.picture, targets=tables.targets, during=during, seconds=SECONDS)
 
 
 def main(words):

@@ -1,7 +1,6 @@
 """The program that asks for identities (bench/identity/inquire.c) and what scripts/bench identity makes of it: every answer of
 Herald, Redis, OpenLDAP and etcd is counted, each wrong one is found. Never judged here: how fast anything is."""
 
-import argparse
 import contextlib
 import dataclasses
 import json
@@ -19,7 +18,6 @@ sys.path.append(str(Path(__file__).resolve().parents[2] / "bench"))
 from cluster import replicas, replicas_page  # noqa: E402
 from identity import identity  # noqa: E402
 from identity import identity_page  # noqa: E402
-from shared import apart  # noqa: E402
 from shared import campaign  # noqa: E402
 from shared import limits  # noqa: E402
 from shared import peers  # noqa: E402
@@ -382,55 +380,7 @@ def test_what_is_a_full_measurement_and_what_is_a_part():
         assert not whole(*part).whole and whole(*part).folder.name == "partial"
 
 
-# --- how far the processors are apart ---------------------------------------------------------------------------
-
-def test_how_far_two_processors_are_apart_is_a_number():
-    done = subprocess.run([INQUIRE.parent / "apart", "0", "1", "3"], capture_output=True, text=True, check=True)
-    assert 1 <= int(done.stdout) < 1_000_000
-
-
-def tries_of(looks, reports, patience=apart.PATIENCE):
-    """What becomes of a run, and how many looks were taken: one of these reports for each try."""
-    left, told = iter(looks), iter(reports)
-    distance = apart.Apart(lambda: next(left), lambda seconds: None)
-    distance.patience = patience
-    distance.now()
-    options = argparse.Namespace(quick=False, urgent=False)
-    campaigned = dataclasses.replace(identity.CAMPAIGN, run_once=lambda *words: dict(next(told)))
-    return campaign.run(campaigned, "herald", identity.CASES[0], "", options, distance), distance
-
-
-def test_a_run_between_processors_that_were_moved_apart_is_repeated():
-    def kept(result):
-        return result["number"], result["tries"], result["disturbed"]
-    well = [{"others_cpu": 0, "number": number} for number in (1, 2, 3, 4)]
-    result, _ = tries_of([80, 80, 81], well)
-    assert kept(result) == (1, 1, False) and result["apart_ns"] == 81
-    result, distance = tries_of([80, 300, 300, 85, 90], well)  # it was waited for them
-    assert kept(result) == (1, 1, False)
-    assert distance.patience == pytest.approx(apart.PATIENCE - 2 * apart.PAUSE)
-    result, _ = tries_of([80, 80, 300, 80, 90], well)  # moved meanwhile
-    assert kept(result) == (2, 2, False)
-    result, _ = tries_of([80, 80, 300, 80, 300, 80, 201, 80, 301], well)  # again and again: the nearest does not count more
-    assert kept(result) == (1, 4, True)
-    result, _ = tries_of([80, 80, 300, *[80] * 6], [well[0], *[{"others_cpu": 0.5, "number": 2}] * 3])
-    assert kept(result) == (2, 4, True)  # near, and disturbed by others
-    result, _ = tries_of([80, 80, 300, 80, 80], [{"others_cpu": 0, "failure": "none"}, *well])
-    assert kept(result) == (1, 2, False)
-
-
-def test_without_patience_a_run_is_taken_as_it_is():
-    well = [{"others_cpu": 0, "number": number} for number in (1, 2, 3, 4)]
-    result, _ = tries_of([80, 300, 300], well, 0)
-    assert (result["number"], result["tries"], result["disturbed"]) == (1, 1, True)
-    result, _ = tries_of([80, 300, 300, 300, 300], [{"others_cpu": 0.5, "number": 0}, *well], 0)
-    assert (result["number"], result["tries"], result["disturbed"]) == (1, 2, True)
-
-
-def test_what_is_near_is_the_least_that_was_seen():
-    _, distance = tries_of([300, 300, 300], [{"others_cpu": 0}])  # taken for near,
-    assert not distance.is_far(300)
-    distance.seen.append(80)
-    assert distance.is_far(300) and not distance.is_far(200)  # until it is known better
-    assert distance.fact() == "inter-core round trip 80 to 300 ns; high in 3 of 4 samples"
-    assert apart.Apart().fact() == "inter-core latency unknown"
+@pytest.mark.parametrize(("others_cpu", "disturbed"), [(0.05, False), (0.5, True)])
+def test_a_run_beside_other_busy_processes_is_marked(others_cpu, disturbed):
+    measured = dataclasses.replace(identity.CAMPAIGN, run_once=lambda *words: {"others_cpu": others_cpu})
+    assert campaign.run(measured, "herald", identity.CASES[0], "", None)["disturbed"] is disturbed
