@@ -226,6 +226,7 @@ static void make_room(struct member *member, uint64_t now_ms) {
 static void agree(struct member *member, struct proposer *proposer, uint64_t now_ms) {
     const struct roster_member *oldest;
     char why[PROPOSER_WHY] = "";
+    if (!own_of(member) || own_of(member)->report == 0) return; // It would count itself as an older node.
     unsigned level = presence_level(&member->presence, &member->view.roster, now_ms, &oldest);
     // A joining node has not reported its level yet. Room messages need not pause for it, because a release that
     // does not store messages cannot open this database.

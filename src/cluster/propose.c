@@ -361,6 +361,7 @@ struct proposer *proposer_open_ordered(const char *directory, struct cache *cach
     }
     proposer->replica.keeps_time = !order->encodes;
     proposer->level = order->encodes ? 1 : BATCH_LEVEL;
+    proposer->knows_level = !order->encodes;
     store_use(store, cache);
     int errnum = thread_start(&proposer->thread, "storage", storage_thread, proposer);
     if (errnum == 0) return proposer;
@@ -401,6 +402,7 @@ void proposer_agree(struct proposer *proposer, uint8_t level, const char *why) {
     (void)snprintf(proposer->older, sizeof proposer->older, "%s", why);
     pthread_mutex_unlock(&proposer->mutex);
     atomic_store(&proposer->level, level);
+    atomic_store(&proposer->knows_level, true);
 }
 
 void proposer_note_log_size(struct proposer *proposer, uint64_t bytes) {

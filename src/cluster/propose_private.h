@@ -35,6 +35,7 @@ struct proposer {
     bool closing, news;
     atomic_bool congested; // a copy of queue_is_congested
     _Atomic uint8_t level;
+    _Atomic bool knows_level;
     _Atomic uint64_t outcomes[OUTCOME_UNKNOWN + 1];
     _Atomic uint64_t log_bytes; // see proposer_note_log_size
 };

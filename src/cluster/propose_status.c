@@ -11,6 +11,10 @@ uint8_t proposer_level(struct proposer *proposer) {
     return atomic_load(&proposer->level);
 }
 
+bool proposer_knows_level(struct proposer *proposer) {
+    return atomic_load(&proposer->knows_level);
+}
+
 uint64_t proposer_revision(struct proposer *proposer, uint64_t *bytes) {
     if (bytes) *bytes = atomic_load(&proposer->replica.bytes);
     return atomic_load(&proposer->replica.revision);

@@ -1,10 +1,10 @@
-"""A node that starts must not accept credentials that were revoked while it was down."""
+"""A node that starts must not accept credentials that were revoked while it was down, or report itself as ready too early."""
 
 import shutil
 from concurrent.futures import ThreadPoolExecutor
 
-from herald_harness import Http, control
-from herald_harness.cluster import needs_etcd
+from herald_harness import Deadline, Http, control
+from herald_harness.cluster import Cluster, needs_etcd
 from herald_harness.rooms import School
 
 pytestmark = needs_etcd
@@ -60,3 +60,19 @@ def test_a_starting_node_authenticates_only_after_it_has_caught_up_or_found_no_q
     client.send_login(*bob.user)
     client.expect("LOGIN_SUCCESS", seconds=60)
     assert send(("GET", "/v1/groups", {"user": bob.user})) == 200
+
+
+def test_a_node_accepts_an_admin_as_soon_as_it_is_ready(start, tmp_path):
+    """Admins need the nodes' versions, which a node learns a moment after it has caught up."""
+    cluster = Cluster(start, tmp_path)
+    server = cluster.found()
+    for attempt in range(4):
+        if attempt > 0:
+            cluster.kill(0)
+            server = cluster.back(0)
+        with Http(server) as http:
+            deadline = Deadline()
+            while http.get("/health/ready").status != 200:  # A pause between the checks would hide a short gap.
+                assert not deadline.passed()
+        response = control(server, command="admin_link", login=f"admin{attempt}")
+        assert response["ok"], response

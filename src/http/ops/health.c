@@ -98,7 +98,7 @@ static enum problem trouble_of(struct http_worker *worker, char detail[DETAIL_SI
     if (why[0])
         return tell(detail, PROBLEM_STORAGE,
                     "writes are currently rejected; see the server log for the cause", "");
-    if (!proposer_is_current(worker->proposer))
+    if (!proposer_is_current(worker->proposer) || !proposer_knows_level(worker->proposer))
         return tell(detail, PROBLEM_STORAGE, "this node is catching up with the cluster", "");
     return PROBLEM_COUNT;
 }
