@@ -87,6 +87,7 @@ def test_members_in_one_tree_do_not_refuse_each_other_s_names(start, tmp_path, d
     await_known(cluster)
     first.wait_log(msg="link up")
     peer = dial(first, announce=1000)
+    second.wait_log(peer.id, msg="server discovered")  # A node asks only the servers that it knows.
     client, name, secret = registering(second, peer)
     peer.allow(name, secret)
     client.expect("REGISTER_SUCCESS")
