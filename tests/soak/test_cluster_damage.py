@@ -73,9 +73,16 @@ class Damaged:
         eventually(lambda: change_bit(path, b"token/SHA256:", self.dice), "the token is in its database", 60)
         members = self.cluster.status()["members"]
         first = next(member["name"] for member in members if member["state"] != "coordinator" and not self._is_bad(member))
+        report = f"etcd data of {self.name} differs from that of the other voters"
+        server, good = self.cluster.members[BAD], self.cluster.members[:BAD]
+        mark, before = server.log_length(), sum(one.count_log(report) for one in good)
         with Http(self.cluster.members[0]) as http:  # who begins to coordinate compares them soon
             assert http.request("PUT", "/v1/settings/cluster.election", f"chain {first}".encode(), token=self.token).status < 300
-        self.told(rf"etcd data of {self.name} differs from that of the other voters")
+        # The status may still show the report of an earlier fault, so wait for a new one. Then wait for the resync,
+        # which can install a database snapshot and would thereby repair the next fault before it is detected.
+        eventually(lambda: sum(one.count_log(report) for one in good) > before, "the coordinator detects this fault", 60)
+        self.told(report)
+        server.wait_log(msg="this node is now a voter", after=mark, seconds=60)
 
     def kills(self):
         """Its etcd, as the kernel does when memory is short."""
