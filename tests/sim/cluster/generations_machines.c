@@ -412,7 +412,7 @@ void start(struct world *world, struct machine *machine) {
 }
 
 // Every run starts from the same empty database. Only the first run creates it, because creating the schema
-// takes longer than most of a run.
+// is slow.
 static struct str empty_database(struct world *world, const char *journal) {
     static struct buf bytes;
     struct err err = {0};
