@@ -218,11 +218,11 @@ class Writer(threading.Thread):
         began, deadline = time.monotonic(), Deadline(60)
         while True:
             assert not deadline.passed(), f"{login} is not made after a minute"
-            living = self.cluster.living()
+            living = eventually(self.cluster.living, "a node runs", 60)
             try:
                 status, answer = ask(self.dice.choice(living), "POST", "/v1/identities", {"login": login},
                                      {"Idempotency-Key": f"the key of {login}, once and for all"}, 7)
-            except (OSError, IndexError, ValueError):
+            except (OSError, ValueError):
                 continue
             if status == 503:
                 continue
