@@ -100,6 +100,11 @@ static void fetch_image(struct world *world, struct member *member) {
         end_fetching(member); // a part of it is none
         return;
     }
+    // A snapshot of the corrupted database would make a wrong majority, which no comparison can detect.
+    if (member->fetching == ASKED && giver == world->victim) {
+        end_fetching(member);
+        return;
+    }
     if (member->fetching == NO_IMAGE) {
         member->kept_apart = false;
         check_cause(world, member);
