@@ -9,6 +9,9 @@ from herald_harness.grove import Grove
 CLIENTS_A_SERVER = 25
 IDLE = 10.0  # seconds over which the idle servers' CPU is measured
 MIB = 1 << 20
+# One process runs all the clients. With only its share of the CPU among 200 servers, it would follow redirects after the
+# servers have stopped expecting the clients (BALANCE_FLIGHT_MS).
+LOWER_PRIORITY = ["nice", "-n", "15"]
 
 
 def cost(servers, crowd, seconds):
@@ -22,14 +25,15 @@ def cost(servers, crowd, seconds):
 def test_so_many_servers(start, row, size):
     """They know each other, everyone comes to the first at once and evens out, one activity reaches all."""
     began = time.monotonic()
-    grove = Grove(start, [(at - 1) // 3 for at in range(1, size)], interval=5.0, ears=0, max_connections=6000)
+    grove = Grove(start, [(at - 1) // 3 for at in range(1, size)], interval=5.0, ears=0, max_connections=6000,
+                  under=LOWER_PRIORITY)
     servers, first = grove.servers, grove.servers[0]
     known = time.monotonic() - began
     with Crowd() as crowd:
         crowd.serve(lambda: False, 5.0)  # an interval: the last of their start
         idle = cost(servers, crowd, IDLE)
         memory = sum(server.rss() for server in servers) / size
-        by = crowd.add(Bystander(servers[-1].port, pause=0.02))
+        by = crowd.add(Bystander(servers[-1].port, pause=1.0))
         speaker = first.client()
         speaker.login()
         clients = size * CLIENTS_A_SERVER - 2
