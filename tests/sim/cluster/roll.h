@@ -192,6 +192,7 @@ bool find_login(struct world *world, struct member *member, const char *fold, st
 void step_views(struct world *world, struct member *member);
 
 void damage(struct world *world, struct member *member); // roll_compare.c
+bool is_corrupted(const struct world *world, const struct member *member);
 void compare(struct world *world, struct member *member);
 
 // roll_check.c

@@ -8,13 +8,17 @@
 
 #define QUICKER 400u // than members do it
 
+static int open_database(const struct member *member, sqlite3 **db) {
+    char path[192];
+    snprintf(path, sizeof path, "%s/%s", member->directory, STORE_FILE);
+    return sqlite3_open(path, db);
+}
+
 // Of one member in each run: two that are wrong in the same way would be right.
 void damage(struct world *world, struct member *member) {
-    char path[192];
     sqlite3 *db = NULL;
     if (world->victim && world->victim != member) return;
-    snprintf(path, sizeof path, "%s/%s", member->directory, STORE_FILE);
-    int rc = sqlite3_open(path, &db);
+    int rc = open_database(member, &db);
     if (rc == SQLITE_OK)
         rc = sqlite3_exec(db,
                           "UPDATE accounts SET created_from = created_from || '!' "
@@ -27,6 +31,22 @@ void damage(struct world *world, struct member *member) {
     world->wrong_since = member->replica.revision;
     world->saw[SAW_damages]++;
     tell(world, "a row of member %u is changed behind its back", member->index);
+}
+
+// Looks for the changed value in the database, because a power cut can undo both the change and its repair.
+// Deleting the account copies the value into the stored response to that request.
+bool is_corrupted(const struct world *world, const struct member *member) {
+    static const char sql[] = "SELECT 1 FROM accounts WHERE created_from LIKE '%!' UNION ALL "
+                              "SELECT 1 FROM requests WHERE created_from LIKE '%!'";
+    sqlite3 *db = NULL;
+    sqlite3_stmt *query = NULL;
+    if (world->victim != member) return false;
+    int rc = open_database(member, &db);
+    if (rc == SQLITE_OK) rc = sqlite3_prepare_v2(db, sql, -1, &query, NULL);
+    if (rc == SQLITE_OK) rc = sqlite3_step(query);
+    sqlite3_finalize(query);
+    sqlite3_close(db);
+    return rc != SQLITE_DONE;
 }
 
 static void digest(struct world *world, struct member *member) {

@@ -76,8 +76,9 @@ static struct member *giver_for(struct world *world, struct member *member) {
     for (unsigned i = 1; i < MEMBERS; i++) {
         struct member *giver = &world->members[(member->index + i) % MEMBERS];
         if (!giver->alive || giver->cut || giver->replica.needs_image || giver->holds > 0 ||
-            giver->replica.revision < world->log.forgotten || giver == world->victim ||
-            (member->replica.renounced && giver->replica.revision < member->replica.revision))
+            giver->replica.revision < world->log.forgotten ||
+            (member->replica.renounced && giver->replica.revision < member->replica.revision) ||
+            is_corrupted(world, giver))
             continue;
         if (!are_apart(world, member, giver)) return giver;
         world->saw[SAW_images_apart] += !member->kept_apart;
@@ -101,7 +102,7 @@ static void fetch_image(struct world *world, struct member *member) {
         return;
     }
     // A snapshot of the corrupted database would make a wrong majority, which no comparison can detect.
-    if (member->fetching == ASKED && giver == world->victim) {
+    if (member->fetching == ASKED && is_corrupted(world, giver)) {
         end_fetching(member);
         return;
     }
