@@ -117,6 +117,10 @@ class Cluster:
     def living(self):
         return [server for server in self.members if server is not None]
 
+    def random_node(self, dice):
+        """Waits while all nodes are down. Retrying without I/O would hold the interpreter lock and stall the test's thread."""
+        return dice.choice(eventually(self.living, "a node runs", 60))
+
     def kill(self, number):
         self.members[number].kill()
         self.members[number] = None
@@ -218,9 +222,9 @@ class Writer(threading.Thread):
         began, deadline = time.monotonic(), Deadline(60)
         while True:
             assert not deadline.passed(), f"{login} is not made after a minute"
-            living = eventually(self.cluster.living, "a node runs", 60)
+            server = self.cluster.random_node(self.dice)
             try:
-                status, answer = ask(self.dice.choice(living), "POST", "/v1/identities", {"login": login},
+                status, answer = ask(server, "POST", "/v1/identities", {"login": login},
                                      {"Idempotency-Key": f"the key of {login}, once and for all"}, 7)
             except (OSError, ValueError):
                 continue

@@ -13,7 +13,7 @@ import subprocess
 import threading
 import time
 
-from .clock import Deadline, eventually
+from .clock import Deadline
 from .server import binary
 
 CREATED, DELETED = 1, 3  # kinds of changes (wire/change.h)
@@ -129,8 +129,7 @@ class Caller(threading.Thread):
 
     def try_once(self, method, path, body, headers):
         """None: there was no answer."""
-        # Wait while all nodes are down. A retry without I/O would hold the interpreter lock and stall the test's own thread.
-        server = self.dice.choice(eventually(self.cluster.living, "a node runs", 60))
+        server = self.cluster.random_node(self.dice)
         began = now()
         with contextlib.suppress(OSError, ValueError, http.client.HTTPException):
             connection = http.client.HTTPConnection(server.host, server.http_port, timeout=7)
