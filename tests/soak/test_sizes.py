@@ -33,7 +33,7 @@ def test_so_many_servers(start, row, size):
         crowd.serve(lambda: False, 5.0)  # an interval: the last of their start
         idle = cost(servers, crowd, IDLE)
         memory = sum(server.rss() for server in servers) / size
-        by = crowd.add(Bystander(servers[-1].port, pause=1.0))
+        by = crowd.add(Bystander(servers[-1].port, pause=1.0 if size == 200 else 0.02))
         speaker = first.client()
         speaker.login()
         clients = size * CLIENTS_A_SERVER - 2
