@@ -16,6 +16,7 @@ import os
 import pathlib
 import shutil
 import subprocess
+import tempfile
 
 import pytest
 from herald_harness.clock import Deadline, patience
@@ -67,8 +68,10 @@ class Driver:
         self.port = reserve_port()
         # A browser of root's raises its priority, and the servers of all other tests starve beside it.
         modest = ["setpriv", "--bounding-set=-sys_nice"] if os.geteuid() == 0 else []
+        # Chromium leaves its profiles in TMPDIR. A browser that is still exiting may write to one while it is deleted.
+        self.profiles = tempfile.TemporaryDirectory(ignore_cleanup_errors=True)
         self.process = subprocess.Popen([*modest, program, f"--port={self.port}"], stdout=subprocess.PIPE,
-                                        stderr=subprocess.DEVNULL, text=True)
+                                        stderr=subprocess.DEVNULL, text=True, env=os.environ | {"TMPDIR": self.profiles.name})
         self.windows = []
         said = ""
         for line in self.process.stdout:
@@ -97,6 +100,7 @@ class Driver:
             window.close()
         self.process.terminate()
         self.process.communicate()
+        self.profiles.cleanup()
 
     def __enter__(self):
         return self
