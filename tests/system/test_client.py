@@ -14,7 +14,7 @@ import threading
 from pathlib import Path
 
 import pytest
-from herald_harness import eventually, new_name, new_secret, reserve_port
+from herald_harness import Deadline, eventually, new_name, new_secret, reserve_port
 from herald_harness.command import DONE, REFUSED, UNKNOWN, UNREACHABLE, USAGE, Command, command_environment, herald, herald_run
 from herald_harness.connection import Client
 
@@ -440,8 +440,9 @@ def test_follow_ends_quietly_with_its_reader(home, shared):
 
 def test_follow_may_have_a_limit(home, shared):
     """That of timeout(1): who asked for one activity learns that none came."""
-    done = subprocess.run(["timeout", "1", herald(), "follow", "--count", "1"], capture_output=True, check=False,
-                          env=command_environment(home, HERALD_SERVERS=shared.address))
+    # Without --foreground, timeout also sends SIGCONT. That can cancel the SIGSTOP that LeakSanitizer waits for at exit.
+    done = subprocess.run(["timeout", "--foreground", "1", herald(), "follow", "--count", "1"], capture_output=True, check=False,
+                          timeout=Deadline().seconds, env=command_environment(home, HERALD_SERVERS=shared.address))
     assert done.returncode == 124 and not done.stdout
 
 
