@@ -1,6 +1,7 @@
 """One bad machine among three, for ten minutes: bits change in its roll and in what its etcd has, its etcd is killed, its disk
 is cloned, its clock is wrong. The others serve meanwhile, and `herald cluster status` alone tells which machine it is."""
 
+import contextlib
 import os
 import random
 import re
@@ -91,7 +92,8 @@ class Damaged:
             found = [int(child) for task in Path(f"/proc/{pid}/task").iterdir()
                      for child in (task / "children").read_text().split()]
             for child in found:
-                os.kill(child, signal.SIGKILL)
+                with contextlib.suppress(ProcessLookupError):  # The server may reap the previous round's etcd first.
+                    os.kill(child, signal.SIGKILL)
 
     def clone(self):
         data = self.folder / "clone"
