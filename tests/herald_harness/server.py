@@ -395,6 +395,11 @@ class Server:
         """How many it has open."""
         return len(os.listdir(f"/proc/{self.process.pid}/fd"))
 
+    def children(self):
+        """Returns the IDs of the server's child processes, such as its etcd."""
+        tasks = Path(f"/proc/{self.process.pid}/task").iterdir()
+        return [int(child) for task in tasks for child in (task / "children").read_text().split()]
+
     def on_disk(self, name):
         """True when `name` stands in a file of the data directory: its account is durable."""
         for path in self.directory.rglob("*"):

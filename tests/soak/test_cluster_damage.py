@@ -1,19 +1,18 @@
 """One bad machine among three, for ten minutes: bits change in its roll and in what its etcd has, its etcd is killed, its disk
 is cloned, its clock is wrong. The others serve meanwhile, and `herald cluster status` alone tells which machine it is."""
 
-import contextlib
 import os
 import random
 import re
 import shutil
 import signal
 import time
-from pathlib import Path
 
 from herald_harness import Http, admin, eventually, run
 from herald_harness.cluster import Cluster, Writer, ask, needs_etcd
 from herald_harness.command import herald_run
 from herald_harness.places import WallClock
+from herald_harness.window import send
 
 pytestmark = needs_etcd
 BAD = 2  # the machine
@@ -88,12 +87,7 @@ class Damaged:
     def kills(self):
         """Its etcd, as the kernel does when memory is short."""
         for _ in range(self.dice.randrange(1, 4)):
-            pid = self.cluster.members[BAD].process.pid
-            found = [int(child) for task in Path(f"/proc/{pid}/task").iterdir()
-                     for child in (task / "children").read_text().split()]
-            for child in found:
-                with contextlib.suppress(ProcessLookupError):  # The server may reap the previous round's etcd first.
-                    os.kill(child, signal.SIGKILL)
+            send(self.cluster.members[BAD].children(), signal.SIGKILL)
 
     def clone(self):
         data = self.folder / "clone"

@@ -147,20 +147,13 @@ def test_a_clone_takes_the_place_of_a_member_that_is_off_and_then_that_one_is_to
     create(taken, "carol")
 
 
-def processes_of(server):
-    """Its own, and its etcd."""
-    pid = server.process.pid
-    children = [child for task in Path(f"/proc/{pid}/task").iterdir() for child in (task / "children").read_text().split()]
-    assert children
-    return [pid, *map(int, children)]
-
-
 @pytest.mark.long
 def test_a_member_stops_when_its_clone_came_while_it_stood_still(cluster):
     cluster.grow(3)
     cluster.await_voters(3)
     twin, frozen = clone(cluster, 2), cluster.members[2]
-    machine = processes_of(frozen)
+    machine = [frozen.process.pid, *frozen.children()]
+    assert len(machine) > 1, "The node runs etcd."
     for pid in machine:
         halt(pid)
     cluster.options[2] = twin
