@@ -6,7 +6,7 @@ import sqlite3
 import struct
 
 import pytest
-from herald_harness import Http, control, eventually
+from herald_harness import Http, control, eventually, frozen
 from herald_harness.clock import patience
 from herald_harness.cluster import needs_etcd
 from herald_harness.connection import Connection
@@ -147,21 +147,14 @@ def test_a_connection_has_64_messages_outstanding_and_its_later_lines_wait(schoo
         metrics = request(school, None, "GET", "/metrics", check=False).body.decode()
         return int(metrics.split("\nherald_proposals_waiting ")[1].split()[0])
 
-    database = sqlite3.connect(school.server.directory / "state.db", isolation_level=None)
-    database.execute("BEGIN IMMEDIATE")  # The server cannot commit until this connection is closed.
-    blocker = Subscriber(school.server, school["y"], to="7b")
-    blocker.send(message(0, to="7b"))
-    z.tells("first")
-    eventually(lambda: waiting() == 0, "the storage thread waits for the database")
-    x.hears("first")
-    x.send(*(message(n, to="quiet", key="k") if n == 5 else message(n, to="7b") for n in range(1, 101)), x.line("public"))
-    eventually(lambda: waiting() >= 64, "the messages are proposed")
-    z.tells("second")
-    assert waiting() <= 65 and x.hears("second")
-    database.close()
-    order = [line.get("code") or line["activity"]["n"] for line in (x.receive() for _ in range(102))]
+    with frozen(school.server, "storage"):
+        x.send(*(message(n, to="quiet", key="k") if n == 5 else message(n, to="7b") for n in range(1, 101)), x.line("public"))
+        eventually(lambda: waiting() >= 64, "the messages are proposed")
+        z.tells("meanwhile")
+        assert waiting() == 64 and x.hears("meanwhile")
+    order = [line.get("code") or line["activity"]["n"] for line in (x.receive() for _ in range(101))]
     assert order.index("not_a_speaker") < order.index(6)
-    assert [n for n in order if isinstance(n, int)] == [n for n in range(101) if n != 5]
+    assert [n for n in order if isinstance(n, int)] == [n for n in range(1, 101) if n != 5]
     assert order.index("public") > order.index("not_a_speaker")
 
 
