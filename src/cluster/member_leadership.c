@@ -11,6 +11,7 @@
 #define SLOW_TIMES    3u   // number of slow writes in a row that mark the disk as slow
 #define SLOW_LEAST_MS 60000u
 #define SLOW_MOST_MS  3600000u
+#define RESTART_MS    10000u // a voter that has been silent for less time than this may be restarting
 
 // --- the coordinator and the etcd leader -------------------------------------------------------------------
 
@@ -82,6 +83,23 @@ static const struct roster_member *find_leader(const struct member *member, uint
     return NULL;
 }
 
+// etcd drops all writes during a transfer of its leadership, which lasts for an election timeout if the target
+// is down. A starting etcd that loses its first write serves nobody until it retries, six seconds later.
+// A node counts as online for a while after it stops, so this function asks each voter directly.
+static bool voters_are_settled(struct member *member, uint64_t now_ms) {
+    const struct roster *roster = &member->view.roster;
+    for (size_t i = 0; i < roster->count; i++) {
+        const struct roster_member *one = &roster->members[i];
+        uint64_t away_ms = presence_away_ms(&member->presence, one->id, now_ms);
+        struct standing standing;
+        if (one->role != ROSTER_VOTER || strcmp(one->id, member->state.id) == 0 || away_ms >= RESTART_MS)
+            continue;
+        if (away_ms > 0 || !member_ask_standing(member, one->address, &standing) || !standing.reached)
+            return false;
+    }
+    return true;
+}
+
 void member_lead_along(struct member *member, uint64_t now_ms) {
     struct etcd_state state;
     struct err err;
@@ -91,7 +109,8 @@ void member_lead_along(struct member *member, uint64_t now_ms) {
     const struct roster_member *leader = find_leader(member, now_ms);
     if (!leader || strcmp(leader->id, member->state.id) == 0) return;
     member->election.led_ms = now_ms;
-    if (etcd_status(member->etcd, &state, &err) == 0 && state.leader != 0 && state.leader == state.member)
+    if (etcd_status(member->etcd, &state, &err) == 0 && state.leader != 0 && state.leader == state.member &&
+        voters_are_settled(member, now_ms))
         (void)etcd_lead(member->etcd, leader->etcd, &err); // retried later if it fails
 }
 

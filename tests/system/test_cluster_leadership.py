@@ -1,0 +1,59 @@
+"""etcd drops all writes while it transfers its leadership, so no transfer starts while a voter may be restarting."""
+
+import re
+import signal
+
+import pytest
+from herald_harness import Http, admin, eventually
+from herald_harness.cluster import needs_etcd
+from herald_harness.window import send
+from test_cluster_disks import OnDisks
+
+pytestmark = needs_etcd
+
+TRANSFER = "starts to transfer leadership to"
+
+
+def leader(cluster):
+    """Returns the number of the node whose etcd leads, or None until the log of every running node shows that election."""
+    latest = {number: re.findall(r"became (\w+) at term (\d+)", server.log_text())[-1]
+              for number, server in enumerate(cluster.members) if server}
+    if len({term for _, term in latest.values()}) > 1:
+        return None
+    return next((number for number, (role, _) in latest.items() if role == "leader"), None)
+
+
+def choose_coordinator(cluster, number):
+    name, server = cluster.told(number)["name"], cluster.members[0]
+    with Http(server) as http:
+        assert http.request("PUT", "/v1/settings/cluster.election", f"chain {name}".encode(), token=admin(server)).status < 300
+
+
+@pytest.fixture
+def cluster(start, tmp_path):
+    """Three voters whose etcd logs its elections. Node 1 is the coordinator and the etcd leader."""
+    cluster = OnDisks.of_three(start, tmp_path)
+    choose_coordinator(cluster, 1)
+    eventually(lambda: cluster.members[1].count_log(msg="this node is now the coordinator") and leader(cluster) == 1,
+               "the etcd of the coordinator leads")
+    return cluster
+
+
+def test_a_new_leader_does_not_transfer_the_leadership_to_a_coordinator_that_has_stopped(cluster):
+    survivors = {server: server.log_length() for server in (cluster.members[0], cluster.members[2])}
+    dead = re.search(r"(\w+) became leader at term", cluster.members[1].log_text())[1]
+    cluster.members[1].halt()  # Its connections stay open, so the others still count it as online.
+    send(cluster.members[1].children(), signal.SIGKILL)
+    eventually(lambda: any(server.count_log(msg="this node is now the coordinator", after=mark)
+                           for server, mark in survivors.items()), "another node is the coordinator")
+    cluster.kill(1)
+    assert [server.count_log(f"{TRANSFER} {dead}", after=mark) for server, mark in survivors.items()] == [0, 0]
+
+
+def test_the_leadership_follows_the_coordinator_only_after_a_stopped_voter_is_known_to_be_offline(cluster):
+    mark = cluster.members[1].log_length()
+    cluster.kill(2)
+    choose_coordinator(cluster, 0)
+    eventually(lambda: cluster.told(2)["state"] == "away", "the stopped voter is offline")
+    assert cluster.members[1].count_log(TRANSFER, after=mark) == 0
+    eventually(lambda: leader(cluster) == 0, "the etcd of the new coordinator leads", 30)
