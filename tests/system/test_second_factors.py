@@ -13,7 +13,7 @@ from urllib.parse import parse_qs, urlsplit
 
 import pytest
 from cryptography.hazmat.primitives.asymmetric import ec, ed25519, rsa
-from herald_harness import Deadline, Server, new_name, new_secret
+from herald_harness import Deadline, Http, Server, new_name, new_secret
 from herald_harness.command import Command, herald, herald_run, url
 from herald_harness.directory import OPTIONS, Ldap, user_dn
 from herald_harness.factors import (ADDRESS, BACKED_UP, HOST, USER_PRESENT, USER_VERIFIED, Authenticator, Passkey, Site,
@@ -357,6 +357,24 @@ def test_changes_need_a_recent_sign_in_with_a_factor_if_the_account_has_one(site
     strong = cookie_of(site.use_passkey(passkey))
     assert site.send(strong, *changes[3]).status == site.send(strong, *changes[4]).status == 200
     assert site.kinds(user) == ["passkey"]
+
+
+def test_the_session_that_adds_totp_is_accepted_during_that_commit(site):
+    """Pipelined requests keep a worker busy, so that some commits fall between its reads of the session and the factors."""
+    def post(path, cookie, body):
+        return (f"POST {path} HTTP/1.1\r\nHost: herald\r\nCookie: {cookie}\r\nSec-Fetch-Site: same-origin\r\n"
+                f"Content-Type: application/json\r\nContent-Length: {len(json.dumps(body))}\r\n\r\n{json.dumps(body)}")
+
+    for _ in range(30):
+        user = site.add_user()
+        cookie = site.sign_in(user)
+        challenge = site.challenge("totp", cookie)
+        totp = {"kind": "totp", "challenge": challenge["challenge"], "code": Authenticator(challenge["secret"]).code()}
+        with Http(site.server) as adding, Http(site.server) as busy:
+            adding.send(post(credentials_of(user), cookie, totp))
+            busy.send(post("/v1/challenges", cookie, {"kind": "passkey"}) * 100)
+            assert {busy.answer().status for _ in range(100)} == {201}
+            assert adding.answer().status == 201
 
 
 def test_admins_remove_credentials_but_never_add_them(site):

@@ -14,6 +14,7 @@
 #include "http/server_private.h"
 #include "http/signin/cookie.h"
 #include "http/signin/token.h"
+#include "store/grants.h"
 #include "store/rooms.h"
 #include "store/user_credentials.h"
 
@@ -388,11 +389,22 @@ bool permit_recent(struct call *call) {
     return false;
 }
 
+// The commit that adds TOTP also marks the session that confirmed it, and may have happened since this request
+// read its session. Returns 1 if the session still has no factor, 0 if it has one, and -1 on error.
+static int session_lacks_factor(struct call *call, struct err *err) {
+    struct stored_session session;
+    struct account account;
+    int found = store_session(worker_store(call->worker), &call->session.id, &session, &account, err);
+    return found < 0 ? -1 : found == 0 || session.factors == 0;
+}
+
 bool permit_credential_change(struct call *call) {
     struct err err;
     if (!permit_recent(call)) return false;
     if (!is_account(call, &call->target) || call->principal.factors != 0) return true;
     int factors = store_factors(worker_store(call->worker), &call->target, &err);
+    if (factors > 0 && call->credentials.kind == CREDENTIALS_COOKIE)
+        factors = session_lacks_factor(call, &err);
     if (factors < 0) call_broken(call, &err);
     if (factors > 0)
         call_problem(call, PROBLEM_CREDENTIALS_MISSING,
