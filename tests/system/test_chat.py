@@ -151,14 +151,13 @@ def test_many_lines_that_are_pasted_are_asked_about(chat, shared):
     window = chat(rows=12)
     window.paste("one\ntwo\tthree\n")
     assert [listener.hear()["object"]["content"] for _ in range(2)] == ["one", "two three"]
-    for marks in (True, False):
+    for count, marks in enumerate((True, False), 1):  # The rows of the first round stay on the screen.
         window.paste("password: sesame\n" * 40, marks=marks)
-        window.wait("^-- 40 lines were pasted: press y to post them")
+        window.wait("^-- 40 lines were pasted: press y to post them", count)
         window.keys("n")
-        window.wait("^-- not posted$")
+        window.wait("^-- not posted$", count)
         window.line(f"hello {marks}")
         assert listener.hear()["object"]["content"] == f"hello {marks}"
-        window.keys("C-l")
 
 
 def test_pasted_lines_are_posted_one_by_one(chat, shared):
