@@ -163,5 +163,6 @@ def test_a_lagging_node_drops_live_messages_that_it_cannot_check_and_delivers_it
             y.hears("public")
         y.tells("local", "ticker")
     x.hears("local", "ticker")
+    cluster.await_all_on()
     x.tells("after catching up", "ticker")
     y.hears("after catching up", "ticker")
