@@ -284,6 +284,7 @@ def test_a_reconnect_sends_three_requests_and_still_shows_what_changed(team, bro
     ann = browse(team).visit("ann", "7b")
     ann.reads("Offline")
     ann.counts(_10a=1)
+    ann.find(".sidebar .urgent")  # The page would repeat an unfinished search for mentions after the restart.
     ann.click("[aria-label='Close members']")  # An open list polls for presence.
     ann.hide()
     team.server.kill()
