@@ -46,6 +46,23 @@ class Closed(AssertionError):
     """The connection ended where an answer was expected."""
 
 
+def encode_request(method, path, body=None, headers=(), user=None, token=None, **more):
+    """A body of bytes is sent unchanged, and any other body as JSON. Further keywords are headers, with _ for -."""
+    lines = [f"{method} {path} HTTP/1.1", "Host: herald"]
+    headers = dict(headers) | {name.replace("_", "-"): value for name, value in more.items()}
+    if user is not None:
+        headers["Authorization"] = "Basic " + base64.b64encode(":".join(user).encode()).decode()
+    if token is not None:
+        headers["Authorization"] = f"Bearer {token}"
+    if body is not None:
+        if not isinstance(body, bytes):
+            body = json.dumps(body).encode()
+            headers.setdefault("Content-Type", "application/json")
+        headers.setdefault("Content-Length", len(body))
+    lines += [f"{name}: {value}" for name, value in headers.items()]
+    return "\r\n".join(lines).encode() + b"\r\n\r\n" + (body or b"")
+
+
 class Http:
     """One connection."""
 
@@ -134,22 +151,9 @@ class Http:
             answer.body = self._exactly(int(length))
         return answer
 
-    def request(self, method, path, body=None, headers=(), user=None, token=None, check=True, **more):
-        """Sends a request and reads its answer. body: bytes as they are, anything else as JSON. more: headers, with _
-        for -."""
-        lines = [f"{method} {path} HTTP/1.1", "Host: herald"]
-        headers = dict(headers) | {name.replace("_", "-"): value for name, value in more.items()}
-        if user is not None:
-            headers["Authorization"] = "Basic " + base64.b64encode(":".join(user).encode()).decode()
-        if token is not None:
-            headers["Authorization"] = f"Bearer {token}"
-        if body is not None:
-            if not isinstance(body, bytes):
-                body = json.dumps(body).encode()
-                headers.setdefault("Content-Type", "application/json")
-            headers.setdefault("Content-Length", len(body))
-        lines += [f"{name}: {value}" for name, value in headers.items()]
-        self.send("\r\n".join(lines).encode() + b"\r\n\r\n" + (body or b""))
+    def request(self, method, path, body=None, headers=(), check=True, **more):
+        """Sends a request and reads its response. See encode_request for the arguments."""
+        self.send(encode_request(method, path, body, headers, **more))
         answer = self.answer(method)
         if check:
             check_answer(method, path, answer)
