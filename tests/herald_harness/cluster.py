@@ -17,7 +17,7 @@ import time
 import pytest
 
 from .clock import Deadline, eventually
-from .http import admin
+from .http import Http, admin
 from .server import membership, reserve_port
 
 needs_etcd = pytest.mark.skipif(not (os.environ.get("HERALD_ETCD") or shutil.which("etcd")),
@@ -131,6 +131,12 @@ class Cluster:
 
     def status(self, server=None):
         return ask(server or self.living()[0], "GET", "/v1/cluster")[1]
+
+    def elect(self, rule, token=None):
+        """Sets the rule that chooses the coordinator, at the first running node, and returns the response."""
+        server = self.living()[0]
+        with Http(server, host=server.host) as http:
+            return http.request("PUT", "/v1/settings/cluster.election", rule.encode(), token=token or admin(server))
 
     def number_of(self, name):
         """Machines that join at once are named as they come."""

@@ -5,6 +5,7 @@
 
 Threads by ptrace, as a debugger would; who may not do that (a container can forbid it) skips the test."""
 
+import contextlib
 import ctypes
 import errno
 import os
@@ -45,6 +46,13 @@ def _state(pid, thread):
         return Path(f"/proc/{pid}/task/{thread}/stat").read_text().rsplit(") ", 1)[1][0]
     except (FileNotFoundError, ProcessLookupError):
         return "X"
+
+
+def send_signal(pids, number):
+    """Skips processes that have already ended."""
+    for pid in pids:
+        with contextlib.suppress(ProcessLookupError):
+            os.kill(pid, number)
 
 
 def halt(pid):

@@ -2,7 +2,6 @@
 
     keys, text ──► tmux ──► program ──► tmux's screen ──► rows, wait"""
 
-import contextlib
 import os
 import re
 import shutil
@@ -13,6 +12,7 @@ from pathlib import Path
 
 from .clock import Deadline, eventually
 from .command import command_environment
+from .freezer import send_signal
 
 
 class Window:
@@ -86,12 +86,12 @@ class Window:
         signal ends who looks, or wakes who is to stand still): so it is ended first, and the terminal then."""
         sessions = {int(pid) for pid in self._tmux("list-panes", "-a", "-F", "#{pane_pid}", check=False).split()}
         programs = members(sessions, "herald")
-        send(programs, signal.SIGTERM)
-        send([pid for pid, state in programs.items() if state == "T"], signal.SIGCONT)
+        send_signal(programs, signal.SIGTERM)
+        send_signal([pid for pid, state in programs.items() if state == "T"], signal.SIGCONT)
         ended(lambda: not members(sessions, "herald"))
         self._tmux("kill-server", check=False)
         if not ended(lambda: not members(sessions)):
-            send(members(sessions), signal.SIGKILL)
+            send_signal(members(sessions), signal.SIGKILL)
         shutil.rmtree(self._place, ignore_errors=True)
 
 
@@ -108,12 +108,6 @@ def members(sessions, wanted=None):
         if int(session) in sessions and state != "Z" and wanted in (None, name):
             found[int(pid)] = state
     return found
-
-
-def send(pids, number):
-    for pid in pids:
-        with contextlib.suppress(ProcessLookupError):
-            os.kill(pid, number)
 
 
 def ended(condition):

@@ -8,11 +8,11 @@ import shutil
 import signal
 import time
 
-from herald_harness import Http, admin, eventually, run
+from herald_harness import admin, eventually, run
 from herald_harness.cluster import Cluster, Writer, ask, needs_etcd
 from herald_harness.command import herald_run
+from herald_harness.freezer import send_signal
 from herald_harness.places import WallClock
-from herald_harness.window import send
 
 pytestmark = needs_etcd
 BAD = 2  # the machine
@@ -76,8 +76,7 @@ class Damaged:
         report = f"etcd data of {self.name} differs from that of the other voters"
         server, good = self.cluster.members[BAD], self.cluster.members[:BAD]
         mark, before = server.log_length(), sum(one.count_log(report) for one in good)
-        with Http(self.cluster.members[0]) as http:  # who begins to coordinate compares them soon
-            assert http.request("PUT", "/v1/settings/cluster.election", f"chain {first}".encode(), token=self.token).status < 300
+        assert self.cluster.elect(f"chain {first}", self.token).status < 300  # A new coordinator compares the nodes soon.
         # The status may still show the report of an earlier fault, so wait for a new one. Then wait for the resync,
         # which can install a database snapshot and would thereby repair the next fault before it is detected.
         eventually(lambda: sum(one.count_log(report) for one in good) > before, "the coordinator detects this fault", 60)
@@ -87,7 +86,7 @@ class Damaged:
     def kills(self):
         """Its etcd, as the kernel does when memory is short."""
         for _ in range(self.dice.randrange(1, 4)):
-            send(self.cluster.members[BAD].children(), signal.SIGKILL)
+            send_signal(self.cluster.members[BAD].children(), signal.SIGKILL)
 
     def clone(self):
         data = self.folder / "clone"

@@ -4,7 +4,7 @@ import itertools
 import os
 
 import pytest
-from herald_harness import Http, admin, eventually
+from herald_harness import eventually
 from herald_harness.cluster import Cluster, Writer, needs_etcd
 
 pytestmark = needs_etcd
@@ -30,9 +30,7 @@ def coordinator(cluster):
 def test_whoever_the_rule_names_coordinates(start, tmp_path, row, rule):
     cluster, names = Cluster.of_three(start, tmp_path), RULES[rule]
     numbers = {name: cluster.number_of(name) for name in ("s1", "s2", "s3")}
-    with Http(cluster.members[0]) as http:
-        answer = http.request("PUT", "/v1/settings/cluster.election", rule.encode(), token=admin(cluster.members[0]))
-    assert answer.status == 201
+    assert cluster.elect(rule).status == 201
     writers = [Writer(cluster, f"writer{number}-") for number in range(2)]
     for writer in writers:
         writer.start()

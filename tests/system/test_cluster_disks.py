@@ -12,7 +12,7 @@ import subprocess
 import time
 
 import pytest
-from herald_harness import Http, admin, binary, eventually
+from herald_harness import admin, binary, eventually
 from herald_harness.cluster import Cluster, Writer, ask, needs_etcd
 from herald_harness.disk import SlowDisk
 from herald_harness.places import Tmpfs, WallClock
@@ -52,8 +52,7 @@ def create(server, login):
 def test_the_etcd_on_a_slow_disk_leads_no_longer(start, tmp_path):
     """That of the coordinator leads, so the slow disk is its."""
     cluster = OnDisks.of_three(start, tmp_path)
-    with Http(cluster.members[0]) as http:
-        assert http.request("PUT", "/v1/settings/cluster.election", b"chain s1", token=admin(cluster.members[0])).status == 201
+    assert cluster.elect("chain s1").status == 201
     cluster.disks[0].delay(0.15)  # with much more it counts as away, and another one leads for that reason
     cluster.members[0].wait_log(msg="writes are slow on this node, so etcd leadership moves to another node: check this disk",
                                 seconds=30)
@@ -172,10 +171,8 @@ def test_whose_etcd_differs_by_a_bit_begins_anew_and_nobody_else(start, tmp_path
         change_bit(cluster, damaged)
         if damaged != first:
             cluster.kill(damaged)
-        rule = f"chain {cluster.told(first)["name"]}".encode()
-        with Http(cluster.members[0]) as http:
-            eventually(lambda http=http, rule=rule: http.request("PUT", "/v1/settings/cluster.election", rule,
-                                                                 token=token).status < 300, "the rule is set")
+        rule = f"chain {cluster.told(first)["name"]}"
+        eventually(lambda rule=rule: cluster.elect(rule, token).status < 300, "the rule is set")
         coordinator.wait_log(msg="this node is now the coordinator", after=logs[first], seconds=30)
         if damaged != first:
             coordinator.wait_log(msg="postponed the etcd consistency check of a node", after=logs[first], seconds=60)

@@ -18,12 +18,6 @@ from herald_harness.network import network
 pytestmark = needs_etcd
 
 
-def elect(cluster, rule):
-    server = cluster.living()[0]
-    with Http(server, host=server.host) as http:
-        return http.request("PUT", "/v1/settings/cluster.election", rule.encode(), token=admin(server))
-
-
 def coordinator(server):
     return ask(server, "GET", "/v1/cluster")[1]["coordinator"]
 
@@ -36,10 +30,10 @@ def await_coordinator(cluster, name):
 def test_the_rule_is_changed_while_it_runs(cluster):
     assert cluster.status()["election"] == "stable"
     for rule, name in [("bully", "s3"), ("rank", "s1"), ("chain s2 s3", "s2"), ("stable", "s2")]:
-        assert elect(cluster, rule).status in (200, 201)
+        assert cluster.elect(rule).status in (200, 201)
         await_coordinator(cluster, name)
         eventually(lambda rule=rule: cluster.status()["election"] == rule.split()[0], f"{rule} holds")
-    refused = elect(cluster, "chief")
+    refused = cluster.elect("chief")
     assert refused.status == 422 and "stable, bully, random, rank, or chain" in refused.json["detail"]
     shown = subprocess.run([str(binary().parent / "herald"), "cluster", "status", "--server",
                             f"http://127.0.0.1:{cluster.members[0].http_port}"], capture_output=True, text=True, check=True)
@@ -62,10 +56,10 @@ def test_the_role_is_given_by_a_command_and_the_rule_stays(cluster, home):
         assert (done.returncode, done.stdout) == (DONE, f"{name} is the coordinator\n"), done.stderr
         await_coordinator(cluster, name)
         assert "setting_absent" in rule()
-    assert elect(cluster, "chain s1 s2 s3").status == 201
+    assert cluster.elect("chain s1 s2 s3").status == 201
     assert transfer("s2").returncode == DONE and rule() == "chain s2 s1 s3"
     await_coordinator(cluster, "s2")
-    assert elect(cluster, "rank").status == 200
+    assert cluster.elect("rank").status == 200
     await_coordinator(cluster, "s1")
     refused = transfer("s2")
     assert refused.returncode == REFUSED and "cluster.election is rank" in refused.stderr and rule() == "rank"
@@ -77,7 +71,7 @@ def test_the_role_is_given_by_a_command_and_the_rule_stays(cluster, home):
 @pytest.mark.long
 def test_a_chain_of_servers_fails_over_and_back_and_loses_nothing(cluster):
     number = cluster.number_of
-    assert elect(cluster, "chain s1 s2 s3").status == 201
+    assert cluster.elect("chain s1 s2 s3").status == 201
     await_coordinator(cluster, "s1")
     writer = Writer(cluster, "written-")
     writer.start()
@@ -104,7 +98,7 @@ def test_a_chain_of_servers_fails_over_and_back_and_loses_nothing(cluster):
 def test_a_split_heals_in_favour_of_what_was_acknowledged(start, tmp_path):
     with network(3) as machines:
         cluster = Spread.founded(start, tmp_path, machines)
-        assert elect(cluster, "chain s1").status == 201
+        assert cluster.elect("chain s1").status == 201
         await_coordinator(cluster, "s1")
         first = cluster.members[cluster.number_of("s1")]
         others = [server for server in cluster.members if server is not first]
@@ -136,7 +130,7 @@ def create_on(machine, server, login):
 
 @pytest.mark.long
 def test_of_two_that_believe_to_coordinate_one_is_obeyed(cluster):
-    assert elect(cluster, "rank").status == 201
+    assert cluster.elect("rank").status == 201
     await_coordinator(cluster, "s1")
     first = cluster.members[cluster.number_of("s1")]
     first.halt()

@@ -4,9 +4,9 @@ import re
 import signal
 
 import pytest
-from herald_harness import Http, admin, eventually
+from herald_harness import eventually
 from herald_harness.cluster import needs_etcd
-from herald_harness.window import send
+from herald_harness.freezer import send_signal
 from test_cluster_disks import OnDisks
 
 pytestmark = needs_etcd
@@ -24,9 +24,7 @@ def leader(cluster):
 
 
 def choose_coordinator(cluster, number):
-    name, server = cluster.told(number)["name"], cluster.members[0]
-    with Http(server) as http:
-        assert http.request("PUT", "/v1/settings/cluster.election", f"chain {name}".encode(), token=admin(server)).status < 300
+    assert cluster.elect(f"chain {cluster.told(number)['name']}").status < 300
 
 
 @pytest.fixture
@@ -43,7 +41,7 @@ def test_a_new_leader_does_not_transfer_the_leadership_to_a_coordinator_that_has
     survivors = {server: server.log_length() for server in (cluster.members[0], cluster.members[2])}
     dead = re.search(r"(\w+) became leader at term", cluster.members[1].log_text())[1]
     cluster.members[1].halt()  # Its connections stay open, so the others still count it as online.
-    send(cluster.members[1].children(), signal.SIGKILL)
+    send_signal(cluster.members[1].children(), signal.SIGKILL)
     eventually(lambda: any(server.count_log(msg="this node is now the coordinator", after=mark)
                            for server, mark in survivors.items()), "another node is the coordinator")
     cluster.kill(1)

@@ -25,9 +25,7 @@ def test_only_the_coordinator_dials_out_and_rooms_reach_every_node(start, tmp_pa
     token = admin(outside)
     subscribers = [Pupil.staying(node, school["bob"]) for node in nodes]
     for coordinator in (0, 2):
-        with Http(nodes[0]) as http:
-            rule = f"chain {cluster.told(coordinator)['name']}".encode()
-            assert http.request("PUT", "/v1/settings/cluster.election", rule, token=school.token).status < 300
+        assert cluster.elect(f"chain {cluster.told(coordinator)['name']}", school.token).status < 300
         expected = [nodes[coordinator].address]
         eventually(lambda expected=expected: children_of(outside, token) == expected, "only the coordinator dials out", 60)
         for number, node in enumerate(nodes):
