@@ -157,8 +157,10 @@ def test_users_mention_reply_edit_delete_and_write_to_each_other(team, browse):
     assert "Set?" not in bob.text()
 
     # An avatar opens the profile, and leaves the room as it is.
+    ann.shows("Yes.")
     ann.click(".message-avatar")
     ann.wait("/@bob\\s+Online/.test(document.querySelector('.profile').innerText)")
+    ann.reads("Online · 2")  # The member list is redrawn later than the profile.
     assert ann.texts() == ["Yes."]
     assert re.search(r"Online · 2.*Bob Stone.*Offline · 2.*Mara Keller\s+Moderator", ann.text(), re.S)
     ann.press("Send message")
