@@ -3,10 +3,12 @@
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
-from herald_harness import eventually
+from herald_harness import Http, eventually
 from herald_harness.cluster import Cluster, needs_etcd
 from herald_harness.command import herald_run, url
 from herald_harness.factors import ADDRESS, Authenticator, Passkey, Site, cookie_of, credentials_of, refusal
+from herald_harness.freezer import frozen
+from herald_harness.http import encode_request
 from test_cluster_recovery import at_home, goes_on, recover
 
 pytestmark = needs_etcd
@@ -49,6 +51,33 @@ def test_no_code_challenge_or_link_works_twice_at_any_node(three, home):
                       "--server", servers)
     assert done.returncode == 0, done.stderr
     assert [node.session(user).status for node in nodes] == [201] * 3
+
+
+def test_a_passkey_can_be_added_at_a_node_that_has_not_replicated_the_new_totp(three):
+    cluster, (current, lagging, _) = three
+
+    def post_after_totp(user, cookie, path, make_body):
+        """Enables TOTP at one node, and sends the next request to another node before that node has applied the change."""
+        cluster.await_all_on()
+        with Http(lagging.server) as http:
+            with frozen(lagging.server, "storage"):
+                current.enrol(user, cookie)
+                http.send(encode_request("POST", path, make_body(), Cookie=cookie, Sec_Fetch_Site="same-origin"))
+                assert lagging.request("GET", "/health/live").status == 200  # The node reads the request meanwhile.
+            response = http.answer()
+        assert response.status == 201, response
+        return response.json
+
+    user = current.add_user()
+    cookie = current.sign_in(user)
+    challenge = post_after_totp(user, cookie, "/v1/challenges", lambda: {"kind": "passkey"})["challenge"]
+    current.add(user, cookie, "passkey", passkey=Passkey(user).create(challenge))
+
+    user = current.add_user()
+    cookie = current.sign_in(user)
+    post_after_totp(user, cookie, credentials_of(user), lambda: {
+        "kind": "passkey", "passkey": Passkey(user).create(current.challenge("passkey", cookie)["challenge"])})
+    assert {"totp", "passkey"} <= set(lagging.kinds(user))
 
 
 @pytest.mark.long

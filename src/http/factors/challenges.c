@@ -73,6 +73,11 @@ bool challenge_open(struct call *call, enum challenge_kind kind, struct str text
     return (uint64_t)now_ms < expires_ms;
 }
 
+enum step_result step_current_session(struct call *call) {
+    bool has_cookie = call->credentials.kind == CREDENTIALS_COOKIE;
+    return has_cookie && steps_catch_up(call) ? STEP_WAITING : step_session(call);
+}
+
 enum step_result step_current_keys(struct call *call) {
     return steps_catch_up(call) ? STEP_WAITING : step_done_if(provider_load_keys(call));
 }
@@ -230,6 +235,6 @@ static enum step_result step_issue(struct call *call) {
 }
 
 const struct step challenge_steps[] = {
-    STEP(step_request), STEP(step_started), STEP(step_clock), STEP(step_session),
+    STEP(step_request), STEP(step_started), STEP(step_clock), STEP(step_current_session),
     STEP(step_who),     STEP(step_may),     STEP(step_issue),
 };

@@ -15,6 +15,10 @@ struct challenge {
 
 extern const struct step challenge_steps[]; // POST /v1/challenges
 
+// Like step_session, but first waits until this node has caught up. A challenge is bound to the account's
+// credential version, which another node may have just raised while the session stays valid.
+step_function step_current_session;
+
 // Waits until this node has caught up, and loads the keys. The functions below that check a challenge need them.
 step_function step_current_keys;
 

@@ -96,7 +96,7 @@ bool credentials_changed(struct call *call, const struct answer *answer) {
 // The node catches up first, because the permission depends on the factors that the account has right now.
 static const struct step change_steps[] = {
     STEP(step_request),      STEP(step_started),
-    STEP(step_clock),        STEP(step_session),
+    STEP(step_clock),        STEP(step_current_session),
     STEP(step_who),          STEP(step_may),
     STEP(step_current_keys), STEP(step_change),
     STEP(step_propose),      STEP_GOTO(write_result_steps),
