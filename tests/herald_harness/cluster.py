@@ -63,7 +63,7 @@ class Cluster:
     @staticmethod
     def _await_own_etcd(server):
         """A new voter reconnects to its own etcd, and is not ready meanwhile. A linearizable read waits for that."""
-        server.wait_log(msg="this node is now a voter", seconds=30)
+        server.wait_log("is now a voter|decides with others now", seconds=30)  # The upgrade tests start an older release.
         eventually(lambda: ask(server, "GET", "/v1/identities", headers={"Herald-Consistency": "linearizable"})[0] != 503,
                    "the new voter follows the replicated log")
 
