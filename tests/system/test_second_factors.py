@@ -19,7 +19,7 @@ from herald_harness.directory import OPTIONS, Ldap, user_dn
 from herald_harness.factors import (ADDRESS, BACKED_UP, HOST, USER_PRESENT, USER_VERIFIED, Authenticator, Passkey, Site,
                                     cookie_of, credentials_of, current_step, refusal)
 from herald_harness.http import encode_request
-from herald_harness.openid import User, b64, tampered, unb64
+from herald_harness.openid import SAME_ORIGIN, User, b64, tampered, unb64
 from herald_harness.window import Window
 from test_websocket import WebSocket
 
@@ -363,7 +363,7 @@ def test_changes_need_a_recent_sign_in_with_a_factor_if_the_account_has_one(site
 def test_the_session_that_adds_totp_is_accepted_during_that_commit(site):
     """Pipelined requests keep a worker busy, so that some commits fall between its reads of the session and the factors."""
     def post(path, cookie, body):
-        return encode_request("POST", path, body, Cookie=cookie, Sec_Fetch_Site="same-origin")
+        return encode_request("POST", path, body, SAME_ORIGIN, Cookie=cookie)
 
     for _ in range(30):
         user = site.add_user()

@@ -9,6 +9,7 @@ from herald_harness.command import herald_run, url
 from herald_harness.factors import ADDRESS, Authenticator, Passkey, Site, cookie_of, credentials_of, refusal
 from herald_harness.freezer import frozen
 from herald_harness.http import encode_request
+from herald_harness.openid import SAME_ORIGIN
 from test_cluster_recovery import at_home, goes_on, recover
 
 pytestmark = needs_etcd
@@ -53,29 +54,34 @@ def test_no_code_challenge_or_link_works_twice_at_any_node(three, home):
     assert [node.session(user).status for node in nodes] == [201] * 3
 
 
-def test_a_passkey_can_be_added_at_a_node_that_has_not_replicated_the_new_totp(three):
+def post_after_totp(three, user, cookie, path, make_body):
+    """Enables TOTP at the first node, and sends the next request to the second before that node has applied the change."""
     cluster, (current, lagging, _) = three
+    cluster.await_all_on()
+    with Http(lagging.server) as http:
+        with frozen(lagging.server, "storage"):
+            current.enrol(user, cookie)
+            http.send(encode_request("POST", path, make_body(), SAME_ORIGIN, Cookie=cookie))
+            assert lagging.request("GET", "/health/live").status == 200  # The node reads the request meanwhile.
+        response = http.answer()
+    assert response.status == 201, response
+    return response.json
 
-    def post_after_totp(user, cookie, path, make_body):
-        """Enables TOTP at one node, and sends the next request to another node before that node has applied the change."""
-        cluster.await_all_on()
-        with Http(lagging.server) as http:
-            with frozen(lagging.server, "storage"):
-                current.enrol(user, cookie)
-                http.send(encode_request("POST", path, make_body(), Cookie=cookie, Sec_Fetch_Site="same-origin"))
-                assert lagging.request("GET", "/health/live").status == 200  # The node reads the request meanwhile.
-            response = http.answer()
-        assert response.status == 201, response
-        return response.json
 
+def test_a_node_that_has_not_replicated_the_new_totp_issues_a_valid_passkey_challenge(three):
+    _, (current, _, _) = three
     user = current.add_user()
     cookie = current.sign_in(user)
-    challenge = post_after_totp(user, cookie, "/v1/challenges", lambda: {"kind": "passkey"})["challenge"]
+    challenge = post_after_totp(three, user, cookie, "/v1/challenges", lambda: {"kind": "passkey"})["challenge"]
     current.add(user, cookie, "passkey", passkey=Passkey(user).create(challenge))
+    assert {"totp", "passkey"} <= set(current.kinds(user))
 
+
+def test_a_node_that_has_not_replicated_the_new_totp_accepts_a_passkey(three):
+    _, (current, lagging, _) = three
     user = current.add_user()
     cookie = current.sign_in(user)
-    post_after_totp(user, cookie, credentials_of(user), lambda: {
+    post_after_totp(three, user, cookie, credentials_of(user), lambda: {
         "kind": "passkey", "passkey": Passkey(user).create(current.challenge("passkey", cookie)["challenge"])})
     assert {"totp", "passkey"} <= set(lagging.kinds(user))
 
