@@ -77,6 +77,6 @@ struct etcd_place; // etcd/etcd.h
 // the key herald/id, which every write and every `follow` checks. Returns NULL and sets `err` on failure.
 struct journal *etcd_journal_open(const struct etcd_place *place, const char *member, const char *identity,
                                   void (*ready)(void *context), void *context, struct err *err);
-// Switches to another etcd endpoint. Pending writes end with JOURNAL_UNSURE, and the watch with
-// JOURNAL_BROKEN. Thread-safe.
+// Switches to another etcd endpoint. Pending writes end with JOURNAL_UNSURE, and the watch resumes there
+// after the last batch that it received. Thread-safe.
 void etcd_journal_move(struct journal *journal, const struct etcd_place *place);

@@ -168,6 +168,14 @@ static void watch(struct etcd_journal *journal) {
 
 // --- handling finished requests ----------------------------------------------------------------------------
 
+static void following_break(struct etcd_journal *journal, const char *why) {
+    struct journal_event event = broken(why);
+    if (journal->following.state == FOLLOW_IDLE) return;
+    http2_drop(journal->exchanges, &journal->following.rpc.http);
+    journal->follow_url = rpc_next_url(&journal->place, journal->follow_url);
+    end(journal, &event);
+}
+
 static void take_identity(void *context, const struct etcd_pair *pair) {
     str_copy(pair->value, context, IDENTITY_SIZE);
 }
@@ -190,14 +198,6 @@ static void check(struct etcd_journal *journal) {
         watch(journal);
     }
     if (why && !journal_foreign(journal, why)) following_break(journal, why);
-}
-
-void following_break(struct etcd_journal *journal, const char *why) {
-    struct journal_event event = broken(why);
-    if (journal->following.state == FOLLOW_IDLE) return;
-    http2_drop(journal->exchanges, &journal->following.rpc.http);
-    journal->follow_url = rpc_next_url(&journal->place, journal->follow_url);
-    end(journal, &event);
 }
 
 void following_done(struct etcd_journal *journal, enum http_fault fault) {

@@ -122,6 +122,5 @@ void following_begin(struct etcd_journal *journal, uint64_t number, uint64_t aft
 void following_done(struct etcd_journal *journal, enum http_fault fault);
 // Handles one watch response. Returns false if the watch must end, with the reason in following.end.
 bool following_take(struct etcd_journal *journal, struct str message);
-void following_break(struct etcd_journal *journal, const char *why);
 // Checks the etcd watch for a timeout, and resumes a paused watch if the event queue has space again.
 void following_look(struct etcd_journal *journal, uint64_t now);

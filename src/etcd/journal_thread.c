@@ -40,8 +40,10 @@ static void fulfil(struct etcd_journal *journal, const struct wishes *wishes) {
         const char *why = "switched to another etcd endpoint";
         for (int i = 0; i < JOURNAL_SLOTS; i++)
             if (journal->slots[i].asks) slot_give_up(journal, &journal->slots[i], why);
-        following_break(journal, why);
         journal->write_url = journal->follow_url = rpc_next_url(&journal->place, ETCD_URLS_MAX - 1);
+        // A planned move is no failure. JOURNAL_BROKEN would make the node act as if it had lost quorum.
+        if (journal->following.state != FOLLOW_IDLE)
+            following_begin(journal, journal->following.number, journal->following.last);
     }
     for (int i = 0; i < JOURNAL_SLOTS; i++)
         if (wishes->writes[i].wanted) slot_write(journal, &journal->slots[i], &wishes->writes[i]);

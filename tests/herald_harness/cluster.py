@@ -55,17 +55,7 @@ class Cluster:
         made.found()
         made.grow(3)
         made.await_voters(3)
-        for server in made.members[1:]:
-            made._await_own_etcd(server)
-        made.await_ready()
         return made
-
-    @staticmethod
-    def _await_own_etcd(server):
-        """A new voter reconnects to its own etcd, and is not ready meanwhile. A linearizable read waits for that."""
-        server.wait_log("is now a voter|decides with others now", seconds=30)  # The upgrade tests start an older release.
-        eventually(lambda: ask(server, "GET", "/v1/identities", headers={"Herald-Consistency": "linearizable"})[0] != 503,
-                   "the new voter follows the replicated log")
 
     def _options(self):
         port = reserve_port()

@@ -307,12 +307,9 @@ static void a_journal_moves_to_another_etcd(void **state) {
     ask(world, 2, "two");
     etcd_journal_move(world->journal, &other.place);
     // The write was on its way, or is carried out there; nobody can say which.
-    enum journal_event_kind first = next(world).kind, second = next(world).kind;
-    if (second == JOURNAL_BROKEN)
-        second = first;
-    else
-        assert_int_equal(first, JOURNAL_BROKEN);
-    assert_true(second == JOURNAL_UNSURE || second == JOURNAL_REFUSED || second == JOURNAL_WRITTEN);
+    enum journal_event_kind kind = next(world).kind;
+    if (kind == JOURNAL_BATCH) kind = next(world).kind; // The batch can arrive before the response.
+    assert_true(kind == JOURNAL_UNSURE || kind == JOURNAL_REFUSED || kind == JOURNAL_WRITTEN);
     machine_kill(&world->machine);
     struct machine gone = world->machine;
     world->machine = other;
@@ -320,6 +317,25 @@ static void a_journal_moves_to_another_etcd(void **state) {
     revision = 0;
     expect_batch(world, 1, "", &revision);
     machine_close(&gone);
+}
+
+// Two etcd servers with the same history stand for two members of one etcd cluster.
+static void the_watch_resumes_at_another_etcd_without_an_error(void **state) {
+    struct world *world = *state;
+    struct machine other;
+    uint64_t revision = 0;
+    machine_open(&other);
+    found(&other);
+    put(&other, "log/" MEMBER "/0", "two");
+    world->journal->ops->follow(world->journal, 0);
+    expect_batch(world, 1, "", &revision);
+    etcd_journal_move(world->journal, &other.place);
+    expect_batch(world, 2, "two", &revision);
+
+    machine_kill(&world->machine);
+    etcd_journal_move(world->journal, &world->machine.place);
+    expect(world, JOURNAL_BROKEN);
+    machine_close(&other);
 }
 
 // Answers that wait, with nothing being taken.
@@ -391,6 +407,7 @@ int main(void) {
         STORY(following_another_identity_ends_the_journal),
         STORY(an_older_state_ends_the_journal),
         STORY(a_journal_moves_to_another_etcd),
+        STORY(the_watch_resumes_at_another_etcd_without_an_error),
         STORY(a_long_backlog_comes_whole_and_bounded),
         STORY(a_key_of_a_newer_herald_stops_the_following),
     };
