@@ -182,7 +182,7 @@ def test_what_was_said_outlives_the_process(start, school, end):
 
 def test_evicted_messages_are_reported_once_and_only_to_members(start):
     server = start()
-    school = School(server, {"7b": ["x", "y"]}, "z")
+    school = School(server, {"7b": ["x", "y"], "8a": ["z"]})
     school.set("herald.history.size", "100KiB")
     x, y, z = come(school, "x", "y", "z")
     x.close()
@@ -196,6 +196,7 @@ def test_evicted_messages_are_reported_once_and_only_to_members(start):
     z = Pupil(server, school["z"], z.cursor)
     z.tells("public")
     x.hears("public")
+    z.tells("caught up", "8a")  # Only a stored message shows that z has finished resuming before it joins 7b.
     school.put("z", "7b")
     z.tells("new", "7b")
     Pupil(server, school["x"], x.cursor).hears("new", "7b")  # it is told once
