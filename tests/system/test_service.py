@@ -81,8 +81,9 @@ def handed(monkeypatch):
     def under(*sockets):
         for sock in sockets:
             sock.set_inheritable(True)
-        moves = [f"exec {3 + at}<&{100 + at}" for at in range(len(sockets))]  # by way of numbers that none of them has
-        moves = [f"exec {100 + at}<&{sock.fileno()}" for at, sock in enumerate(sockets)] + moves
+        spare = max(100, *(sock.fileno() + 1 for sock in sockets))  # The copies must not overwrite any of the sockets.
+        moves = [f"exec {3 + at}<&{spare + at}" for at in range(len(sockets))]
+        moves = [f"exec {spare + at}<&{sock.fileno()}" for at, sock in enumerate(sockets)] + moves
         return ["bash", "-c", f'{"; ".join(moves)}; export LISTEN_PID=$$ LISTEN_FDS={len(sockets)}; exec "$@"', "bash"]
     return under
 
