@@ -1882,7 +1882,7 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/About'}
-              example: {name: chat, version: 0.1.0, registration: open, anonymous: accept, max_message: 65536, has_admin: true}
+              example: {name: chat, version: 0.2.0, registration: open, anonymous: accept, max_message: 65536, has_admin: true}
         "503":
           $ref: '#/components/responses/Problem'
   /v1/servers:
@@ -1908,7 +1908,7 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Servers'}
-              example: {servers: [{id: SERVER_ID, parent: '', name: chat, state: linked, address: '192.0.2.1:3780', clients: 12, version: 0.1.0}]}
+              example: {servers: [{id: SERVER_ID, parent: '', name: chat, state: linked, address: '192.0.2.1:3780', clients: 12, version: 0.2.0}]}
         "400":
           $ref: '#/components/responses/Problem'
         "401":
@@ -1980,7 +1980,7 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Cluster'}
-              example: {id: CLUSTER_ID, epoch: 1, clock: 42, majority: true, election: stable, coordinator: node1, members: [{name: node1, rank: 1, role: voter, state: coordinator, clock: 42, lag_ms: 0, address: '192.0.2.1:3782', http: '192.0.2.1:3781', stream: '192.0.2.1:3780', version: 0.1.0}]}
+              example: {id: CLUSTER_ID, epoch: 1, clock: 42, majority: true, election: stable, coordinator: node1, members: [{name: node1, rank: 1, role: voter, state: coordinator, clock: 42, lag_ms: 0, address: '192.0.2.1:3782', http: '192.0.2.1:3781', stream: '192.0.2.1:3780', version: 0.2.0}]}
         "404":
           $ref: '#/components/responses/Problem'
         "400":

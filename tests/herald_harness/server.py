@@ -146,6 +146,11 @@ def run(*words, seconds=None, under=(), **options):
     return done
 
 
+def version():
+    """Returns the version number of the heraldd under test."""
+    return run("--version").stdout.split()[1]
+
+
 def reserve_ports(count):
     """A port with the others after it, so many in all."""
     while True:

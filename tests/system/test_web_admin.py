@@ -9,7 +9,7 @@ import pytest
 from browser import Driver
 from herald_harness import Http, admin, control, eventually, new_name
 from herald_harness.cluster import Cluster, needs_etcd
-from herald_harness.server import reserve_port
+from herald_harness.server import reserve_port, version
 
 ADMIN = ("mara", "harbour")
 MARKED = """getComputedStyle(document.querySelector('#tabs [href="#servers"]'), '::after').content.includes('!')"""
@@ -133,7 +133,7 @@ def test_the_tree_is_told_with_whom_is_whose_parent(start):
             return len(ask(server, "GET", "/v1/servers")["servers"]) == 3
         eventually(whole, f"{server.address} knows all three")
     told = ask(middle, "GET", "/v1/servers")["servers"]
-    assert (told[0]["version"], told[0]["state"], told[0]["address"]) == ("0.1.0", "linked", middle.address)
+    assert (told[0]["version"], told[0]["state"], told[0]["address"]) == (version(), "linked", middle.address)
     by_address = {one["address"]: one for one in told}
     assert told[0]["parent"] == by_address[root.address]["id"] and by_address[root.address]["parent"] == ""
     assert by_address[leaf.address]["parent"] == told[0]["id"]
