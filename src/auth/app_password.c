@@ -1,7 +1,7 @@
 // Creates and looks up app passwords. See app_password.h.
 #include "auth/app_password.h"
 
-#include "store/user_credentials.h"
+#include "store/signin/user_credentials.h"
 
 #include <string.h>
 

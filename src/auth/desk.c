@@ -4,8 +4,8 @@
 #include "auth/audit.h"
 #include "auth/policy.h"
 #include "base/log.h"
-#include "store/apps.h"
-#include "store/directory.h"
+#include "store/directory/directory.h"
+#include "store/signin/apps.h"
 
 #include <assert.h>
 #include <stdio.h>

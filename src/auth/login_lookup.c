@@ -3,9 +3,9 @@
 
 #include "auth/app_password.h"
 #include "base/log.h"
-#include "store/apps.h"
-#include "store/directory.h"
-#include "store/user_credentials.h"
+#include "store/directory/directory.h"
+#include "store/signin/apps.h"
+#include "store/signin/user_credentials.h"
 
 #include <string.h>
 

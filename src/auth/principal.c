@@ -4,10 +4,10 @@
 #include "auth/request.h"
 #include "auth/signed_in.h"
 #include "cluster/propose.h"
-#include "store/apps.h"
-#include "store/grants.h"
-#include "store/keys.h"
-#include "store/user_credentials.h"
+#include "store/signin/apps.h"
+#include "store/signin/grants.h"
+#include "store/signin/keys.h"
+#include "store/signin/user_credentials.h"
 
 struct principal principal_of_account(enum principal_method method, const struct account *account,
                                       uint64_t as_of) {

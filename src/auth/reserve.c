@@ -13,7 +13,7 @@
 #include "auth/desk_private.h"
 
 #include "base/clock.h"
-#include "store/reserved.h"
+#include "store/directory/reserved.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -1,10 +1,10 @@
 // Looks up browser sessions and password reset links by their secret token. Sessions are normally stored in
-// the account database (store/directory.h). When the database cannot be written, this module holds them in
+// the account database (store/directory/directory.h). When the database cannot be written, this module holds them in
 // memory instead; such a session is valid only on this server and ends when the server stops. These functions
 // may be called on any thread.
 #pragma once
 
-#include "store/directory.h"
+#include "store/directory/directory.h"
 
 #define SIGNED_IN_MS        (12u * 3600 * 1000)
 #define SIGNED_IN_KEEP_MS   (30u * 24 * 3600 * 1000) // session lifetime on the user's own device

@@ -4,8 +4,8 @@
 
 #include "base/atomic_file.h"
 #include "cluster/merge.h"
-#include "store/directory.h"
-#include "store/image.h"
+#include "store/backup/image.h"
+#include "store/directory/directory.h"
 
 #include <dirent.h>
 #include <errno.h>

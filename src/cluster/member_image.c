@@ -8,7 +8,7 @@
 #include "cluster/merge_messages.h"
 #include "cluster/recover_compare.h"
 #include "etcd/member_client.h"
-#include "store/image.h"
+#include "store/backup/image.h"
 
 #include <errno.h>
 #include <fcntl.h>

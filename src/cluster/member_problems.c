@@ -2,7 +2,7 @@
 #include "cluster/member_private.h"
 
 #include "base/clock.h"
-#include "store/apps.h"
+#include "store/signin/apps.h"
 
 #include <stdio.h>
 #include <string.h>

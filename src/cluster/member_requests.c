@@ -7,7 +7,7 @@
 #include "base/clock.h"
 #include "base/secret.h"
 #include "cluster/member_token.h"
-#include "store/image.h"
+#include "store/backup/image.h"
 #include "wire/value.h"
 
 #include <errno.h>

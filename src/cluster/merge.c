@@ -2,7 +2,7 @@
 #include "cluster/merge.h"
 
 #include "cluster/merge_signin.h"
-#include "store/directory.h"
+#include "store/directory/directory.h"
 
 #include <stdlib.h>
 #include <string.h>

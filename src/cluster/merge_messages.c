@@ -2,8 +2,8 @@
 #include "cluster/merge_messages.h"
 
 #include "base/clock.h"
-#include "store/directory.h"
-#include "store/messages.h"
+#include "store/directory/directory.h"
+#include "store/messages/messages.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -1,9 +1,9 @@
 // Merges applications, credentials and key withdrawals. Rule numbers refer to merge_signin.h.
 #include "cluster/merge_signin.h"
 
-#include "store/apps.h"
-#include "store/keys.h"
-#include "store/user_credentials.h"
+#include "store/signin/apps.h"
+#include "store/signin/keys.h"
+#include "store/signin/user_credentials.h"
 
 #include <string.h>
 

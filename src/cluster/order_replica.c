@@ -3,10 +3,10 @@
 
 #include "base/secret.h"
 #include "cluster/order_watch.h"
+#include "store/backup/image.h"
+#include "store/directory/reserved.h"
 #include "store/disk.h"
-#include "store/image.h"
-#include "store/messages.h"
-#include "store/reserved.h"
+#include "store/messages/messages.h"
 
 #include <assert.h>
 #include <inttypes.h>

@@ -1,7 +1,7 @@
 // Decides how often an idle server must advance time. See order_ticks.h.
 #include "cluster/order_ticks.h"
 
-#include "store/messages.h"
+#include "store/messages/messages.h"
 
 static uint64_t interval_for_accounts(const struct store_meta *meta) {
     if (meta->reserved > 0) return REPLICA_TOCK_MS;

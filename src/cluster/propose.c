@@ -15,8 +15,8 @@
 #include "cluster/propose_private.h"
 #include "cluster/propose_space.h"
 #include "net/thread.h"
-#include "store/cache.h"
-#include "store/directory.h"
+#include "store/directory/cache.h"
+#include "store/directory/directory.h"
 
 #include <assert.h>
 #include <pthread.h>

@@ -37,7 +37,7 @@ struct proposal {
 
 struct proposer;
 // Opens the store's writer in `directory` and starts the storage thread, which fills the cache
-// (store/cache.h; borrowed; NULL: there is none) while it has nothing else to do. Answers go to `home` unless
+// (store/directory/cache.h; borrowed; NULL: there is none) while it has nothing else to do. Answers go to `home` unless
 // the proposal names another.
 struct proposer *proposer_open(const char *directory, struct cache *cache, struct mailbox *home,
                                struct err *err);
@@ -139,7 +139,7 @@ void proposer_unwatch(struct proposer *proposer, struct watch *watch);
 
 // What keeps changes from being made (a full disk, other servers that do not answer); empty: nothing. Any thread.
 void proposer_trouble(struct proposer *proposer, char *text, size_t capacity);
-// The roll becomes that of an image (store/image.h). Any thread but the storage thread; waits for the end.
+// The roll becomes that of an image (store/backup/image.h). Any thread but the storage thread; waits for the end.
 int proposer_take_image(struct proposer *proposer, const char *path, struct err *err);
 // What is here is given up, for that reason: proposer_needs_image from now on. The same threads.
 void proposer_renounce(struct proposer *proposer, const char *why);

@@ -2,7 +2,7 @@
 #include "cluster/propose_queue.h"
 
 #include "cluster/order_batch.h"
-#include "store/messages.h"
+#include "store/messages/messages.h"
 
 // --- lists ------------------------------------------------------------------------------------------------
 

@@ -1,7 +1,7 @@
 // Refuses room messages while storage is short of space. See propose_space.h.
 #include "cluster/propose_space.h"
 
-#include "store/image.h"
+#include "store/backup/image.h"
 
 static bool stores_body(const struct proposal *proposal) {
     enum change_kind kind = proposal->change.kind;

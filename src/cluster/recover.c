@@ -13,7 +13,7 @@
 #include "cluster/conflicts.h"
 #include "cluster/order.h"
 #include "cluster/recover_decide.h"
-#include "store/image.h"
+#include "store/backup/image.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -3,7 +3,7 @@
 
 #include "cluster/conflicts.h"
 #include "cluster/member_private.h"
-#include "store/image.h"
+#include "store/backup/image.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -25,8 +25,8 @@
 #include "ldap/server.h"
 #include "net/inherited_sockets.h"
 #include "serve/workers.h"
-#include "store/cache.h"
-#include "store/directory.h"
+#include "store/directory/cache.h"
+#include "store/directory/directory.h"
 #include "stream/stream.h"
 #include "stream/upgrade/rooms_import.h"
 

@@ -7,7 +7,7 @@
 #include "http/route.h"
 #include "http/signin/token.h"
 #include "http/steps.h"
-#include "store/directory.h"
+#include "store/directory/directory.h"
 
 #define CALL_PAGE_DEFAULT 100u
 #define CALL_PAGE_MAX     1000u

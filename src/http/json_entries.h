@@ -2,7 +2,7 @@
 // are implemented in call_answer.c and directory/, and return -1 when out of memory.
 #pragma once
 
-#include "store/directory.h"
+#include "store/directory/directory.h"
 
 // Selects the restricted fields that are written in addition to the public fields of an account.
 struct identity_more {

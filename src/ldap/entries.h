@@ -7,8 +7,8 @@
 
 #include "ldap/dn.h"
 #include "ldap/filter.h"
-#include "store/apps.h"
-#include "store/directory.h"
+#include "store/directory/directory.h"
+#include "store/signin/apps.h"
 
 // The directory as one client sees it. A database error or a lack of memory sets `failed`, and the functions
 // below then return false. The caller must check `failed` before it trusts any result.

@@ -7,8 +7,8 @@
 //                   │                  │                │         request are noted
 //                   ▼                  ▼                ▼
 //               REPEATED          CREDENTIAL     TAKEN, ABSENT, VERSION, ...: nothing has happened
-#include "store/messages_private.h"
-#include "store/signin_private.h"
+#include "store/messages/messages_private.h"
+#include "store/signin/signin_private.h"
 
 #include <assert.h>
 #include <string.h>

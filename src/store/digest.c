@@ -1,6 +1,6 @@
 // One digest over the whole state: servers that hold the same state say the same 32 bytes. Each row is
 // digested under the digest of all that came before it.
-#include "store/image.h"
+#include "store/backup/image.h"
 #include "store/internal.h"
 
 #include <assert.h>

@@ -1,9 +1,9 @@
 // What the files of this folder share. Nobody else includes it.
 #pragma once
 
-#include "store/cache.h"
-#include "store/directory.h"
-#include "store/messages.h"
+#include "store/directory/cache.h"
+#include "store/directory/directory.h"
+#include "store/messages/messages.h"
 #include "store/statements.h"
 
 #include <sqlite3.h>

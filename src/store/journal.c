@@ -1,7 +1,7 @@
 // The database's position in the replicated log. See journal.h.
 #include "store/journal.h"
 
-#include "store/messages_private.h"
+#include "store/messages/messages_private.h"
 
 int store_journal(struct store *store, struct store_journal *journal, struct err *err) {
     struct row row = row_begin(store, STATEMENT_JOURNAL);

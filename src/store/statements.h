@@ -1,8 +1,8 @@
 // All prepared SQL statements, and the columns of an account. Only internal.h includes this file.
 #pragma once
 
-#include "store/message_statements.h"
-#include "store/signin_sql.h"
+#include "store/messages/message_statements.h"
+#include "store/signin/signin_sql.h"
 
 // The columns of an account, named after the fields of struct account. They appear in the table `accounts`,
 // and in `requests` as part of a stored response. A new column needs a row here, a field in struct account, a

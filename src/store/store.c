@@ -5,7 +5,7 @@
 //     state.db       what checkpoints have brought home
 //     state.db-wal   what was committed since; synced at every commit
 //     state.db-shm   where in it everything is; rebuilt when lost
-#include "store/messages_private.h"
+#include "store/messages/messages_private.h"
 
 #include "base/atomic_file.h"
 #include "store/wal_buffer.h"

@@ -96,7 +96,7 @@ enum {
 enum session_kind {
     SESSION_BROWSER = 1, // somebody is signed in; takes the `credential` that let them in
     SESSION_LINK = 2,    // whoever has it may set a password, once
-    SESSION_GRANT = 3,   // A sign-in to an application (store/grants.h), which only GRANT_ADD creates.
+    SESSION_GRANT = 3,   // A sign-in to an application (store/signin/grants.h), which only GRANT_ADD creates.
     SESSION_VERIFY = 4,  // A mailed link that only verifies the address.
 };
 
@@ -127,7 +127,7 @@ struct change {
     // The server's machine allowed it: said of what comes through the control socket, and of what was allowed once and
     // is merged, of nothing else. May all that a person may who is an admin.
     bool machine;
-    // Selects the rules of batch level 5: password links end early (store/links.c), a token cannot end an admin's
+    // Selects the rules of batch level 5: password links end early (store/signin/links.c), a token cannot end an admin's
     // session, and a new login must differ from other accounts' verified addresses. propose() sets it once every node
     // knows these rules. Changes without it apply as they do at level 4.
     bool strict;

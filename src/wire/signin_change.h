@@ -4,14 +4,14 @@
 // Each kind lists the fields of struct change that it reads, and its outcomes other than DONE. Fields that
 // start with a dot are in `change.signin`. ABSENT always means that the named object does not exist.
 //
-// Applications (store/apps.h). All are FORBIDDEN unless `person` or `machine` is set.
+// Applications (store/signin/apps.h). All are FORBIDDEN unless `person` or `machine` is set.
 //   APP_ADD     uuid, label (the name), token (digest of the secret), value (app_settings_encode).
 //               TAKEN: the name is in use. FULL. FORBIDDEN: the application's account is an admin.
 //   APP_MODIFY  uuid, value (replaces all settings), optionally `expects`. VERSION.
 //   APP_SECRET  uuid, token, optionally `expects`. VERSION.
 //   APP_DELETE  uuid, optionally `expects`. Also ends the application's grants.
 //
-// Keys (store/keys.h).
+// Keys (store/signin/keys.h).
 //   KEYS_ADD    uuid (the key ID of both keys), value (the private signing key; empty for none), secret_key
 //               (the encryption key, if .encryption is set), .signs_from_ms.
 //               With .unless_present, it adds only the kinds that have no usable key, needs no permission, and
@@ -20,7 +20,7 @@
 //   KEYS_WITHDRAW  .revision, .withdraw_ms, .encryption. Withdraws the signing keys (and encryption keys) that
 //               were created up to that revision. Only a merge proposes it.
 //
-// Credentials (store/user_credentials.h). `member` is always the account.
+// Credentials (store/signin/user_credentials.h). `member` is always the account.
 //   CREDENTIAL_ADD  uuid, credential, .credential_kind, label, token (the lookup digest), value (the data).
 //               FORBIDDEN unless the account itself or `machine` asks. TAKEN: the lookup digest or .once was
 //               used before, or the account already has TOTP. FULL.
@@ -33,7 +33,7 @@
 //               ABSENT. FORBIDDEN: an admin token may not remove an admin's credentials.
 //   CREDENTIAL_RESET   Removes TOTP, recovery codes and passkeys. Permissions are as for CREDENTIAL_REMOVE.
 //
-// Grants (store/grants.h). SESSION_END ends a grant.
+// Grants (store/signin/grants.h). SESSION_END ends a grant.
 //   GRANT_ADD   uuid (derived from the code), member, credential, lasts_ms, created_from, .app, .session (the
 //               browser session), .scopes. TAKEN: this ID was used in the last ten minutes; the caller then
 //               proposes SESSION_END for it. CREDENTIAL: the session has ended, the password has changed, or

@@ -86,7 +86,7 @@ def test_nobody_hears_what_is_not_for_them_and_everybody_what_is(start, dial, tm
 @pytest.mark.parametrize("stem, old, new, found", [
     ("stream/rooms/rooms_seats", r" \|\| logged->kind == CHANGE_MEMBER_REMOVE", "", "a leak"),  # who is put out hears on
     # Who has joined hears what was said before: for the second time, if they were in then and have been out since.
-    ("store/rooms", r"view->options.past_all \? 0", "true ? 0", "a leak|twice"),
+    ("store/messages/rooms", r"view->options.past_all \? 0", "true ? 0", "a leak|twice"),
 ], ids=["put out", "joined later"])
 @pytest.mark.long
 def test_a_server_that_leaks_is_found(start, tmp_path, monkeypatch, stem, old, new, found):

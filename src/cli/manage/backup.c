@@ -2,7 +2,7 @@
 // appears only when it is complete.
 //
 // If the connection is lost, the download restarts from the beginning, at the same server or another.
-#include "store/backup.h"
+#include "store/backup/backup.h"
 #include "base/clock.h"
 #include "base/secret.h"
 #include "cli/args.h"

@@ -6,7 +6,7 @@
 
 #include "http/http_settings.h"
 #include "http/proto/problem.h"
-#include "store/apps.h"
+#include "store/signin/apps.h"
 #include "wire/json_writer.h"
 #include "wire/value.h"
 

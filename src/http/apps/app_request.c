@@ -4,7 +4,7 @@
 #include "base/log.h"
 #include "http/apps/app_fields.h"
 #include "http/signin/token.h"
-#include "store/directory.h"
+#include "store/directory/directory.h"
 
 #include <stdarg.h>
 #include <stdio.h>

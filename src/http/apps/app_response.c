@@ -2,7 +2,7 @@
 #include "http/apps/app_admin.h"
 
 #include "http/apps/app_fields.h"
-#include "store/directory.h"
+#include "store/directory/directory.h"
 
 #include <stdio.h>
 #include <string.h>

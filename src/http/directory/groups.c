@@ -10,8 +10,8 @@
 #include "http/json_entries.h"
 #include "http/messaging/online.h"
 #include "http/signin/credentials.h"
-#include "store/directory.h"
-#include "store/rooms.h"
+#include "store/directory/directory.h"
+#include "store/messages/rooms.h"
 #include "wire/json_writer.h"
 
 #include <inttypes.h>

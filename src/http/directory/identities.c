@@ -12,7 +12,7 @@
 #include "http/handlers.h"
 #include "http/json_entries.h"
 #include "http/signin/credentials.h"
-#include "store/directory.h"
+#include "store/directory/directory.h"
 
 #include <inttypes.h>
 #include <stdlib.h>

@@ -14,7 +14,7 @@
 #include "http/directory/import_update.h"
 #include "http/handlers.h"
 #include "lists/line_check.h"
-#include "store/directory.h"
+#include "store/directory/directory.h"
 
 #include <stdio.h>
 #include <stdlib.h>

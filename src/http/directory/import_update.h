@@ -4,7 +4,7 @@
 
 #include "http/call.h"
 #include "lists/list.h"
-#include "store/directory.h"
+#include "store/directory/directory.h"
 
 struct import_options {
     bool update;         // Set the name, the e-mail address, the status and the groups from the file.

@@ -8,7 +8,7 @@
 #include "http/oauth/keyring.h"
 #include "http/oauth/provider.h"
 #include "http/signin/credentials.h"
-#include "store/user_credentials.h"
+#include "store/signin/user_credentials.h"
 #include "wire/json_writer.h"
 
 #include <inttypes.h>

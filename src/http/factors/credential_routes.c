@@ -5,7 +5,7 @@
 #include "http/directory/edit.h"
 #include "http/factors/challenges.h"
 #include "http/signin/credentials.h"
-#include "store/user_credentials.h"
+#include "store/signin/user_credentials.h"
 #include "wire/json_writer.h"
 
 // --- listing ----------------------------------------------------------------------------------------------

@@ -9,8 +9,8 @@
 #include "http/directory/edit.h"
 #include "http/factors/challenges.h"
 #include "http/server_private.h"
-#include "store/grants.h"
-#include "store/user_credentials.h"
+#include "store/signin/grants.h"
+#include "store/signin/user_credentials.h"
 
 #include <stdlib.h>
 

@@ -18,8 +18,8 @@
 #include "http/oauth/key_maker.h"
 #include "http/server.h"
 #include "http/server_private.h"
-#include "store/directory.h"
-#include "store/keys.h"
+#include "store/directory/directory.h"
+#include "store/signin/keys.h"
 
 #include <stddef.h>
 #include <stdlib.h>

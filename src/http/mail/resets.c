@@ -3,7 +3,7 @@
 //   request ──► 202 ──► look up the account ──► SESSION_ADD ──► mailer
 //
 // The response is sent before the lookup, so neither its content nor its timing depends on the account. The
-// database decides whether a link is allowed (store/links.c), so the rate limit holds across cluster nodes.
+// database decides whether a link is allowed (store/signin/links.c), so the rate limit holds across cluster nodes.
 #include "http/mail/mail_routes.h"
 
 #include "auth/audit.h"

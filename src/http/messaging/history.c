@@ -7,8 +7,8 @@
 #include "http/directory/edit.h"
 #include "http/messaging/history_pool.h"
 #include "http/messaging/room_name.h"
-#include "store/message_search.h"
-#include "store/messages.h"
+#include "store/messages/message_search.h"
+#include "store/messages/messages.h"
 
 #include <string.h>
 

@@ -2,7 +2,7 @@
 #include "http/messaging/online.h"
 
 #include "http/call_answer.h"
-#include "store/rooms.h"
+#include "store/messages/rooms.h"
 #include "stream/rooms/user_presence.h"
 
 #include <stdlib.h>

@@ -7,7 +7,7 @@
 #include "http/call_read.h"
 #include "http/directory/edit.h"
 #include "http/signin/credentials.h"
-#include "store/apps.h"
+#include "store/signin/apps.h"
 #include "stream/publish.h"
 #include "wire/value.h"
 

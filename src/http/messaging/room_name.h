@@ -3,7 +3,7 @@
 #pragma once
 
 #include "http/call.h"
-#include "store/rooms.h"
+#include "store/messages/rooms.h"
 #include "wire/json_writer.h"
 
 // The authenticated user, and the room that the request names. Any thread may use a copy.

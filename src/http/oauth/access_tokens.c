@@ -11,7 +11,7 @@
 #include "http/oauth/provider.h"
 #include "http/signin/credentials.h"
 #include "oauth/scope.h"
-#include "store/apps.h"
+#include "store/signin/apps.h"
 
 #include <string.h>
 

@@ -4,8 +4,8 @@
 #include "http/oauth/access_tokens.h"
 #include "oauth/authorization.h"
 #include "oauth/claims.h"
-#include "store/apps.h"
-#include "store/grants.h"
+#include "store/signin/apps.h"
+#include "store/signin/grants.h"
 
 // The state of a request, which lasts while it waits between steps.
 struct oauth_call {

@@ -4,8 +4,8 @@
 #include "http/directory/edit.h"
 #include "http/oauth/oauth_routes.h"
 #include "oauth/scope.h"
-#include "store/apps.h"
-#include "store/grants.h"
+#include "store/signin/apps.h"
+#include "store/signin/grants.h"
 #include "wire/json_writer.h"
 
 struct listing {

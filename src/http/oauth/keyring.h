@@ -1,9 +1,9 @@
-// One thread's copy of the keys in the database (store/keys.h), ready for use. Every function that takes
+// One thread's copy of the keys in the database (store/signin/keys.h), ready for use. Every function that takes
 // `now_ms` ignores the keys that are withdrawn at that time.
 #pragma once
 
 #include "oauth/rotation.h"
-#include "store/keys.h"
+#include "store/signin/keys.h"
 
 struct keyring;
 struct rsa_key;

@@ -8,7 +8,7 @@
 #include "http/oauth/keyring.h"
 #include "http/server_private.h"
 #include "oauth/redirect.h"
-#include "store/apps.h"
+#include "store/signin/apps.h"
 
 #include <stdio.h>
 #include <stdlib.h>

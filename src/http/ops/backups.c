@@ -8,7 +8,7 @@
 #include "http/handlers.h"
 #include "http/server_private.h"
 #include "http/signin/credentials.h"
-#include "store/backup.h"
+#include "store/backup/backup.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -4,7 +4,7 @@
 #include "http/call_audit.h"
 #include "http/handlers.h"
 #include "http/server_private.h"
-#include "store/apps.h"
+#include "store/signin/apps.h"
 #include "wire/value.h"
 
 #include <inttypes.h>

@@ -8,9 +8,9 @@
 #include "http/proto/http.h"
 #include "http/server_private.h"
 #include "serve/conn_limits.h"
-#include "store/cache.h"
+#include "store/directory/cache.h"
 #include "store/disk.h"
-#include "store/messages.h"
+#include "store/messages/messages.h"
 
 #include <dirent.h>
 #include <inttypes.h>

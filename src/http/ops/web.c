@@ -4,7 +4,7 @@
 #include "http/call_answer.h"
 #include "http/handlers.h"
 #include "http/server_private.h"
-#include "store/apps.h"
+#include "store/signin/apps.h"
 
 #include <string.h>
 

@@ -14,9 +14,9 @@
 #include "http/server_private.h"
 #include "http/signin/cookie.h"
 #include "http/signin/token.h"
-#include "store/grants.h"
-#include "store/rooms.h"
-#include "store/user_credentials.h"
+#include "store/messages/rooms.h"
+#include "store/signin/grants.h"
+#include "store/signin/user_credentials.h"
 
 #include <stdio.h>
 #include <string.h>

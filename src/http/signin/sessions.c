@@ -17,7 +17,7 @@
 #include "http/signin/cookie.h"
 #include "http/signin/credentials.h"
 #include "http/signin/token.h"
-#include "store/grants.h"
+#include "store/signin/grants.h"
 
 #include <stdio.h>
 #include <string.h>

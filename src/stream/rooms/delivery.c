@@ -1,7 +1,7 @@
 // Room events that subscribers share. See delivery.h.
 #include "stream/rooms/delivery.h"
 
-#include "store/directory.h"
+#include "store/directory/directory.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -2,7 +2,7 @@
 // so a message is encoded once for each protocol. One thread at a time may use a delivery.
 #pragma once
 
-#include "store/messages.h"
+#include "store/messages/messages.h"
 #include "stream/clients/subscriber.h"
 #include "wire/room.h"
 

@@ -2,7 +2,7 @@
 // 0 if the room does not exist or the account may not, and -1 if the database fails.
 #pragma once
 
-#include "store/rooms.h"
+#include "store/messages/rooms.h"
 
 // Finds a room that the account can read. `to` applies if its pointer is not NULL, and otherwise `with`.
 int room_lookup(struct store *store, const struct uuid *account, struct str to, struct str with,

@@ -5,7 +5,7 @@
 #include "stream/rooms/rooms_seats.h"
 
 #include "base/log.h"
-#include "store/directory.h"
+#include "store/directory/directory.h"
 
 #include <assert.h>
 #include <stdlib.h>

@@ -11,7 +11,7 @@
 // Everything here runs on the connection's worker thread.
 #pragma once
 
-#include "store/rooms.h"
+#include "store/messages/rooms.h"
 #include "stream/clients/subscriber.h"
 
 struct room_feed;

@@ -4,7 +4,7 @@
 #include "cluster/conflicts.h"
 #include "cluster/merge.h"
 #include "generations.h"
-#include "store/image.h"
+#include "store/backup/image.h"
 
 #include <assert.h>
 #include <inttypes.h>

@@ -8,7 +8,7 @@
 #include "cluster/recover_compare.h"
 #include "journal.h"
 #include "roll_counters.h"
-#include "store/cache.h"
+#include "store/directory/cache.h"
 
 #define MEMBERS     3
 #define CLIENTS     8

@@ -1,7 +1,7 @@
 // Rolls that are compared (cluster/recover_compare.h), and one that is wrong: a row of it is changed, as a bad disk or a fault of
 // the program would. It has to be found and mended, and nobody else's may be taken for it.
 #include "roll.h"
-#include "store/image.h"
+#include "store/backup/image.h"
 
 #include <inttypes.h>
 #include <sqlite3.h>

@@ -2,7 +2,7 @@
 #include "../../unit/store/disk_fault.h"
 #include "power.h"
 #include "roll.h"
-#include "store/image.h"
+#include "store/backup/image.h"
 
 #include <assert.h>
 #include <fcntl.h>

@@ -1,4 +1,4 @@
-// Readers of a simulated roll: each has a view of it, and accounts in memory before that (store/cache.h).
+// Readers of a simulated roll: each has a view of it, and accounts in memory before that (store/directory/cache.h).
 #include "roll.h"
 
 #include <inttypes.h>

@@ -1,6 +1,6 @@
 // Accounts in memory while they change: nobody who was told of a change sees what was before it, and nobody's
 // view goes back.
-#include "store/cache.h"
+#include "store/directory/cache.h"
 #include "store/internal.h"
 
 #include "../store/scratch.h"

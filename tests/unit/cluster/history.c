@@ -2,7 +2,7 @@
 #include "../store/chat.h"
 #include "cluster/order_ticks.h"
 #include "cluster/propose_space.h"
-#include "store/image.h"
+#include "store/backup/image.h"
 
 #include <fcntl.h>
 

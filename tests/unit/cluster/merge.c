@@ -5,7 +5,7 @@
 #include "../fault.h"
 #include "cluster/conflicts.h"
 #include "sides.h"
-#include "store/directory.h"
+#include "store/directory/directory.h"
 
 #define MOST 4 // changes of a side
 

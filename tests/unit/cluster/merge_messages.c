@@ -5,8 +5,8 @@
 #include "base/clock.h"
 #include "cluster/merge.h"
 #include "sides.h"
-#include "store/directory.h"
-#include "store/messages.h"
+#include "store/directory/directory.h"
+#include "store/messages/messages.h"
 
 #include <inttypes.h>
 

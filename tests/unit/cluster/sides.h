@@ -3,7 +3,7 @@
 
 #include "../store/scratch.h"
 #include "cluster/order.h"
-#include "store/image.h"
+#include "store/backup/image.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

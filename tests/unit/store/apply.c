@@ -1,7 +1,7 @@
 // Applying changes of accounts: each outcome, and what it leaves behind. A login has one owner.
 #include "place.h"
+#include "store/directory/reserved.h"
 #include "store/journal.h"
-#include "store/reserved.h"
 
 static void what_is_created_is_found_with_all_it_has(void **state) {
     struct place *place = *state;

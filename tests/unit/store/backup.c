@@ -1,5 +1,5 @@
 // Backups: what is in one is restored, and nothing else is; a directory that has a roll is left alone.
-#include "store/backup.h"
+#include "store/backup/backup.h"
 
 #include "base/atomic_file.h"
 #include "place.h"

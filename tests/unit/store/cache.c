@@ -1,5 +1,5 @@
 // Accounts in memory: what was put is found, what may be old is not taken, and what there is room for stays.
-#include "store/cache.h"
+#include "store/directory/cache.h"
 
 #include "scratch.h"
 #include "store/internal.h"

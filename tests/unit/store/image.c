@@ -1,6 +1,6 @@
 // Images of the whole roll: made while it is written to, taken while it is read, all or nothing. And the place in a
 // journal, which travels with them.
-#include "store/image.h"
+#include "store/backup/image.h"
 
 #include "base/atomic_file.h"
 #include "place.h"

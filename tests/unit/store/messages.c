@@ -1,6 +1,6 @@
 // Posting, editing, deleting and reading room messages, and the permissions for each.
 #include "chat.h"
-#include "store/image.h"
+#include "store/backup/image.h"
 #include "store/journal.h"
 
 #define ROOM group_room(CLASS)

@@ -3,7 +3,7 @@
 #pragma once
 
 #include "base/dice.h"
-#include "store/directory.h"
+#include "store/directory/directory.h"
 
 #include "scratch.h"
 

@@ -2,10 +2,10 @@
 #pragma once
 
 #include "scratch.h"
-#include "store/apps.h"
-#include "store/grants.h"
-#include "store/keys.h"
-#include "store/user_credentials.h"
+#include "store/signin/apps.h"
+#include "store/signin/grants.h"
+#include "store/signin/keys.h"
+#include "store/signin/user_credentials.h"
 
 #define NOW_MS INT64_C(1700000100000)
 #define DAY_MS (24 * 3600 * 1000u)

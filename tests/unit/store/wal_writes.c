@@ -1,7 +1,7 @@
 // A commit combines its writes to the write-ahead log (store/wal_buffer.h) without losing frames or errors.
 #include "disk_fault.h"
 #include "place.h"
-#include "store/image.h"
+#include "store/backup/image.h"
 
 #include <fcntl.h>
 #include <sys/sendfile.h>

@@ -1,8 +1,8 @@
 // Creates backups and verifies their checksum trailer (the "seal"). See backup.h.
-#include "store/backup.h"
+#include "store/backup/backup.h"
 
 #include "base/atomic_file.h"
-#include "store/image.h"
+#include "store/backup/image.h"
 #include "store/internal.h"
 
 #include <errno.h>

@@ -1,9 +1,9 @@
 // Restores a backup into a data directory. The work is done in a subdirectory. At the end its files are moved
 // into place, the database last.
-#include "store/backup.h"
+#include "store/backup/backup.h"
 
 #include "base/atomic_file.h"
-#include "store/image.h"
+#include "store/backup/image.h"
 #include "store/internal.h"
 #include "store/journal.h"
 

@@ -7,9 +7,9 @@
 // Time advances by ticks in the replicated log (store_tick), so a reservation expires at the same change on
 // every node. Ticks can be far apart, and a tick also covers time before the reservation was made. The
 // lifetime therefore starts at the next tick.
-#include "store/reserved.h"
+#include "store/directory/reserved.h"
 
-#include "store/signin_private.h"
+#include "store/signin/signin_private.h"
 
 #include <assert.h>
 #include <string.h>

@@ -1,6 +1,6 @@
 // What changes of accounts do.
 #include "base/imported_hash.h"
-#include "store/signin_private.h"
+#include "store/signin/signin_private.h"
 
 #include <assert.h>
 #include <string.h>

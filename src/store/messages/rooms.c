@@ -3,8 +3,8 @@
 // A group's room has the group's `created` revision as its number, General has 0, and direct rooms have
 // negative numbers. A room gets its row only with its first message or option. Nodes of a cluster therefore
 // hold the same rows, no matter when each of them migrated its database.
-#include "store/apps.h"
-#include "store/messages_private.h"
+#include "store/messages/messages_private.h"
+#include "store/signin/apps.h"
 
 #include <string.h>
 

@@ -1,5 +1,5 @@
 // The totals of the message history, and the settings that govern rooms.
-#include "store/messages_private.h"
+#include "store/messages/messages_private.h"
 
 #include <string.h>
 

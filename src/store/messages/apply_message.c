@@ -1,5 +1,5 @@
 // Applies the changes that post, edit and delete a room message. See wire/message_change.h.
-#include "store/messages_private.h"
+#include "store/messages/messages_private.h"
 
 #include <string.h>
 

@@ -1,5 +1,5 @@
 // Read markers and unread counts. See rooms.h.
-#include "store/messages_private.h"
+#include "store/messages/messages_private.h"
 
 static int advance_marker(struct store *store, const struct read_marker *marker, struct err *err) {
     struct room_user user;

@@ -1,7 +1,7 @@
 // TOTP, passkeys, recovery codes and app passwords. See user_credentials.h.
-#include "store/user_credentials.h"
+#include "store/signin/user_credentials.h"
 
-#include "store/signin_private.h"
+#include "store/signin/signin_private.h"
 
 #include <assert.h>
 #include <string.h>

@@ -1,7 +1,7 @@
 // Matches room messages against a search. See message_search.h.
-#include "store/message_search.h"
+#include "store/messages/message_search.h"
 
-#include "store/directory.h"
+#include "store/directory/directory.h"
 #include "wire/value.h"
 
 #include <string.h>

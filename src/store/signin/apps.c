@@ -1,7 +1,7 @@
 // Applications, the accounts that they admit, and the scopes of admin tokens. See apps.h.
-#include "store/apps.h"
+#include "store/signin/apps.h"
 
-#include "store/signin_private.h"
+#include "store/signin/signin_private.h"
 
 #include <assert.h>
 #include <string.h>

@@ -3,7 +3,7 @@
 // Accounts are copied in and out, in as few bytes as they have: of a struct account three quarters are room
 // for longer texts. When a part is full a hand goes round its buckets: who was asked for since it last came
 // by stays once more ("second chance").
-#include "store/cache.h"
+#include "store/directory/cache.h"
 
 #include "base/secret.h"
 

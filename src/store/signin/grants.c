@@ -1,8 +1,8 @@
 // Grants, and the IDs of values that work only once. See grants.h.
-#include "store/grants.h"
+#include "store/signin/grants.h"
 
-#include "store/apps.h"
-#include "store/signin_private.h"
+#include "store/signin/apps.h"
+#include "store/signin/signin_private.h"
 
 #include <string.h>
 

@@ -1,5 +1,5 @@
 // Groups and their members. See directory.h.
-#include "store/messages_private.h"
+#include "store/messages/messages_private.h"
 
 #include <assert.h>
 #include <string.h>

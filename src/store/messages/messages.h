@@ -11,7 +11,7 @@
 // from several calls, make them between store_hold and store_release.
 #pragma once
 
-#include "store/rooms.h"
+#include "store/messages/rooms.h"
 
 #define MESSAGE_OVERHEAD 150 // Each row counts as this many bytes more than its content.
 

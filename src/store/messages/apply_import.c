@@ -6,7 +6,7 @@
 //         │ no, or another message
 //         ▼
 //   insert at the first free ID of its time, under its name if that is free
-#include "store/messages_private.h"
+#include "store/messages/messages_private.h"
 
 #include <string.h>
 

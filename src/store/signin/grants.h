@@ -6,7 +6,7 @@
 // that expires or is evicted. As with sessions, changes of grants do not advance the database revision.
 #pragma once
 
-#include "store/directory.h"
+#include "store/directory/directory.h"
 
 #define ACCOUNT_GRANTS_MOST 20     // per account and application; one more evicts the least recently used
 #define SINGLE_USE_MS       600000 // how long the ID of a grant, or `signin.once`, cannot be used again

@@ -1,5 +1,5 @@
 // Database snapshots. See image.h.
-#include "store/image.h"
+#include "store/backup/image.h"
 
 #include "store/internal.h"
 

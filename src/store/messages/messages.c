@@ -1,5 +1,5 @@
 // Reads stored room messages. See messages.h.
-#include "store/messages_private.h"
+#include "store/messages/messages_private.h"
 
 #include <assert.h>
 #include <stdlib.h>

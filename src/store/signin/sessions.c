@@ -2,8 +2,8 @@
 //
 // They create no events in the change log, because sign-ins must not evict the changes that mirrors need.
 // They expire in the same way as username reservations (reserved.c).
-#include "store/signin_private.h"
-#include "store/user_credentials.h"
+#include "store/signin/signin_private.h"
+#include "store/signin/user_credentials.h"
 
 #include <assert.h>
 #include <string.h>

@@ -1,7 +1,7 @@
 // Signing and encryption keys. See keys.h.
-#include "store/keys.h"
+#include "store/signin/keys.h"
 
-#include "store/signin_private.h"
+#include "store/signin/signin_private.h"
 
 #include <assert.h>
 

@@ -1,5 +1,5 @@
 // What changes of settings and admin tokens do.
-#include "store/signin_private.h"
+#include "store/signin/signin_private.h"
 
 #include <assert.h>
 #include <string.h>

@@ -3,7 +3,7 @@
 // All of it happens while a change or a tick is applied, and never at a commit, because nodes group batches
 // into commits differently. The work per step is bounded, so no transaction delays account changes for long.
 #include "store/journal.h"
-#include "store/messages_private.h"
+#include "store/messages/messages_private.h"
 
 #define CHUNK_ROWS 64   // rows that are selected at a time, and evicted from one author
 #define STEP_ROWS  1000 // the most rows that one change or tick removes

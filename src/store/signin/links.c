@@ -9,8 +9,8 @@
 // A mailed link also ends when the address changes or stops being verified.
 //
 // Links of earlier releases name no issuer, so they end when any token or admin is revoked in these ways.
-#include "store/signin_private.h"
-#include "store/user_credentials.h"
+#include "store/signin/signin_private.h"
+#include "store/signin/user_credentials.h"
 
 #include <string.h>
 

@@ -2,8 +2,8 @@
 //
 // While any application exists, only admins change logins. A login that is freed by a rename or a deletion then
 // stays reserved for the UUID that had it, until an admin releases it.
-#include "store/apps.h"
-#include "store/signin_private.h"
+#include "store/signin/apps.h"
+#include "store/signin/signin_private.h"
 
 #include <string.h>
 
