@@ -3,7 +3,7 @@
 // Input: a byte; odd: the rest is what a token holds, and gets its checksum here, or nobody would ever find one; even:
 // the rest is the text.
 #include "base/secret.h"
-#include "cluster/member_token.h"
+#include "cluster/members/member_token.h"
 #include "world.h"
 
 #include <ctype.h>

@@ -5,7 +5,7 @@
 #include "auth/throttle.h"
 #include "auth/verified.h"
 
-#include "cluster/propose.h"
+#include "cluster/log/propose.h"
 
 #include <stdatomic.h>
 #include <stddef.h>

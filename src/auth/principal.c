@@ -3,7 +3,7 @@
 
 #include "auth/request.h"
 #include "auth/signed_in.h"
-#include "cluster/propose.h"
+#include "cluster/log/propose.h"
 #include "store/signin/apps.h"
 #include "store/signin/grants.h"
 #include "store/signin/keys.h"

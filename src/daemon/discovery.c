@@ -3,7 +3,7 @@
 
 #include "base/clock.h"
 #include "base/log.h"
-#include "cluster/member.h"
+#include "cluster/members/member.h"
 #include "net/multicast.h"
 #include "net/sock.h"
 

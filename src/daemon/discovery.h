@@ -2,7 +2,7 @@
 // network, and sends its own queries while it cannot reach a quorum.
 #pragma once
 
-#include "cluster/member.h"
+#include "cluster/members/member.h"
 #include "net/loop.h"
 
 struct discovery;

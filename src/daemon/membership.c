@@ -5,7 +5,7 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "base/secret.h"
-#include "cluster/member.h"
+#include "cluster/members/member.h"
 #include "daemon/discovery.h"
 #include "http/server.h"
 #include "net/tls.h"

@@ -1,5 +1,5 @@
 // A synchronous etcd client, using gRPC over HTTP/2, one request at a time. Calls block, so do not make them
-// on an event loop. Each node has a thread for them (cluster/member_thread.c).
+// on an event loop. Each node has a thread for them (cluster/members/member_thread.c).
 #pragma once
 
 #include "base/buf.h"

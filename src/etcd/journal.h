@@ -7,7 +7,7 @@
 // revision.
 //
 // This layer has no policy: it makes one attempt at each write, and follows from the revision it is given.
-// The caller (cluster/order_journal.c) retries, resumes and validates, and can therefore be tested against a
+// The caller (cluster/log/order_journal.c) retries, resumes and validates, and can therefore be tested against a
 // simulated log in virtual time. No call blocks, and results arrive as events. After JOURNAL_REFUSED or
 // JOURNAL_BROKEN, wait about 50 ms before retrying, because the failure may recur at once.
 #pragma once

@@ -2,7 +2,7 @@
 #include "http/call_answer.h"
 #include "base/clock.h"
 #include "base/hash_text.h"
-#include "cluster/member.h"
+#include "cluster/members/member.h"
 #include "http/apps/app_routes.h"
 #include "http/factors/credential_routes.h"
 #include "http/json_entries.h"

@@ -1,7 +1,7 @@
 // What is read of a request: parameters, headers, preconditions, the clock.
 #include "http/call_read.h"
-#include "cluster/member.h"
-#include "cluster/propose.h"
+#include "cluster/log/propose.h"
+#include "cluster/members/member.h"
 #include "http/call_answer.h"
 #include "http/cursor.h"
 #include "http/fields.h"

@@ -3,7 +3,7 @@
 
 #include "auth/signed_in.h"
 #include "base/clock.h"
-#include "cluster/member.h"
+#include "cluster/members/member.h"
 #include "http/internal/control.h"
 #include "http/internal/node_port.h"
 #include "http/ops/load_history.h"

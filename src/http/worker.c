@@ -3,7 +3,7 @@
 #include "http/call_answer.h"
 
 #include "base/clock.h"
-#include "cluster/propose.h"
+#include "cluster/log/propose.h"
 #include "http/messaging/follow.h"
 #include "http/messaging/websocket.h"
 #include "http/oauth/provider.h"

@@ -6,7 +6,7 @@
 #include "auth/desk.h"
 #include "base/log.h"
 #include "base/timing.h"
-#include "cluster/propose.h"
+#include "cluster/log/propose.h"
 #include "http/http_settings.h"
 #include "http/ops/metrics.h"
 #include "http/proto/http.h"

@@ -7,8 +7,8 @@
 #include "auth/audit.h"
 #include "auth/desk.h"
 #include "base/clock.h"
-#include "cluster/member.h"
-#include "cluster/propose.h"
+#include "cluster/log/propose.h"
+#include "cluster/members/member.h"
 
 #include <stdlib.h>
 

@@ -2,7 +2,7 @@
 #include "ldap/server.h"
 
 #include "base/log.h"
-#include "cluster/propose.h"
+#include "cluster/log/propose.h"
 #include "ldap/ldap_private.h"
 #include "serve/workers.h"
 

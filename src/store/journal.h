@@ -1,5 +1,5 @@
 // The database's position in the cluster's replicated log, which the code calls the journal
-// (cluster/order.h). The position is written in the transaction that applies a batch of changes, so it always
+// (cluster/log/order.h). The position is written in the transaction that applies a batch of changes, so it always
 // matches the data. It is not part of the replicated state, and store_digest skips it. A standalone server
 // has no position.
 #pragma once

@@ -1,6 +1,6 @@
 // The state in SQLite: opening, looking up, applying. The door to SQLite.
 //
-// One writer (the storage thread, cluster/propose.c) and any number of readers, each on a thread of its
+// One writer (the storage thread, cluster/log/propose.c) and any number of readers, each on a thread of its
 // own, with its own connection (WAL: readers never wait for the writer).
 #pragma once
 

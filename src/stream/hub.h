@@ -7,7 +7,7 @@
 #pragma once
 
 #include "base/secret.h"
-#include "cluster/propose.h"
+#include "cluster/log/propose.h"
 #include "net/loop.h"
 #include "stream/clients/closing.h"
 #include "stream/clients/subscriber.h"

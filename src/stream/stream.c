@@ -8,7 +8,7 @@
 
 #include "base/clock.h"
 #include "base/log.h"
-#include "cluster/member.h"
+#include "cluster/members/member.h"
 #include "net/sock.h"
 #include "net/tls_tunnel.h"
 #include "stream/links/peer_cache.h"

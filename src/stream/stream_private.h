@@ -2,7 +2,7 @@
 #pragma once
 
 #include "auth/desk.h"
-#include "cluster/propose.h"
+#include "cluster/log/propose.h"
 #include "serve/conn_limits.h"
 #include "serve/workers.h"
 #include "stream/clients/door.h"

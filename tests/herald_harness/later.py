@@ -16,16 +16,17 @@ VERSION = "99.0.0"
 # Changed first, and seen by what is compiled then. Changes that only the next one knows: the new hash of a password, a
 # session.
 FORMATS = {
-    "src/cluster/order_batch.h": (r"(#define BATCH_LEVEL +)(\d+)", lambda old: f"{old[1]}{int(old[2]) + 1}"),
-    "src/cluster/order_batch.c": (r"(uint8_t batch_level_of\(enum change_kind kind\) \{\n)",
-                                  lambda old: f"{old[1]}    if (kind == CHANGE_RENEW || kind == CHANGE_SESSION_ADD)\n"
-                                              "        return BATCH_LEVEL;\n"),
+    "src/cluster/log/order_batch.h": (r"(#define BATCH_LEVEL +)(\d+)", lambda old: f"{old[1]}{int(old[2]) + 1}"),
+    "src/cluster/log/order_batch.c": (r"(uint8_t batch_level_of\(enum change_kind kind\) \{\n)",
+                                      lambda old: f"{old[1]}    if (kind == CHANGE_RENEW || kind == CHANGE_SESSION_ADD)\n"
+                                                  "        return BATCH_LEVEL;\n"),
     "src/store/store.h": (r"(#define STORE_SCHEMA_VERSION )(\d+)", lambda old: f"{old[1]}{int(old[2]) + 1}"),
     "src/store/schema.c": (r"(\} migrations\[\] = \{.*?)\n\};",
                            lambda old: old[1] + '{STORE_SCHEMA_VERSION, "CREATE TABLE later (id INTEGER) STRICT;"},};'),
 }
-COMPILED = ("cluster/order_batch", "cluster/member_thread", "cluster/propose", "cluster/order_replica",
-            "cluster/member_presence", "daemon/main", "daemon/membership", "http/ops/metrics", "store/digest", "store/schema")
+COMPILED = ("cluster/log/order_batch", "cluster/members/member_thread", "cluster/log/propose", "cluster/log/order_replica",
+            "cluster/members/member_presence", "daemon/main", "daemon/membership", "http/ops/metrics", "store/digest",
+            "store/schema")
 
 
 def _change(folder, edits, compiled):

@@ -1,5 +1,5 @@
 // Five members elect who coordinates, in virtual time: by each rule, while some are killed, cut off, stand still, and come
-// back behind the others. What they decide is the program's (cluster/member_coordinator.h); etcd, its lease and the network are
+// back behind the others. What they decide is the program's (cluster/members/member_coordinator.h); etcd, its lease and the network are
 // made here. Whatever happens,
 //
 //   - who writes in the role is obeyed only while it holds the key, though two may believe that they do;
@@ -8,7 +8,7 @@
 //
 // HERALD_SEED=n plays one seed, with HERALD_LOG=1 its story; HERALD_SEEDS=n so many (1000).
 #include "base/dice.h"
-#include "cluster/member_coordinator.h"
+#include "cluster/members/member_coordinator.h"
 
 #include <inttypes.h>
 #include <stdarg.h>

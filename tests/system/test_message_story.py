@@ -127,13 +127,13 @@ def pretend(condition):
 
 
 BROKEN = {
-    "lost": ("cluster/order_replica",
+    "lost": ("cluster/log/order_replica",
              pretend('change->kind == CHANGE_MESSAGE && memmem(change->value.ptr, change->value.len, "cat-", 4)')),
-    "came back": ("cluster/order_replica", pretend("change->kind == CHANGE_ERASE")),
-    "leaked": ("cluster/order_replica", pretend("change->kind == CHANGE_MEMBER_REMOVE")),
-    "doubled": ("cluster/propose", (r"proposal->err = \(struct err\)\{0\};",
+    "came back": ("cluster/log/order_replica", pretend("change->kind == CHANGE_ERASE")),
+    "leaked": ("cluster/log/order_replica", pretend("change->kind == CHANGE_MEMBER_REMOVE")),
+    "doubled": ("cluster/log/propose", (r"proposal->err = \(struct err\)\{0\};",
                                     r"\g<0> proposal->change.message.key = (struct message_key){0};")),
-    "reordered": ("cluster/propose_queue", (r"while \(messages.first\) move_first\(&messages, &batch\);",
+    "reordered": ("cluster/log/propose_queue", (r"while \(messages.first\) move_first\(&messages, &batch\);",
                                             r"if (messages.first) move_first(&messages, &messages); \g<0>")),
 }
 

@@ -1,5 +1,5 @@
 // Settings over HTTP: bytes under a key, in the same log under the same clock as the accounts.
-#include "cluster/member_election.h"
+#include "cluster/members/member_election.h"
 #include "http/call_answer.h"
 #include "http/call_read.h"
 #include "http/cursor.h"

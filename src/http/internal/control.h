@@ -2,7 +2,7 @@
 // the same user, or root. One line of JSON asks, one answers. On the core thread.
 #pragma once
 
-#include "cluster/propose.h"
+#include "cluster/log/propose.h"
 #include "store/store.h"
 
 #define CONTROL_FILE "control.sock"

@@ -13,7 +13,7 @@
 #include "auth/audit.h"
 #include "auth/desk.h"
 #include "base/clock.h"
-#include "cluster/member.h"
+#include "cluster/members/member.h"
 #include "http/apps/app_admin.h"
 #include "http/oauth/key_maker.h"
 #include "http/server.h"

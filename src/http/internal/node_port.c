@@ -2,7 +2,7 @@
 #include "http/internal/node_port.h"
 
 #include "base/secret.h"
-#include "cluster/member.h"
+#include "cluster/members/member.h"
 #include "http/server_private.h"
 #include "net/tls_mutual.h"
 #include "net/tls_tunnel.h"

@@ -3,7 +3,7 @@
 // A follower is a cursor, not a queue: it is given more when its socket has taken what it was given last.
 #pragma once
 
-#include "cluster/propose.h"
+#include "cluster/log/propose.h"
 #include "http/call.h"
 
 #include <stdbool.h>

@@ -1,5 +1,5 @@
 // The routes that show the cluster status, create join tokens and remove nodes.
-#include "cluster/member.h"
+#include "cluster/members/member.h"
 #include "http/call_answer.h"
 #include "http/call_audit.h"
 #include "http/handlers.h"

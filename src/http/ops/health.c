@@ -2,7 +2,7 @@
 #include "http/handlers.h"
 
 #include "base/text.h"
-#include "cluster/member.h"
+#include "cluster/members/member.h"
 #include "http/call_answer.h"
 #include "http/ops/site_name.h"
 #include "http/server_private.h"

@@ -4,7 +4,7 @@
 
 #include "auth/desk.h"
 #include "base/clock.h"
-#include "cluster/member.h"
+#include "cluster/members/member.h"
 #include "http/call_answer.h"
 #include "http/call_read.h"
 #include "http/handlers.h"

@@ -2,7 +2,7 @@
 #include "http/ops/metrics.h"
 #include "base/clock.h"
 #include "base/log.h"
-#include "cluster/member.h"
+#include "cluster/members/member.h"
 #include "http/call_answer.h"
 #include "http/handlers.h"
 #include "http/proto/http.h"

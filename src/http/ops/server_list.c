@@ -1,6 +1,6 @@
 // GET /v1/servers: lists the federated servers that the messaging layer knows, together with the cluster's
 // nodes.
-#include "cluster/member.h"
+#include "cluster/members/member.h"
 #include "http/call_answer.h"
 #include "http/handlers.h"
 #include "http/server_private.h"

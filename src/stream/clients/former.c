@@ -1,7 +1,7 @@
 // Accounts that have changed lately: a ring, newest last.
 #include "stream/clients/former.h"
 
-#include "cluster/propose.h"
+#include "cluster/log/propose.h"
 
 #include <string.h>
 

@@ -1,7 +1,7 @@
 // The addresses of the cluster's other nodes. See cluster_nodes.h.
 #include "stream/links/cluster_nodes.h"
 
-#include "cluster/member.h"
+#include "cluster/members/member.h"
 
 #include <stdio.h>
 #include <string.h>

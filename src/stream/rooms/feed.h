@@ -5,7 +5,7 @@
 // A worker without signed-in room subscribers reads nothing.
 #pragma once
 
-#include "cluster/propose.h"
+#include "cluster/log/propose.h"
 #include "stream/rooms/catch_up.h"
 #include "stream/rooms/rooms_seats.h"
 #include "stream/rooms/subscription.h"

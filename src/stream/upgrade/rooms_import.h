@@ -7,7 +7,7 @@
 // every node of a cluster imports its own file. The nodes wait until all of them have been upgraded.
 #pragma once
 
-#include "cluster/propose.h"
+#include "cluster/log/propose.h"
 
 // Renames the file if it belongs to the database in `directory`. Call it before a proposer or a cluster node
 // opens the database, because either may start a new generation. Returns -1 if the directory is in use or

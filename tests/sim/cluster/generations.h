@@ -2,8 +2,8 @@
 #pragma once
 
 #include "../../unit/store/scratch.h"
-#include "cluster/order_replica.h"
-#include "cluster/recover_decide.h"
+#include "cluster/log/order_replica.h"
+#include "cluster/members/recover_decide.h"
 #include "journal.h"
 
 #define MACHINES    4

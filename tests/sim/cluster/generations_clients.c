@@ -1,5 +1,5 @@
 // Clients of the simulated generations, who want accounts; and what must have become of them.
-#include "cluster/conflicts.h"
+#include "cluster/merge/conflicts.h"
 #include "generations.h"
 
 #include <assert.h>

@@ -1,8 +1,8 @@
-// Machines of the simulated generations: each does what a member does (cluster/recover.c, member_image.c,
+// Machines of the simulated generations: each does what a member does (cluster/members/recover.c, member_image.c,
 // member_start.c), with the same orders, rolls and conflicts.
 #include "base/atomic_file.h"
-#include "cluster/conflicts.h"
-#include "cluster/merge.h"
+#include "cluster/merge/conflicts.h"
+#include "cluster/merge/merge.h"
 #include "generations.h"
 #include "store/backup/image.h"
 
@@ -58,7 +58,7 @@ static struct order *journal_order(struct machine *machine) {
     return order_journal_open(journal, machine->id);
 }
 
-// As the storage thread does it (cluster/propose.c).
+// As the storage thread does it (cluster/log/propose.c).
 static void change_order(struct world *world, struct machine *machine, struct order *order,
                          replica_prepare *prepare, void *context) {
     struct replica *replica = &machine->replica;

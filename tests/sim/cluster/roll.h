@@ -3,9 +3,9 @@
 
 #include "../../unit/store/scratch.h"
 #include "base/buf.h"
-#include "cluster/order_replica.h"
-#include "cluster/order_trim.h"
-#include "cluster/recover_compare.h"
+#include "cluster/log/order_replica.h"
+#include "cluster/log/order_trim.h"
+#include "cluster/members/recover_compare.h"
 #include "journal.h"
 #include "roll_counters.h"
 #include "store/directory/cache.h"

@@ -1,6 +1,6 @@
 // Clients of a simulated roll: each wants one change after the other, and asks for it, at any member, until it knows what
 // became of it. What a member does with a request is done as over HTTP (http/steps.c).
-#include "cluster/propose.h"
+#include "cluster/log/propose.h"
 #include "roll.h"
 
 #include <assert.h>

@@ -1,4 +1,4 @@
-// Rolls that are compared (cluster/recover_compare.h), and one that is wrong: a row of it is changed, as a bad disk or a fault of
+// Rolls that are compared (cluster/members/recover_compare.h), and one that is wrong: a row of it is changed, as a bad disk or a fault of
 // the program would. It has to be found and mended, and nobody else's may be taken for it.
 #include "roll.h"
 #include "store/backup/image.h"

@@ -235,7 +235,7 @@ void crash(struct world *world, struct member *member, bool darkens) {
 
 // --- turns ------------------------------------------------------------------------------------------------
 
-// As the storage thread does it (cluster/propose.c).
+// As the storage thread does it (cluster/log/propose.c).
 void step_member(struct world *world, struct member *member) {
     struct replica *replica = &member->replica;
     bool takes = replica_ready(replica) && member->queue;

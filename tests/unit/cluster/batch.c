@@ -1,6 +1,6 @@
 // What a batch says of itself: who can apply it, and in which form it is.
 #include "../store/scratch.h"
-#include "cluster/order_replica.h"
+#include "cluster/log/order_replica.h"
 #include "etcd/wal.h"
 
 #include <setjmp.h>

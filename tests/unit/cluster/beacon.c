@@ -1,5 +1,5 @@
 // What members say of themselves to all on their network: the rules of wire/beacon.h.
-#include "cluster/member.h"
+#include "cluster/members/member.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

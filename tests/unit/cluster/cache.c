@@ -5,7 +5,7 @@
 
 #include "../store/scratch.h"
 #include "base/clock.h"
-#include "cluster/propose.h"
+#include "cluster/log/propose.h"
 
 #include <pthread.h>
 #include <sched.h>

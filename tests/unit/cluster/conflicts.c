@@ -1,5 +1,5 @@
 // What an abandoned side had is listed, also when both sides had a change at the same clock; what both have is not.
-#include "cluster/conflicts.h"
+#include "cluster/merge/conflicts.h"
 
 #include "sides.h"
 

@@ -1,8 +1,8 @@
 // The rules of member_coordinator.h and order_trim.h, by their numbers.
-#include "cluster/member_coordinator.h"
+#include "cluster/members/member_coordinator.h"
 
-#include "cluster/order_batch.h"
-#include "cluster/order_trim.h"
+#include "cluster/log/order_batch.h"
+#include "cluster/log/order_trim.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

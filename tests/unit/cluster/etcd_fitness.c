@@ -1,5 +1,5 @@
 // A node decides whether its etcd can run. The tests play the roles that the coordinator would assign to it.
-#include "cluster/member_private.h"
+#include "cluster/members/member_private.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,5 +1,5 @@
 // The order in which members look for a parent: the rules of tree/cluster_peers.h.
-#include "cluster/member.h"
+#include "cluster/members/member.h"
 #include "tree/cluster_peers.h"
 
 #include <setjmp.h>

@@ -1,7 +1,7 @@
 // What the message history asks of the storage thread: ticks, refusals when space is short, and bounded checks.
 #include "../store/chat.h"
-#include "cluster/order_ticks.h"
-#include "cluster/propose_space.h"
+#include "cluster/log/order_ticks.h"
+#include "cluster/log/propose_space.h"
 #include "store/backup/image.h"
 
 #include <fcntl.h>

@@ -1,7 +1,7 @@
 // The roll goes from one member to another piece by piece, while it changes: whoever takes it has one moment of it, and
 // never half of one and half of another. Both ends are the members' own; between them is a call instead of a network.
 #include "../store/scratch.h"
-#include "cluster/member_private.h"
+#include "cluster/members/member_private.h"
 
 #include "base/clock.h"
 #include "store/journal.h"

@@ -3,7 +3,7 @@
 //
 //   child:  proposes without end ──► each answer, as (number, outcome, clock) into a pipe
 //   parent: kills it at a random moment, reads what was acknowledged, opens the store, looks
-#include "cluster/propose.h"
+#include "cluster/log/propose.h"
 
 #include "../store/scratch.h"
 #include "../wire/seed.h"

@@ -1,6 +1,6 @@
 // Read markers wait for their release, and changes with room fields need the batch level of messages.
-#include "cluster/marker_queue.h"
-#include "cluster/order_batch.h"
+#include "cluster/log/marker_queue.h"
+#include "cluster/log/order_batch.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

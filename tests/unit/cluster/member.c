@@ -1,6 +1,6 @@
-// What a member does by what it sees in the roster: that another process is the same member (cluster/recover_rejoin.c), and how
+// What a member does by what it sees in the roster: that another process is the same member (cluster/members/recover_rejoin.c), and how
 // long join tokens hold (member_host.c); and where its etcd is.
-#include "cluster/member_private.h"
+#include "cluster/members/member_private.h"
 
 #include "base/clock.h"
 

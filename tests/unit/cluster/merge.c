@@ -1,9 +1,9 @@
 // What one side of a cut accepted comes into the other's roll, unless it was changed there, too. Both ways: whoever founded
 // a generation has clocks of its own.
-#include "cluster/merge.h"
+#include "cluster/merge/merge.h"
 
 #include "../fault.h"
-#include "cluster/conflicts.h"
+#include "cluster/merge/conflicts.h"
 #include "sides.h"
 #include "store/directory/directory.h"
 

@@ -1,9 +1,9 @@
 // Merging the room messages of an abandoned database into the cluster's.
-#include "cluster/merge_messages.h"
+#include "cluster/merge/merge_messages.h"
 
 #include "base/atomic_file.h"
 #include "base/clock.h"
-#include "cluster/merge.h"
+#include "cluster/merge/merge.h"
 #include "sides.h"
 #include "store/directory/directory.h"
 #include "store/messages/messages.h"

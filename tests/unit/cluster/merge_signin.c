@@ -1,9 +1,9 @@
 // Revoked access stays revoked when the two sides of a split are merged, and new access is merged only if it is safe.
-#include "cluster/merge.h"
+#include "cluster/merge/merge.h"
 
 #include "../store/signin_changes.h"
-#include "cluster/conflicts.h"
-#include "cluster/order_batch.h"
+#include "cluster/log/order_batch.h"
+#include "cluster/merge/conflicts.h"
 #include "sides.h"
 
 enum { ANN = 1, BOB, WIKI = 20, CHAT, TOTP = 40, PASSKEY = 50, APP_PASSWORD = 60, NEW = 70 };

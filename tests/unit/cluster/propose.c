@@ -1,12 +1,12 @@
 // Proposing: every proposal has one answer, on its home's thread, in order, and it is the truth.
-#include "cluster/propose.h"
+#include "cluster/log/propose.h"
 
 #include "../fault.h"
 #include "../store/scratch.h"
 #include "base/clock.h"
 #include "base/log.h"
-#include "cluster/order.h"
-#include "cluster/propose_private.h"
+#include "cluster/log/order.h"
+#include "cluster/log/propose_private.h"
 #include "store/store.h"
 
 #include <errno.h>

@@ -1,7 +1,7 @@
 // The queues of proposals: account changes go first, and room messages are bounded per batch and per second.
-#include "cluster/propose_queue.h"
+#include "cluster/log/propose_queue.h"
 
-#include "cluster/order_batch.h"
+#include "cluster/log/order_batch.h"
 #include "store/messages/messages.h"
 
 #include <setjmp.h>

@@ -1,5 +1,5 @@
 // What is left of a log in which something is damaged: order_remains.c.
-#include "cluster/order.h"
+#include "cluster/log/order.h"
 #include "etcd/wal.h"
 
 #include "../store/scratch.h"

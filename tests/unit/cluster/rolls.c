@@ -1,5 +1,5 @@
 // The rules of recover_rolls.h, by their numbers.
-#include "cluster/recover_compare.h"
+#include "cluster/members/recover_compare.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

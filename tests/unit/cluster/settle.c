@@ -2,7 +2,7 @@
 // whoever could not be told hears that. In virtual time: a replica needs no thread.
 #include "../store/disk_fault.h"
 #include "../store/scratch.h"
-#include "cluster/order_replica.h"
+#include "cluster/log/order_replica.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "../store/scratch.h"
-#include "cluster/order.h"
+#include "cluster/log/order.h"
 #include "store/backup/image.h"
 
 #include <setjmp.h>

@@ -1,5 +1,5 @@
 // The rules of recover_standing.h, by their numbers.
-#include "cluster/recover_decide.h"
+#include "cluster/members/recover_decide.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,5 +1,5 @@
 // A member's own files: wherever a change of them is cut off, the member is who it was, or who it was to be.
-#include "cluster/member_state.h"
+#include "cluster/members/member_state.h"
 
 #include "base/atomic_file.h"
 #include "base/secret.h"

@@ -1,5 +1,5 @@
 // Join tokens: one word that comes through a shell and a mail, and one that did not come through whole is never tried.
-#include "cluster/member_token.h"
+#include "cluster/members/member_token.h"
 
 #include "base/secret.h"
 

@@ -1,5 +1,5 @@
 // Watching: what is durable is told in order, before whoever proposed it is answered, wherever one lives.
-#include "cluster/propose.h"
+#include "cluster/log/propose.h"
 
 #include "../fault.h"
 #include "../store/scratch.h"

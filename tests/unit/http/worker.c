@@ -2,7 +2,7 @@
 #include "http/worker.h"
 
 #include "../store/scratch.h"
-#include "cluster/propose.h"
+#include "cluster/log/propose.h"
 #include "http/server_private.h"
 
 #include <setjmp.h>

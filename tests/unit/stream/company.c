@@ -1,7 +1,7 @@
 // Which members clients are told of (stream/links/cluster_nodes.h).
 #include "stream/links/cluster_nodes.h"
 
-#include "cluster/member.h"
+#include "cluster/members/member.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,0 +1,216 @@
+// Implements order.h, read-only, over the write-ahead log of the stopped local etcd. It delivers the batches
+// that the account database lacks. Afterwards the database has every change that this machine ever received.
+#include "base/log.h"
+#include "cluster/log/order.h"
+#include "cluster/members/member_roster.h"
+#include "etcd/wal.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <utlist.h>
+
+struct remain {
+    struct store_slot slot; // the etcd key and key version under which it was written
+    struct buf bytes;
+    struct remain *next;
+};
+
+struct remains {
+    struct order order;
+    struct remain *left, *given; // oldest first
+    struct remain *last;         // last entry of `left`
+    uint64_t revision;           // stays unchanged, because a new log will follow this one
+    char elsewhere[ROSTER_ADDRESS];
+};
+
+// --- reading ----------------------------------------------------------------------------------------------
+
+static int keep(void *context, const struct wal_batch *batch, struct err *err) {
+    struct remains *remains = context;
+    struct remain *remain = calloc(1, sizeof *remain);
+    if (!remain || buf_append_str(&remain->bytes, batch->bytes) != 0) {
+        free(remain);
+        return err_set(err, ERR_MEMORY, "out of memory");
+    }
+    (void)str_copy(str_of(batch->member), remain->slot.member, sizeof remain->slot.member);
+    remain->slot.slot = batch->slot;
+    remain->slot.version = batch->version;
+    if (remains->last)
+        remains->last->next = remain;
+    else
+        remains->left = remain;
+    remains->last = remain;
+    return 0;
+}
+
+static void drop(struct remain *remain) {
+    buf_wipe(&remain->bytes);
+    free(remain);
+}
+
+static void drop_all(struct remain **list) {
+    while (*list) {
+        struct remain *next = (*list)->next;
+        drop(*list);
+        *list = next;
+    }
+}
+
+// --- the order interface -----------------------------------------------------------------------------------
+
+static bool ready(const struct order *order) {
+    (void)order;
+    return false;
+}
+
+static void append(struct order *order, struct batch *batch) {
+    (void)order, (void)batch;
+    abort(); // unreachable: a read-only log never accepts a batch
+}
+
+// The latest version seen of each node's log keys ("slots").
+struct remains_seen {
+    struct store_slot *slots;
+    size_t count;
+    bool failed; // out of memory
+};
+
+static void see(void *context, const struct store_slot *slot) {
+    struct remains_seen *seen = context;
+    struct store_slot *more = realloc(seen->slots, (seen->count + 1) * sizeof *more);
+    seen->failed |= !more;
+    if (!more) return;
+    seen->slots = more;
+    seen->slots[seen->count++] = *slot;
+}
+
+static struct store_slot *find(struct remains_seen *seen, const struct store_slot *slot) {
+    for (size_t i = 0; i < seen->count; i++)
+        if (seen->slots[i].slot == slot->slot && strcmp(seen->slots[i].member, slot->member) == 0)
+            return &seen->slots[i];
+    struct store_slot made = *slot;
+    made.version = 1; // a node's log keys are created empty, at version 1, when it is admitted
+    see(seen, &made);
+    return seen->failed ? NULL : &seen->slots[seen->count - 1];
+}
+
+// Filters the batches from etcd's write-ahead log. Keeps those that continue the database without a gap in
+// the versions of their etcd key, and drops repeated writes. A gap means that a batch which other nodes had
+// is missing, so everything after it is dropped instead of being reordered. Adds the number of batches from
+// the gap onwards to *lost.
+static int sift(struct remains *remains, struct remains_seen *seen, uint64_t *lost, struct err *err) {
+    struct remain **at = &remains->left;
+    while (*at) {
+        struct remain *remain = *at;
+        struct store_slot *slot = find(seen, &remain->slot);
+        if (!slot) return err_set(err, ERR_MEMORY, "out of memory");
+        bool follows = remain->slot.version == slot->version + 1;
+        if (remain->slot.version > slot->version && (*lost > 0 || !follows || remain->bytes.len == 0)) {
+            *lost += remain->slot.version - slot->version;
+            slot->version = remain->slot.version;
+        } else if (follows) {
+            slot->version++;
+            at = &remain->next;
+            continue;
+        }
+        *at = remain->next;
+        drop(remain);
+    }
+    return 0;
+}
+
+static int tell_lost(const struct remains *remains, uint64_t lost, struct err *err) {
+    if (remains->elsewhere[0])
+        return err_set(err, ERR_INVALID,
+                       "%" PRIu64 " batches of changes are unreadable in this node's etcd log: "
+                       "recover the cluster at %s, or stop that server",
+                       lost, remains->elsewhere);
+    log_error(L_MSG("some batches of changes are unreadable in this node's etcd log"),
+              L_UINT("batches", lost));
+    return 0;
+}
+
+static int resume(struct order *order, struct store *store, struct err *err) {
+    struct remains *remains = (struct remains *)order;
+    struct store_journal journal;
+    struct remains_seen seen = {0};
+    uint64_t lost = 0;
+    while (remains->given) { // deliver unapplied batches again
+        struct remain *again = remains->given;
+        LL_DELETE(remains->given, again);
+        LL_PREPEND(remains->left, again);
+    }
+    int rc = store_journal(store, &journal, err) != 0 || store_slots(store, see, &seen, err) != 0 ? -1 : 0;
+    if (rc == 0) rc = sift(remains, &seen, &lost, err);
+    if (rc == 0 && lost > 0) rc = tell_lost(remains, lost, err);
+    remains->revision = journal.revision;
+    free(seen.slots);
+    return rc;
+}
+
+static enum order_news next(struct order *order, struct ordered *ordered) {
+    struct remains *remains = (struct remains *)order;
+    struct remain *remain = remains->left;
+    if (!remain) return ORDER_NOTHING;
+    LL_DELETE(remains->left, remain);
+    LL_PREPEND(remains->given, remain);
+    *ordered = (struct ordered){
+        .bytes = buf_str(&remain->bytes), .slot = remain->slot, .revision = remains->revision};
+    return ORDER_BATCH;
+}
+
+static struct batch *applied(struct order *order) {
+    drop_all(&((struct remains *)order)->given);
+    return NULL;
+}
+
+static bool withdraw(struct order *order, struct batch *batch) {
+    (void)order, (void)batch;
+    return false;
+}
+
+static uint64_t step(struct order *order, uint64_t now_ms) {
+    return ((struct remains *)order)->left ? now_ms : UINT64_MAX;
+}
+
+static void close_order(struct order *order) {
+    struct remains *remains = (struct remains *)order;
+    drop_all(&remains->left);
+    drop_all(&remains->given);
+    free(remains);
+}
+
+struct order *order_remains_of(remains_reader *read, void *log, const char *elsewhere, struct err *err) {
+    static const struct order_ops ops = {.ready = ready,
+                                         .append = append,
+                                         .next = next,
+                                         .applied = applied,
+                                         .resume = resume,
+                                         .withdraw = withdraw,
+                                         .step = step,
+                                         .close = close_order};
+    struct remains *remains = calloc(1, sizeof *remains);
+    if (!remains) {
+        (void)err_set(err, ERR_MEMORY, "out of memory");
+        return NULL;
+    }
+    remains->order = (struct order){.ops = &ops, .encodes = true};
+    (void)str_copy(str_of(elsewhere), remains->elsewhere, sizeof remains->elsewhere);
+    if (read(log, keep, remains, err) == 0) return &remains->order;
+    close_order(&remains->order);
+    return NULL;
+}
+
+static int read_directory(void *log,
+                          int (*each)(void *context, const struct wal_batch *batch, struct err *err),
+                          void *context, struct err *err) {
+    return wal_read(log, each, context, err);
+}
+
+struct order *order_remains_open(const char *directory, const char *elsewhere, struct err *err) {
+    char path[4200];
+    (void)snprintf(path, sizeof path, "%s", directory);
+    return order_remains_of(read_directory, path, elsewhere, err);
+}

@@ -1,0 +1,41 @@
+// The state of a proposer, which propose.c and propose_status.c share.
+#pragma once
+
+#include "cluster/log/marker_queue.h"
+#include "cluster/log/order_replica.h"
+#include "cluster/log/propose_queue.h"
+
+#include <pthread.h>
+#include <stdatomic.h>
+
+struct proposer {
+    struct replica replica; // only the storage thread may use its fields that are not atomic
+    struct cache *cache;    // not owned; may be NULL
+    struct mailbox *home;   // receives the answers of proposals that name no mailbox
+    pthread_t thread;
+
+    // Fields of the storage thread.
+    uint64_t warmed;                        // the accounts created up to this revision have been offered
+    uint64_t tidy_us;                       // when to tidy the search index; UINT64_MAX if it is tidy
+    uint64_t space_warning_us;              // earliest next warning about a shortage of space
+    uint64_t together, pause_us, gather_us; // how long to wait for a larger batch; see gather
+    bool warming;                           // some accounts may not have been offered to the cache yet
+    bool failing;                           // `trouble` is not empty
+    bool refusing;                          // a failure of the local disk has been logged
+
+    pthread_mutex_t mutex; // guards the following fields, except the atomic ones
+    pthread_cond_t filled; // signalled when `wanted` is reached, and for `news` and `closing`
+    struct propose_queue queue;
+    struct marker_queue markers;
+    uint64_t wanted;     // number of proposals that the storage thread waits for; 0 if it is not waiting
+    struct task *task;   // work for the storage thread that another thread waits for, or NULL
+    pthread_cond_t done; // signalled when the task has ended
+    char trouble[240];
+    char older[PROPOSER_WHY]; // names the node that limits `level`; empty if there is none or it is unknown
+    bool closing, news;
+    atomic_bool congested; // a copy of queue_is_congested
+    _Atomic uint8_t level;
+    _Atomic bool knows_level;
+    _Atomic uint64_t outcomes[OUTCOME_UNKNOWN + 1];
+    _Atomic uint64_t log_bytes; // see proposer_note_log_size
+};

@@ -1,0 +1,76 @@
+// Reports the state of the storage thread to other threads. See propose.h.
+#include "cluster/log/propose_private.h"
+
+#include <stdio.h>
+
+bool proposer_may(struct proposer *proposer, enum change_kind kind) {
+    return batch_level_of(kind) <= atomic_load(&proposer->level);
+}
+
+uint8_t proposer_level(struct proposer *proposer) {
+    return atomic_load(&proposer->level);
+}
+
+bool proposer_knows_level(struct proposer *proposer) {
+    return atomic_load(&proposer->knows_level);
+}
+
+uint64_t proposer_revision(struct proposer *proposer, uint64_t *bytes) {
+    if (bytes) *bytes = atomic_load(&proposer->replica.bytes);
+    return atomic_load(&proposer->replica.revision);
+}
+
+uint64_t proposer_synced(struct proposer *proposer) {
+    return atomic_load(&proposer->replica.synced);
+}
+
+bool proposer_is_over(struct proposer *proposer) {
+    return atomic_load(&proposer->replica.over);
+}
+
+bool proposer_needs_image(struct proposer *proposer) {
+    return atomic_load(&proposer->replica.needs_image);
+}
+
+bool proposer_is_current(struct proposer *proposer) {
+    return atomic_load(&proposer->replica.current);
+}
+
+bool proposer_is_congested(struct proposer *proposer) {
+    return atomic_load(&proposer->congested);
+}
+
+struct cache *proposer_cache(const struct proposer *proposer) {
+    return proposer->cache;
+}
+
+uint64_t proposer_clock(struct proposer *proposer) {
+    return atomic_load(&proposer->replica.clock);
+}
+
+uint64_t proposer_commits(struct proposer *proposer) {
+    return atomic_load(&proposer->replica.commits);
+}
+
+uint64_t proposer_ended(struct proposer *proposer) {
+    return atomic_load(&proposer->replica.ended);
+}
+
+uint64_t proposer_epoch(struct proposer *proposer) {
+    return atomic_load(&proposer->replica.epoch);
+}
+
+void proposer_trouble(struct proposer *proposer, char *text, size_t capacity) {
+    pthread_mutex_lock(&proposer->mutex);
+    (void)snprintf(text, capacity, "%s", proposer->trouble);
+    pthread_mutex_unlock(&proposer->mutex);
+}
+
+void proposer_counts(struct proposer *proposer, struct proposer_counts *counts) {
+    pthread_mutex_lock(&proposer->mutex);
+    counts->waiting = queue_length(&proposer->queue);
+    pthread_mutex_unlock(&proposer->mutex);
+    counts->batches = atomic_load_explicit(&proposer->replica.batches, memory_order_relaxed);
+    for (int i = 0; i <= OUTCOME_UNKNOWN; i++)
+        counts->outcomes[i] = atomic_load_explicit(&proposer->outcomes[i], memory_order_relaxed);
+}

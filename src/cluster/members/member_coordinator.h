@@ -1,0 +1,65 @@
+// Decides the next membership change from the cluster state in etcd (the "roster", member_roster.h) alone,
+// without any I/O. Every node calls `decide` several times a second, performs the one action that it returns
+// and reads the roster again. An interrupted change is therefore completed by whichever node is the
+// coordinator next.
+//
+// Rules:
+//  1. The elected node (member_election.h) is the coordinator. If no node holds the coordinator key, the
+//     elected node takes it. Any other holder releases it once the elected node has been online for
+//     COORDINATOR_SETTLE_MS.
+//  2. Only the key's holder applies the following rules. Each write is guarded by the key's revision, so if
+//     two nodes believe that they are the coordinator, only one succeeds.
+//  3. A machine that asks to join becomes a standby (a node without its own etcd) with the lowest free rank
+//     (node number). A node that rejoins after a recovery gets its name and rank back.
+//  4. A node that is marked as leaving is removed.
+//  5. The cluster has as many voters as the policy asks for, if it has enough nodes. Otherwise it has three
+//     or one, because with two voters either failure would stop both. To add a voter, the online standby with
+//     the lowest rank is promoted. To drop one, the voter with the highest rank is demoted.
+//  6. Voters change one at a time: a learner (a new etcd member without a vote) is promoted or demoted before
+//     the next change starts. A node whose etcd does not run (`unfit`) is demoted, skipped and not counted in
+//     rule 5 until it reports otherwise.
+//  7. A voter that has been offline for `replace_after` is demoted if a standby can replace it and the online
+//     voters are a majority without it.
+//  8. The voters' etcd data is compared periodically. If more than half of the voters agree and one differs,
+//     that voter is demoted and resyncs from the others, even if it is the coordinator. This requires the
+//     other online voters to be a majority without it. If no majority agrees, no node discards any data.
+#pragma once
+
+#include "cluster/members/member_election.h"
+
+enum membership_change {
+    MEMBERSHIP_NONE,
+    MEMBERSHIP_COORDINATE, // take the etcd key that marks the coordinator
+    MEMBERSHIP_HAND_OVER,  // release the coordinator key
+    MEMBERSHIP_ADMIT,      // admit the machine `join` as a node
+    MEMBERSHIP_DISMISS,    // `member` is removed
+    MEMBERSHIP_ADD,        // `member` gets its own etcd, without a vote at first
+    MEMBERSHIP_PROMOTE,    // the non-voting etcd of `member` gets a vote
+    MEMBERSHIP_DEMOTE,     // `member` leaves the etcd cluster and becomes a standby
+};
+
+#define COORDINATOR_SETTLE_MS 5000u
+
+// The hash of the etcd data on one voting node.
+struct etcd_holding {
+    uint64_t etcd;
+    bool answers; // the voter responded, so `hash` is valid
+    struct etcd_hash hash;
+};
+// Returns the etcd ID of the voter that differs from an agreeing majority (rule 8), or 0 if there is none.
+// Sets *differ if any two voters differ.
+uint64_t odd_one(const struct etcd_holding *holdings, size_t count, bool *differ);
+
+struct policy {                // membership settings; only those of the coordinator take effect
+    unsigned voters;           // 1, 3 or 5
+    uint64_t replace_after_ms; // 0 disables replacement of offline voters
+};
+
+struct decision {
+    enum membership_change change;
+    const struct roster_member *member;
+    const struct roster_join *join;
+};
+struct decision decide(const struct policy *policy, const struct election *election,
+                       const struct roster *roster, const struct presence *presence, const char *self,
+                       uint64_t now_ms);

@@ -1,0 +1,245 @@
+// Downloads a database snapshot ("image") from another node in pieces. This happens at startup if there is no
+// database, and later if this node has fallen so far behind that the log entries it needs have been
+// compacted.
+#include "cluster/members/member_private.h"
+
+#include "base/clock.h"
+#include "cluster/members/recover_compare.h"
+#include "cluster/merge/conflicts.h"
+#include "cluster/merge/merge_messages.h"
+#include "etcd/member_client.h"
+#include "store/backup/image.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+#include <time.h>
+#include <unistd.h>
+
+#define PIECE_MOST (2u << 20)
+#define MAKING_MS  600000u // time allowed for the other node to create the snapshot
+
+static void file_of(const struct member *member, char path[4200]) {
+    (void)snprintf(path, 4200, "%s/image.taken", member->home);
+}
+
+static int write_piece(int fd, const struct buf *piece, struct err *err) {
+    for (size_t at = 0; at < piece->len;) {
+        ssize_t put = write(fd, piece->data + at, piece->len - at);
+        if (put < 0 && errno == EINTR) continue;
+        if (put < 0) return err_system(err, errno, "cannot write the database snapshot");
+        at += (size_t)put;
+    }
+    return 0;
+}
+
+// Discards the partial download, because the next piece belongs to a different snapshot.
+static int begin_anew(int fd, struct err *err) {
+    if (ftruncate(fd, 0) == 0 && lseek(fd, 0, SEEK_SET) == 0) return 0;
+    return err_system(err, errno, "cannot write the database snapshot");
+}
+
+static int take_pieces(struct member_client *ask, struct image_minimum minimum, int fd, struct err *err) {
+    uint64_t from = 0, end_ms = clock_monotonic_ms() + MAKING_MS;
+    struct member_whole whole = {.size = 1};
+    while (from < whole.size) {
+        struct buf piece = {0};
+        char path[160];
+        unsigned status;
+        (void)snprintf(path, sizeof path,
+                       "/cluster/1/image?from=%" PRIu64 "&of=%" PRIu64 "&clock=%" PRIu64 "&revision=%" PRIu64,
+                       from, whole.image, minimum.clock, minimum.revision);
+        int rc =
+            member_client_ask(ask, "GET", path, (struct str){0}, PIECE_MOST, &piece, &status, &whole, err);
+        if (rc == 0 && status != 200 && status != 206 && status != 202)
+            rc = err_set(err, ERR_BUSY, "the other node refused to send a snapshot: %.*s",
+                         (int)(piece.len < 160 ? piece.len : 160), piece.data);
+        if (rc == 0 && status == 202) {
+            struct timespec pause = {.tv_nsec = 20 * 1000000};
+            (void)clock_nanosleep(CLOCK_MONOTONIC, 0, &pause, NULL);
+            if (from > 0) rc = begin_anew(fd, err);
+            from = 0;
+            whole = (struct member_whole){.size = 1};
+            if (rc == 0 && clock_monotonic_ms() > end_ms)
+                rc = err_set(err, ERR_BUSY, "timed out waiting for the other node to create a snapshot");
+        } else if (rc == 0) {
+            rc = write_piece(fd, &piece, err);
+            from += piece.len;
+        }
+        buf_wipe(&piece);
+        if (rc != 0) return -1;
+    }
+    return fsync(fd) == 0 ? 0 : err_system(err, errno, "cannot write the database snapshot");
+}
+
+static int take_from(struct member *member, const char *address, struct image_minimum minimum,
+                     struct err *err) {
+    char path[4200];
+    struct member_papers papers = member_papers(member);
+    file_of(member, path);
+    int fd = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOFOLLOW, 0600);
+    if (fd < 0) return err_system(err, errno, "cannot write %s", path);
+    struct member_client *ask = member_client_open(address, &papers, err);
+    int rc = ask ? take_pieces(ask, minimum, fd, err) : -1;
+    member_client_close(ask);
+    close(fd);
+    return rc;
+}
+
+// Validates a downloaded database snapshot. A newer release may send one that this version cannot read. A
+// node that lags, or that now follows another replicated log, may send one that is of no use here.
+static int check_image(const struct member *member, struct image_minimum minimum, struct err *err) {
+    struct store_image image;
+    char path[4200];
+    file_of(member, path);
+    if (store_image_check(path, &image, err) != 0) return -1;
+    if (strcmp(image.journal.identity, member->state.journal) == 0 && image.clock >= minimum.clock &&
+        image.journal.revision >= minimum.revision)
+        return 0;
+    return err_set(err, ERR_BUSY,
+                   "the other node's snapshot is older than this database, or from another generation");
+}
+
+// Tries to download a database snapshot from each other node in turn. The snapshot must not be older than the
+// revision of `proposer`, which is NULL during startup.
+static int take_any(struct member *member, struct proposer *proposer, struct err *err) {
+    struct err more;
+    bool asked = false;
+    (void)err_set(err, ERR_ABSENT, "no other node can provide a database snapshot");
+    for (size_t i = 0; i < member->state.count; i++) {
+        const char *address = member->state.others[i].address;
+        // Keep the first error, because the nodes that are tried later may belong to the cluster from before
+        // or after a recovery.
+        struct err *why = asked ? &more : err;
+        struct image_minimum minimum;
+        if (!member_may_take_from(member, proposer, address, &minimum)) continue;
+        if (!asked) log_info(L_MSG("downloading a database snapshot from another node"));
+        asked = true;
+        if (take_from(member, address, minimum, why) == 0 && check_image(member, minimum, why) == 0) return 0;
+    }
+    return -1;
+}
+
+static void drop(const struct member *member) {
+    char path[4200];
+    file_of(member, path);
+    (void)unlink(path);
+}
+
+static void tell_missing_messages(const struct member *member, const char *path) {
+    struct err err;
+    uint64_t count;
+    if (message_merge_count(path, member->data, &count, &err) == 0 && count > 0)
+        log_warn(
+            L_MSG("room messages that this node accepted are missing from the cluster's database: to read "
+                  "them, start a separate server on the saved database"),
+            L_UINT("messages", count), L_STR("before", path));
+}
+
+// Logs the changes that only one saved old database has. Returns true if there may be another saved database.
+static bool tell_conflicts(const struct member *member) {
+    char path[CONFLICTS_PATH];
+    struct err err;
+    uint64_t count;
+    int rc = conflicts_note(member->home, member->state.began, path, &count, &err);
+    if (rc != 0)
+        log_warn(L_MSG("cannot determine which local changes are missing from the cluster's database"),
+                 L_STR("why", err.text), L_STR("before", path));
+    else if (count > 0 && member->merging.wanted)
+        log_info(L_MSG("merging changes that only this node accepted into the cluster's database"),
+                 L_UINT("changes", count), L_STR("before", path));
+    else if (count > 0)
+        log_warn(L_MSG("changes that this node accepted are missing from the "
+                       "cluster's database: run herald cluster conflicts"),
+                 L_UINT("changes", count), L_STR("before", path));
+    if (rc == 0 && path[0] && !member->merging.wanted) tell_missing_messages(member, path);
+    return rc == 0 && path[0];
+}
+
+struct fetch {
+    struct member *member;
+    struct proposer *proposer;
+    atomic_bool done;
+    int rc;
+    struct err err;
+};
+
+static void *download_and_install(void *context) {
+    struct fetch *fetch = context;
+    char path[4200];
+    file_of(fetch->member, path);
+    fetch->rc = take_any(fetch->member, fetch->proposer, &fetch->err);
+    if (fetch->rc == 0) fetch->rc = proposer_take_image(fetch->proposer, path, &fetch->err);
+    atomic_store(&fetch->done, true);
+    return NULL;
+}
+
+// A large snapshot takes minutes, and a node that stops reporting for that long loses its vote. Another thread
+// therefore does the work while the cluster thread reports. Reporting changes nothing that the work reads.
+static int fetch_while_reporting(struct member *member, struct proposer *proposer, struct err *err) {
+    const struct timespec pause = {.tv_nsec = 10 * 1000000};
+    struct fetch fetch = {.member = member, .proposer = proposer};
+    pthread_t thread;
+    int errnum = pthread_create(&thread, NULL, download_and_install, &fetch);
+    if (errnum != 0) return err_system(err, errnum, "cannot start a thread");
+    while (!atomic_load(&fetch.done)) {
+        (void)clock_nanosleep(CLOCK_MONOTONIC, 0, &pause, NULL);
+        if (member->etcd) member_report(member, proposer, clock_monotonic_ms());
+    }
+    (void)pthread_join(thread, NULL);
+    *err = fetch.err;
+    return fetch.rc;
+}
+
+void member_fetch_image(struct member *member, struct proposer *proposer) {
+    struct err err;
+    int rc = fetch_while_reporting(member, proposer, &err);
+    // No other node has a snapshot as recent as this database yet.
+    if (rc != 0 && err.code == ERR_ABSENT) return;
+    if (rc == 0)
+        log_info(L_MSG("installed a database snapshot from another node"));
+    else
+        log_warn(L_MSG("cannot get a database snapshot from another node"), L_STR("why", err.text));
+    drop(member);
+    while (rc == 0 && tell_conflicts(member)) { // conflicts of a diverged database
+    }
+}
+
+void member_tell_conflicts(struct member *member) {
+    member->merging.wanted = member->settings.survive_ms > 0;
+    while (tell_conflicts(member)) {
+    }
+}
+
+int member_first_image(struct member *member, struct err *err) {
+    struct store_journal journal;
+    char path[4200];
+    file_of(member, path);
+    struct store *store = store_open_writer(member->data, err);
+    if (!store) return -1;
+    int rc = store_journal(store, &journal, err);
+    bool another = rc == 0 && strcmp(journal.identity, member->state.journal) != 0;
+    if (another) {
+        rc = take_any(member, NULL, err);
+        if (rc == 0) rc = store_image_take(store, path, err);
+        drop(member);
+    }
+    store_close(store);
+    if (rc == 0 && another) member_tell_conflicts(member);
+    return rc;
+}
+
+static int put_image(void *context, struct store *store, struct err *err) {
+    char path[4200];
+    file_of(context, path);
+    return store_image_take(store, path, err);
+}
+
+int member_take_over(struct member *member, struct proposer *proposer, struct err *err) {
+    int rc = take_any(member, proposer, err);
+    if (rc == 0) rc = proposer_change_order(proposer, member_order, put_image, member, err);
+    drop(member);
+    return rc;
+}

@@ -1,0 +1,31 @@
+// Failure detection: tracks, by the local clock, for how long each node has been sending status reports or
+// has been silent. The cluster state in etcd does not say which nodes are online. This module does no I/O.
+#pragma once
+
+#include "cluster/members/member_roster.h"
+
+#define PRESENCE_AWAY_MS 3000u // a node is offline after this long without a report
+
+struct presence { // zero-initialised
+    struct {
+        char id[STORE_MEMBER_SIZE];
+        uint64_t report;   // etcd revision of the node's last status report
+        uint64_t heard_ms; // when `report` last changed
+        uint64_t since_ms; // online without interruption since this time
+    } members[ROSTER_MEMBERS];
+    size_t count;
+};
+
+void presence_hear(struct presence *presence, const struct roster *roster, uint64_t now_ms);
+void presence_lose(struct presence *presence, const char *id, uint64_t now_ms); // marks the node as offline
+bool presence_is_there(const struct presence *presence, const char *id, uint64_t now_ms);
+uint64_t presence_ms(const struct presence *presence, const char *id,
+                     uint64_t now_ms); // time online; 0 if offline
+uint64_t presence_away_ms(const struct presence *presence, const char *id,
+                          uint64_t now_ms); // time offline; 0 if the node is online or unknown
+// Returns the highest feature level of database changes (order_batch.h) that all nodes can apply. An online
+// node that has not reported its level yet may run an older release, and counts as level 1. An offline node
+// that has never reported is ignored, since it may have been admitted and never started. Sets *oldest to the
+// first node at the returned level, or to NULL if no node is at a lower level than this node.
+unsigned presence_level(const struct presence *presence, const struct roster *roster, uint64_t now_ms,
+                        const struct roster_member **oldest);

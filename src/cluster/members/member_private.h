@@ -1,0 +1,200 @@
+// State shared by the files that implement a cluster node. Only these files include this header.
+//
+//   member.c               shared helpers
+//   member_thread.c        the cluster thread, startup and shutdown
+//   member_start.c         bootstrapping, joining and restarting
+//   member_discover.c      discovering a cluster to join
+//   member_requests.c      requests from other nodes and from operators
+//   member_image.c         downloading a database snapshot
+//   member_address.c       address changes
+//   member_leadership.c    coordinator election, etcd leadership and fitness to vote
+//   member_compare_etcd.c  comparing the voters' etcd data
+//   member_problems.c      problem reports
+//   recover.c              continuing after the loss of quorum
+//   recover_merge.c        merging changes that only this node accepted
+//   recover_rejoin.c       checking whether this node may rejoin with its data
+//   recover_compare.c      comparing the nodes' account databases
+#pragma once
+
+#include "base/log.h"
+#include "cluster/log/order_trim.h"
+#include "cluster/members/member.h"
+#include "cluster/members/member_compare_etcd.h"
+#include "cluster/members/member_problems.h"
+#include "cluster/members/member_requests.h"
+#include "cluster/members/member_start.h"
+#include "cluster/members/recover.h"
+#include "etcd/child.h"
+#include "etcd/journal.h"
+#include "etcd/member_client.h"
+#include "net/tls_mutual.h"
+
+#include <pthread.h>
+#include <stdatomic.h>
+
+#define MEMBER_TURN_MS   200u // interval between reads of the cluster state from etcd
+#define MEMBER_HURRY_MS  50u  // the same interval during a membership change
+#define MEMBER_REPORT_MS 1000u
+#define MEMBER_LEASE_S   2 // how long a dead coordinator's key stays in etcd
+#define HEARD_MOST       512u
+
+struct member_write {               // a queued write to etcd
+    char leaves[STORE_MEMBER_SIZE]; // ID of a node to remove; if set, no other field is used
+    char key[96];
+    struct buf value;
+    int64_t lease_s;   // 0 for a key that never expires
+    uint64_t modified; // revision that the key must have; 0 if it must not exist
+    struct member_write *next;
+};
+
+// State of the local etcd, where it differs from the role in `state.votes` and in the node's record.
+enum own_etcd {
+    ETCD_AS_KNOWN,  // it matches the node's recorded role
+    ETCD_BESIDE,    // in use, although its promotion to a voter has not been seen yet
+    ETCD_WAITS,     // its major.minor version is not the cluster's, so another node's etcd is used
+    ETCD_SURPASSED, // stopped, because the cluster was recovered without this node
+    ETCD_OUSTED,    // it lost its vote, and this node's new role has not been seen yet
+};
+
+struct member {
+    struct member_settings settings;
+    char data[4096], home[4112], address[ROSTER_ADDRESS]; // from settings; home is DATA/cluster
+    pthread_t thread;
+    pthread_mutex_t mutex; // guards the following fields, up to those of the cluster thread
+    pthread_cond_t changed;
+    struct member_view view;
+    struct { // result of startup
+        bool done;
+        int rc;
+        struct err err;
+    } start;
+    atomic_bool started;       // member_is_starting has returned false; it is read without the mutex
+    bool stopping, left;       // left: this node makes no more changes to the cluster
+    struct proposer *proposer; // NULL before member_serve and after member_leave_off
+    struct member_served served;
+    char url[ROSTER_URL]; // see member_note_url
+    struct {              // requests from operators and other nodes, for the next iteration
+        struct member_write *writes;
+        unsigned write_count;
+        bool recovers, ends;                 // requests: recover from lost quorum; leave as the last node
+        bool misses;                         // check whether the coordinator still responds
+        char heard[HEARD_MOST];              // node addresses from status requests, each as "HOST:PORT,"
+        char twin[ROSTER_ADDRESS];           // address of a duplicate of this node (recover_rejoin.c)
+        uint64_t twin_ms;                    // when the duplicate was seen
+        char unlinked[MEMBER_UNLINKED_SIZE]; // see member_note_unlinked
+        uint64_t raise_ms;                   // earliest next proposal to raise the database revision
+    } asked;
+    struct { // the database snapshot served to other nodes, in cluster/image
+        enum { IMAGE_NONE, IMAGE_MAKING, IMAGE_MADE, IMAGE_FAILED } state;
+        uint64_t id;                       // random, so that pieces of two snapshots are never mixed
+        bool begun;                        // a node has started to download it
+        uint64_t holds;                    // log entries after this revision are kept for the downloader
+        uint64_t clock, asked_ms, made_ms; // its minimum revision; last request; creation
+        struct err err;
+    } image;
+
+    // Fields of the cluster thread: the identity of this node, and what it knows about the others.
+    struct state state;
+    uint64_t number;      // random number drawn at startup
+    char papers[3][4200]; // paths of the CA certificate, node certificate and key
+    struct tls_certificate *authority, *own;
+    struct parser *parser;
+    struct presence presence;
+    struct token_times tokens;
+    char troubles[TROUBLE_COUNT][ROSTER_TROUBLE];
+    bool hurries, gone; // run the next iteration soon; the node is stopping
+    bool moves;         // the database is not yet on the replicated log named in `state`
+
+    // The etcd connection and the local etcd process.
+    struct etcd_place place;
+    struct etcd *etcd;
+    _Atomic(struct journal *) journal; // client of the replicated log; told if etcd moves
+    struct child *child;               // NULL if there is no local etcd
+    enum own_etcd stands;
+    uint64_t former; // member ID of the local etcd when it lost its vote; 0 if unknown
+    struct {         // member_leadership.c: whether etcd can run on this machine
+        bool fails;
+        uint64_t look_ms, pause_ms;       // time of the next check; last backoff delay
+        uint64_t stumbled_ms, learner_ms; // since when a new etcd keeps exiting, or 0; last time as a learner
+    } able;
+    struct {                       // member_leadership.c: slow disk detection
+        unsigned writes;           // consecutive slow writes
+        uint64_t until_ms, for_ms; // end and length of the period in which the disk counts as slow
+    } slow;
+
+    struct { // contact with a quorum
+        uint64_t last_ms, looked_ms;
+        bool lost;                  // the loss of quorum has been logged
+        size_t turn;                // which address of `state.lost` to ask for its status next
+        size_t learned;             // entries at the end of state.others learned without quorum
+        char found[ROSTER_ADDRESS]; // last learned node address, until etcd records it too
+    } reach;
+    struct {              // the last measurement of the replicated log's size
+        uint64_t used;    // bytes in etcd; 0 if unknown
+        uint64_t applied; // bytes of batches that this node had applied by then
+    } log_size;
+    struct { // when each periodic action or log message last happened
+        uint64_t reported_ms, told_ms, split_ms, roomed_ms, tried_ms;
+    } last;
+    struct { // recent log revisions of this node and their times, to measure other nodes' lag
+        uint64_t marks[64][2];
+        size_t count;
+    } lag;
+    struct { // member_leadership.c: coordinator election
+        struct election rule;
+        struct store *reader; // database connection for reading the setting; NULL until opened
+        uint64_t read[2];     // epoch and revision at the last read
+        uint64_t refused;     // version of the setting that was rejected as invalid
+        uint64_t led_ms;      // when etcd was last asked for its leader
+    } election;
+    struct {      // used only while this node is the coordinator
+        bool now; // this node was the coordinator when etcd was last read
+        int64_t lease;
+        struct trim trim;
+        struct comparison comparison;
+        uint64_t trimmed_ms, greeted_ms;
+        size_t greets; // which offline node to ask for its status next
+    } leads;
+    struct comparer *comparer;    // recover_compare.c
+    struct {                      // recover_merge.c
+        struct member_merge *now; // NULL if no merge is running
+        uint64_t again_ms;        // earliest retry after a failure
+        bool wanted;              // there may be changes to merge
+    } merging;
+    struct {                        // recover_rejoin.c
+        char place[ROSTER_ADDRESS]; // this node's address when its record last matched it
+        uint64_t report;            // etcd revision of this node's last status report seen
+        unsigned strange;           // status reports that another process wrote under this node's ID
+        bool asked;                 // before startup, another node reported this node's address
+    } own_record;
+};
+
+// member.c
+struct member_papers member_papers(const struct member *member); // this node's TLS credentials
+#define WRITES_MAX 32u
+// Queues the write `made` for the cluster thread to send to etcd. Frees it on failure.
+int member_note(struct member *member, struct member_write *made, struct err *err);
+
+// member_thread.c
+// Writes this node's status report to etcd, if one is due.
+void member_report(struct member *member, struct proposer *proposer, uint64_t now_ms);
+
+// member_address.c
+struct standing;
+int member_settle(struct member *member, struct err *err); // sets the address; returns 1 if it changed
+// Exchanges status (recover_decide.h) with the node at `address`. Returns false if it does not respond.
+bool member_ask_standing(struct member *member, const char *address, struct standing *standing);
+void member_take_heard(struct member *member);    // stores addresses learned from status requests
+void member_look_for_lost(struct member *member); // adds the learned addresses to `state.lost`
+void member_tell_address(struct member *member, const struct roster_member *own); // fixes a stale record
+void member_greet(struct member *member, uint64_t now_ms); // coordinator only: polls offline nodes
+
+// member_discover.c
+void member_call(struct member *member, struct token *token); // finds the cluster by multicast
+
+// member_leadership.c
+void member_read_election(struct member *member, struct proposer *proposer);
+void member_time_write(struct member *member, uint64_t took_ms, uint64_t now_ms); // once a second
+void member_lead_along(struct member *member, uint64_t now_ms);
+void member_look_after_coordinator(struct member *member, uint64_t now_ms);
+void member_judge_etcd(struct member *member, uint64_t now_ms);

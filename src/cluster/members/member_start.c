@@ -1,0 +1,600 @@
+// Node startup: bootstrap, join or restart. It runs on the cluster thread, before the proposer exists.
+//
+//   found:      cluster secret, certificates ──► local etcd ──► log keys ──► attach the database ──► save state
+//   join:       token ──► admission ──► cluster secret, certificates, state ──► database snapshot
+//   come_back:  saved state ──► certificates ──► local etcd, if this node is a voter
+//
+// The state is saved last, so a bootstrap or join that is interrupted earlier starts again from scratch.
+#include "cluster/members/member_private.h"
+
+#include "base/atomic_file.h"
+#include "base/base64.h"
+#include "base/clock.h"
+#include "base/secret.h"
+#include "cluster/log/order.h"
+#include "cluster/members/member_actions.h"
+#include "cluster/members/member_token.h"
+#include "etcd/member_client.h"
+#include "net/tls_authority.h"
+#include "net/tls_certificate.h"
+#include "store/journal.h"
+#include "wire/value.h"
+
+#include <errno.h>
+#include <ftw.h>
+#include <inttypes.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <time.h>
+#include <unistd.h>
+
+#define FOUND_MS 20000u // time allowed for a new etcd to respond
+#define JOIN_MS  20000u // time allowed for admission
+
+static int port_after(const char *address, unsigned more, char text[ROSTER_ADDRESS], struct err *err) {
+    if (roster_etcd_at(address, more, text) == 0) return 0;
+    return err_set(err, ERR_INVALID,
+                   "%s must be HOST:PORT with a port of at most 65533, because etcd uses the next two ports",
+                   address);
+}
+
+// --- files ------------------------------------------------------------------------------------------------
+
+static int remove_one(const char *path, const struct stat *stat, int type, struct FTW *ftw) {
+    (void)stat, (void)type, (void)ftw;
+    return remove(path) != 0 && errno != ENOENT;
+}
+
+void member_remove_etcd(const struct member *member) {
+    char path[4200];
+    (void)snprintf(path, sizeof path, "%s/etcd", member->home);
+    (void)nftw(path, remove_one, 8, FTW_DEPTH | FTW_PHYS);
+}
+
+void member_drop_etcd(struct member *member) {
+    if (!member->child) return;
+    child_close(member->child, 0);
+    member->child = NULL;
+    if (member->stands == ETCD_WAITS) member->stands = ETCD_AS_KNOWN;
+    member_remove_etcd(member);
+}
+
+static bool others_vote(const struct member *member) {
+    bool others = false;
+    for (size_t i = 0; i < member->state.count; i++) others |= member->state.others[i].votes;
+    return others;
+}
+
+bool member_lose_etcd(struct member *member) {
+    if (!others_vote(member)) return false;
+    child_close(member->child, 0);
+    member->child = NULL;
+    member->stands = ETCD_OUSTED;
+    member->state.votes = false;
+    return true;
+}
+
+static bool has_etcd(const struct member *member) {
+    char path[4200];
+    (void)snprintf(path, sizeof path, "%s/etcd/member", member->home);
+    return access(path, F_OK) == 0;
+}
+
+int member_make_papers(struct member *member, struct err *err) {
+    char before[STORE_JOURNALS_BEFORE][MEMBER_AFTER_SIZE], host[ADDRESS_HOST_MAX + 1] = "localhost";
+    uint16_t port;
+    struct str secret = {(const char *)member->state.secret, sizeof member->state.secret};
+    struct str names[3 + STORE_JOURNALS_BEFORE] = {{0}, STR("localhost"), STR("127.0.0.1")};
+    (void)address_split(str_of(member->state.address), host, &port);
+    names[0] = str_of(host);
+    size_t count = member_names_before(member, before);
+    for (size_t i = 0; i < count; i++) names[3 + i] = str_of(before[i]);
+    tls_certificate_close(member->own); // it was issued for another node ID
+    member->own = NULL;
+    if (!member->authority) member->authority = tls_authority_of_cluster(secret, err); // event loops read it
+    if (member->authority)
+        member->own =
+            tls_member_papers(member->home, member->authority, member->state.id, names, 3 + count, err);
+    return member->own ? 0 : -1;
+}
+
+// --- etcd -------------------------------------------------------------------------------------------------
+
+int member_place(struct member *member, struct err *err) {
+    struct etcd_place *place = &member->place;
+    char address[ROSTER_ADDRESS];
+    size_t count = 0;
+    *place = (struct etcd_place){
+        .authority = member->papers[0], .certificate = member->papers[1], .key = member->papers[2]};
+    if ((member->state.votes || member->stands == ETCD_BESIDE) &&
+        !(member->stands == ETCD_WAITS && others_vote(member))) {
+        if ((size_t)snprintf(place->socket, sizeof place->socket, "%s/etcd.sock", member->home) <
+            sizeof place->socket)
+            return 0;
+        return err_set(err, ERR_INVALID, "the path of the data directory is too long for a socket in it: %s",
+                       member->data);
+    }
+    for (size_t i = 0; i < member->state.count && count < ETCD_URLS_MAX; i++) {
+        if (!member->state.others[i].votes) continue;
+        if (port_after(member->state.others[i].address, 2, address, err) != 0) return -1;
+        (void)snprintf(place->urls[count++], sizeof place->urls[0], "https://%s", address);
+    }
+    // Also try the most recently learned node address, because the cluster state in etcd may not show a moved
+    // node's new address yet.
+    if (count > 0 && count < ETCD_URLS_MAX && roster_etcd_at(member->reach.found, 2, address) == 0)
+        (void)snprintf(place->urls[count++], sizeof place->urls[0], "https://%s", address);
+    return count > 0 ? 0 : err_set(err, ERR_ABSENT, "no other voter is known");
+}
+
+// Builds etcd's NAME=URL list of members, including this node, which has no name in etcd yet.
+static int list_cluster(struct member *member, const char *peer, struct buf *list, struct err *err) {
+    struct etcd_member others[ETCD_MEMBERS_MAX];
+    size_t count = 0;
+    if (member->etcd && etcd_members(member->etcd, others, ETCD_MEMBERS_MAX, &count, err) != 0) return -1;
+    int rc = buf_printf(list, "%s=https://%s", member->state.id, peer);
+    for (size_t i = 0; i < count; i++)
+        if (others[i].name[0] && strcmp(others[i].name, member->state.id) != 0)
+            rc |= buf_printf(list, ",%s=%s", others[i].name, others[i].peer);
+    return rc == 0 ? 0 : err_set(err, ERR_MEMORY, "out of memory");
+}
+
+static const char *series_of(const struct member *member) {
+    return member->state.etcd[0] ? member->state.etcd : "3.5";
+}
+
+int member_run_etcd(struct member *member, bool founding, struct err *err) {
+    char peer[ROSTER_ADDRESS], client[ROSTER_ADDRESS], token[SECRET_TOKEN_SIZE];
+    struct buf list = {0};
+    secret_token(token);
+    if (founding) member_remove_etcd(member);
+    if (port_after(member->state.address, 1, peer, err) != 0 ||
+        port_after(member->state.address, 2, client, err) != 0)
+        return -1;
+    bool alone = founding || has_etcd(member);
+    int rc = alone ? buf_printf(&list, "%s=https://%s", member->state.id, peer)
+                   : list_cluster(member, peer, &list, err);
+    struct child_settings settings = {
+        .program = member->settings.etcd,
+        .series = founding ? NULL : series_of(member),
+        .directory = member->home,
+        .name = member->state.id,
+        .cluster = list.data,
+        .founding = founding,
+        .token = token,
+        .peer = peer,
+        .client = client,
+        .authority = member->papers[0],
+        .certificate = member->papers[1],
+        .key = member->papers[2],
+        .heartbeat_ms = 50,
+        .election_ms = 500,
+        .quota = 1u << 30,
+    };
+    if (rc == 0) member->child = child_open(&settings, err);
+    buf_free(&list);
+    if (!member->child) return -1;
+    if (child_step(member->child, clock_monotonic_ms()) == CHILD_OTHER)
+        member->stands = ETCD_WAITS;
+    else if (member->stands == ETCD_WAITS)
+        member->stands = ETCD_AS_KNOWN;
+    (void)str_copy(str_of(child_series(member->child)), member->state.etcd, sizeof member->state.etcd);
+    return 0;
+}
+
+bool member_try_etcd(struct member *member) {
+    struct err err;
+    if (member->child || !has_etcd(member) || member_run_etcd(member, false, &err) != 0) return false;
+    if (member->stands == ETCD_OUSTED) member->stands = ETCD_AS_KNOWN;
+    member->state.votes = true;
+    return true;
+}
+
+// --- bootstrapping -----------------------------------------------------------------------------------------
+
+static void pause_ms(unsigned ms) {
+    struct timespec pause = {.tv_nsec = (long)ms * 1000000};
+    (void)clock_nanosleep(CLOCK_MONOTONIC, 0, &pause, NULL);
+}
+
+static int await_etcd(struct member *member, struct etcd_state *state, struct err *err) {
+    uint64_t end_ms = clock_monotonic_ms() + FOUND_MS;
+    while (etcd_status(member->etcd, state, err) != 0 || state->leader == 0) {
+        if (child_step(member->child, clock_monotonic_ms()) != CHILD_RUNS)
+            return err_set(err, ERR_SYSTEM, "etcd failed to start: %s", child_why(member->child));
+        if (clock_monotonic_ms() > end_ms)
+            return err_set(err, ERR_SYSTEM, "etcd does not respond: %s", err->text);
+        pause_ms(20);
+    }
+    return 0;
+}
+
+int member_begin_journal(void *context, struct store *store, struct err *err) {
+    const struct member *member = context;
+    return order_begin(store, member->state.journal, member->state.founding, err);
+}
+
+// Makes the current contents of the database the starting point of the new replicated log.
+static int stand_at_beginning(struct member *member, struct err *err) {
+    struct store *store = store_open_writer(member->data, err);
+    int rc = store ? member_begin_journal(member, store, err) : -1;
+    store_close(store);
+    return rc;
+}
+
+void member_name_journal(struct state *state) {
+    uint64_t random[2];
+    secret_random(random, sizeof random);
+    (void)snprintf(state->journal, sizeof state->journal, "%016" PRIx64 "%016" PRIx64, random[0], random[1]);
+}
+
+static void make_names(struct state *state) {
+    secret_random(state->secret, sizeof state->secret);
+    (void)snprintf(state->id, sizeof state->id, "%016" PRIx64, secret_random_u64());
+    member_name_journal(state);
+    state->generation = state->root = 1;
+    state->votes = true;
+}
+
+static int leave_token(struct member *member, unsigned uses, char path[4200], struct err *err) {
+    static const struct member_view nobody;
+    struct buf token = {0};
+    (void)snprintf(path, 4200, "%s/cluster.token", member->data);
+    int rc = member_write_token(member, &nobody, uses, &token, err);
+    if (rc == 0 && buf_append_text(&token, "\n") != 0) rc = err_set(err, ERR_MEMORY, "out of memory");
+    if (rc == 0) rc = atomic_file_write(path, 0600, buf_str(&token), err);
+    buf_wipe(&token);
+    return rc;
+}
+
+// Writes and logs the first join token. It admits two machines, since three nodes survive the loss of one.
+int member_tell_founded(struct member *member, struct err *err) {
+    char path[4200];
+    int rc = leave_token(member, 2, path, err);
+    if (rc == 0)
+        log_info(L_MSG("created a cluster; two machines can join within an hour: copy "
+                       "this file to each and run heraldd --join-file FILE"),
+                 L_STR("file", path), L_STR("address", member->state.address));
+    return rc;
+}
+
+// Bootstraps a single-member etcd, skipping the steps that an earlier attempt has completed.
+int member_found_etcd(struct member *member, struct err *err) {
+    struct roster_member self = {.rank = member->state.rank ? (unsigned)member->state.rank : 1,
+                                 .role = ROSTER_VOTER};
+    struct etcd_state etcd;
+    if (member_place(member, err) != 0 || (!member->child && member_run_etcd(member, true, err) != 0))
+        return -1;
+    if (!member->etcd) member->etcd = etcd_open(&member->place, err);
+    if (!member->etcd || await_etcd(member, &etcd, err) != 0) return -1;
+    if (!str_copy(str_of(member->state.name), self.name, sizeof self.name) || !self.name[0])
+        (void)snprintf(self.name, sizeof self.name, "s%u", self.rank);
+    memcpy(self.id, member->state.id, sizeof self.id);
+    memcpy(self.address, member->state.address, sizeof self.address);
+    self.etcd = etcd.member;
+    return found_journal(member->etcd, member->state.journal, &self, err);
+}
+
+static int found(struct member *member, struct err *err) {
+    make_names(&member->state);
+    (void)str_copy(str_of(member->address), member->state.address, sizeof member->state.address);
+    if (member_make_papers(member, err) != 0 || member_found_etcd(member, err) != 0 ||
+        stand_at_beginning(member, err) != 0 || state_write(member->home, &member->state, err) != 0)
+        return -1;
+    return member_tell_founded(member, err);
+}
+
+// --- joining ------------------------------------------------------------------------------------------------
+
+static bool take_text(const struct value *object, const char *name, char *to, size_t size) {
+    struct str text = value_member_text(object, name);
+    return text.len > 0 && str_copy(text, to, size);
+}
+
+const struct member_shown member_shown[MEMBER_SHOWN_COUNT] = {
+    {"tls_key", TLS_OWN_KEY, 0600},
+    {"tls_certificate", TLS_OWN_CERTIFICATE, 0644},
+};
+
+static int keep_shown(const struct member *member, const struct value *welcome, struct err *err) {
+    char path[4200];
+    for (size_t i = 0; i < MEMBER_SHOWN_COUNT; i++) {
+        struct str text = value_member_text(welcome, member_shown[i].name);
+        (void)snprintf(path, sizeof path, "%s/%s", member->data, member_shown[i].file);
+        if (text.len > 0 && atomic_file_write(path, member_shown[i].mode, text, err) != 0) return -1;
+    }
+    return 0;
+}
+
+static int take_welcome(struct member *member, struct str welcome, struct err *err) {
+    struct state *state = &member->state;
+    struct buf secret = {0};
+    const struct value *object = value_read(member->parser, welcome, err), *one;
+    bool read = object && take_text(object, "id", state->id, sizeof state->id) &&
+                take_text(object, "journal", state->journal, sizeof state->journal) &&
+                text_parse_u64(value_member_text(object, "generation"), &state->generation) &&
+                base64_decode(value_member_text(object, "secret"), &secret) == 0 &&
+                secret.len == sizeof state->secret;
+    if (read) memcpy(state->secret, secret.data, sizeof state->secret);
+    (void)text_parse_u64(value_member_text(object, "began"), &state->began);
+    if (!text_parse_u64(value_member_text(object, "root"), &state->root)) state->root = state->generation;
+    (void)str_copy(value_member_text(object, "etcd"), state->etcd, sizeof state->etcd);
+    struct value_walk walk = value_walk(value_member(object, "members"));
+    while (read && state->count < ROSTER_MEMBERS && (one = value_next(&walk)) != NULL) {
+        read = take_text(one, "address", state->others[state->count].address, ROSTER_ADDRESS);
+        state->others[state->count++].votes = str_equal_text(value_member_text(one, "votes"), "1");
+    }
+    int rc =
+        read ? keep_shown(member, object, err)
+             : err_set(err, ERR_INVALID,
+                       "cannot parse the other node's join response: check whether it runs a newer Herald");
+    buf_wipe(&secret);
+    parser_forget(member->parser);
+    return rc;
+}
+
+// Polls one node until it admits or refuses this machine. After ERR_BUSY, another node is worth trying.
+static int ask_one(struct member *member, const char *address, const struct member_papers *papers,
+                   struct str question, struct err *err) {
+    struct member_client *ask = member_client_open(address, papers, err);
+    uint64_t end_ms = clock_monotonic_ms() + JOIN_MS;
+    unsigned status = 0;
+    int rc = ask ? 0 : -1;
+    while (rc == 0 && status != 200) {
+        struct buf answer = {0};
+        rc = member_client_ask(ask, "POST", "/cluster/1/join", question, 65536, &answer, &status, NULL, err);
+        if (rc == 0 && status == 200) rc = take_welcome(member, buf_str(&answer), err);
+        if (rc == 0 && status != 200 && status != 202)
+            rc = err_set(err, status == 503 ? ERR_BUSY : ERR_INVALID,
+                         "%s refused to let this machine join: %.*s", address,
+                         (int)(answer.len < 160 ? answer.len : 160), answer.data);
+        if (rc == 0 && status == 202 && clock_monotonic_ms() > end_ms)
+            rc = err_set(err, ERR_BUSY, "%s did not admit this machine in time; try again", address);
+        buf_wipe(&answer);
+        if (rc == 0 && status == 202) pause_ms(20);
+    }
+    member_client_close(ask);
+    return rc;
+}
+
+static int ask_all(struct member *member, const struct token *token, struct err *err) {
+    struct member_papers papers = member_papers(member);
+    char question[ROSTER_ADDRESS + 16];
+    papers.authority = NULL; // the CA certificate is not known yet
+    papers.print = token->authority;
+    (void)snprintf(question, sizeof question, "{\"address\":\"%s\"}", member->address);
+    uint64_t end_ms = clock_monotonic_ms() + JOIN_MS;
+    for (size_t i = 0;; i = (i + 1) % token->count) { // a new token may not be on every node
+        if (ask_one(member, token->addresses[i], &papers, str_of(question), err) == 0) return 0;
+        if (err->code != ERR_BUSY || clock_monotonic_ms() > end_ms) return -1;
+        pause_ms(100);
+    }
+}
+
+int member_ask_in_again(struct member *member, const char *address, uint64_t epoch, uint64_t clock,
+                        struct err *err) {
+    struct member_papers papers = member_papers(member);
+    char question[600];
+    (void)snprintf(question, sizeof question,
+                   "{\"address\":\"%s\",\"generation\":%" PRIu64 ",\"journal\":\"%s\",\"epoch\":%" PRIu64
+                   ",\"clock\":%" PRIu64 ",\"name\":\"%s\",\"rank\":%" PRIu64 "}",
+                   member->address, member->state.generation, member->state.journal, epoch, clock,
+                   member->state.name, member->state.rank);
+    member->state.count = 0;
+    member->state.votes = false;
+    return ask_one(member, address, &papers, str_of(question), err);
+}
+
+static int has_accounts(struct member *member, struct err *err) {
+    uint64_t accounts = 0;
+    struct store *store = store_open_writer(member->data, err);
+    int rc = store ? store_count(store, &accounts, err) : -1;
+    store_close(store);
+    if (rc != 0 || accounts == 0) return rc;
+    return err_set(err, ERR_EXISTS,
+                   "%s has %" PRIu64 " accounts that do not belong to the cluster: save them with "
+                   "herald export, and join with an empty --data",
+                   member->data, accounts);
+}
+
+int member_check_etcd(const struct member *member, struct err *err) {
+    char version[16];
+    return child_find(member->settings.etcd, version, err) == 0 ? child_check(version, series_of(member), err)
+                                                                : -1;
+}
+
+// Rejects an incompatible etcd early, so the join can be retried. A node without etcd joins but never votes.
+static int check_etcd(struct member *member, struct err *err) {
+    if (member_check_etcd(member, err) != 0) return err->code == ERR_VERSION ? -1 : 0;
+    member->able.look_ms = UINT64_MAX; // member_leadership.c need not check again
+    return 0;
+}
+
+static int join(struct member *member, struct err *err) {
+    struct token token;
+    if (has_accounts(member, err) != 0 || token_read(str_of(member->settings.token), &token, err) != 0)
+        return -1;
+    struct tls_certificate *guest =
+        tls_authority_of_token((struct str){(const char *)token.secret, sizeof token.secret}, err);
+    struct tls_certificate *own = guest ? tls_guest_papers(member->home, guest, err) : NULL;
+    if (own && member->settings.discovers) member_call(member, &token);
+    int rc = own ? ask_all(member, &token, err) : -1;
+    if (rc == 0) rc = check_etcd(member, err);
+    tls_certificate_close(own);
+    tls_certificate_close(guest);
+    secret_wipe(&token, sizeof token);
+    if (rc != 0) return -1;
+    (void)str_copy(str_of(member->address), member->state.address, sizeof member->state.address);
+    if (member_make_papers(member, err) != 0 || member_place(member, err) != 0 ||
+        state_write(member->home, &member->state, err) != 0)
+        return -1;
+    log_info(L_MSG("this machine has joined a cluster"), L_STR("address", member->state.address));
+    member->etcd = etcd_open(&member->place, err);
+    return member->etcd ? member_first_image(member, err) : -1;
+}
+
+// --- restarting --------------------------------------------------------------------------------------------
+
+// Completes an interrupted recovery, in which this node was bootstrapping the cluster again.
+static int found_again(struct member *member, struct err *err) {
+    if (member_found_etcd(member, err) != 0 || stand_at_beginning(member, err) != 0) return -1;
+    member->state.founding = false;
+    return state_write(member->home, &member->state, err) == 0 ? member_tell_founded(member, err) : -1;
+}
+
+// Writes a join token that admits no machine, but tells other nodes that moved this node's address.
+static int tell_moved(struct member *member, struct err *err) {
+    char path[4200];
+    if (leave_token(member, 0, path, err) != 0) return -1;
+    log_info(L_MSG("this node's address has changed; if other nodes cannot find it, "
+                   "copy this file to them and run heraldd --join-file FILE"),
+             L_STR("file", path), L_STR("address", member->state.address));
+    return 0;
+}
+
+static int come_back(struct member *member, struct err *err) {
+    int moved = member_settle(member, err);
+    if (moved < 0 || member_make_papers(member, err) != 0 || (moved && tell_moved(member, err) != 0))
+        return -1;
+    if (member->state.founding) return found_again(member, err);
+    // An etcd that has lost data which it acknowledged must not vote again under the same identity.
+    if (member->state.votes && !has_etcd(member) && !member_lose_etcd(member))
+        log_error(
+            L_MSG("this node was the only voter, and its etcd data is gone: run herald cluster recover"));
+    // Start etcd whenever it has data: this node may have been given a vote just before it stopped.
+    if ((has_etcd(member) && member->stands != ETCD_SURPASSED && member->stands != ETCD_OUSTED &&
+         member_run_etcd(member, false, err) != 0) ||
+        member_place(member, err) != 0)
+        return -1;
+    member->etcd = etcd_open(&member->place, err);
+    return member->etcd ? member_first_image(member, err) : -1;
+}
+
+static bool knows_same(const struct state *a, const struct state *b) {
+    bool same = a->votes == b->votes && a->count == b->count && a->lost_count == b->lost_count &&
+                a->rank == b->rank && strcmp(a->name, b->name) == 0;
+    for (size_t i = 0; same && i < a->count; i++)
+        same = a->others[i].votes == b->others[i].votes &&
+               strcmp(a->others[i].address, b->others[i].address) == 0;
+    return same;
+}
+
+bool member_keep_state(struct member *member) {
+    const struct roster *roster = &member->view.roster;
+    struct state now = member->state;
+    struct err err;
+    now.count = 0;
+    for (size_t i = 0; i < roster->count; i++) {
+        const struct roster_member *one = &roster->members[i];
+        if (strcmp(one->id, now.id) == 0) {
+            now.votes = one->role == ROSTER_VOTER;
+            now.rank = one->rank;
+            memcpy(now.name, one->name, sizeof now.name);
+            continue;
+        }
+        if (strcmp(one->address, member->reach.found) == 0) member->reach.found[0] = '\0';
+        memcpy(now.others[now.count].address, one->address, sizeof one->address);
+        now.others[now.count++].votes = one->role == ROSTER_VOTER;
+    }
+    state_find(&now);
+    bool news = !knows_same(&now, &member->state);
+    if (news) {
+        if (state_write(member->home, &now, &err) != 0)
+            log_warn(L_MSG("cannot save the cluster state"), L_STR("why", err.text));
+        state_copy_roster(&member->state, &now);
+    }
+    secret_wipe(&now, sizeof now);
+    return news;
+}
+
+static int remove_own(const char *path, const struct stat *stat, int type, struct FTW *ftw) {
+    return strstr(path, "/abandoned-") ? 0 : remove_one(path, stat, type, ftw);
+}
+
+int member_forget(struct member *member, struct err *err) {
+    char path[4200];
+    (void)snprintf(path, sizeof path, "%s/member.json", member->home);
+    if (unlink(path) != 0) return err_system(err, errno, "cannot remove %s", path);
+    (void)nftw(member->home, remove_own, 8, FTW_DEPTH | FTW_PHYS);
+    return 0;
+}
+
+void member_mark_left(struct member *member) {
+    char from[4200], to[4200];
+    (void)snprintf(from, sizeof from, "%s/member.json", member->home);
+    (void)snprintf(to, sizeof to, "%s/left.json", member->home);
+    if (rename(from, to) != 0)
+        log_warn(L_MSG("cannot record that this server has left the cluster"), L_STR("file", to));
+}
+
+// A removed node stops serving, because its data becomes stale from now on.
+void member_go(struct member *member) {
+    if (member->gone) return;
+    member->gone = true;
+    log_warn(L_MSG("this server was removed from the cluster and is stopping"));
+    member_mark_left(member);
+    member_drop_etcd(member);
+    member_remove_etcd(member);
+    (void)kill(getpid(), SIGTERM);
+}
+
+// --- common to all kinds of startup ------------------------------------------------------------------------
+
+int member_check_left(const char *data, struct err *err) {
+    char path[4300];
+    (void)snprintf(path, sizeof path, "%s/cluster/left.json", data);
+    if (access(path, F_OK) != 0) return 0;
+    return err_set(err, ERR_INVALID,
+                   "this server has left its cluster, so its data may be stale: "
+                   "join again with an empty --data, or remove %s/cluster to run "
+                   "it as a single server with this data",
+                   data);
+}
+
+bool member_is_there(const char *data) {
+    char path[4300];
+    (void)snprintf(path, sizeof path, "%s/cluster/member.json", data);
+    return access(path, F_OK) == 0;
+}
+
+// Opening the store creates the data directory and checks its permissions. etcd needs an absolute path.
+static int enter(struct member *member, struct err *err) {
+    static const char *const files[] = {TLS_AUTHORITY_FILE, TLS_NODE_FILE, TLS_NODE_KEY_FILE};
+    struct store *store = store_open_writer(member->settings.data, err);
+    if (!store) return -1;
+    store_close(store);
+    char *whole = realpath(member->settings.data, NULL);
+    bool fits = whole && str_copy(str_of(whole), member->data, sizeof member->data);
+    free(whole);
+    if (!fits)
+        return err_system(err, whole ? ENAMETOOLONG : errno, "cannot resolve the path %s",
+                          member->settings.data);
+    (void)snprintf(member->home, sizeof member->home, "%s/cluster", member->data);
+    for (int i = 0; i < 3; i++)
+        (void)snprintf(member->papers[i], sizeof member->papers[i], "%s/%s", member->home, files[i]);
+    return atomic_file_directory(member->home, err);
+}
+
+static void choose_address(struct member *member) {
+    const char *given =
+        member->settings.address && member->settings.address[0] ? member->settings.address : "127.0.0.1";
+    struct str host, port;
+    address_cut(str_of(given), &host, &port);
+    if (port.len > 0)
+        (void)str_copy(str_of(given), member->address, sizeof member->address);
+    else
+        (void)address_join(host, MEMBER_PORT, member->address, sizeof member->address);
+}
+
+int member_start(struct member *member, struct err *err) {
+    const struct member_settings *settings = &member->settings;
+    bool founds = !member_is_there(settings->data) && !(settings->token && settings->token[0]);
+    choose_address(member);
+    if (founds && member_check_etcd(member, err) != 0) return -1; // fail before creating any files
+    if (enter(member, err) != 0 || state_read(member->home, member->parser, &member->state, err) != 0)
+        return -1;
+    if (member->state.id[0]) return come_back(member, err);
+    return member->settings.token && member->settings.token[0] ? join(member, err) : found(member, err);
+}

@@ -1,0 +1,572 @@
+// The cluster thread. See member.h. Each iteration (`turn`) does the following:
+//
+//   supervise etcd ──► read the roster ──► update presence ──► adopt our role ──► report ──► one change ──► compact
+//
+// The roster is the cluster state in etcd. The thread keeps no record of unfinished work, because the next
+// roster read shows what remains to be done.
+#include "cluster/members/member_private.h"
+
+#include "base/clock.h"
+#include "base/secret.h"
+#include "cluster/log/order.h"
+#include "cluster/log/order_batch.h"
+#include "cluster/log/propose_space.h"
+#include "cluster/members/member_actions.h"
+#include "cluster/members/recover_compare.h"
+#include "net/thread.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+#include <unistd.h>
+
+#define ROOM_MS       10000u     // minimum interval between attempts to free space in etcd
+#define MEASURE_BYTES (1u << 20) // growth of the replicated log after which its size is measured again
+#define TRY_MS        10000u     // time without quorum before a local etcd that was given up is restarted
+
+static const struct trim_settings trims = {.away_ms = 60000,
+                                           .keep_ms = 3600000,
+                                           .keep_bytes = 128u << 20,
+                                           .crowded_bytes = 320u << 20,
+                                           .most_bytes = 512u << 20};
+
+static const struct roster_member *own_of(const struct member *member) {
+    return roster_find(&member->view.roster, member->state.id);
+}
+
+// --- reading the cluster state from etcd ------------------------------------------------------------------
+
+struct roster_reading {
+    struct roster *roster;
+    struct parser *parser;
+};
+
+static void read_pair(void *context, const struct etcd_pair *pair) {
+    struct roster_reading *reading = context;
+    roster_add(reading->roster, reading->parser, pair);
+}
+
+// Returns the lag of a node at log revision `applied`: how long ago this node passed that revision.
+static uint64_t lag_of(const struct member *member, uint64_t applied, uint64_t now_ms) {
+    uint64_t lag_ms = 0;
+    for (size_t i = 0; i < member->lag.count; i++)
+        if (member->lag.marks[i][0] > applied && now_ms - member->lag.marks[i][1] > lag_ms)
+            lag_ms = now_ms - member->lag.marks[i][1];
+    return lag_ms;
+}
+
+static void mark_place(struct member *member, uint64_t revision, uint64_t now_ms) {
+    if (member->lag.count > 0 && member->lag.marks[member->lag.count - 1][0] == revision) return;
+    if (member->lag.count == 64) {
+        memmove(member->lag.marks, member->lag.marks + 1, 63 * sizeof *member->lag.marks);
+        member->lag.count--;
+    }
+    member->lag.marks[member->lag.count][0] = revision;
+    member->lag.marks[member->lag.count++][1] = now_ms;
+}
+
+static void publish(struct member *member, const struct roster *roster, uint64_t now_ms) {
+    pthread_mutex_lock(&member->mutex);
+    if (roster) member->view.roster = *roster;
+    member->view.reached = roster != NULL;
+    member->view.moves = member->moves;
+    memcpy(member->view.self, member->state.id, sizeof member->view.self);
+    memcpy(member->view.journal, member->state.journal, sizeof member->view.journal);
+    member->view.generation = member->state.generation;
+    member->view.root = member->state.root;
+    member->view.began = member->state.began;
+    memcpy(member->view.etcd, member->state.etcd, sizeof member->view.etcd);
+    member->view.election = election_name(&member->election.rule);
+    if (roster) member->view.looked = false;
+    if (roster) member->view.trouble[0] = '\0';
+    for (size_t i = 0; i < member->view.roster.count; i++) {
+        struct roster_member *one = &member->view.roster.members[i];
+        if (strcmp(one->id, member->state.id) == 0) member_own_trouble(member, one->trouble);
+        member->view.there[i] = roster && presence_is_there(&member->presence, one->id, now_ms);
+        member->view.lag_ms[i] = lag_of(member, one->applied, now_ms);
+    }
+    pthread_mutex_unlock(&member->mutex);
+}
+
+static int look(struct member *member, struct proposer *proposer, uint64_t now_ms, struct err *err) {
+    static const char *const prefixes[] = ROSTER_PREFIXES;
+    struct roster roster = {0};
+    struct roster_reading reading = {&roster, member->parser};
+    if (etcd_read(member->etcd, prefixes, sizeof prefixes / sizeof *prefixes, read_pair, &reading,
+                  &roster.revision, err) != 0)
+        return -1;
+    // Check the ID of the replicated log. A node that uses another node's etcd may find a new etcd at the
+    // same address, if the cluster has been recovered meanwhile.
+    if (strcmp(roster.journal, member->state.journal) != 0)
+        return err_set(err, ERR_INVALID, "the other nodes are in another generation of the cluster");
+    bool lost = proposer && !member->moves && proposer_is_over(proposer); // a disk lost synced data
+    const char *why = "etcd has lost changes that this server has applied: run herald cluster recover";
+    if (member_trouble(member, TROUBLE_LOST, lost ? why : "") && lost) log_error(L_MSG(why));
+    if (lost) return err_set(err, ERR_INVALID, "etcd has lost changes");
+    roster_sort(&roster);
+    for (size_t i = 0; i < roster.count; i++)
+        roster.members[i].odd =
+            roster.members[i].etcd != 0 && roster.members[i].etcd == member->leads.comparison.odd;
+    presence_hear(&member->presence, &roster, now_ms);
+    member_time_tokens(member, &roster, now_ms);
+    publish(member, &roster, now_ms);
+    return 0;
+}
+
+// --- this node's role --------------------------------------------------------------------------------------
+
+static void move_etcd(struct member *member) {
+    struct err err;
+    etcd_close(member->etcd);
+    pthread_mutex_lock(&member->mutex); // member_order may be reading the endpoints on another thread.
+    int rc = member_place(member, &err);
+    struct journal *journal = atomic_load(&member->journal);
+    if (journal) etcd_journal_move(journal, &member->place);
+    pthread_mutex_unlock(&member->mutex);
+    member->etcd = rc == 0 ? etcd_open(&member->place, &err) : NULL;
+    if (!member->etcd) log_error(L_MSG("cannot connect to etcd"), L_STR("why", err.text));
+}
+
+// Starts or stops the local etcd to match the role that the cluster has assigned to this node, and saves the
+// other nodes' addresses.
+static void play_role(struct member *member) {
+    const struct roster_member *own = own_of(member);
+    struct err err;
+    if (!own) return;
+    bool wanted = own->role == ROSTER_VOTER || own->role == ROSTER_LEARNER;
+    bool decides = own->role == ROSTER_VOTER, decided = member->state.votes;
+    bool another = member->former != 0 && own->etcd != member->former; // etcd re-added under a new ID
+    bool ousted = member->stands == ETCD_OUSTED, beside = member->stands == ETCD_BESIDE;
+    if (ousted && wanted && !another) { // the cluster state does not show this node's demotion yet
+        if (stand_by(member->etcd, own, &err) != 0)
+            log_warn(L_MSG("cannot write to the cluster state in etcd"), L_STR("why", err.text));
+        return;
+    }
+    if (ousted) member_remove_etcd(member); // the remaining voters have all its data
+    if (ousted) member->stands = ETCD_AS_KNOWN;
+    if (wanted && !member->child && member_run_etcd(member, false, &err) != 0)
+        log_error(L_MSG("etcd failed to start"), L_STR("why", err.text));
+    if (!wanted) member_drop_etcd(member);
+    bool news = member_keep_state(member); // a node without etcd must track the voters' addresses
+    if (decides == decided && !beside && (decides || !news)) return;
+    if (beside) member->stands = ETCD_AS_KNOWN;
+    if (decides != decided)
+        log_info(L_MSG(decides ? "this node is now a voter" : "this node is now a standby"));
+    move_etcd(member);
+}
+
+// Stops this node, and returns true, if it has been removed from the cluster.
+static bool has_left(struct member *member) {
+    const struct roster *roster = &member->view.roster;
+    if (own_of(member) || roster->count == 0) return false;
+    member_go(member);
+    return true;
+}
+
+// Gives up the local etcd and connects to the etcd of another voting node, to learn whether this node has
+// lost its vote or has been removed. Returns false if there is no other voting node.
+static bool give_up_etcd(struct member *member) {
+    const struct roster_member *own = own_of(member);
+    if (!member_lose_etcd(member)) return false;
+    member->former = own ? own->etcd : 0;
+    log_warn(
+        L_MSG("abandoning this node's etcd data; it will be resynced once the other voters have quorum"));
+    move_etcd(member);
+    return true;
+}
+
+static void tend_child(struct member *member, uint64_t now_ms) {
+    if (!member->child) (void)member_trouble(member, TROUBLE_ETCD, "");
+    if (!member->child) return;
+    enum child_state state = child_step(member->child, now_ms);
+    bool waits = state == CHILD_OTHER;
+    if (waits != (member->stands == ETCD_WAITS)) {
+        member->stands = waits ? ETCD_WAITS : ETCD_AS_KNOWN;
+        move_etcd(member);
+    }
+    if (state == CHILD_WAITS && member->able.stumbled_ms == 0) member->able.stumbled_ms = now_ms;
+    if (state == CHILD_RUNS || state == CHILD_WAITS) {
+        (void)member_trouble(member, TROUBLE_ETCD, child_why(member->child)); // empty while etcd runs
+        return;
+    }
+    if ((state == CHILD_REMOVED || state == CHILD_DAMAGED) && give_up_etcd(member)) return;
+    if (now_ms - member->last.told_ms >= 60000 || member->last.told_ms == 0)
+        log_error(L_MSG(waits ? "etcd was not started" : "etcd has exited"),
+                  L_STR("why", child_why(member->child)));
+    member->last.told_ms = now_ms;
+    (void)member_trouble(member, TROUBLE_ETCD, child_why(member->child));
+}
+
+// --- reporting --------------------------------------------------------------------------------------------
+
+// Clears etcd's corruption alarm. The etcd of an older Herald compares itself with the others, and raises an
+// alarm that stops all of them if one differs.
+static void end_alarms(struct member *member) {
+    struct err err;
+    if (etcd_end_alarms(member->etcd, &err) == 0)
+        log_warn(L_MSG("cleared an etcd alarm that blocked all writes"));
+    else
+        log_error(L_MSG("an etcd alarm blocks all writes"), L_STR("why", err.text));
+}
+
+// Frees space in etcd and clears its quota alarm, which would otherwise persist even after compaction.
+static void make_room(struct member *member, uint64_t now_ms) {
+    struct err err;
+    if (member->last.roomed_ms > 0 && now_ms - member->last.roomed_ms < ROOM_MS) return;
+    member->last.roomed_ms = now_ms;
+    if (etcd_make_room(member->etcd, &err) == 0)
+        log_warn(L_MSG("the etcd database was full; freed space in it"));
+    else
+        log_error(L_MSG("the etcd database is full"), L_STR("why", err.text));
+}
+
+// Limits new database changes to the feature level (order_batch.h) that all nodes can apply.
+static void agree(struct member *member, struct proposer *proposer, uint64_t now_ms) {
+    const struct roster_member *oldest;
+    char why[PROPOSER_WHY] = "";
+    if (!own_of(member) || own_of(member)->report == 0) return; // It would count itself as an older node.
+    unsigned level = presence_level(&member->presence, &member->view.roster, now_ms, &oldest);
+    // A joining node has not reported its level yet. Room messages need not pause for it, because a release that
+    // does not store messages cannot open this database.
+    if (oldest && oldest->report == 0 && proposer_level(proposer) >= BATCH_MESSAGES) return;
+    if (oldest)
+        (void)snprintf(why, sizeof why,
+                       "%s runs %s%s, which does not support this change: upgrade it to this node's version",
+                       oldest->name, oldest->version[0] ? "Herald " : "an older Herald", oldest->version);
+    proposer_agree(proposer, (uint8_t)level, why);
+}
+
+// Tells the proposer how large the replicated log is, so that it can refuse room messages. An idle node does not
+// ask etcd again unless the log is too large.
+static void measure_log(struct member *member, struct proposer *proposer) {
+    struct etcd_state state;
+    struct err err;
+    uint64_t applied;
+    (void)proposer_revision(proposer, &applied);
+    bool fits = member->log_size.used > 0 && member->log_size.used <= SPACE_LOG_BYTES;
+    if (fits && applied - member->log_size.applied < MEASURE_BYTES) return;
+    if (etcd_status(member->etcd, &state, &err) != 0) return;
+    member->log_size.used = state.used;
+    member->log_size.applied = applied;
+    proposer_note_log_size(proposer, state.used);
+}
+
+void member_report(struct member *member, struct proposer *proposer, uint64_t now_ms) {
+    const struct roster_member *own = own_of(member);
+    struct buf value = {0};
+    struct err err;
+    bool done;
+    char key[STORE_MEMBER_SIZE + 8], record[STORE_MEMBER_SIZE + 8];
+    if (!own || now_ms - member->last.reported_ms < MEMBER_REPORT_MS) return;
+    struct roster_member now = *own;
+    now.level = BATCH_LEVEL;
+    now.wall_ms = (uint64_t)clock_wall_ms();
+    now.roll = member_roll(member);
+    now.number = member->number;
+    // Only a voting node reports a slow disk. Any other node must remain eligible for promotion.
+    bool slow = member->state.votes && now_ms < member->slow.until_ms;
+    now.unfit = slow || member->stands == ETCD_WAITS || member->able.fails;
+    if (proposer) {
+        now.applied = proposer_revision(proposer, NULL);
+        now.synced = proposer_synced(proposer);
+        now.clock = proposer_clock(proposer);
+        now.epoch = proposer_epoch(proposer);
+        now.ready = proposer_is_current(proposer) && !proposer_needs_image(proposer);
+        now.holds = member_holds(member, now_ms);
+        mark_place(member, now.applied, now_ms);
+        measure_log(member, proposer);
+    }
+    pthread_mutex_lock(&member->mutex);
+    memcpy(now.http, member->served.http, sizeof now.http);
+    memcpy(now.stream, member->served.stream, sizeof now.stream);
+    memcpy(now.server, member->served.server, sizeof now.server);
+    memcpy(now.url, member->url, sizeof now.url);
+    pthread_mutex_unlock(&member->mutex);
+    (void)str_copy(str_of(member->settings.version), now.version, sizeof now.version);
+    member_own_trouble(member, now.trouble);
+    (void)snprintf(key, sizeof key, "at/%s", now.id);
+    (void)snprintf(record, sizeof record, "member/%s", now.id);
+    if (roster_write_report(&now, &value) == 0) {
+        struct etcd_guard guard = {record, own->record}; // a removed node must leave no report behind
+        struct etcd_write write = {.key = key, .value = buf_str(&value)};
+        uint64_t began_ms = clock_monotonic_ms();
+        int rc = etcd_commit(member->etcd, &guard, 1, &write, 1, &done, &err);
+        if (rc == 0) member->last.reported_ms = now_ms;
+        if (rc != 0 && err.code == ERR_LIMIT) make_room(member, now_ms);
+        if (rc != 0 && err.code == ERR_STORAGE) end_alarms(member);
+        member_time_write(member, clock_monotonic_ms() - began_ms, now_ms);
+    }
+    buf_free(&value);
+}
+
+// --- coordinating -----------------------------------------------------------------------------------------
+
+// Renews this node's lease, or creates a new one if it has expired.
+static bool keep_lease(struct member *member, struct err *err) {
+    bool lost = member->leads.lease == 0;
+    if (!lost && etcd_lease_keep(member->etcd, member->leads.lease, &lost, err) != 0) return false;
+    return !lost || etcd_lease(member->etcd, MEMBER_LEASE_S, &member->leads.lease, err) == 0;
+}
+
+static void trim_journal(struct member *member, struct proposer *proposer, uint64_t now_ms) {
+    const struct roster *roster = &member->view.roster;
+    uint64_t keys[ROSTER_MEMBERS];
+    struct trim_member members[ROSTER_MEMBERS];
+    struct etcd_state state;
+    struct err err;
+    if (member->leads.comparison.revision != 0 || now_ms - member->leads.trimmed_ms < 1000 ||
+        etcd_status(member->etcd, &state, &err) != 0)
+        return;
+    member->leads.trimmed_ms = now_ms;
+    for (size_t i = 0; i < roster->count; i++) {
+        keys[i] = strtoull(roster->members[i].id, NULL, 16);
+        members[i] = (struct trim_member){.report = roster->members[i].report,
+                                          .applied = roster->members[i].synced,
+                                          .holds = roster->members[i].holds,
+                                          .standby = roster->members[i].role != ROSTER_VOTER};
+    }
+    struct trim_journal journal = {.revision = roster->revision, .used = state.used};
+    (void)proposer_revision(proposer, &journal.written);
+    uint64_t to = trim_to(&member->leads.trim, &trims, keys, members, roster->count, &journal, now_ms);
+    if (to > 0 && etcd_compact(member->etcd, to, &err) != 0)
+        log_warn(L_MSG("cannot compact the replicated log"), L_STR("why", err.text));
+}
+
+static int carry_out(struct member *member, const struct decision *decision, uint64_t now_ms,
+                     struct err *err) {
+    const struct roster_member *whose = decision->member;
+    if (decision->change == MEMBERSHIP_DEMOTE) member_unseat(member, whose, now_ms);
+    if (decision->change != MEMBERSHIP_DEMOTE || whose != own_of(member))
+        return change_membership(member->etcd, &member->view.roster, decision, member->state.id,
+                                 member->leads.lease, err);
+    member->leads.comparison.odd = 0; // the next iteration records this node's demotion
+    return give_up_etcd(member) ? 0 : err_set(err, ERR_ABSENT, "no other voter is known");
+}
+
+static void coordinate(struct member *member, struct proposer *proposer, uint64_t now_ms) {
+    const struct roster *roster = &member->view.roster;
+    struct err err;
+    struct decision decision = decide(&member->settings.policy, &member->election.rule, roster,
+                                      &member->presence, member->state.id, now_ms);
+    bool ours = strcmp(roster->coordinator, member->state.id) == 0;
+    if (ours != member->leads.now) {
+        log_info(L_MSG(ours ? "this node is now the coordinator" : "this node is no longer the coordinator"));
+        member->leads.trim = (struct trim){0};
+        member->leads.comparison = (struct comparison){0};
+        (void)member_trouble(member, TROUBLE_DIFFERS, "");
+    }
+    member->leads.now = ours;
+    proposer_keep_time(proposer, ours);
+    if ((ours || decision.change == MEMBERSHIP_COORDINATE) && !keep_lease(member, &err)) return;
+    if (carry_out(member, &decision, now_ms, &err) != 0)
+        log_warn(L_MSG("a cluster membership change failed and will be retried"), L_STR("why", err.text));
+    member->hurries = decision.change != MEMBERSHIP_NONE;
+    if (!ours) (void)member_trouble(member, TROUBLE_ANEW, ""); // the coordinator reports this
+    if (!ours || !member->etcd) return;
+    member_greet(member, now_ms);
+    member_tend_tokens(member, now_ms);
+    member_compare(member, now_ms);
+    trim_journal(member, proposer, now_ms);
+}
+
+// --- the thread -------------------------------------------------------------------------------------------
+
+static void note_reach(struct member *member, bool reached, const struct err *err) {
+    if (!reached && !member->reach.lost)
+        log_warn(L_MSG("the cluster has no quorum"), L_STR("why", err->text));
+    if (reached && member->reach.lost) log_info(L_MSG("the cluster has quorum again"));
+    member->reach.lost = !reached;
+}
+
+static void turn(struct member *member, struct proposer *proposer) {
+    struct err err = {0};
+    uint64_t now_ms = clock_monotonic_ms();
+    member->hurries = false;
+    if (member->gone) return;
+    tend_child(member, now_ms);
+    member_check_links(member);
+    member_check_clocks(member);
+    member_check_urls(member);
+    if (!member->etcd) move_etcd(member);
+    bool reached = member->etcd && look(member, proposer, now_ms, &err) == 0;
+    if (!reached) publish(member, NULL, now_ms);
+    if (!reached && member->child && !member->state.votes) {
+        // The other nodes' etcd is unreachable, perhaps just after the local etcd was given a vote. Alternate
+        // between the local and the remote etcd.
+        if (member->stands != ETCD_WAITS)
+            member->stands = member->stands == ETCD_BESIDE ? ETCD_AS_KNOWN : ETCD_BESIDE;
+        move_etcd(member);
+    }
+    if (!reached && member->stands == ETCD_OUSTED && now_ms - member->reach.last_ms >= TRY_MS &&
+        now_ms - member->last.tried_ms >= TRY_MS) {
+        // Quorum may need this etcd, which may only have been killed repeatedly.
+        member->last.tried_ms = now_ms;
+        if (member_try_etcd(member)) move_etcd(member);
+    }
+    if (proposer) note_reach(member, reached, &err);
+    if (reached) member->reach.last_ms = now_ms;
+    if (proposer && (!reached || member->moves)) member_renew(member, proposer, now_ms);
+    if (!reached || member->moves || has_left(member) || member_has_twin(member)) return;
+    if (proposer && member_give_way(member, proposer, now_ms)) return;
+    if (proposer && member_end(member, proposer)) return;
+    member->reach.learned = 0;
+    if (proposer) agree(member, proposer, now_ms);
+    play_role(member);
+    member_judge_etcd(member, now_ms);
+    if (own_of(member)) member_tell_address(member, own_of(member));
+    member_report(member, proposer, now_ms);
+    if (proposer) member_read_election(member, proposer);
+    if (proposer) member_look_after_coordinator(member, now_ms);
+    if (proposer) coordinate(member, proposer, now_ms);
+    if (proposer) member_lead_along(member, now_ms);
+    if (proposer) member_merge(member, proposer);
+    if (proposer) member_check_roll(member, proposer, now_ms);
+    member_write_noted(member);
+    if (proposer && proposer_needs_image(proposer)) member_fetch_image(member, proposer);
+}
+
+// Sleeps until the next iteration. The caller holds the mutex.
+static void rest(struct member *member) {
+    struct timespec until;
+    uint64_t ms = member->hurries ? MEMBER_HURRY_MS : MEMBER_TURN_MS;
+    (void)clock_gettime(CLOCK_MONOTONIC, &until);
+    until.tv_nsec += (long)ms * 1000000;
+    until.tv_sec += until.tv_nsec / 1000000000;
+    until.tv_nsec %= 1000000000;
+    (void)pthread_cond_timedwait(&member->changed, &member->mutex, &until);
+}
+
+static void *member_thread(void *context) {
+    struct member *member = context;
+    struct err err = {0};
+    int rc = member_start(member, &err);
+    member->reach.last_ms = clock_monotonic_ms();
+    pthread_mutex_lock(&member->mutex);
+    member->start.done = true;
+    member->start.rc = rc;
+    member->start.err = err;
+    pthread_cond_broadcast(&member->changed);
+    while (!member->stopping) {
+        struct proposer *proposer = member->proposer;
+        bool left = member->left;
+        pthread_mutex_unlock(&member->mutex);
+        if (rc == 0 && !left) turn(member, proposer);
+        if (rc == 0 && left) tend_child(member, clock_monotonic_ms());
+        pthread_mutex_lock(&member->mutex);
+        if (left) member->proposer = NULL; // this thread no longer uses it
+        pthread_cond_broadcast(&member->changed);
+        if (!member->stopping) rest(member);
+    }
+    pthread_mutex_unlock(&member->mutex);
+    if (member->leads.lease != 0 && member->etcd)
+        (void)etcd_lease_end(member->etcd, member->leads.lease, &err);
+    etcd_close(member->etcd);
+    store_close(member->election.reader);
+    child_close(member->child, 0); // SIGKILL loses nothing, and a slowly exiting leader stalls the others
+    return NULL;
+}
+
+// --- for the other threads --------------------------------------------------------------------------------
+
+static void free_member(struct member *member) {
+    member_end_roll(member);
+    member_merge_end(member);
+    // Free the queued writes that never reached a quorum.
+    for (struct member_write *next, *one = member->asked.writes; one; one = next) {
+        next = one->next;
+        member_write_free(one);
+    }
+    tls_certificate_close(member->own);
+    tls_certificate_close(member->authority);
+    secret_wipe(member->state.secret, sizeof member->state.secret);
+    parser_close(member->parser);
+    pthread_cond_destroy(&member->changed);
+    pthread_mutex_destroy(&member->mutex);
+    free(member);
+}
+
+struct member *member_open(const struct member_settings *settings, struct err *err) {
+    struct member *member = calloc(1, sizeof *member);
+    pthread_condattr_t monotonic;
+    if (member) member->parser = parser_open(64u * 1024, 8);
+    if (!member || !member->parser) {
+        free(member);
+        (void)err_set(err, ERR_MEMORY, "out of memory");
+        return NULL;
+    }
+    member->settings = *settings; // its strings outlive startup
+    member->number = secret_random_u64();
+    member->merging.wanted = settings->survive_ms > 0; // a merge may have been interrupted
+    member->view.election = election_name(&member->election.rule);
+    pthread_mutex_init(&member->mutex, NULL);
+    pthread_condattr_init(&monotonic);
+    pthread_condattr_setclock(&monotonic, CLOCK_MONOTONIC);
+    pthread_cond_init(&member->changed, &monotonic);
+    pthread_condattr_destroy(&monotonic);
+    int errnum = thread_start(&member->thread, "member", member_thread, member);
+    if (errnum != 0) {
+        (void)err_system(err, errnum, "cannot start the cluster thread");
+        free_member(member);
+        return NULL;
+    }
+    pthread_mutex_lock(&member->mutex);
+    while (!member->start.done) pthread_cond_wait(&member->changed, &member->mutex);
+    int rc = member->start.rc;
+    *err = member->start.err;
+    pthread_mutex_unlock(&member->mutex);
+    if (rc == 0) return member;
+    member_close(member);
+    return NULL;
+}
+
+int member_address(const struct member *member, struct address *address, struct err *err) {
+    char host[ADDRESS_HOST_MAX + 1];
+    uint16_t port;
+    if (!address_split(str_of(member->state.address), host, &port) || !address_behind(host, port, address))
+        return err_set(err, ERR_INVALID, "%s is not a valid address", member->state.address);
+    return 0;
+}
+
+struct tls_context *member_context(struct member *member, struct address *address, struct err *err) {
+    struct tls_tokens tokens = {member_token_is_open, member};
+    if (member_address(member, address, err) != 0) return NULL;
+    return tls_context_mutual(member->own, member->authority, &tokens, err);
+}
+
+const char *member_cluster(const struct member *member) {
+    return tls_certificate_fingerprint(member->authority);
+}
+
+struct tls_context *member_visitor(const struct member *member, struct err *err) {
+    return tls_context_client(&(struct tls_authorities){.file = member->papers[0], .shown = member->own},
+                              err);
+}
+
+void member_serve(struct member *member, struct proposer *proposer, const struct member_served *served) {
+    pthread_mutex_lock(&member->mutex);
+    member->proposer = proposer;
+    member->served = *served;
+    pthread_cond_broadcast(&member->changed);
+    pthread_mutex_unlock(&member->mutex);
+}
+
+void member_leave_off(struct member *member) {
+    pthread_mutex_lock(&member->mutex);
+    member->left = true;
+    pthread_cond_broadcast(&member->changed);
+    while (member->proposer) pthread_cond_wait(&member->changed, &member->mutex);
+    pthread_mutex_unlock(&member->mutex);
+    atomic_store(&member->journal, NULL);
+}
+
+void member_close(struct member *member) {
+    if (!member) return;
+    pthread_mutex_lock(&member->mutex);
+    member->stopping = true;
+    pthread_cond_broadcast(&member->changed);
+    pthread_mutex_unlock(&member->mutex);
+    (void)pthread_join(member->thread, NULL);
+    free_member(member);
+}

@@ -1,0 +1,62 @@
+// Decides how a node recovers, from the status ("standing") that the other nodes report. This module does no
+// I/O. A generation is the cluster as it exists between two recoveries; its root is defined below.
+//
+// Without quorum:
+//  1. If another node has quorum in this generation and does not list this node, this node was removed and
+//     stops.
+//  2. If another node has quorum in another generation with the same or a later root, this node joins it
+//     after STANDING_PATIENCE_MS without quorum. Until then, the nodes of its own generation may still
+//     return.
+//  3. Otherwise the node stays. An operator may bootstrap the next generation on it, unless another node has
+//     quorum or has more changes of this generation. Nodes are compared by log revision, because room
+//     messages do not advance the database revision.
+//  4. With --survive, the node bootstraps the next generation automatically after that long without quorum,
+//     if rule 3 would allow it. Among nodes at the same revision, the one with the lowest address does so.
+// With quorum, in a generation that was bootstrapped by rule 4:
+//  5. The node yields to a generation that has quorum and takes precedence. Precedence goes to the later
+//     root, then the earlier generation, then the lower log ID. So an automatic generation never displaces
+//     one that an operator chose, or a quorum from which it was only partitioned.
+//
+// The root of a generation is the latest generation in its ancestry, itself included, that did not begin by
+// rule 4.
+#pragma once
+
+#include "cluster/members/member_roster.h"
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#define STANDING_PATIENCE_MS 10000u
+
+struct standing {
+    const char *address;
+    uint64_t generation, root, clock;
+    uint64_t revision; // applied log revision; 0 if unknown, as for a node of an older release
+    uint64_t synced;   // log revision that the requester had synced, as far as the responder knows
+    bool reached;      // the responder has quorum
+    bool member;       // the requester is in the responder's roster
+    bool survives;     // the responder would recover the cluster automatically (--survive)
+    bool there;        // the responder sees the requester as online
+    bool twin;         // the responder is the same node as the requester, in another process
+    bool anew;         // no status: the peer is in a new cluster bootstrapped from this cluster's database
+    char journal[STORE_JOURNAL_ID_SIZE];
+    // The name and address that the responder's cluster has on record for the requester, or empty. They
+    // reveal a duplicate of the requester that runs elsewhere (recover_rejoin.c).
+    char name[ROSTER_NAME], place[ROSTER_ADDRESS];
+};
+
+enum move { MOVE_STAY, MOVE_GO, MOVE_JOIN, MOVE_FOUND };
+struct outlook {
+    enum move move;
+    const struct standing *other;  // the node to join
+    const struct standing *better; // with MOVE_STAY: a node with quorum or more changes, or NULL
+};
+// Decides whether a node without quorum stops, joins other nodes, waits or recovers (rules 1 to 4).
+// `alone_ms` is the time without quorum. `survive_ms` is the delay of an automatic recovery, or 0 if only an
+// operator may recover.
+struct outlook standing_judge(const struct standing *own, const struct standing *others, size_t count,
+                              uint64_t alone_ms, uint64_t survive_ms);
+// Returns true if the automatically recovered cluster of `own` must be given up in favour of the cluster of
+// `other` (rule 5).
+bool standing_yields(const struct standing *own, const struct standing *other);

@@ -1,0 +1,356 @@
+// Merges a node's saved old ("abandoned") database into the cluster's. Rule numbers refer to merge.h.
+#include "cluster/merge/merge.h"
+
+#include "cluster/merge/merge_signin.h"
+#include "store/directory/directory.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+// --- deleted objects ---------------------------------------------------------------------------------------
+
+static struct uuid name_thing(const struct logged *logged) {
+    struct uuid thing = change_is_of_group(logged->kind) ? logged->group : logged->uuid;
+    if (!uuid_is_nil(&thing) && uuid_is_nil(&logged->member)) return thing;
+    const struct secret_key nobody = {0};
+    struct secret_digest digest;
+    if (uuid_is_nil(&thing))
+        secret_digest(&nobody, logged->name, &digest);
+    else // a group membership
+        secret_digest2(&nobody, (struct str){(const char *)thing.bytes, sizeof thing.bytes},
+                       (struct str){(const char *)logged->member.bytes, sizeof thing.bytes}, &digest);
+    memcpy(thing.bytes, digest.bytes, sizeof thing.bytes);
+    return thing;
+}
+
+struct ends_reading {
+    struct merge_ends *ends;
+    bool whole;
+};
+
+static struct uuid name_event(enum change_kind kind, struct uuid uuid) {
+    struct secret_digest digest;
+    secret_digest(&(struct secret_key){{(uint8_t)kind}},
+                  (struct str){(const char *)uuid.bytes, sizeof uuid.bytes}, &digest);
+    memcpy(uuid.bytes, digest.bytes, sizeof uuid.bytes);
+    return uuid;
+}
+
+static bool note_thing(struct ends_reading *reading, struct uuid thing) {
+    struct merge_ends *ends = reading->ends;
+    if ((ends->count & (ends->count - 1)) == 0) { // the array is full at 0 and at each power of two
+        struct uuid *more = realloc(ends->things, (ends->count ? 2 * ends->count : 1) * sizeof *more);
+        reading->whole = more != NULL;
+        if (!more) return false;
+        ends->things = more;
+    }
+    ends->things[ends->count++] = thing;
+    return true;
+}
+
+static bool note_end(const struct logged *logged, void *context) {
+    enum change_kind kind = logged->kind;
+    if (change_deletes(kind) || kind == CHANGE_MEMBER_REMOVE) return note_thing(context, name_thing(logged));
+    if (kind == CHANGE_CREDENTIAL_ADD && !note_thing(context, name_event(kind, logged->member))) return false;
+    bool notable = kind == CHANGE_CREDENTIAL_ADD || kind == CHANGE_APP_MODIFY ||
+                   (kind == CHANGE_MODIFY && logged->sets & CHANGE_SETS_SECRET);
+    return !notable || note_thing(context, name_event(kind, logged->uuid));
+}
+
+static int compare_things(const void *one, const void *other) {
+    return memcmp(one, other, sizeof(struct uuid));
+}
+
+int merge_ends_read(struct merge_ends *ends, struct store *store, uint64_t after, struct err *err) {
+    struct ends_reading reading = {.ends = ends, .whole = true};
+    *ends = (struct merge_ends){0};
+    int given = store_history(store, after, UINT32_MAX, note_end, &reading, err);
+    if (given < 0 || !reading.whole) {
+        merge_ends_free(ends);
+        return given < 0 ? -1 : err_set(err, ERR_MEMORY, "out of memory");
+    }
+    if (ends->count > 0) qsort(ends->things, ends->count, sizeof *ends->things, compare_things);
+    return 0;
+}
+
+bool merge_has_ended(const struct merge_ends *ends, const struct logged *logged) {
+    struct uuid thing = name_thing(logged);
+    return ends->count > 0 &&
+           bsearch(&thing, ends->things, ends->count, sizeof thing, compare_things) != NULL;
+}
+
+bool merge_has_event(const struct merge_ends *ends, enum change_kind kind, const struct uuid *uuid) {
+    return merge_has_ended(ends, &(struct logged){.uuid = name_event(kind, *uuid)});
+}
+
+void merge_ends_free(struct merge_ends *ends) {
+    free(ends->things);
+    *ends = (struct merge_ends){0};
+}
+
+// --- deciding what to do with one change ------------------------------------------------------------------
+
+// The state of one object in the abandoned database (`had`) and in the cluster's (`has`).
+struct stand {
+    bool had, has;
+    uint64_t made;    // revision of its creation in the abandoned database
+    uint64_t changed; // revision of its last change in the abandoned database
+    uint64_t version; // its version in the cluster's database
+    bool same;
+};
+
+// Decides by rules 1 to 3 whether a change is already present, can be merged or is a conflict. The merged
+// change names the object version that it replaces, so it cannot overwrite a concurrent change.
+static int judge(const struct merge *merge, const struct logged *logged, const struct stand *stand,
+                 struct change *change) {
+    bool deletes = change_deletes(logged->kind);
+    if (deletes == stand->had || (stand->had && stand->changed != logged->clock))
+        return MERGE_NOTHING; // a later change supersedes this one
+    if (deletes ? !stand->has : stand->has && stand->same) return MERGE_NOTHING; // rule 1: already identical
+    // Rule 3: it is a conflict if the cluster has changed the object since the two databases diverged.
+    if (stand->has && stand->version > merge->shared) return MERGE_CONFLICT;
+    if (!stand->has && !deletes && stand->made <= merge->shared)
+        return MERGE_CONFLICT;     // rule 3: deleted in the cluster
+    change->at_ms = logged->at_ms; // rule 2: take the object's state from the abandoned database
+    change->expects = stand->has;
+    change->expected = stand->version;
+    return MERGE_PROPOSE;
+}
+
+// --- accounts -----------------------------------------------------------------------------------------------
+
+struct person {
+    struct account account;
+    struct credential credential;
+};
+
+// Returns true if the password is the same. An imported hash may have been replaced by Herald's own hash of
+// it. Enabling TOTP also raises the credential version, which then says nothing about the password.
+static bool same_secret(const struct merge *merge, const struct person *had, const struct person *has) {
+    return strcmp(had->credential.hash, has->credential.hash) == 0 ||
+           (had->account.credential_version == has->account.credential_version &&
+            has->account.version <= merge->shared &&
+            !merge_has_event(&merge->ends, CHANGE_CREDENTIAL_ADD, &has->account.uuid));
+}
+
+static bool same_email(const struct account *had, const struct account *has) {
+    return strcmp(had->email, has->email) == 0 && had->verified == has->verified;
+}
+
+// Fills in the change that merges an account, but never enables the account or grants it admin rights (rule
+// 5). Returns false if it left something out for that reason.
+static bool fill_account(const struct merge *merge, const struct person *had, const struct person *has,
+                         bool there, struct change *change) {
+    const struct account *account = &had->account;
+    change->uuid = account->uuid;
+    (void)login_parse(str_of(account->login), &change->login, NULL);
+    (void)str_copy(str_of(account->name), change->name, sizeof change->name);
+    change->secret_key = had->credential.key;
+    (void)str_copy(str_of(had->credential.hash), change->secret_hash, sizeof change->secret_hash);
+    if (account->email[0]) (void)email_parse_stored(str_of(account->email), &change->email, NULL);
+    change->verified = account->verified;
+    change->disabled = account->disabled;
+    if (there) {
+        change->kind = CHANGE_MODIFY;
+        change->sets = (strcmp(account->login, has->account.login) != 0 ? CHANGE_SETS_LOGIN : 0u) |
+                       (strcmp(account->name, has->account.name) != 0 ? CHANGE_SETS_NAME : 0u) |
+                       (!same_secret(merge, had, has) ? CHANGE_SETS_SECRET : 0u) |
+                       (!same_email(account, &has->account) ? CHANGE_SETS_EMAIL : 0u) |
+                       (account->disabled && !has->account.disabled ? CHANGE_SETS_DISABLED : 0u) |
+                       (!account->admin && has->account.admin ? CHANGE_SETS_ADMIN : 0u);
+        return !(has->account.disabled && !account->disabled) && !(account->admin && !has->account.admin);
+    }
+    change->kind = CHANGE_CREATE;
+    change->expects = false;
+    change->moved = true;
+    change->created_ms = account->created_ms;
+    change->modified_ms = account->modified_ms;
+    (void)str_copy(str_of(account->created_from), change->created_from, sizeof change->created_from);
+    return !account->admin;
+}
+
+// Rule 4: returns the restrictions (disabling, revoking admin rights) that must be merged into an account
+// even though the cluster has also changed the account.
+static unsigned takes(const struct logged *logged, const struct account *had, const struct account *has) {
+    if (logged->kind != CHANGE_MODIFY) return 0;
+    return (logged->sets & CHANGE_SETS_DISABLED && had->disabled && !has->disabled ? CHANGE_SETS_DISABLED
+                                                                                   : 0u) |
+           (logged->sets & CHANGE_SETS_ADMIN && !had->admin && has->admin ? CHANGE_SETS_ADMIN : 0u);
+}
+
+// Gives a merged change the permissions that it needs, since it was authorized when it was first made.
+static void allow(struct change *change, bool of_admin) {
+    change->machine = of_admin || change_is_later(change);
+}
+
+static int propose_account(const struct merge *merge, const struct logged *logged, const struct person *had,
+                           const struct person *has, const struct stand *stand, struct change *change) {
+    int advice = judge(merge, logged, stand, change);
+    unsigned sets = stand->had && stand->has && stand->version > merge->shared
+                        ? takes(logged, &had->account, &has->account)
+                        : 0;
+    if (sets) {
+        *change = (struct change){
+            .kind = CHANGE_MODIFY, .uuid = logged->uuid, .at_ms = logged->at_ms, .sets = sets};
+        change->disabled = true;
+        advice = advice == MERGE_CONFLICT ? MERGE_PARTLY : MERGE_PROPOSE;
+    } else if (advice == MERGE_PROPOSE && stand->had) {
+        if (!fill_account(merge, had, has, stand->has, change)) advice = MERGE_PARTLY;
+        if (stand->has && change->sets == 0) return MERGE_CONFLICT;
+    } else if (advice == MERGE_PROPOSE) {
+        change->kind = CHANGE_DELETE;
+        change->uuid = logged->uuid;
+    }
+    allow(change, has->account.admin);
+    return advice;
+}
+
+static int advise_account(const struct merge *merge, const struct logged *logged, struct change *change,
+                          struct err *err) {
+    struct person had = {0}, has = {0};
+    int before = store_find_uuid(merge->had, &logged->uuid, &had.account, &had.credential, err);
+    int now = store_find_uuid(merge->has, &logged->uuid, &has.account, &has.credential, err);
+    int advice = -1;
+    if (before >= 0 && now >= 0) {
+        struct stand stand = {
+            .had = before,
+            .has = now,
+            .made = !now && merge_has_ended(&merge->ends, logged) ? 0 : had.account.created,
+            .changed = had.account.version,
+            .version = has.account.version,
+            .same = strcmp(had.account.login, has.account.login) == 0 &&
+                    strcmp(had.account.name, has.account.name) == 0 && same_secret(merge, &had, &has) &&
+                    same_email(&had.account, &has.account) && had.account.disabled == has.account.disabled &&
+                    had.account.admin == has.account.admin};
+        advice = propose_account(merge, logged, &had, &has, &stand, change);
+    }
+    secret_wipe(&had, sizeof had);
+    secret_wipe(&has, sizeof has);
+    return advice;
+}
+
+// --- groups -------------------------------------------------------------------------------------------------
+
+// Returns the ROOM_SETS_... bits of the options that differ.
+static unsigned differing_options(const struct room_options *had, const struct room_options *has) {
+    return (had->live_only != has->live_only ? ROOM_SETS_HISTORY : 0u) |
+           (had->past_all != has->past_all ? ROOM_SETS_PAST : 0u) |
+           (had->max_age_ms != has->max_age_ms ? ROOM_SETS_MAX_AGE : 0u);
+}
+
+static int advise_group(const struct merge *merge, const struct logged *logged, struct change *change,
+                        struct err *err) {
+    struct group had = {0}, has = {0};
+    int before = store_group(merge->had, &logged->group, &had, err);
+    int now = store_group(merge->has, &logged->group, &has, err);
+    if (before < 0 || now < 0) return -1;
+    bool speaks = memcmp(&had.speakers, &has.speakers, sizeof had.speakers) == 0;
+    bool named = strcmp(had.name, has.name) == 0;
+    unsigned options = before ? differing_options(&had.room, &has.room) : 0;
+    struct stand stand = {.had = before,
+                          .has = now,
+                          .made = !now && merge_has_ended(&merge->ends, logged) ? 0 : had.created,
+                          .changed = had.version,
+                          .version = has.version,
+                          .same = speaks && named && options == 0};
+    int advice = judge(merge, logged, &stand, change);
+    change->kind = !before ? CHANGE_GROUP_DELETE : now ? CHANGE_GROUP_MODIFY : CHANGE_GROUP_ADD;
+    change->uuid = logged->group;
+    change->sets = (speaks ? 0u : CHANGE_SETS_SPEAKERS) | (named ? 0u : CHANGE_SETS_NAME);
+    change->speakers = had.speakers;
+    change->room = (struct room_change){.sets = options, .options = had.room};
+    if (before) (void)group_name_parse(str_of(had.name), &change->login, NULL);
+    return advice;
+}
+
+// Decides how to merge a change to one user's membership in a group, regardless of later changes to the
+// group.
+static int advise_member(const struct merge *merge, const struct logged *logged, struct change *change,
+                         struct err *err) {
+    struct membership had = {0}, has = {0};
+    int before = store_membership(merge->had, &logged->group, &logged->member, &had, err);
+    int now = store_membership(merge->has, &logged->group, &logged->member, &has, err);
+    if (before < 0 || now < 0) return -1;
+    // Nobody leaves General. A removal there clears the account's flags.
+    bool adds = logged->kind == CHANGE_MEMBER_ADD || room_is_general(&logged->group);
+    if (adds != before || (!before && !now)) return MERGE_NOTHING;
+    // Rule 5: a merge never re-adds a removed group member, unmutes a user or appoints a moderator.
+    if (before && !now && merge_has_ended(&merge->ends, logged)) return MERGE_CONFLICT;
+    bool lifts = before && ((has.muted && !had.muted) || (had.moderator && !has.moderator));
+    bool demotes = before && has.moderator && !had.moderator;
+    if (before && now && !demotes && (has.muted || !had.muted)) return lifts ? MERGE_CONFLICT : MERGE_NOTHING;
+    change->kind = adds ? CHANGE_MEMBER_ADD : CHANGE_MEMBER_REMOVE;
+    change->at_ms = logged->at_ms;
+    change->uuid = logged->group;
+    change->member = logged->member;
+    change->muted = before && (had.muted || has.muted);
+    change->room.sets = demotes ? ROOM_SETS_MODERATOR : 0;
+    return lifts ? MERGE_PARTLY : MERGE_PROPOSE;
+}
+
+// --- settings -----------------------------------------------------------------------------------------------
+
+static int advise_setting(const struct merge *merge, const struct logged *logged, struct change *change,
+                          struct buf *value, struct err *err) {
+    struct setting had = {0}, has = {0};
+    struct buf theirs = {0};
+    if (!str_copy(logged->name, change->setting, sizeof change->setting)) return MERGE_NOTHING;
+    int before = store_setting(merge->had, change->setting, &had, value, err);
+    int now = store_setting(merge->has, change->setting, &has, &theirs, err);
+    // A setting does not record when it was created, so look for a deletion instead.
+    bool deleted = now == 0 && merge_has_ended(&merge->ends, logged);
+    int advice = -1;
+    if (before >= 0 && now >= 0) {
+        struct stand stand = {.had = before,
+                              .has = now,
+                              .made = deleted ? 0 : UINT64_MAX,
+                              .changed = had.version,
+                              .version = has.version,
+                              .same = str_equal(buf_str(value), buf_str(&theirs))};
+        advice = judge(merge, logged, &stand, change);
+    }
+    change->kind = before == 1 ? CHANGE_SETTING_PUT : CHANGE_SETTING_DELETE;
+    change->expects = true; // expecting version 0 means that the setting must not exist
+    change->value = buf_str(value);
+    buf_free(&theirs);
+    return advice;
+}
+
+// --- admin tokens -------------------------------------------------------------------------------------------
+
+// Decides how to merge a change to an admin token. A token revoked in either database stays revoked.
+static int advise_token(const struct merge *merge, const struct logged *logged, struct change *change,
+                        struct err *err) {
+    struct admin_token token = {0};
+    int before = store_token(merge->had, &logged->uuid, &token, &change->token, err);
+    int now = store_knows_token(merge->has, &logged->uuid, err);
+    change->uuid = logged->uuid;
+    if (before < 0 || now < 0 || merge_token_scope(merge, change, err) != 0) return -1;
+    change->at_ms = logged->at_ms;
+    change->kind = logged->kind;
+    (void)str_copy(str_of(token.label), change->label, sizeof change->label);
+    if ((logged->kind == CHANGE_TOKEN_ADD) != before || before == now) return MERGE_NOTHING;
+    return merge_has_ended(&merge->ends, logged) ? MERGE_NOTHING : MERGE_PROPOSE;
+}
+
+int merge_advise(const struct merge *merge, const struct logged *logged, struct change *change,
+                 struct buf *value, struct err *err) {
+    memset(change, 0, sizeof *change);
+    switch (logged->kind) {
+    case CHANGE_SETTING_PUT:
+    case CHANGE_SETTING_DELETE: return advise_setting(merge, logged, change, value, err);
+    case CHANGE_TOKEN_ADD:
+    case CHANGE_TOKEN_REVOKE: return advise_token(merge, logged, change, err);
+    case CHANGE_CREATE:
+    case CHANGE_MODIFY:
+    case CHANGE_DELETE:
+        return merge_adjust_account(merge, logged, advise_account(merge, logged, change, err), change, value,
+                                    err);
+    case CHANGE_GROUP_ADD:
+    case CHANGE_GROUP_MODIFY:
+    case CHANGE_GROUP_DELETE: return advise_group(merge, logged, change, err);
+    case CHANGE_MEMBER_ADD:
+    case CHANGE_MEMBER_REMOVE: return advise_member(merge, logged, change, err);
+    default: return merge_advise_signin(merge, logged, change, value, err);
+    }
+}

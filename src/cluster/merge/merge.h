@@ -1,0 +1,84 @@
+// Merges the changes of an abandoned database (the one that a node had before it rejoined, conflicts.h) into
+// the cluster's database. For each object that was changed on the abandoned side, its last change determines
+// what to do.
+//
+// Rules:
+//  1. An object that is identical in the cluster's database needs no change.
+//  2. An object that the cluster has not changed since the split takes its state from the abandoned side.
+//  3. An object that the cluster has changed or deleted since the split is left alone. Only rule 4 overwrites
+//     it.
+//  4. A restriction applies if either side made it: disabling an account, revoking admin rights, removing a
+//     user from a group, muting a user, or dismissing a moderator.
+//  5. Lifting a restriction is left to an operator. A merge never enables an account, grants admin rights,
+//     re-adds a removed group member, unmutes a user or appoints a moderator. The rest of the same change is
+//     applied.
+//
+// merge_signin.h has the rules for applications, credentials and keys.
+//
+// Sessions are not in the change log, so the cluster's sessions stay as they are. An email address is merged
+// together with its verified flag.
+//
+// Room messages are merged last (merge_messages.h).
+//
+// A change that rule 3 rejects, or that no longer applies (such as a login that is now taken), is a conflict
+// (conflicts.h).
+#pragma once
+
+#include "cluster/log/propose.h"
+#include "store/journal.h"
+
+// The objects that were deleted or revoked after a given revision.
+struct merge_ends {
+    struct uuid *things; // sorted; a setting is identified by the digest of its key
+    size_t count;
+};
+// Reads all deletions after revision `after`. Returns -1 on failure, without a partial result.
+int merge_ends_read(struct merge_ends *ends, struct store *store, uint64_t after, struct err *err);
+// Returns true if the object of the change `logged` was deleted.
+bool merge_has_ended(const struct merge_ends *ends, const struct logged *logged);
+// Returns true if the log has one of these events, which are read together with the deletions:
+//   MODIFY of the password of the account `uuid`; APP_MODIFY of the application `uuid`;
+//   CREDENTIAL_ADD of the credential `uuid`, or of any credential to the account `uuid`.
+bool merge_has_event(const struct merge_ends *ends, enum change_kind kind, const struct uuid *uuid);
+void merge_ends_free(struct merge_ends *ends);
+
+struct merge {
+    struct store *had, *has; // readers of the abandoned database and of the cluster's
+    uint64_t shared;         // last revision that the two databases have in common
+    struct merge_ends ends;  // deletions in the cluster's database after `shared`
+};
+
+enum merge_advice { MERGE_NOTHING, MERGE_PROPOSE, MERGE_CONFLICT, MERGE_PARTLY };
+// Decides what to do with one change of the abandoned (old) database. Returns a merge_advice, or -1 if a
+// database cannot be read. With MERGE_PROPOSE, `change` is the change to submit, including its preconditions,
+// and `value` holds a setting's value. MERGE_PARTLY is the same, but the rest of the original change is a
+// conflict.
+int merge_advise(const struct merge *merge, const struct logged *logged, struct change *change,
+                 struct buf *value, struct err *err);
+
+// --- incremental merging -----------------------------------------------------------------------------------
+
+// A merger chooses the next changes to propose from the results of the previous ones. It does not depend on
+// threads, time or the replicated log.
+//
+//   abandoned change log ──page──► advice ──► proposals ──results──► next page ──► ... ──► done
+//                                                 │
+//                                                 └── rejected changes are retried, since others may unblock them
+struct merger;
+// Starts merging a saved old database into the cluster's database, which is in `data`. `home` is
+// DATA/cluster. Returns 1 if there is something to merge, 0 if not, and -1 on error.
+int merger_open(struct merger **merger, const char *home, const char *data, struct err *err);
+void merger_close(struct merger *merger); // no proposal may be outstanding; accepts NULL
+
+// Sets *wanted to a list of proposals to submit now; pass each result to merger_take. Returns 1 if the merge
+// continues, 0 if it is finished and recorded as such, and -1 if it failed and may be restarted.
+int merger_step(struct merger *merger, struct proposal **wanted, struct err *err);
+void merger_take(struct merger *merger, struct proposal *answered);
+bool merger_waits(const struct merger *merger); // true while proposals are outstanding
+
+struct merger_sum {
+    const char *before; // path of the abandoned database
+    uint64_t done, left;
+    uint64_t messages, messages_left; // room messages that were merged, and those whose room no longer exists
+};
+struct merger_sum merger_sum(const struct merger *merger); // call when the merge is finished

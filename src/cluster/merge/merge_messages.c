@@ -1,0 +1,307 @@
+// Merges the room messages of an abandoned database. Rule numbers refer to merge_messages.h.
+#include "cluster/merge/merge_messages.h"
+
+#include "base/clock.h"
+#include "store/directory/directory.h"
+#include "store/messages/messages.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include <uthash.h>
+
+#define STEP_ROWS       2000u
+#define MEMBERS_PAGE    1000u
+#define FIRST_WINDOW_US 1000u // IDs are times in microseconds
+#define COUNT_STEPS     100u
+
+// A member of a group in the cluster's database who joined it after the shared revision.
+struct newcomer {
+    uint64_t joined;       // database revision in the cluster
+    uint64_t joined_there; // the same in the abandoned database; UINT64_MAX for a non-member
+};
+
+struct merged_group {
+    struct uuid uuid;
+    uint64_t max_age_ms;  // 0 if the default applies
+    uint64_t clock;       // the cluster's database revision before the members were read
+    struct buf newcomers; // an array of struct newcomer
+    UT_hash_handle hh;
+};
+
+struct message_merge {
+    struct store *had, *has;
+    uint64_t shared;
+    int64_t now_us;
+    enum { MERGE_STARTING, MERGE_SEARCHING, MERGE_ERASING, MERGE_IMPORTING } phase;
+    uint64_t default_age_ms;
+    // The search examines windows of IDs, each twice as long as the previous one and just below it.
+    uint64_t window_start, window_end;
+    uint64_t common; // ID of the newest message that both databases have; 0 if none was found
+    struct message_query query;
+    size_t erased; // number of bulk deletions that have been emitted
+    struct merged_group *groups;
+};
+
+struct merge_step { // the context of the callbacks during one step
+    struct message_merge *merge;
+    merge_emit *emit;
+    void *context;
+    struct err *err;
+    int rc;
+    size_t seen;
+    bool full; // `emit` has ended the step
+};
+
+// --- finding where the databases diverge -------------------------------------------------------------------
+
+struct twin_check {
+    const struct stored_message *wanted;
+    bool same;
+};
+
+// An imported row does not count, because it may stem from an earlier attempt at this merge.
+static bool compare_twin(const struct stored_message *found, void *context) {
+    struct twin_check *check = context;
+    check->same = !found->imported && found->at_ms == check->wanted->at_ms &&
+                  memcmp(&found->author, &check->wanted->author, sizeof found->author) == 0;
+    return true;
+}
+
+static bool note_if_common(const struct stored_message *message, void *context) {
+    struct merge_step *step = context;
+    struct message_merge *merge = step->merge;
+    struct twin_check check = {.wanted = message};
+    if (message->id > merge->window_end) return false;
+    if (store_message(merge->has, message->origin, message->number, compare_twin, &check, step->err) < 0)
+        step->rc = -1;
+    if (check.same) merge->common = message->id;
+    return step->rc == 0;
+}
+
+static void open_window(struct message_merge *merge, uint64_t end, uint64_t length) {
+    merge->window_end = end;
+    merge->window_start = end > length ? end - length : 0;
+    merge->query = (struct message_query){
+        .position = merge->window_start, .kinds = MESSAGE_POSTED | MESSAGE_TOMBSTONE, .scan_max = STEP_ROWS};
+}
+
+static int start(struct message_merge *merge, struct err *err) {
+    struct history_state state;
+    struct room_settings settings;
+    if (store_history_state(merge->had, &state, err) != 0 ||
+        store_room_settings(merge->has, &settings, err) != 0)
+        return -1;
+    merge->default_age_ms = settings.age_ms;
+    open_window(merge, state.last_id, FIRST_WINDOW_US);
+    merge->phase = MERGE_SEARCHING;
+    return state.last_id > 0;
+}
+
+// The rows of one log are the same everywhere, so everything up to the newest common message is shared.
+static int search(struct merge_step *step) {
+    struct message_merge *merge = step->merge;
+    while (merge->phase == MERGE_SEARCHING) {
+        if (store_messages_all(merge->had, &merge->query, note_if_common, step, step->err) < 0 ||
+            step->rc != 0)
+            return -1;
+        if (!merge->query.finished && merge->query.position < merge->window_end) return 1;
+        if (merge->common == 0 && merge->window_start > 0)
+            open_window(merge, merge->window_start, 2 * (merge->window_end - merge->window_start));
+        else
+            merge->phase = MERGE_ERASING;
+    }
+    return 1;
+}
+
+// --- who may read a merged message -------------------------------------------------------------------------
+
+static uint64_t joined_at(const struct account *account, const struct membership *membership) {
+    return membership->joined > account->enabled ? membership->joined : account->enabled;
+}
+
+struct member_scan {
+    struct merge_step *step;
+    struct merged_group *group;
+    uint64_t after;
+};
+
+static bool note_member(const struct account *account, const struct membership *membership, void *context) {
+    struct member_scan *scan = context;
+    struct merge_step *step = scan->step;
+    struct store *had = step->merge->had;
+    struct newcomer newcomer = {.joined = joined_at(account, membership), .joined_there = UINT64_MAX};
+    struct membership membership_there;
+    struct account account_there;
+    scan->after = membership->joined;
+    if (newcomer.joined <= step->merge->shared) return true;
+    int found = store_membership(had, &scan->group->uuid, &account->uuid, &membership_there, step->err);
+    if (found == 1) found = store_find_uuid(had, &account->uuid, &account_there, NULL, step->err);
+    if (found == 1 && !account_there.disabled)
+        newcomer.joined_there = joined_at(&account_there, &membership_there);
+    if (found < 0)
+        step->rc = -1;
+    else if (buf_append(&scan->group->newcomers, &newcomer, sizeof newcomer) != 0)
+        step->rc = err_set(step->err, ERR_MEMORY, "out of memory");
+    return step->rc == 0;
+}
+
+static int read_group(struct merge_step *step, struct merged_group *merged) {
+    struct store *has = step->merge->has;
+    struct member_scan scan = {.step = step, .group = merged};
+    struct group group;
+    if (store_clock(has, &merged->clock, step->err) != 0) return -1;
+    int more = store_group(has, &merged->uuid, &group, step->err);
+    if (more == 1) merged->max_age_ms = group.room.max_age_ms;
+    while (more > 0 && step->rc == 0)
+        more = store_members(has, &merged->uuid, scan.after, MEMBERS_PAGE, note_member, &scan, step->err);
+    return more < 0 ? -1 : step->rc;
+}
+
+// Returns NULL on error.
+static const struct merged_group *find_group(struct merge_step *step, const struct uuid *uuid) {
+    struct merged_group *group;
+    HASH_FIND(hh, step->merge->groups, uuid, sizeof *uuid, group);
+    if (group) return group;
+    group = calloc(1, sizeof *group);
+    if (!group) {
+        (void)err_set(step->err, ERR_MEMORY, "out of memory");
+        return NULL;
+    }
+    group->uuid = *uuid;
+    HASH_ADD(hh, step->merge->groups, uuid, sizeof group->uuid, group);
+    return read_group(step, group) == 0 ? group : NULL;
+}
+
+// Rule 3: returns the highest revision of the cluster's database that precedes the joining of every member who
+// could not read a message of revision `clock` in the abandoned database.
+static uint64_t translate_clock(const struct message_merge *merge, const struct merged_group *group,
+                                uint64_t clock) {
+    if (clock <= merge->shared) return clock;
+    if (!group) return merge->shared; // All members of General and of a direct room can read its past.
+    uint64_t highest = group->clock;
+    for (size_t at = 0; at < group->newcomers.len; at += sizeof(struct newcomer)) {
+        struct newcomer newcomer;
+        memcpy(&newcomer, group->newcomers.data + at, sizeof newcomer);
+        if (newcomer.joined_there > clock && newcomer.joined <= highest) highest = newcomer.joined - 1;
+    }
+    return highest;
+}
+
+// --- emitting changes --------------------------------------------------------------------------------------
+
+static bool emit_bulk_deletion(const struct message_change *erase, void *context) {
+    struct merge_step *step = context;
+    struct change change;
+    if (step->seen++ < step->merge->erased) return true;
+    step->merge->erased++;
+    message_change_init(&change, CHANGE_ERASE, step->merge->now_us);
+    change.machine = true; // An admin allowed it on the other side.
+    change.message.scope = erase->scope;
+    change.message.room = erase->room;
+    change.message.author = erase->author;
+    change.message.id = erase->id;
+    step->full = !step->emit(&change, step->context);
+    return !step->full;
+}
+
+static int erase(struct merge_step *step) {
+    struct message_merge *merge = step->merge;
+    if (store_bulk_deletions(merge->had, merge->common, emit_bulk_deletion, step, step->err) < 0) return -1;
+    if (step->full) return 1;
+    merge->phase = MERGE_IMPORTING;
+    merge->query = (struct message_query){.position = merge->common,
+                                          .kinds = MESSAGES_LIVE | MESSAGE_TOMBSTONE | MESSAGE_IMPORTED,
+                                          .scan_max = STEP_ROWS};
+    return 1;
+}
+
+static bool ignore_row(const struct stored_message *message, void *context) {
+    (void)message, (void)context;
+    return true;
+}
+
+// Returns 1 if the row must be imported, 0 if not, and -1 on error.
+static int is_wanted(struct merge_step *step, const struct stored_message *row,
+                     const struct merged_group *group) {
+    const struct message_merge *merge = step->merge;
+    uint64_t max_age_ms = group && group->max_age_ms > 0 ? group->max_age_ms : merge->default_age_ms;
+    bool is_notice = row->message != row->id;
+    if (is_notice && row->message > merge->common) return 0; // The message's own row has its final state.
+    if (row->kind ==
+        MESSAGE_EDIT_NOTICE) // An edit must not bring back a message that the cluster has removed.
+        return store_message(merge->has, row->origin, row->number, ignore_row, NULL, step->err);
+    if (row->kind != MESSAGE_POSTED || max_age_ms == 0) return 1;
+    return merge->now_us / 1000 - row->at_ms < (int64_t)max_age_ms; // rule 4
+}
+
+static bool emit_row(const struct stored_message *row, void *context) {
+    struct merge_step *step = context;
+    struct change change;
+    bool in_group = !uuid_is_nil(&row->group) && !room_is_general(&row->group);
+    const struct merged_group *group = in_group ? find_group(step, &row->group) : NULL;
+    int wanted = in_group && !group ? -1 : is_wanted(step, row, group);
+    if (wanted < 0) step->rc = -1;
+    if (wanted <= 0) return wanted == 0;
+    message_change_init(&change, CHANGE_IMPORT, step->merge->now_us);
+    if (!message_change_set_name(&change, row->origin, row->number)) return true;
+    change.message.room = stored_message_room(row, &row->author);
+    change.message.author = row->author;
+    change.message.key = row->key;
+    change.message.sent_us = (uint64_t)row->at_ms * 1000;
+    change.message.clock = translate_clock(step->merge, group, row->clock);
+    change.message.edited_ms = row->kind == MESSAGE_EDIT_NOTICE ? row->at_ms : row->edited_ms;
+    if (row->kind == MESSAGE_POSTED || row->kind == MESSAGE_EDIT_NOTICE) change.value = row->body;
+    return step->emit(&change, step->context);
+}
+
+int message_merge_step(struct message_merge *merge, merge_emit *emit, void *context, struct err *err) {
+    struct merge_step step = {.merge = merge, .emit = emit, .context = context, .err = err};
+    switch (merge->phase) {
+    case MERGE_STARTING: return start(merge, err);
+    case MERGE_SEARCHING: return search(&step);
+    case MERGE_ERASING: return erase(&step);
+    case MERGE_IMPORTING: break;
+    }
+    if (store_messages_all(merge->had, &merge->query, emit_row, &step, err) < 0 || step.rc != 0) return -1;
+    return !merge->query.finished;
+}
+
+// --- opening and closing -----------------------------------------------------------------------------------
+
+struct message_merge *message_merge_open(struct store *had, struct store *has, uint64_t shared,
+                                         int64_t now_us) {
+    struct message_merge *merge = malloc(sizeof *merge);
+    if (merge) *merge = (struct message_merge){.had = had, .has = has, .shared = shared, .now_us = now_us};
+    return merge;
+}
+
+void message_merge_close(struct message_merge *merge) {
+    if (!merge) return;
+    struct merged_group *group = merge->groups, *next;
+    HASH_CLEAR(hh, merge->groups);
+    for (; group; group = next) {
+        next = group->hh.next;
+        buf_free(&group->newcomers);
+        free(group);
+    }
+    free(merge);
+}
+
+static bool count_message(const struct change *change, void *count) {
+    *(uint64_t *)count += change->kind == CHANGE_IMPORT && change->value.len > 0;
+    return true;
+}
+
+int message_merge_count(const char *abandoned, const char *data, uint64_t *count, struct err *err) {
+    struct store *had = store_open_reader(abandoned, err), *has = had ? store_open_reader(data, err) : NULL;
+    struct message_merge *merge = has ? message_merge_open(had, has, UINT64_MAX, clock_wall_us()) : NULL;
+    int more = merge ? 1 : -1;
+    if (has && !merge) (void)err_set(err, ERR_MEMORY, "out of memory");
+    *count = 0;
+    for (unsigned i = 0; i < COUNT_STEPS && more > 0; i++)
+        more = message_merge_step(merge, count_message, count, err);
+    message_merge_close(merge);
+    store_close(has);
+    store_close(had);
+    return more < 0 ? -1 : 0;
+}

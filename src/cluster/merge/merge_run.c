@@ -1,0 +1,241 @@
+// Carries out a merge page by page: first the changes of the change log, then the room messages. See merge.h.
+#include "cluster/merge/merge.h"
+
+#include "base/clock.h"
+#include "cluster/merge/conflicts.h"
+#include "cluster/merge/merge_messages.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include <utlist.h>
+
+#define PAGE       256u
+#define PAGE_BYTES (1u << 20) // a page of room messages ends with the one that exceeds this size
+
+struct attempt { // a proposal in progress
+    struct proposal proposal;
+    struct buf value;
+    uint64_t clock; // revision of the original change
+    bool partly;    // only part of the change is merged; the rest is a conflict
+};
+
+struct merger {
+    struct merging merging;
+    struct merge rolls;
+    struct attempt *attempts; // array of PAGE entries
+    size_t asked, open;
+    struct proposal *wanted;
+    uint64_t done, round; // changes merged in total, and in this pass over the changes
+    uint64_t *again;      // revisions to retry in this pass; NULL in the first pass, which reads all
+    size_t again_count, again_at;
+    bool unsure;                    // a write had an unknown outcome, so another pass is needed
+    struct message_merge *messages; // NULL until the change log has been merged
+    uint64_t messages_done, messages_refused;
+    size_t page_bytes;
+    struct err message_failure; // why a change for a message failed; ERR_NONE if none did
+};
+
+static void take_message(struct merger *merger, const struct proposal *answered) {
+    enum outcome outcome = answered->answer.outcome;
+    if (outcome == OUTCOME_FAILED || outcome == OUTCOME_UNKNOWN)
+        merger->message_failure = answered->err;
+    else if (answered->change.value.len > 0 && outcome == OUTCOME_DONE)
+        merger->messages_done++;
+    else if (answered->change.value.len > 0 && outcome != OUTCOME_REPEATED)
+        merger->messages_refused++;
+}
+
+void merger_take(struct merger *merger, struct proposal *answered) {
+    struct attempt *attempt = (struct attempt *)answered;
+    enum outcome outcome = answered->answer.outcome;
+    bool done = outcome == OUTCOME_DONE || outcome == OUTCOME_REPEATED;
+    merger->open--;
+    if (merger->messages) {
+        take_message(merger, answered);
+        return;
+    }
+    merger->unsure |= outcome == OUTCOME_FAILED || outcome == OUTCOME_UNKNOWN;
+    if (done) {
+        merger->done++;
+        merger->round++;
+    }
+    if ((!done || attempt->partly) && merging_leave(&merger->merging, attempt->clock) != 0)
+        merger->unsure = true;
+}
+
+bool merger_waits(const struct merger *merger) {
+    return merger->open > 0;
+}
+
+static void want(struct merger *merger, struct attempt *attempt) {
+    merger->asked++;
+    merger->open++;
+    LL_APPEND(merger->wanted, &attempt->proposal);
+}
+
+static void clear(struct merger *merger) {
+    for (size_t i = 0; i < merger->asked; i++) {
+        buf_wipe(&merger->attempts[i].value);
+        secret_wipe(&merger->attempts[i], sizeof merger->attempts[i]);
+    }
+    merger->asked = 0;
+}
+
+static bool look(const struct logged *logged, void *context) {
+    struct merger *merger = context;
+    struct attempt *attempt = &merger->attempts[merger->asked];
+    struct err err = {0};
+    memset(attempt, 0, sizeof *attempt);
+    attempt->clock = logged->clock;
+    int advice = merge_advise(&merger->rolls, logged, &attempt->proposal.change, &attempt->value, &err);
+    if (logged->clock > merger->merging.at) merger->merging.at = logged->clock;
+    attempt->partly = advice == MERGE_PARTLY;
+    if (advice == MERGE_PROPOSE || advice == MERGE_PARTLY) {
+        want(merger, attempt);
+        return merger->asked < PAGE;
+    }
+    buf_wipe(&attempt->value);
+    if (advice != MERGE_NOTHING && merging_leave(&merger->merging, logged->clock) != 0) merger->unsure = true;
+    merger->unsure |= advice < 0;
+    return true;
+}
+
+// Processes one page of changes. Returns 1 if there may be more, 0 at the end, and -1 if a database cannot be
+// read.
+static int take_page(struct merger *merger, struct err *err) {
+    if (!merger->again) {
+        int given = store_history(merger->rolls.had, merger->merging.at, PAGE, look, merger, err);
+        return given < 0 ? -1 : given > 0;
+    }
+    while (merger->again_at < merger->again_count && merger->asked < PAGE)
+        if (store_history(merger->rolls.had, merger->again[merger->again_at++] - 1, 1, look, merger, err) < 0)
+            return -1;
+    return merger->again_at < merger->again_count;
+}
+
+// Starts another pass over the changes that the cluster rejected: a username may be free by now, or a failed
+// write may succeed. Returns false if there is nothing to retry or nothing has changed.
+static bool begin_again(struct merger *merger) {
+    if (merger->merging.left_count == 0 || (merger->round == 0 && !merger->unsure)) return false;
+    free(merger->again);
+    merger->again = merger->merging.left;
+    merger->again_count = merger->merging.left_count;
+    merger->again_at = 0;
+    merger->merging.left = NULL;
+    merger->merging.left_count = 0;
+    merger->round = 0;
+    merger->unsure = false;
+    return true;
+}
+
+static bool want_message(const struct change *change, void *context) {
+    struct merger *merger = context;
+    struct attempt *attempt = &merger->attempts[merger->asked];
+    if (buf_append_str(&attempt->value, change->value) != 0) {
+        (void)err_set(&merger->message_failure, ERR_MEMORY, "out of memory");
+        return false;
+    }
+    attempt->proposal.change = *change;
+    attempt->proposal.change.value = buf_str(&attempt->value);
+    want(merger, attempt);
+    merger->page_bytes += change->value.len;
+    return merger->asked < PAGE && merger->page_bytes < PAGE_BYTES;
+}
+
+// Processes the next page of room messages. A failure ends this attempt once no proposal is outstanding.
+static int merge_messages(struct merger *merger, struct err *err) {
+    int more = -1;
+    clear(merger);
+    merger->page_bytes = 0;
+    if (merger->message_failure.code == ERR_NONE)
+        more = message_merge_step(merger->messages, want_message, merger, &merger->message_failure);
+    if (merger->open > 0) return 1;
+    if (merger->message_failure.code == ERR_NONE)
+        return more > 0 ? 1 : merging_keep(&merger->merging, true, err);
+    *err = merger->message_failure;
+    return -1;
+}
+
+static int begin_messages(struct merger *merger, struct err *err) {
+    if (merging_keep(&merger->merging, false, err) != 0) return -1;
+    const struct merge *rolls = &merger->rolls;
+    merger->messages = message_merge_open(rolls->had, rolls->has, rolls->shared, clock_wall_us());
+    return merger->messages ? merge_messages(merger, err) : err_set(err, ERR_MEMORY, "out of memory");
+}
+
+// Saves the merge's progress and processes the next page of changes. Retry passes save only at their end,
+// because the saved list is the only durable record of the changes that are still to be retried.
+static int go_on(struct merger *merger, struct err *err) {
+    clear(merger);
+    if (!merger->again && merging_keep(&merger->merging, false, err) != 0) return -1;
+    int more = take_page(merger, err);
+    if (more < 0 && merger->open > 0) merger->unsure = true; // wait for the open proposals first
+    if (more < 0 && merger->open == 0) return -1;
+    if (more != 0 || merger->open > 0 || begin_again(merger)) return 1;
+    return begin_messages(merger, err);
+}
+
+int merger_step(struct merger *merger, struct proposal **wanted, struct err *err) {
+    int rc = merger->open > 0 ? 1 : merger->messages ? merge_messages(merger, err) : go_on(merger, err);
+    *wanted = merger->wanted;
+    merger->wanted = NULL;
+    return rc;
+}
+
+struct merger_sum merger_sum(const struct merger *merger) {
+    return (struct merger_sum){.before = merger->merging.path,
+                               .done = merger->done,
+                               .left = merger->merging.left_count,
+                               .messages = merger->messages_done,
+                               .messages_left = merger->messages_refused};
+}
+
+// --- opening and closing -----------------------------------------------------------------------------------
+
+void merger_close(struct merger *merger) {
+    if (!merger) return;
+    if (merger->attempts) clear(merger);
+    free(merger->attempts);
+    free(merger->again);
+    message_merge_close(merger->messages);
+    store_close(merger->rolls.had);
+    store_close(merger->rolls.has);
+    merge_ends_free(&merger->rolls.ends);
+    merging_free(&merger->merging);
+    free(merger);
+}
+
+// Opens the abandoned database without keeping it locked, because its conflicts may be listed during the
+// merge.
+static struct store *open_abandoned(const char *path, struct err *err) {
+    struct store *writer = store_open_writer(path, err); // migrates an older schema
+    if (!writer) return NULL;
+    struct store *reader = store_open_reader(path, err);
+    store_close(writer);
+    return reader;
+}
+
+static int prepare(struct merger *merger, const char *data, struct err *err) {
+    merger->attempts = calloc(PAGE, sizeof *merger->attempts);
+    if (!merger->attempts) return err_set(err, ERR_MEMORY, "out of memory");
+    merger->rolls.had = open_abandoned(merger->merging.path, err);
+    if (merger->rolls.had) merger->rolls.has = store_open_reader(data, err);
+    merger->rolls.shared = merger->merging.shared;
+    return merger->rolls.has &&
+                   merge_ends_read(&merger->rolls.ends, merger->rolls.has, merger->rolls.shared, err) == 0
+               ? 1
+               : -1;
+}
+
+int merger_open(struct merger **merger, const char *home, const char *data, struct err *err) {
+    struct merger *made = calloc(1, sizeof *made);
+    int found = made ? merging_find(home, &made->merging) : -1;
+    if (found < 0) (void)err_set(err, ERR_MEMORY, "out of memory");
+    if (found > 0) found = prepare(made, data, err);
+    if (found <= 0) {
+        merger_close(made);
+        made = NULL;
+    }
+    *merger = made;
+    return found;
+}

@@ -1,0 +1,20 @@
+// Merges applications, credentials and key withdrawals. The rules of merge.h apply, and in addition:
+//
+//  1. Deleting an application or a credential, using a recovery code, replacing a client secret and withdrawing
+//     a key are restrictions, and apply if either side made them. If both sides replaced a secret, the cluster's
+//     secret stays.
+//  2. New keys and grants are not merged, and neither is the release of a reserved login.
+//  3. A credential is not merged if the other side gave its account a new password.
+#pragma once
+
+#include "cluster/merge/merge.h"
+
+// Like merge_advise, for the kinds of wire/signin_change.h.
+int merge_advise_signin(const struct merge *merge, const struct logged *logged, struct change *change,
+                        struct buf *value, struct err *err);
+// Adjusts the advice for a change of an account, so that a new password removes the same credentials as it did
+// in the abandoned database. Returns the new advice, or -1.
+int merge_adjust_account(const struct merge *merge, const struct logged *logged, int advice,
+                         struct change *change, struct buf *value, struct err *err);
+// Adds the scope of an admin token to the change that merges the token. Returns -1 on error.
+int merge_token_scope(const struct merge *merge, struct change *change, struct err *err);
