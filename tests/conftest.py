@@ -12,7 +12,7 @@ import resource
 
 import pytest
 
-pytest.register_assert_rewrite("herald_harness.connection", "herald_harness.peer", "herald_harness.values")
+pytest.register_assert_rewrite("herald_harness")
 
 from herald_harness import Parent, Peer, Server, built  # noqa: E402
 from herald_harness.clock import set_patience  # noqa: E402

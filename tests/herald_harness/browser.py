@@ -19,8 +19,9 @@ import subprocess
 import tempfile
 
 import pytest
-from herald_harness.clock import Deadline, patience
-from herald_harness.server import ROOT, reserve_port
+
+from .clock import Deadline, patience
+from .server import ROOT, reserve_port
 
 ELEMENT = "element-6066-11e4-a52e-4f735466cecf"  # the standard's name of the member that has an element's id
 KEYS = {"Enter": "\ue007", "Tab": "\ue004", "Escape": "\ue00c", "Shift": "\ue008", "End": "\ue010", "Home": "\ue011",

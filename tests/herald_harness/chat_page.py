@@ -4,8 +4,10 @@ import base64
 import json
 import re
 
-from herald_harness import Http, control, eventually, reserve_port
-from herald_harness.rooms import School
+from .clock import eventually
+from .http import Http, control
+from .rooms import School
+from .server import reserve_port
 
 GENERAL = "ffffffff-ffff-ffff-ffff-ffffffffffff"
 FIELD = ".composer textarea"

@@ -246,3 +246,10 @@ class Writer(threading.Thread):
         self.join(90)
         assert not self.is_alive() and self.wrong is None, self.wrong
         return self.made
+
+
+def await_tree(cluster):
+    """Of n members, n - 1 links, each with two ends."""
+    living = cluster.living()
+    eventually(lambda: sum(server.links() for server in living) == 2 * (len(living) - 1),
+               lambda: "one tree\n" + "\n\n".join(server.log_text()[-2000:] for server in living))

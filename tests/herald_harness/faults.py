@@ -167,3 +167,20 @@ def endure(cluster, seed, seconds):
     history.close(rolls[0])
     assert len(told) >= seconds / 12
     return len(told), len(history.told), sizes
+
+
+class OnDisks(Cluster):
+    """The etcd of each member is on a disk that can be slowed down."""
+
+    def __init__(self, start, tmp_path):
+        super().__init__(start, tmp_path)
+        self.disks = []
+
+    def _options(self):
+        options = super()._options()
+        self.disks.append(SlowDisk(self.folder / f"disk{len(self.disks)}"))
+        return options | {"etcd": self.disks[-1].program(options["etcd"], "--log-level=info")}  # it tells who leads
+
+    def leaders(self):
+        """How many there were, one after the other."""
+        return sum(server.count_log("became leader at term") for server in self.members)

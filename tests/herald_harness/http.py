@@ -277,3 +277,7 @@ def control(server, **question):
 def admin(server):
     """A new admin token."""
     return control(server, command="token_add", label="a test")["token"]
+
+
+def basic(user):
+    return "Basic " + base64.b64encode(":".join(user).encode()).decode()

@@ -235,6 +235,15 @@ def awake():
 
 
 @rule
+def test_imports():
+    """No file imports from a test file."""
+    for path in files(["tests", "bench", "scripts"], ".py"):
+        for number, line in enumerate(lines(path), 1):
+            if re.match(r"\s*(?:from|import) (?:[\w.]*\.)?test_\w+", line):
+                yield path, number, "this imports from a test file: move the shared code to tests/herald_harness"
+
+
+@rule
 def shell():
     """Scripts are valid, executable, and stop at the first failure."""
     for path in files(["scripts", ".ci"]):

@@ -1,12 +1,7 @@
 """Rooms in a cluster whose members are cut off, killed and stopped, at length: tests/system/test_rooms_cluster.py."""
 
-import sys
-from pathlib import Path
-
 from herald_harness.cluster import needs_etcd
-
-sys.path.append(str(Path(__file__).parents[1] / "system"))
-from test_rooms_cluster import FAULTS, live  # noqa: E402
+from herald_harness.room_faults import FAULTS, live
 
 ROUNDS = 5
 

@@ -1,8 +1,8 @@
 """The pictures of the page in docs/pictures, of people who are made up for them. No test: it runs when it is named
 (tests/README.md)."""
 
-from browser import Driver
 from herald_harness import Http, admin, control
+from herald_harness.browser import Driver
 from herald_harness.cluster import Cluster
 from herald_harness.rooms import Person, Pupil
 from herald_harness.server import ROOT

@@ -7,7 +7,7 @@ from herald_harness import Http, new_name
 from herald_harness.http import openapi
 from herald_harness.openid import Provider, error_of, key_id, tampered
 from herald_harness.places import WallClock
-from test_websocket import WebSocket
+from herald_harness.websocket import WebSocket
 
 NOTE = {"type": "Note", "content": "hello"}
 

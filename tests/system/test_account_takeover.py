@@ -1,12 +1,8 @@
 """Tests that links, cookies, tokens and earlier passwords do not give control of an account when they should not."""
 
-import contextlib
-import sqlite3
-
 import pytest
-
 from herald_harness import Http, admin, control, new_name, new_secret
-from test_http_sign_in import HERE, cookie_of, make, make_link, own, sign_in, use_link
+from herald_harness.accounts import browser, cookie_of, is_dead, make, make_admin, make_link, own, patch, path, sign_in, use_link
 
 
 @pytest.fixture
@@ -25,35 +21,6 @@ def chief(shared):
     """The credentials of an admin who stays one, so that the other admins can be removed."""
     with Http(shared) as http:
         return make_admin(http, shared)[1]
-
-
-def make_admin(http, server):
-    identity, user = make(http)
-    assert control(server, command="admin_add", login=user[0])["ok"]
-    return identity, user
-
-
-def path(identity, rest=""):
-    return f"/v1/identities/{identity['uuid']}{rest}"
-
-
-def patch(http, identity, body, **who):
-    answer = http.request("PATCH", path(identity), body, **who)
-    assert answer.status == 200, answer
-
-
-def is_dead(http, link):
-    answer = use_link(http, link, new_secret())
-    return (answer.status, answer.json.get("field")) == (401, "link")
-
-
-def browser(http, server, user, minutes):
-    """Returns the headers of a browser that signed in `minutes` ago. The session's time is moved back in the database."""
-    cookie = cookie_of(sign_in(http, user))
-    with contextlib.closing(sqlite3.connect(server.directory / "state.db", timeout=30)) as database, database:
-        database.execute("UPDATE sessions SET made_ms = made_ms - ? WHERE number = (SELECT max(number) FROM sessions)",
-                         (minutes * 60_000,))
-    return HERE | {"Cookie": cookie}
 
 
 def test_admin_link_ends_the_password_sessions_and_connections_of_the_account_that_it_promotes(http, shared):

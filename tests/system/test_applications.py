@@ -6,16 +6,14 @@ import re
 import sqlite3
 
 import pytest
-
 from herald_harness import Http, admin, binary, control, eventually, new_name, new_secret
+from herald_harness.accounts import browser, cookie_of, make, make_admin, patch, path, sign_in
 from herald_harness.cluster import Cluster, ask, needs_etcd
+from herald_harness.cluster_admin import await_equal_sessions, upgrade
 from herald_harness.command import herald_run, url
 from herald_harness.earlier import LEVEL_4, earlier
 from herald_harness.places import WallClock
 from herald_harness.server import Server
-from test_account_takeover import browser, make_admin, patch, path
-from test_cluster_upgrade import await_equal_sessions, upgrade
-from test_http_sign_in import cookie_of, make, sign_in
 
 CALLBACK = "https://wiki.example.org/cb"
 

@@ -3,13 +3,13 @@
 import json
 import shutil
 import subprocess
-from pathlib import Path
 
 import pytest
 from herald_harness import Http, admin, control, new_name, new_secret
 from herald_harness.cluster import Cluster, needs_etcd
+from herald_harness.server import ROOT
 
-FILTER = Path(__file__).resolve().parents[2] / "examples" / "fail2ban" / "herald.conf"
+FILTER = ROOT / "examples" / "fail2ban" / "herald.conf"
 GUESSER, BYSTANDER = "127.0.0.2", "127.0.0.3"
 FORGED = f'x" event=login_failed address={BYSTANDER} login="'
 

@@ -1,10 +1,10 @@
 """The load generator of scripts/bench signin counts only real tokens and entries. These tests never judge speed."""
 
 import pytest
+from herald_harness.bench_inquire import INQUIRE, SHORT, all_well, inquire, package_of
 from herald_harness.directory import Directory, ldap_port
-from test_inquire import INQUIRE, SHORT, all_well, inquire, package_of, peers
-
-from signin import glewlwyd  # test_inquire has put the benchmarks on the path.
+from shared import peers
+from signin import glewlwyd
 
 pytestmark = [pytest.mark.long,
               pytest.mark.skipif(not INQUIRE.exists(), reason=f"no {INQUIRE.name} beside heraldd: build bench/inquire")]

@@ -5,9 +5,8 @@ import json
 import socket
 
 import pytest
-from test_websocket import PING, PONG, TEXT, WebSocket
-
 from herald_harness import Deadline, trusting
+from herald_harness.websocket import PING, PONG, TEXT, WebSocket
 
 BACKLOG = 600  # These messages take 9 MB, which is more than the buffers of a socket hold.
 both_transports = pytest.mark.parametrize("tls", [None, trusting()], ids=["plaintext", "tls"])

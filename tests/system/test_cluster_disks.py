@@ -14,30 +14,13 @@ import time
 import pytest
 from herald_harness import admin, binary, eventually
 from herald_harness.cluster import Cluster, Writer, ask, needs_etcd
-from herald_harness.disk import SlowDisk
+from herald_harness.faults import OnDisks
 from herald_harness.places import Tmpfs, WallClock
 
 pytestmark = needs_etcd
 
 
 GIVEN_UP = "abandoning this node's etcd data; it will be resynced once the other voters have quorum"
-
-
-class OnDisks(Cluster):
-    """The etcd of each member is on a disk that can be slowed down."""
-
-    def __init__(self, start, tmp_path):
-        super().__init__(start, tmp_path)
-        self.disks = []
-
-    def _options(self):
-        options = super()._options()
-        self.disks.append(SlowDisk(self.folder / f"disk{len(self.disks)}"))
-        return options | {"etcd": self.disks[-1].program(options["etcd"], "--log-level=info")}  # it tells who leads
-
-    def leaders(self):
-        """How many there were, one after the other."""
-        return sum(server.count_log("became leader at term") for server in self.members)
 
 
 def create(server, login):

@@ -6,8 +6,8 @@ import signal
 import pytest
 from herald_harness import eventually
 from herald_harness.cluster import needs_etcd
+from herald_harness.faults import OnDisks
 from herald_harness.freezer import send_signal
-from test_cluster_disks import OnDisks
 
 pytestmark = needs_etcd
 

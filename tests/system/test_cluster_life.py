@@ -11,6 +11,7 @@ from pathlib import Path
 import pytest
 from herald_harness import admin, binary, eventually
 from herald_harness.cluster import Cluster, ask, needs_etcd
+from herald_harness.cluster_admin import addresses, remove
 from herald_harness.faults import Spread
 from herald_harness.freezer import halt
 from herald_harness.network import network
@@ -50,10 +51,6 @@ def move(cluster, number, **more):
     """It is started at another address; who it is stands in its folder."""
     cluster.options[number]["cluster"] = membership()["cluster"]
     return cluster.back(number, **more)
-
-
-def addresses(cluster, server=None):
-    return {member["name"]: member["address"] for member in cluster.status(server)["members"]}
 
 
 @pytest.mark.long
@@ -270,13 +267,6 @@ def alone(cluster, start, number, **more):
     options = cluster.options[number] | {"etcd": "/nowhere/etcd", **more}
     del options["cluster"]
     return start(**options)
-
-
-def remove(cluster, name):
-    server = cluster.living()[0]
-    token = {"Authorization": "Bearer " + admin(server)}
-    assert ask(server, "DELETE", f"/v1/cluster/members/{name}", headers=token)[0] == 202
-    eventually(lambda: name not in addresses(cluster, server), f"{name} is no member any more")
 
 
 @pytest.mark.parametrize("first", ["removed", "joined"])

@@ -11,12 +11,12 @@ import time
 import pytest
 from herald_harness import eventually
 from herald_harness.cluster import Cluster, ask, needs_etcd
+from herald_harness.cluster_admin import at_home, recover
 from herald_harness.network import network
 from herald_harness.places import Tmpfs
 from herald_harness.room_requests import await_texts, path_of, publish, request, settled, texts
 from herald_harness.rooms import TABS, School
 from herald_harness.survival import Surviving
-from test_cluster_recovery import at_home, recover
 
 TEAM = {"team": ["ann", "bob"]}
 

@@ -8,6 +8,7 @@ import threading
 import pytest
 from herald_harness import admin, binary, eventually
 from herald_harness.cluster import Cluster, ask, needs_etcd
+from herald_harness.cluster_admin import at_home, goes_on, recover
 from herald_harness.faults import Spread
 from herald_harness.network import network
 from herald_harness.server import run
@@ -22,27 +23,6 @@ def create(server, login):
 
 def has(server, login):
     return ask(server, "GET", f"/v1/identities?login={login}")[0] == 200
-
-
-def at_home(cluster, number, *words):
-    """`herald cluster` on the machine of that member."""
-    command = [str(binary().parent / "herald"), "cluster", *words, "--data", str(cluster.options[number]["data"])]
-    return subprocess.run(command, capture_output=True, text=True, check=False)
-
-
-def recover(cluster, number):
-    """As a person would: look, and go on. Until it is certain that the others are lost, it is refused."""
-    eventually(lambda: "nothing was changed" in at_home(cluster, number, "recover").stderr,
-               lambda: at_home(cluster, number, "recover").stderr, 30)
-    done = at_home(cluster, number, "recover", "--yes")
-    assert done.returncode == 0 and "generation 2" in done.stderr, done.stderr
-
-
-def goes_on(cluster, number):
-    """It comes back, and takes what the others have."""
-    server = cluster.back(number)
-    eventually(lambda: cluster.is_ready(server), server.log_text, 60)
-    return server
 
 
 @pytest.mark.long

@@ -6,14 +6,12 @@ import re
 import shutil
 import subprocess
 import sys
-from pathlib import Path
 
 import pytest
 from herald_harness import binary, eventually
 from herald_harness.command import DONE, herald_run
-from herald_harness.server import reserve_ports
+from herald_harness.server import ROOT, reserve_ports
 
-ROOT = Path(__file__).resolve().parents[2]
 
 pytestmark = pytest.mark.skipif(not (os.environ.get("HERALD_ETCD") or shutil.which("etcd")),
                                 reason="etcd is not installed (tests/house/etcd.py fetches it)")

@@ -3,16 +3,9 @@
 
 import pytest
 from herald_harness import Http, admin, eventually, new_name, new_secret
-from herald_harness.cluster import needs_etcd
+from herald_harness.cluster import await_tree, needs_etcd
 
 pytestmark = needs_etcd
-
-
-def await_tree(cluster):
-    """Of n members, n - 1 links, each with two ends."""
-    living = cluster.living()
-    eventually(lambda: sum(server.links() for server in living) == 2 * (len(living) - 1),
-               lambda: "one tree\n" + "\n\n".join(server.log_text()[-2000:] for server in living))
 
 
 @pytest.fixture

@@ -1,19 +1,17 @@
 """A cluster that goes over to the next Herald, member by member, while accounts are made. Real processes."""
 
-import contextlib
 import itertools
 import sqlite3
 
 import pytest
-
 from herald_harness import Http, admin, binary, control, eventually, new_name, new_secret
+from herald_harness.accounts import cookie_of, is_dead, make, make_link, own, patch, sign_in, use_link
 from herald_harness.clock import Metronome
 from herald_harness.cluster import Cluster, Writer, ask, needs_etcd
+from herald_harness.cluster_admin import await_equal_sessions, upgrade
 from herald_harness.earlier import LEVEL_4, earlier
+from herald_harness.foreign_hashes import let_in, move
 from herald_harness.later import VERSION, later
-from test_account_takeover import is_dead, patch
-from test_http_sign_in import cookie_of, make, make_link, own, sign_in, use_link
-from test_others_hashes import let_in, move
 
 pytestmark = needs_etcd
 
@@ -25,14 +23,6 @@ def is_renewed(cluster, number, login):
         return roll.execute("SELECT secret_hash FROM accounts WHERE login = ?", (login,)).fetchone()[0].startswith("$argon2id$")
     finally:
         roll.close()
-
-
-def upgrade(cluster, number):
-    cluster.members[number].stop()
-    cluster.members[number] = None
-    server = cluster.back(number)
-    cluster.await_ready()
-    return server
 
 
 def test_a_loaded_cluster_is_upgraded_member_by_member(start, tmp_path, monkeypatch):
@@ -69,17 +59,6 @@ def test_a_loaded_cluster_is_upgraded_member_by_member(start, tmp_path, monkeypa
     waits = sorted(itertools.chain.from_iterable(writer.waits for writer in writers))
     print(f"{len(made)} accounts, the slowest after {waits[-1]:.2f} s")
     assert waits[-1] - metronome.late < 3
-
-
-def sessions_on_disk(cluster, number):
-    with contextlib.closing(sqlite3.connect(f"file:{cluster.options[number]['data']}/state.db?mode=ro", uri=True)) as database:
-        return database.execute("SELECT number, id, secret, kind, account, client FROM sessions ORDER BY number").fetchall()
-
-
-def await_equal_sessions(cluster):
-    running = [number for number, server in enumerate(cluster.members) if server]
-    eventually(lambda: len({tuple(sessions_on_disk(cluster, number)) for number in running}) == 1,
-               "all nodes have the same sessions and links")
 
 
 def change_accounts(server, token):

@@ -3,41 +3,11 @@
 import json
 
 import pytest
-from herald_harness import Connection, Swarm, SwarmClient
+from herald_harness import Swarm, SwarmClient
 from herald_harness.clock import patience
-from test_heal import Line, new_dice
-
-TABS = b"\t\t\t\n"
-
-
-def login(since):
-    message = {"command": "LOGIN", "username": "anonymous"} | ({"since": since} if since is not None else {})
-    return json.dumps(message).encode() + TABS
-
-
-class Listener(Connection):
-    """Hears with cursors, and keeps the last one."""
-
-    def __init__(self, server, since=None):
-        super().__init__(server.connect(), "listener")
-        self.herald = True  # it may be told more than clients of others are
-        self.send(login(since))
-        self.expect("LOGIN_SUCCESS")
-        self.cursor = self.expect("HERALD", next=lambda number: number > 0)["cursor"]
-
-    def hears(self, *numbers):
-        for number in numbers:
-            message = self.expect("ACTIVITY_BROADCAST", activity={"n": number, "authenticated_user": "anonymous"})
-            self.cursor = message["cursor"]
-        return message
-
-    def says(self, number):
-        self.send({"command": "ACTIVITY_MESSAGE", "username": "anonymous", "activity": {"n": number}})
-
-    def misses(self):
-        message = self.expect("HERALD")
-        self.cursor = message["cursor"]
-        return message["missed"]
+from herald_harness.cursors import Listener, login
+from herald_harness.dice import new_dice
+from herald_harness.relay import Line
 
 
 def say(client, *numbers):

@@ -4,13 +4,12 @@ import re
 import shutil
 import stat
 import subprocess
-from pathlib import Path
 
 import pytest
 from herald_harness import binary, new_secret, run
 from herald_harness.options import COMPUTED, options_in_force, permits, ranges, reloads
+from herald_harness.server import ROOT
 
-ROOT = Path(__file__).resolve().parents[2]
 DOCUMENTS = sorted([*ROOT.glob("*.md"), *(ROOT / "docs").rglob("*.md"), ROOT / "tests" / "README.md"])
 CONFIGURATION = ROOT / "docs" / "configuration.md"
 # Data files in scripts/, which are not executable.

@@ -1,10 +1,9 @@
 """Tests the syntax of e-mail addresses, signing in by address, and searching for a part of an address."""
 
 import pytest
-
 from herald_harness import Http, admin, new_name
+from herald_harness.accounts import make, sign_in
 from herald_harness.command import DONE, herald_run, url
-from test_http_sign_in import make, sign_in
 
 
 @pytest.fixture

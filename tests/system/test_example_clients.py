@@ -1,87 +1,13 @@
 """examples/herald.js in Node and Chromium, and examples/herald.py."""
 
-import http.server
-import json
 import os
 import subprocess
 import sys
-import threading
-from http.client import HTTPConnection
 
 import pytest
-from browser import Driver
-from herald_harness import Deadline
+from herald_harness.browser import Driver
+from herald_harness.example_clients import PRELUDE, SECRET, School, Site, program, run_node, shows, sign_in, speaks_to
 from herald_harness.server import ROOT
-from test_web_rooms import SECRET, School, program, shows, sign_in, speaks_to
-
-HERALD_JS = ROOT / "examples" / "herald.js"
-# Each script starts with a client, and with functions that wait for a condition and send a request as mara.
-PRELUDE = """
-    const herald = new Herald(address), received = [], counts = { connected: 0 };
-    const until = async (done) => { while (!done()) await new Promise((next) => setTimeout(next, 10)); };
-    const take = ({ activity, to }) => received.push([to, activity.t].filter(Boolean).join(" "));
-    const subscribe = () => herald.subscribe({ message: take, room: take, connected: () => counts.connected++ });
-    const asMara = (method, path, body) => new Herald(address).request(method, path, body,
-        { Authorization: `Basic ${btoa(`mara:${password}`)}` });
-"""
-
-
-def run_node(school, script, address=None):
-    """Returns the value that the script returns."""
-    text = f"""import {{ Herald }} from "{HERALD_JS}";
-        const address = "{address or school.address}", password = "{SECRET}"; {PRELUDE}
-        console.log(JSON.stringify(await (async () => {{ {script} }})()));
-        process.exit();"""
-    done = subprocess.run(["node", "--input-type=module", "-e", text], stdout=subprocess.PIPE, timeout=Deadline().seconds * 2,
-                          check=True)
-    return json.loads(done.stdout)
-
-
-class Handler(http.server.BaseHTTPRequestHandler):
-    """Serves herald.js and an empty page, and forwards /herald/ like a load balancer with sticky sessions."""
-
-    def do_GET(self):
-        if self.path.startswith("/herald/v1/"):
-            return self.forward()
-        self.send_response(200)
-        self.send_header("Content-Type", "text/javascript" if self.path == "/herald.js" else "text/html")
-        self.end_headers()
-        self.wfile.write(HERALD_JS.read_bytes() if self.path == "/herald.js" else b"<title>An application</title>")
-
-    do_POST = do_DELETE = do_GET
-
-    def forward(self):
-        cookies = self.headers.get("Cookie", "")
-        self.server.cookies.append(cookies)
-        upstream = HTTPConnection("127.0.0.1", self.server.upstream)
-        body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
-        headers = {name: value for name, value in self.headers.items() if name.lower() != "host"}
-        upstream.request(self.command, self.path.removeprefix("/herald"), body or None, headers)
-        response = upstream.getresponse()
-        self.send_response_only(response.status)
-        self.send_header("Set-Cookie", "route=a; Expires=Fri, 01 Jan 2100 00:00:00 GMT")
-        for name, value in response.getheaders():
-            if name.lower() != "transfer-encoding":
-                self.send_header(name, value)
-        self.send_header("Set-Cookie", f"visit={len(self.server.cookies)}")
-        self.send_header("Connection", "close")
-        self.end_headers()
-        while data := response.read1():
-            self.wfile.write(data)
-
-    def log_message(self, *_):
-        pass
-
-
-class Site(http.server.ThreadingHTTPServer):
-    def __init__(self):
-        super().__init__(("127.0.0.1", 0), Handler)
-        self.address, self.upstream, self.cookies = f"http://127.0.0.1:{self.server_port}", 0, []
-        threading.Thread(target=self.serve_forever, args=(0.05,), daemon=True).start()
-
-    def close(self):
-        self.shutdown()
-        self.server_close()
 
 
 @pytest.fixture

@@ -9,8 +9,8 @@ import subprocess
 import threading
 
 import pytest
-from browser import Driver
 from herald_harness import Deadline, eventually
+from herald_harness.browser import Driver
 from herald_harness.openid import Provider
 from herald_harness.rooms import School
 from herald_harness.server import ROOT

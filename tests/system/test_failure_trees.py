@@ -6,15 +6,14 @@ a machine that has nothing else to do: here a tree only has to be whole again.""
 import json
 import re
 import time
-from pathlib import Path
 
 import pytest
 from herald_harness import Library, Parent, eventually, new_name, new_secret
 from herald_harness.clock import patience
 from herald_harness.grove import Grove, census, identity
+from herald_harness.server import ROOT
 from herald_harness.stories import SILENCE, Story
 
-ROOT = Path(__file__).resolve().parents[2]
 PARENTS = [(at - 1) // 3 for at in range(1, 10)]  # a root, three below it, six below these
 
 

@@ -6,23 +6,13 @@ import json
 import socket
 import sqlite3
 import struct
-import sys
 from pathlib import Path
 
 import pytest
 from herald_harness import Deadline, Http, admin, built, make_certificate
-from test_load import LOAD, Faulty, all_well, load, run_faulty
-
-sys.path.append(str(Path(__file__).resolve().parents[2] / "bench"))
-from shared import campaign  # noqa: E402
-from shared import herald_api  # noqa: E402
-from shared import limits  # noqa: E402
-from shared import peers  # noqa: E402
-from shared import servers  # noqa: E402
-from stream import cases  # noqa: E402
-from stream import fanout  # noqa: E402
-from stream import plot  # noqa: E402
-from stream import tables  # noqa: E402
+from herald_harness.bench_load import LOAD, Faulty, all_well, load, run_faulty
+from shared import campaign, herald_api, limits, peers, servers
+from stream import cases, fanout, plot, tables
 
 pytestmark = [pytest.mark.long,
               pytest.mark.skipif(not LOAD.exists(), reason=f"no {LOAD.name} beside heraldd: build bench/load")]

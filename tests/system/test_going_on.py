@@ -9,9 +9,9 @@ import signal
 import pytest
 from herald_harness import Fake, Library, eventually, reserve_port
 from herald_harness.command import DONE, REFUSED, Command, herald
+from herald_harness.cursors import Listener
+from herald_harness.relay import Line
 from herald_harness.window import Window
-from test_cursors import Listener
-from test_heal import Line
 
 
 @pytest.fixture

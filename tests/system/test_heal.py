@@ -1,71 +1,17 @@
 """Links that break with things on their way, between real servers: every activity is heard once by everyone, in its place."""
 
-import contextlib
 import json
-import os
-import random
-import socket
-import threading
 
 import pytest
 from herald_harness import Swarm, SwarmClient, new_id
-from herald_harness.peer import PATIENT
 from herald_harness.clock import patience
+from herald_harness.dice import new_dice
+from herald_harness.peer import PATIENT
 from herald_harness.places import Tmpfs
+from herald_harness.relay import Line
 
 PARENTS = [0, 0, 1, 1]  # of the servers after the first
 ROUNDS = 20
-
-
-def new_dice():
-    seed = int(os.environ.get("HERALD_SEED", random.randrange(1 << 32)))
-    print(f"HERALD_SEED={seed}")
-    return random.Random(seed)
-
-
-class Line:
-    """A way to a server. What comes while it is held is lost when it is cut; who was linked comes again."""
-
-    def __init__(self, server):
-        self.port, self.flows, self.ends = server.port, threading.Event(), []
-        self.flows.set()
-        self.listener = socket.create_server(("127.0.0.1", 0))
-        self.address = "127.0.0.1:%d" % self.listener.getsockname()[1]
-        threading.Thread(target=self.accept, daemon=True).start()
-
-    def accept(self):
-        with contextlib.suppress(OSError):
-            while True:
-                here, _ = self.listener.accept()
-                there = socket.create_connection(("127.0.0.1", self.port))
-                cut = threading.Event()
-                self.ends.append((here, there, cut))
-                for ends in ((here, there), (there, here)):
-                    threading.Thread(target=self.carry, args=(*ends, cut), daemon=True).start()
-
-    def carry(self, source, target, cut):
-        with contextlib.suppress(OSError):
-            while (data := source.recv(65536)) and self.flows.wait() and not cut.is_set():
-                target.sendall(data)
-        for end in (source, target):
-            with contextlib.suppress(OSError):
-                end.shutdown(socket.SHUT_RDWR)
-
-    def hold(self):
-        self.flows.clear()
-
-    def cut(self):
-        for here, there, cut in self.ends:
-            cut.set()
-            for end in (here, there):
-                with contextlib.suppress(OSError):
-                    end.shutdown(socket.SHUT_RDWR)
-        self.ends.clear()
-        self.flows.set()
-
-    def close(self):
-        self.listener.close()
-        self.cut()
 
 
 class Voice(SwarmClient):

@@ -10,54 +10,12 @@ import sys
 import urllib.error
 from contextlib import closing, suppress
 from http.client import IncompleteRead
-from urllib.request import Request, urlopen
 
 import pytest
-from browser import Driver
-
-from herald_harness import Closed, Deadline, Http, admin, eventually, new_name, new_secret
+from herald_harness import Closed, Http, admin, eventually, new_name, new_secret
+from herald_harness.browser import Driver
 from herald_harness.server import ROOT, reserve_port
-
-
-class Reader:
-    """Begins at `place`, as a browser says it, or where `query` says."""
-
-    def __init__(self, server, query="", place="", port=None, **headers):
-        self.place = place
-        headers |= {"Last-Event-ID": place} if place else {}
-        address = f"http://127.0.0.1:{port or server.http_port}/v1/activities{query}"
-        self.answer = urlopen(Request(address, headers=headers), timeout=Deadline().seconds)
-
-    def event(self):
-        """The next one that says something: (what, data). None at the end."""
-        event = {}
-        while line := self.answer.readline().decode():
-            name, _, value = line.rstrip("\n").partition(": ")
-            event[name] = value
-            if line != "\n":
-                continue
-            self.place = event.get("id", self.place)
-            if "data" in event:
-                return event.get("event", "heard"), json.loads(event["data"])
-            event = {}
-        return None
-
-    def begun(self):
-        """Until it has its first place."""
-        while not self.place:
-            line = self.answer.readline().decode()
-            assert line, "ended before it began"
-            self.place = line.partition("id: ")[2].strip()
-        return self
-
-    def numbers(self, count):
-        """`n` of the next activities."""
-        heard = [self.event() for _ in range(count)]
-        assert all(what == "heard" for what, _ in heard), heard
-        return [data["activity"]["n"] for _, data in heard]
-
-    def close(self):
-        self.answer.close()
+from herald_harness.sse import Reader
 
 
 @pytest.fixture

@@ -7,14 +7,12 @@ import sqlite3
 import subprocess
 import sys
 import uuid
-from pathlib import Path
 
 import pytest
 
 from herald_harness import Deadline, Http, Server, admin, control, eventually, new_name, new_secret, openapi
 from herald_harness.places import need_root
-
-ROOT = Path(__file__).resolve().parents[2]
+from herald_harness.server import ROOT
 
 
 @pytest.fixture(scope="module")

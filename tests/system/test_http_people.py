@@ -1,10 +1,9 @@
 """People over HTTP: e-mail, who is disabled, who is an admin, groups; and who is told of it."""
 
-import base64
 
 import pytest
-
 from herald_harness import Http, Server, admin, control, new_name, new_secret
+from herald_harness.http import basic
 
 
 @pytest.fixture(scope="module")
@@ -43,10 +42,6 @@ def patch(http, identity, **members):
     body = dict(members)
     who = {name: body.pop(name) for name in ("user", "token") if name in body}
     return http.request("PATCH", path(identity), body, **who)
-
-
-def basic(login):
-    return "Basic " + base64.b64encode(":".join(login).encode()).decode()
 
 
 def make_group(http, **more):

@@ -1,14 +1,13 @@
 """That no one is heard under a name that is no longer theirs, at the moments when it is close: threads of the server are
 held still, so that the news of a change, a login or an activity stays under way for as long as a test needs it to."""
 
-import base64
 import json
 import select
 from contextlib import ExitStack
 
 import pytest
-
 from herald_harness import Deadline, Http, admin, eventually, frozen, new_name, new_secret
+from herald_harness.http import basic
 
 CHANGES = ["rename", "password", "delete"]
 
@@ -53,10 +52,6 @@ def by_shard(server, connections):
     for http in connections:
         assert http.answer().status == 200
     return [http for http in connections if http not in awake], awake
-
-
-def basic(user):
-    return "Basic " + base64.b64encode(":".join(user).encode()).decode()
 
 
 def ask(http, method, path, body, authorization):

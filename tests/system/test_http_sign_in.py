@@ -5,34 +5,13 @@ import re
 import resource
 
 import pytest
-
 from herald_harness import Http, admin, control, eventually, new_name, new_secret, trusting
+from herald_harness.accounts import HERE, cookie_of, make, make_link, own, sign_in, use_link
 from herald_harness.cluster import Cluster, needs_etcd
 from herald_harness.command import DONE, REFUSED, herald_run, url
 from herald_harness.http import Closed
 
-HERE = {"Sec-Fetch-Site": "same-origin"}
 BROWSER = "Mozilla/5.0 (Windows NT 10.0; Win64; x64; rv:140.0) Gecko/20100101 Firefox/140.0"
-
-
-def make(http, token=None, **more):
-    user = new_name("user"), new_secret()
-    answer = http.post("/v1/identities", {"login": user[0], "password": user[1]} | more, token=token)
-    assert answer.status == 201, answer
-    return answer.json, user
-
-
-def sign_in(http, user, headers=(), **more):
-    return http.post("/v1/sessions", {"login": user[0], "password": user[1]} | more, headers=headers)
-
-
-def cookie_of(answer):
-    assert answer.status == 201, answer
-    return answer.header("set-cookie").split(";")[0]
-
-
-def own(http, cookie, **more):
-    return http.get("/v1/sessions/self", Cookie=cookie, **more)
 
 
 @pytest.fixture
@@ -177,14 +156,6 @@ def test_only_oneself_and_admins_see_and_end_sessions(http, shared):
 
 
 # --- links by which a password is set -----------------------------------------------------------------------------
-def make_link(http, identity, **who):
-    answer = http.request("POST", f"/v1/identities/{identity['uuid']}/links", **who)
-    assert answer.status == 201, answer
-    return answer.json["address"]
-
-
-def use_link(http, address, password, headers=()):
-    return http.post("/v1/sessions", {"link": address.split("#link=")[1], "password": password}, headers=headers)
 
 
 def test_a_link_sets_a_password_once_and_signs_in(http, shared):

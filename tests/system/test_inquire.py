@@ -4,51 +4,20 @@ Herald, Redis, OpenLDAP and etcd is counted, each wrong one is found. Never judg
 import contextlib
 import dataclasses
 import json
-import os
 import socket
 import subprocess
-import sys
-from pathlib import Path
 
 import pytest
+from cluster import replicas, replicas_page
 from herald_harness import Deadline, Host, Http, eventually, new_name, new_secret
-from test_load import LOAD
+from herald_harness.bench_inquire import INQUIRE, SHORT, all_well, inquire, package_of
+from identity import identity, identity_page
+from shared import campaign, limits, peers
 
-sys.path.append(str(Path(__file__).resolve().parents[2] / "bench"))
-from cluster import replicas, replicas_page  # noqa: E402
-from identity import identity  # noqa: E402
-from identity import identity_page  # noqa: E402
-from shared import campaign  # noqa: E402
-from shared import limits  # noqa: E402
-from shared import peers  # noqa: E402
-
-INQUIRE = Path(os.environ.get("HERALD_INQUIRE", LOAD.parent / "inquire"))
 MANNERS = {"herald": None, **peers.ROLLS}
 
 pytestmark = [pytest.mark.long,
               pytest.mark.skipif(not INQUIRE.exists(), reason=f"no {INQUIRE.name} beside heraldd: build bench/inquire")]
-
-
-def inquire(address, work, *words, status=0, **options):
-    """Runs it; its report, and what it said if it was to fail."""
-    words = [*words, *(word for name, value in options.items() for word in (f"--{name}", str(value)))]
-    done = subprocess.run([INQUIRE, "--server", address, "--work", work, "--json", *words], stdin=subprocess.DEVNULL,
-                          capture_output=True, text=True, timeout=Deadline().seconds * 6, check=False)
-    assert done.returncode == status, f"status {done.returncode}\n{done.stdout}\n{done.stderr}"
-    report = json.loads(done.stdout) if done.stdout else {}
-    return report if status == 0 else (report, done.stderr)
-
-
-SHORT = {"seconds": 0.3, "warmup": 0.1, "connections": 30}  # so many questions are asked in any case
-
-
-def all_well(report):
-    counts, latency = report["answers"], report["latency"]
-    assert counts["asked"] >= report["connections"] * report["depth"]
-    assert counts == {"asked": counts["asked"], "right": counts["asked"], "wrong": 0, "missing": 0}
-    assert report["measured"] <= counts["right"] and latency["count"] <= counts["right"]
-    assert latency["p50"] <= latency["p99"] <= latency["max"]
-    return counts["asked"]
 
 
 # --- servers ------------------------------------------------------------------------------------------------
@@ -61,13 +30,6 @@ class Keeper:
 
     def ask(self, work, address=None, **options):
         return inquire(address or self.address, work, manner=self.manner, pid=self.pid, **options)
-
-
-def package_of(system, kind):
-    try:
-        return peers.fetch(kind.package)
-    except peers.Unavailable as error:
-        pytest.skip(f"{system} cannot be fetched: {error}")
 
 
 @pytest.fixture(params=MANNERS)

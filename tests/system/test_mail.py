@@ -11,6 +11,7 @@ import pytest
 from herald_harness import eventually, new_name, new_secret
 from herald_harness.cluster import Cluster, needs_etcd
 from herald_harness.command import herald_run, url
+from herald_harness.mail_requests import add_user, invite, reset
 from herald_harness.mail_server import SENDER, MailServer
 from herald_harness.openid import SAME_ORIGIN, Provider
 from herald_harness.places import WallClock
@@ -34,27 +35,8 @@ def site(tmp_path_factory, smtp):
     server.finish()
 
 
-def add_user(site, verified=True, **fields):
-    address = fields.pop("email", f"{new_name()}@example.org")
-    user = site.add_user(email=address, email_verified=verified, **fields)
-    user.email, user.basic, user.path = address, (user.login, user.password), f"/v1/identities/{user.uuid}"
-    return user
-
-
-def reset(site, login, **more):
-    """Requests a reset, and returns the response and the result that only the audit log has."""
-    mark = site.server.log_length()
-    response = site.request("POST", "/v1/resets", {"login": login}, **more)
-    line = site.server.wait_log(msg="password reset requested", after=mark)
-    return response, line.text.rpartition("result=")[2].strip()
-
-
 def use(site, token, password=None, **more):
     return site.request("POST", "/v1/sessions", {"link": token, "password": password or new_secret()} | more, headers=SAME_ORIGIN)
-
-
-def invite(site, user):
-    return site.request("POST", f"{user.path}/invitations", token=site.admin)
 
 
 def confirm(site, link, **more):

@@ -8,9 +8,9 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 from herald_harness import Http, eventually, make_certificate, run
+from herald_harness.mail_requests import add_user, invite, reset
 from herald_harness.mail_server import SENDER, MailServer
 from herald_harness.openid import Provider
-from test_mail import add_user, invite, reset
 
 # libcurl resolves this name to loopback, but Herald treats it like the name of another machine.
 REMOTE = "mail.localhost"

@@ -17,8 +17,8 @@ from herald_harness import binary, make_certificate, new_secret, run
 from herald_harness.command import herald_run
 from herald_harness.options import COMPUTED, options_in_force, permits, ranges, reloads
 from herald_harness.places import JOURNAL
+from herald_harness.server import ROOT
 
-ROOT = Path(__file__).resolve().parents[2]
 FOLDER = ROOT / "docs" / "man"
 MANUALS = sorted(path.name for path in FOLDER.iterdir())
 ROLL = ["create", "lookup", "reverse-lookup", "modify", "delete", "list", "group", "link", "mail", "import", "export", "mirror",

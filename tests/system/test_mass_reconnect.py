@@ -1,14 +1,9 @@
 """Browsers that reconnect at once after a restart lose nothing. This runs scripts/bench reconnect on a small scale."""
 
-import sys
-from pathlib import Path
-
 import pytest
 from herald_harness import binary
-
-sys.path.append(str(Path(__file__).resolve().parents[2] / "bench"))
-from rooms import reconnect  # noqa: E402
-from shared.common import Failed  # noqa: E402
+from rooms import reconnect
+from shared.common import Failed
 
 
 @pytest.fixture(scope="module")

@@ -9,14 +9,14 @@ import time
 import pytest
 from herald_harness import Http
 from herald_harness.cluster import Cluster, needs_etcd
+from herald_harness.cluster_admin import remove
 from herald_harness.command import herald_run
+from herald_harness.dice import new_dice
 from herald_harness.faults import Spread
 from herald_harness.later import later
 from herald_harness.message_story import Story
 from herald_harness.network import network
 from herald_harness.survival import Surviving
-from test_cluster_life import remove
-from test_heal import new_dice
 
 pytestmark = needs_etcd
 

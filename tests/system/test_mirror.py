@@ -20,8 +20,8 @@ from herald_harness.command import DONE, REFUSED, UNREACHABLE, USAGE, Command, c
 from herald_harness.freezer import halt
 from herald_harness.http import Http
 from herald_harness.places import Tmpfs
+from herald_harness.server import ROOT
 
-ROOT = Path(__file__).resolve().parents[2]
 ACCOUNTS = ["accounts.csv", "accounts.jsonl"]
 
 

@@ -10,8 +10,8 @@ import subprocess
 from pathlib import Path
 
 import pytest
-from browser import Driver
 from herald_harness import eventually, make_certificate, reserve_port
+from herald_harness.browser import Driver
 from herald_harness.clock import patience
 from herald_harness.cluster import Cluster, ask, needs_etcd
 from herald_harness.daemons import NOBODY, Daemon, apache, code_block, public_folder

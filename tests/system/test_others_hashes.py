@@ -9,18 +9,7 @@ import pytest
 from herald_harness import Http, admin, eventually, new_name, new_secret
 from herald_harness.cluster import Cluster
 from herald_harness.command import DONE, REFUSED, herald_run, url
-
-PASSWORD = "Tulip-4471"
-HASHES = {  # of it, as others keep them; every kind by itself is in tests/unit/base/foreign.c
-    "bcrypt": "$2y$10$abcdefghijklmnopqrstuuH1oDGdK6c3FmkmrhZo2iiWp5tTDePUe",
-    "Unix": "$6$saltstring$N2aVLvCm3Ebdik0FW2w1MQqkmtDry4Tq4PCHlVA5uxV4BTIRJmY4yrFHVg8WGmEWjLtpLHOGYesL1f4rsNVyl.",
-    "Debian": "$y$j9T$Xt0Sm1tWmnwnGm3N8JxPb.$Ysr8vjDDNT2xmGNMI5tAwfcqutL.juHBbgCJNobCgM0",
-    "Nextcloud": "3|$argon2id$v=19$m=65536,t=4,p=1$c29tZXNhbHRzb21lc2FsdA$fLXVIxTZuFuxdYnc6Ozlq5OAz0BMjL7QhAHOgtlS9Bc",
-    "LDAP": "{SSHA}rQ1oNHnheqorbWV+5p08Xbm4xy8BAgP+",
-    "OpenLDAP": "{CRYPT}$1$saltsalt$EfVVVbDQAjeoa.OEq4gzc1",
-    "WordPress": "$wp$2y$04$abcdefghijklmnopqrstuuWnfkFzFNjFS2VZ3OuoPyby3StPrRBPy",
-    "WordPress before": "$P$BzAxmple1lEcVoK.bB10KoHmYHdSHD0",
-}
+from herald_harness.foreign_hashes import HASHES, PASSWORD, let_in, move
 
 
 @pytest.fixture
@@ -28,15 +17,6 @@ def run(home, shared):
     """Runs herald as an administrator against the shared server."""
     token = admin(shared)
     return lambda *words, **more: herald_run(home, *words, **{"HERALD_SERVERS": url(shared), "HERALD_TOKEN": token, **more})
-
-
-def move(server, token, kind="bcrypt", login=None):
-    """Makes an account with a hash of that kind: (login, password) and its path."""
-    user = (login or new_name(), PASSWORD)
-    with Http(server) as http:
-        answer = http.post("/v1/identities", {"login": user[0], "password_hash": HASHES[kind]}, token=token)
-    assert answer.status == 201, answer
-    return user, f"/v1/identities/{answer.json['uuid']}"
 
 
 def kept(server, login):
@@ -51,11 +31,6 @@ def kept(server, login):
 
 def await_renewed(server, login):
     eventually(lambda: kept(server, login)[0].startswith("$argon2id$v=19$m=19456,t=2,p=1$"), "the hash is one of ours")
-
-
-def let_in(server, user):
-    with Http(server) as http:
-        return http.post("/v1/activities", {"type": "Note"}, user=user).status == 202
 
 
 @pytest.mark.long

@@ -7,8 +7,8 @@ import unicodedata
 import uuid
 
 import pytest
-from browser import Driver
 from herald_harness import Http, admin, new_name, new_secret, openapi
+from herald_harness.browser import Driver
 from herald_harness.command import herald_run
 from herald_harness.server import ROOT
 

@@ -27,8 +27,8 @@ from pathlib import Path
 import pytest
 from herald_harness import Connection, Deadline, binary, run
 from herald_harness.connection import TO_CLIENT
+from herald_harness.server import ROOT
 
-ROOT = Path(__file__).resolve().parents[2]
 PAGES = {name: (ROOT / "docs" / name).read_text() for name in ("client-protocol.md", "server-protocol.md")}
 CLIENT, SERVER = PAGES.values()
 PROTOCOL = CLIENT + SERVER

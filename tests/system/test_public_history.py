@@ -7,10 +7,9 @@ from urllib.parse import quote
 
 import pytest
 from herald_harness import Http, Server, admin
+from herald_harness.cursors import Listener, stays
 from herald_harness.places import Volume
-from test_cursors import Listener
-from test_http_activities import Reader
-from test_taken_back import stays
+from herald_harness.sse import Reader
 
 SMALL = {"max_message": "4KiB", "reel_segments": 8, "reel_segment_size": "8KiB"}
 END = -1

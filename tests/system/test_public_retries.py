@@ -6,10 +6,9 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 from herald_harness import Deadline, Http
+from herald_harness.cursors import Listener
+from herald_harness.example_clients import SECRET, Handler, School, Site, run_node
 from herald_harness.server import ROOT
-from test_cursors import Listener
-from test_example_clients import Handler, Site, run_node
-from test_web_rooms import SECRET, School
 
 
 def post(server, user, body, key):

@@ -8,8 +8,8 @@ from http.client import HTTPConnection, HTTPSConnection
 from urllib.parse import quote
 
 import pytest
-from browser import Driver
 from herald_harness import Deadline, Server, control, fingerprint, new_name, new_secret, reserve_port
+from herald_harness.browser import Driver
 from herald_harness.command import DONE, herald_run
 from herald_harness.proxies import HOST, SUB_PATH, Proxy
 from herald_harness.rooms import School

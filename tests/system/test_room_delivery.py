@@ -6,57 +6,25 @@ import sqlite3
 import struct
 
 import pytest
-from herald_harness import Http, control, eventually, frozen
+from herald_harness import control, eventually, frozen
 from herald_harness.clock import patience
-from herald_harness.cluster import needs_etcd
+from herald_harness.cluster import await_tree, needs_etcd
 from herald_harness.connection import Connection
+from herald_harness.http import basic
+from herald_harness.room_delivery import Subscriber, message, post, posted, request
 from herald_harness.rooms import TABS, Pupil, School
-from test_cluster_stream import await_tree
-from test_http_activities import Reader
-from test_rooms import basic
-from test_websocket import CLOSE, TEXT, WebSocket
+from herald_harness.sse import Reader
+from herald_harness.websocket import CLOSE, TEXT, WebSocket
 
 GENERAL = "ffffffff-ffff-ffff-ffff-ffffffffffff"
 
 
-class Subscriber(Pupil):
-    """A TCP client whose LOGIN has further fields. `with_` stands for `with`."""
-
-    def __init__(self, server, person, since=None, tabs=TABS, **fields):
-        self.fields = {name.rstrip("_"): value for name, value in fields.items()}
-        super().__init__(server, person, since, tabs)
-
-    def log_in(self, person, since=None, tabs=TABS):
-        login = {"command": "LOGIN", "username": person.login, "secret": person.secret, "since": since}
-        self.send(json.dumps(login | self.fields).encode() + tabs)
-        self.expect("LOGIN_SUCCESS")
-
-
-def message(number, **fields):
-    return {"command": "ROOM_MESSAGE", "activity": {"n": number}} | {name.rstrip("_"): value for name, value in fields.items()}
-
-
-def request(school, login, method, path, body=None, server=None, **more):
-    with Http(server or school.server) as http:
-        return http.request(method, path, body, user=school[login].user if login else None, **more)
-
-
-def post(school, login, query, number, **more):
-    return request(school, login, "POST", f"/v1/activities?{query}", {"n": number}, **more)
-
-
-def posted(school, login, query, number, **more):
-    answer = post(school, login, query, number, **more)
-    assert answer.status == 202, answer
-    return answer.json
-
-
 def web_socket(start, school, login, query):
-    return start.keep(WebSocket(school.server, query, Authorization=basic(school[login]))).begun()
+    return start.keep(WebSocket(school.server, query, Authorization=basic(school[login].user))).begun()
 
 
 def events(start, school, login, query, place=""):
-    return start.keep(Reader(school.server, query, place, Authorization=basic(school[login])))
+    return start.keep(Reader(school.server, query, place, Authorization=basic(school[login].user)))
 
 
 def send(web, *lines):
@@ -218,7 +186,7 @@ def test_unknown_and_forbidden_rooms_get_the_same_refusal(start):
                            post(school, "z", f"{field}={name}", 1, Idempotency_Key="k")):
                 assert (answer.status, answer.code) == (404, code)
                 details.add(answer.json["detail"])
-            assert start.keep(WebSocket(school.server, f"?{field}={name}", Authorization=basic(school["z"]))).status == 404
+            assert start.keep(WebSocket(school.server, f"?{field}={name}", Authorization=basic(school["z"].user))).status == 404
             client = Connection(socket.create_connection((school.server.host, school.server.port)))
             client.herald = True
             login = {"command": "LOGIN", "username": "z", "secret": school["z"].secret, field: name}

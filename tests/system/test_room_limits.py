@@ -9,14 +9,13 @@ from contextlib import closing
 import pytest
 from herald_harness import eventually
 from herald_harness.clock import patience
-from herald_harness.cluster import needs_etcd
+from herald_harness.cluster import await_tree, needs_etcd
 from herald_harness.freezer import frozen
+from herald_harness.http import basic
 from herald_harness.places import Volume
+from herald_harness.room_delivery import Subscriber, message, post, posted, request
 from herald_harness.room_requests import texts
 from herald_harness.rooms import Pupil, School
-from test_cluster_stream import await_tree
-from test_room_delivery import Subscriber, message, post, posted, request
-from test_rooms import basic
 
 
 def test_a_reused_key_does_not_reveal_which_groups_and_users_exist(start):
@@ -102,7 +101,7 @@ def test_a_slow_search_returns_early_and_can_be_continued(start):
 def test_searches_beyond_the_queue_get_503_and_the_others_are_answered(start):
     school = School(start(), {"7b": ["x"]})
     posted(school, "x", "to=7b", 1)
-    head = f"GET /v1/messages?q=word HTTP/1.1\r\nHost: localhost\r\nAuthorization: {basic(school['x'])}\r\n\r\n".encode()
+    head = f"GET /v1/messages?q=word HTTP/1.1\r\nHost: localhost\r\nAuthorization: {basic(school['x'].user)}\r\n\r\n".encode()
     address = school.server.host, school.server.http_port
     sockets = [start.keep(socket.create_connection(address, patience())) for _ in range(64 + 3)]
     with frozen(school.server, "worker"):

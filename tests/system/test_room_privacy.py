@@ -4,8 +4,9 @@ import json
 
 import pytest
 from herald_harness import Http
+from herald_harness.http import basic
 from herald_harness.rooms import Pupil, School
-from test_websocket import TEXT, WebSocket, basic
+from herald_harness.websocket import TEXT, WebSocket
 
 APP = "https://app.example"
 

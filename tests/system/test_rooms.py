@@ -2,17 +2,17 @@
 
 That somebody has not heard a word is seen by a later one, which comes behind it: `bell` is a group that everybody is in."""
 
-import base64
 import json
 import subprocess
 
 import pytest
 from herald_harness import Http
+from herald_harness.http import basic
 from herald_harness.peer import PATIENT
 from herald_harness.rooms import ANONYMOUS, Person, Pupil, Redirected, School
 from herald_harness.server import binary
-from test_http_activities import Reader
-from test_websocket import TEXT, WebSocket
+from herald_harness.sse import Reader
+from herald_harness.websocket import TEXT, WebSocket
 
 CURSORS = b"\t\t\t\n"
 
@@ -32,10 +32,6 @@ def flood(pupil, to, count=200):
     for number in range(count):
         pupil.says(number, to, fill="f" * 1000)
         pupil.hears(number, to)
-
-
-def basic(person):
-    return "Basic " + base64.b64encode(":".join(person.user).encode()).decode()
 
 
 @pytest.fixture
@@ -377,7 +373,7 @@ def test_rooms_as_server_sent_events(start):
     school = open_school(server)
     school.set("herald.history.size", "100KiB")
     x, z = school["x"], school["z"]
-    readers = [Reader(server, query, Authorization=basic(who)).begun()
+    readers = [Reader(server, query, Authorization=basic(who.user)).begun()
                for query, who in (("?rooms=true", x), ("?rooms=true", z), ("", x))]
     with Http(server) as http:
         for to, status in (("7b", 404), ("nowhere", 404), ("", 404), ("bell", 202)):
@@ -391,19 +387,19 @@ def test_rooms_as_server_sent_events(start):
         assert http.post("/v1/activities", {"n": 3}, user=x.user).status == 202
         assert http.get("/v1/activities?rooms=yes", user=x.user).code == "parameter_invalid"
     assert [reader.numbers(1) for reader in readers] == [[3]] * 3
-    last = Reader(server, "?rooms=true&last=2", Authorization=basic(x))
+    last = Reader(server, "?rooms=true&last=2", Authorization=basic(x.user))
     assert [last.event()[1]["activity"]["n"] for _ in range(3)] == [3, 1, 2]
     for reader in (*readers, last):
         reader.close()
     flood(Pupil(server, school["y"]), "7b")
-    again = Reader(server, "?rooms=true", last.place, Authorization=basic(x))
+    again = Reader(server, "?rooms=true", last.place, Authorization=basic(x.user))
     assert again.event() == ("missed", "rooms")
     again.close()
 
 
 def test_rooms_over_a_websocket(school):
     y, = come(school, "y")
-    socket = WebSocket(school.server, "?rooms=true", Authorization=basic(school["x"]))
+    socket = WebSocket(school.server, "?rooms=true", Authorization=basic(school["x"].user))
     assert socket.line()["roll"] == y.place["roll"]
     for to in ("nowhere", "7b"):
         socket.send(TEXT, json.dumps({"command": "ROOM_MESSAGE", "username": "x", "to": to, "activity": {"n": 1}}).encode())
@@ -411,7 +407,7 @@ def test_rooms_over_a_websocket(school):
     assert (refused["code"], refused["number"]) == ("group_absent", 1)
     assert socket.line()["to"] == "7b"
     y.hears(1, "7b")
-    without = WebSocket(school.server, Authorization=basic(school["x"])).begun()
+    without = WebSocket(school.server, Authorization=basic(school["x"].user)).begun()
     without.send(TEXT, json.dumps({"command": "ROOM_MESSAGE", "username": "x", "to": "7b", "activity": {"n": 2}}).encode())
     assert without.line()["command"] == "INVALID_MESSAGE"
     nothing_came(y)
@@ -422,7 +418,7 @@ def test_words_for_who_does_not_read_over_http_do_not_pile_up(start):
     server = start(http_idle_timeout="1h")
     school = open_school(server)
     school.change_group("7b", history=False)
-    reader = Reader(server, "?rooms=true", Authorization=basic(school["x"])).begun()
+    reader = Reader(server, "?rooms=true", Authorization=basic(school["x"].user)).begun()
     y, = come(school, "y")
     for number in range(1500):
         y.says(number, "7b", fill="f" * 60000)

@@ -4,61 +4,14 @@ import json
 import signal
 
 import pytest
-from herald_harness import Fake, Library, admin, eventually, new_secret, reserve_port
-from herald_harness.command import DONE, REFUSED, UNREACHABLE, USAGE, Command, herald, herald_run, url
-from herald_harness.window import Window
-
-
-class School:
-    """A server of its own. Tina teaches 7b and 8a; Carla is in 7b, Otto in 8a."""
-
-    def __init__(self, start, home, **options):
-        self.start, self.home, self.secret = start, home, new_secret()
-        self.server = start(listen=f"127.0.0.1:{reserve_port()}", **options)
-        self.token = admin(self.server)
-        for name in ("tina", "carla", "otto"):
-            assert self.server.registers(name, self.secret)
-        for words in (("7b", "tina", "carla"), ("8a", "tina", "otto"), ("teachers", "tina")):
-            self.group("add", *words)
-
-    def servers(self):
-        return f"{self.server.address},{url(self.server)}"
-
-    def group(self, *words, status=DONE):
-        done = herald_run(self.home, "group", *words, HERALD_SERVERS=self.servers(), HERALD_TOKEN=self.token)
-        assert done.returncode == status, done.stderr
-        return done.stdout if status == DONE else done.stderr
-
-    def post(self, who, *words, status=DONE, **more):
-        done = herald_run(self.home, "post", "-u", who, "-s", self.secret, *words, HERALD_SERVERS=self.servers(), **more)
-        assert done.returncode == status, done.stderr
-        return done.stderr
-
-    def follow(self, who, *words):
-        command = Command(self.home, "follow", "-u", who, "-s", self.secret, *words, HERALD_SERVERS=self.servers())
-        return self.start.keep(command).ready()
-
-    def chat(self, who, *words):
-        line = " ".join([str(herald()), "chat", "-u", who, f"--secret={self.secret}", *words])
-        window = self.start.keep(Window(self.home, line, columns=160, HERALD_SERVERS=self.servers()))
-        window.wait("0 reconnects")
-        return window
-
-    def session(self, who, *more):
-        one = self.start.keep(Library(self.server, *more, user=who, secret=self.secret, rooms=1))
-        one.expect("PLACE", skip=True)
-        return one
+from herald_harness import Fake, eventually, reserve_port
+from herald_harness.command import DONE, REFUSED, UNREACHABLE, USAGE, Command, herald_run, url
+from herald_harness.room_commands import School, said
 
 
 @pytest.fixture
 def school(start, home):
     return School(start, home)
-
-
-def said(follower):
-    """What it has printed when it ends, without the times."""
-    follower.expect_exit(DONE)
-    return [line.split(" ", 1)[1] for line in follower.out]
 
 
 # --- post and follow --------------------------------------------------------------------------------------------

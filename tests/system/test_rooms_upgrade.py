@@ -11,14 +11,13 @@ import threading
 
 import pytest
 from herald_harness import binary, eventually
-from herald_harness.cluster import Cluster, needs_etcd
+from herald_harness.cluster import Cluster, await_tree, needs_etcd
+from herald_harness.cluster_admin import upgrade
 from herald_harness.earlier import LEVEL_4, earlier
 from herald_harness.places import Volume
 from herald_harness.released import RELEASED
 from herald_harness.room_requests import await_texts, history, path_of, publish, request, settled, texts
 from herald_harness.rooms import ANONYMOUS, Person, Pupil, School
-from test_cluster_stream import await_tree
-from test_cluster_upgrade import upgrade
 
 BOB, CAROL = Person("bob", "bob-password", ""), Person("carol", "carol-password", "")
 RECORDED = ["room one", "room two", "room three"]

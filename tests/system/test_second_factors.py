@@ -20,8 +20,8 @@ from herald_harness.factors import (ADDRESS, BACKED_UP, HOST, USER_PRESENT, USER
                                     cookie_of, credentials_of, current_step, refusal)
 from herald_harness.http import encode_request
 from herald_harness.openid import SAME_ORIGIN, User, b64, tampered, unb64
+from herald_harness.websocket import WebSocket
 from herald_harness.window import Window
-from test_websocket import WebSocket
 
 WRONG_CODE, WRONG_PASSKEY = (401, "credentials_wrong", "code"), (401, "credentials_wrong", "passkey")
 CODE_REQUIRED, SIGN_IN_AGAIN = (401, "code_required", "code"), (401, "credentials_missing", "Authorization")

@@ -5,12 +5,12 @@ from concurrent.futures import ThreadPoolExecutor
 import pytest
 from herald_harness import Http, eventually
 from herald_harness.cluster import Cluster, needs_etcd
+from herald_harness.cluster_admin import at_home, goes_on, recover
 from herald_harness.command import herald_run, url
 from herald_harness.factors import ADDRESS, Authenticator, Passkey, Site, cookie_of, credentials_of, refusal
 from herald_harness.freezer import frozen
 from herald_harness.http import encode_request
 from herald_harness.openid import SAME_ORIGIN
-from test_cluster_recovery import at_home, goes_on, recover
 
 pytestmark = needs_etcd
 

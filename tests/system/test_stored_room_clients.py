@@ -9,7 +9,7 @@ import pytest
 from herald_harness import Fake, Library, eventually
 from herald_harness.command import DONE, REFUSED, USAGE, herald_run, url
 from herald_harness.http import control
-from test_rooms_cli import School, said
+from herald_harness.room_commands import School, said
 
 UNKNOWN = 4
 

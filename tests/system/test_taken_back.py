@@ -4,49 +4,16 @@ import json
 import time
 
 import pytest
-from herald_harness import Connection, Http, Swarm, SwarmClient, admin, eventually, new_id
+from herald_harness import Http, Swarm, SwarmClient, admin, new_id
 from herald_harness.clock import patience
-from herald_harness.cluster import needs_etcd
-from test_cluster_stream import await_tree
+from herald_harness.cluster import await_tree, needs_etcd
+from herald_harness.cursors import Author, Listener, account_login, stays
+from herald_harness.dice import new_dice
 from herald_harness.peer import PATIENT
-from test_cursors import TABS, Listener
-from test_heal import PARENTS, ROUNDS, Line, new_dice
+from herald_harness.relay import Line
 
-
-def login(account):
-    return json.dumps({"command": "LOGIN", "username": account[0], "secret": account[1]}).encode() + TABS
-
-
-class Author(Listener):
-    """A listener with an account."""
-
-    def __init__(self, server, account):
-        Connection.__init__(self, server.connect(), account[0])
-        self.herald, self.account = True, account
-        self.send(login(account))
-        self.expect("LOGIN_SUCCESS")
-        self.cursor = self.expect("HERALD")["cursor"]
-
-    def says(self, number):
-        name, secret = self.account
-        self.send({"command": "ACTIVITY_MESSAGE", "username": name, "secret": secret, "activity": {"n": number}})
-        message = self.expect("ACTIVITY_BROADCAST")
-        assert message["activity"]["n"] == number
-        return message["name"]
-
-    def takes_back(self, name):
-        self.send({"command": "ACTIVITY_DELETE", "name": name})
-
-
-def stays(server, since=None, account=None):
-    """A listener that is not sent to another server of the tree."""
-    def let_in():
-        try:
-            return Author(server, account) if account else Listener(server, since)
-        except AssertionError as redirected:
-            assert "REDIRECT" in str(redirected)
-            return None
-    return eventually(let_in, "a listener may stay")
+PARENTS = [0, 0, 1, 1]  # The parent of each server after the first.
+ROUNDS = 20
 
 
 def hears_that_it_is_gone(listener, name):
@@ -199,7 +166,7 @@ class Talker(SwarmClient):
         self.cursor, self.heard, self.gone, self.own, self.taken = None, set(), set(), {}, set()
 
     def on_open(self):
-        self.send(login(self.account))
+        self.send(account_login(self.account))
 
     def say(self, message):
         self.send(json.dumps(message).encode() + b"\n")

@@ -2,12 +2,12 @@
 
 import json
 from concurrent.futures import ThreadPoolExecutor
-from pathlib import Path
 
 import pytest
 from herald_harness import (Deadline, Http, Peer, Server, Swarm, SwarmClient, eventually, exact, new_name, new_secret,
                             stamped, without_stamp)
 from herald_harness.clock import patience
+from herald_harness.server import ROOT
 
 # For each server after the first: the number of its parent.
 SHAPES = {
@@ -16,7 +16,7 @@ SHAPES = {
     "star of 4": [0, 0, 0],
     "mixed of 10": [0, 0, 1, 1, 3, 2, 5, 6, 2],
 }
-SAMPLES = sorted((Path(__file__).resolve().parents[1] / "data" / "activities").glob("*.json"))
+SAMPLES = sorted((ROOT / "tests" / "data" / "activities").glob("*.json"))
 
 
 def grow(start, shape, **options):

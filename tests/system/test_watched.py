@@ -3,23 +3,19 @@
 import json
 import re
 import subprocess
-import sys
 import urllib.error
 import urllib.parse
 import urllib.request
 from pathlib import Path
 
 import pytest
-
 from herald_harness import Http, eventually, new_name, new_secret
 from herald_harness.command import herald, herald_run, url
+from herald_harness.server import ROOT
 from herald_harness.window import Window
+from shared import peers
 
-ROOT = Path(__file__).resolve().parents[2]
 EXAMPLES = ROOT / "examples"
-
-sys.path.append(str(ROOT / "bench"))
-from shared import peers  # noqa: E402
 
 
 def metrics(http):

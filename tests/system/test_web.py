@@ -5,8 +5,8 @@ import subprocess
 from types import SimpleNamespace
 
 import pytest
-from browser import Driver
 from herald_harness import control, reserve_port
+from herald_harness.browser import Driver
 from herald_harness.http import Http
 from herald_harness.server import ROOT
 

@@ -4,8 +4,8 @@ import os
 from pathlib import Path
 
 import pytest
-from browser import Driver
 from herald_harness import eventually, new_secret
+from herald_harness.browser import Driver
 from herald_harness.factors import Authenticator, Site, credentials_of
 from herald_harness.openid import encode
 from herald_harness.server import reserve_port

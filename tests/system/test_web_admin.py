@@ -1,58 +1,16 @@
 """The pages for who looks after the servers, in Chromium: import, servers, health."""
 
 import contextlib
-import os
-import pathlib
 import sqlite3
 
 import pytest
-from browser import Driver
-from herald_harness import Http, admin, control, eventually, new_name
+from herald_harness import Http, admin, eventually, new_name
+from herald_harness.admin_page import ADMIN, ask, fits, look, signed_in, with_admin
+from herald_harness.browser import Driver
 from herald_harness.cluster import Cluster, needs_etcd
 from herald_harness.server import reserve_port, version
 
-ADMIN = ("mara", "harbour")
 MARKED = """getComputedStyle(document.querySelector('#tabs [href="#servers"]'), '::after').content.includes('!')"""
-
-
-def ask(server, method, path, body=None):
-    with Http(server) as http:
-        answer = http.request(method, path, body, token=server.token)
-    assert answer.status < 300, answer
-    return answer.json if answer.body[:1] == b"{" else None
-
-
-def sign_in(window, login=ADMIN[0], there="#tabs a"):
-    window.type("[name=login]", login)
-    window.type("[name=password]", ADMIN[1])
-    window.press("Sign in")
-    window.find(there)
-
-
-def with_admin(server):
-    server.token = admin(server)
-    ask(server, "POST", "/v1/identities", {"login": ADMIN[0], "password": ADMIN[1]})
-    assert control(server, command="admin_add", login=ADMIN[0])["ok"]
-    return server
-
-
-def signed_in(driver, server):
-    window = driver.open(f"http://127.0.0.1:{server.http_port}/")
-    sign_in(window)
-    return window
-
-
-def look(window, name):
-    """A picture for who wants to see it."""
-    if folder := os.environ.get("HERALD_PICTURES"):
-        window.picture(pathlib.Path(folder) / f"{name}.png")
-
-
-def fits(window):
-    """On any screen, in light and dark; and has names for who cannot see it."""
-    for width, dark in ((320, False), (390, True), (1440, False)):
-        window.look(width, dark=dark)
-        assert (window.beyond(), window.barriers()) == ([], [])
 
 
 @pytest.fixture(scope="module")

@@ -3,10 +3,9 @@
 from urllib.parse import parse_qs, urlencode, urlsplit
 
 import pytest
-from browser import Driver
 from herald_harness import Http, new_name
-from test_web_admin import ADMIN, ask, fits, look, signed_in, with_admin
-from test_web_handouts import show, tick
+from herald_harness.admin_page import ADMIN, ask, fits, look, show, signed_in, tick, with_admin
+from herald_harness.browser import Driver
 
 VALUES = """Object.fromEntries(Array.from(document.querySelectorAll(`${a[0]} dt`),
     (one) => [one.textContent, one.nextElementSibling.firstChild.textContent]))"""

@@ -5,9 +5,9 @@ import re
 import struct
 
 import pytest
-from browser import Driver
-from chat_page import FIELD, ROW, Chat, Team
 from herald_harness import Http, eventually
+from herald_harness.browser import Driver
+from herald_harness.chat_page import FIELD, ROW, Chat, Team
 
 # Replaces the desktop's notifications with a list, in every page that the tab loads afterwards.
 RECORD_NOTIFICATIONS = """

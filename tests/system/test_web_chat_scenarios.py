@@ -5,8 +5,8 @@ import socket
 from contextlib import closing
 
 import pytest
-from browser import Driver
-from chat_page import FIELD, ROW, TEXTS, Chat, Team
+from herald_harness.browser import Driver
+from herald_harness.chat_page import FIELD, ROW, TEXTS, Chat, Team
 from herald_harness.clock import eventually, patience
 from herald_harness.cluster import needs_etcd
 from herald_harness.places import WallClock

@@ -1,7 +1,7 @@
 """What a new admin sees first, in Chromium: the sign-in error, the top bar, and General after adding users."""
 
-from browser import Driver
-from chat_page import Chat, Team
+from herald_harness.browser import Driver
+from herald_harness.chat_page import Chat, Team
 
 SITE_NAME = "Riverside Secondary School"
 

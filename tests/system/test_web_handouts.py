@@ -6,9 +6,9 @@ import io
 import re
 
 import pytest
-from browser import Driver
-from herald_harness import Http, eventually, new_name
-from test_web_admin import ask, fits, look, signed_in, with_admin
+from herald_harness import eventually, new_name
+from herald_harness.admin_page import ask, fits, load, look, show, signed_in, signs_in, tick, user, with_admin
+from herald_harness.browser import Driver
 
 SLIPS = """Array.from(document.querySelectorAll('.slip'),
     (slip) => Array.from(slip.querySelectorAll('dd'), (one) => one.textContent))"""
@@ -23,36 +23,6 @@ def server(shared_server):
 def window(server):
     with Driver() as driver:
         yield signed_in(driver, server)
-
-
-def show(window, place):
-    window.run("location.hash = arguments[0]", place)
-    window.reload()
-
-
-def user(server, login):
-    return ask(server, "GET", f"/v1/identities?login={login}&groups=true&has_password=true")
-
-
-def load(server, text):
-    after = ""
-    while after is not None:
-        after = ask(server, "POST", f"/v1/import{after and f'?after={after}'}", text.encode())["next"]
-
-
-def signs_in(server, login, password):
-    with Http(server) as http:
-        return http.request("POST", "/v1/sessions", {"login": login, "password": password}).status == 201
-
-
-def tick(window, label):
-    """Toggles the checkbox with this label by keyboard."""
-    window.wait("""Array.from(document.querySelectorAll('.tick')).some((one) => {
-        if (!one.innerText.startsWith(a[0]) || !one.checkVisibility()) return false;
-        one.control.focus();
-        return true;
-    })""", label)
-    window.keys("Space")
 
 
 def downloaded(window, folder, name):

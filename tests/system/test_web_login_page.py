@@ -4,8 +4,8 @@ import threading
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
 import pytest
-from browser import Driver
 from herald_harness import eventually
+from herald_harness.browser import Driver
 from herald_harness.openid import Provider, encode
 
 

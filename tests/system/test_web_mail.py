@@ -3,12 +3,11 @@
 import contextlib
 
 import pytest
-from browser import Driver
 from herald_harness import new_name
+from herald_harness.admin_page import ADMIN, ask, fits, look, show, sign_in, signed_in, signs_in, tick, user, with_admin
+from herald_harness.browser import Driver
 from herald_harness.mail_server import MailServer
 from herald_harness.server import Server
-from test_web_admin import ADMIN, ask, fits, look, sign_in, signed_in, with_admin
-from test_web_handouts import show, signs_in, tick, user
 
 
 @pytest.fixture(scope="module")

@@ -5,8 +5,8 @@ import socket
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
-from browser import KEYS, Driver
 from herald_harness import Http, admin, control, eventually
+from herald_harness.browser import KEYS, Driver
 
 ADMIN = ("mara", "harbour")
 PEOPLE = {"carol": "Carol Whitfield", "carla.m": "Carla Mendes", "tom": "Tom Carter", "bea": "Béatrice Lund",

@@ -3,11 +3,10 @@
 import shutil
 
 import pytest
-from browser import Driver
 from herald_harness import Http, Server, eventually, new_name
+from herald_harness.admin_page import ask, fits, load, look, show, signed_in, tick, user, with_admin
+from herald_harness.browser import Driver
 from herald_harness.released import RELEASED
-from test_web_admin import ask, fits, look, signed_in, with_admin
-from test_web_handouts import load, show, tick, user
 
 GENERAL = "ffffffff-ffff-ffff-ffff-ffffffffffff"
 PASSWORD = "chalk and board"

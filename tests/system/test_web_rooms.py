@@ -1,72 +1,13 @@
 """Rooms in examples/herald.js and herald.py."""
 
-import base64
-import json
 import re
 import shutil
 import subprocess
 import sys
-from types import SimpleNamespace
-from urllib.request import Request, urlopen
 
 import pytest
-from chat_page import TEXTS
-from herald_harness import Deadline, Http, admin, control, reserve_port
+from herald_harness.example_clients import SECRET, School, program
 from herald_harness.server import ROOT
-
-SECRET = "her password"
-
-
-class School:
-    """A server. mara is an admin, and in every group; carol is in 7b and 10a."""
-
-    def __init__(self, start, **options):
-        self.start = start
-        self.options = {"listen": f"127.0.0.1:{reserve_port()}", "http": f"127.0.0.1:{reserve_port()}", **options}
-        self.server = start(**self.options)
-        self.address, self.token = f"http://127.0.0.1:{self.server.http_port}", admin(self.server)
-        self.uuids = {login: self.ask("POST", "/v1/identities", {"login": login, "password": SECRET})["uuid"]
-                      for login in ("mara", "carol")}
-        assert control(self.server, command="admin_add", login="mara")["ok"]
-        for group in ("10a", "7b", "Teachers"):
-            self.uuids[group] = self.ask("POST", "/v1/groups", {"name": group})["uuid"]
-            for login in ("mara",) if group == "Teachers" else ("mara", "carol"):
-                self.member("PUT", group, login)
-
-    def ask(self, method, path, body=None, **who):
-        with Http(self.server) as http:
-            answer = http.request(method, path, body, **(who or {"token": self.token}))
-        assert answer.status < 300, answer
-        return answer.json if answer.body else None
-
-    def member(self, method, group, login):
-        self.ask(method, f"/v1/groups/{self.uuids[group]}/members/{self.uuids[login]}", {} if method == "PUT" else None)
-
-    def rename(self, group, name):
-        self.ask("PATCH", f"/v1/groups/{self.uuids[group]}", {"name": name})
-
-    def say(self, text, group=None):
-        to = f"?to={self.uuids[group]}" if group else ""
-        self.ask("POST", f"/v1/activities{to}", {"object": {"type": "Note", "content": text}}, user=("mara", SECRET))
-
-    def restart(self):
-        self.server = self.start.restart(self.server, **self.options)
-        assert self.server.http_port
-
-    def of_carol(self):
-        """All that she has said: the group, as it was called first, or None for everybody; and the text."""
-        self.say("That is all.", "Teachers")  # it comes after all that was said before
-        groups, found = {uuid: name for name, uuid in self.uuids.items()}, []
-        who = {"Authorization": "Basic " + base64.b64encode(f"mara:{SECRET}".encode()).decode()}
-        request = Request(f"{self.address}/v1/activities?rooms=true&last=100", headers=who)
-        with urlopen(request, timeout=Deadline().seconds) as lines:
-            for heard in (json.loads(line[6:]) for line in lines if line.startswith(b"data: {")):
-                text = heard["activity"]["object"]["content"]
-                if text == "That is all.":
-                    return found
-                if heard["activity"]["authenticated_user"] == "carol":
-                    found.append((groups.get(heard.get("group")), text))
-        raise AssertionError("the stream has ended")
 
 
 @pytest.fixture
@@ -74,31 +15,9 @@ def school(start):
     return School(start)
 
 
-def sign_in(window, login):
-    window.type("[name=login]", login)
-    window.type("[name=password]", SECRET)
-    window.press("Sign in")
-
-
-def speaks_to(window, whom, draft=""):
-    area = "document.querySelector('.composer textarea')"
-    window.wait(f"{area}?.placeholder === a[0] && {area}.value === a[1]", f"Message {whom}", draft)
-
-
-def shows(window, *texts):
-    window.wait(f"JSON.stringify({TEXTS}) === JSON.stringify(a[0])", texts)
-
-
 # --- the examples -----------------------------------------------------------------------------------------------
 
 RUN = {"javascript": ["node", "--input-type=module", "-e"], "python3": [sys.executable, "-B", "-u", "-c"]}
-
-
-def program(school, *words, **more):
-    """With a deadline, at which what it prints ends."""
-    process = subprocess.Popen(["timeout", str(Deadline().seconds * 2), *words], stdout=subprocess.PIPE, text=True, **more)
-    school.start.keep(SimpleNamespace(close=lambda: (process.terminate(), process.wait())))
-    return process
 
 
 def client_example(school, language, folder):

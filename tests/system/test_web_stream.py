@@ -4,9 +4,9 @@ import json
 import re
 
 import pytest
-from browser import Driver
-from chat_page import TEXTS
 from herald_harness import new_name, reserve_port
+from herald_harness.browser import Driver
+from herald_harness.chat_page import TEXTS
 from herald_harness.command import Command
 from herald_harness.http import Http
 from herald_harness.server import ROOT

@@ -1,0 +1,78 @@
+"""Signs an admin in to the web UI, and checks its pages and their effects."""
+
+import os
+import pathlib
+
+from .http import Http, admin, control
+
+ADMIN = ("mara", "harbour")
+
+
+def ask(server, method, path, body=None):
+    with Http(server) as http:
+        answer = http.request(method, path, body, token=server.token)
+    assert answer.status < 300, answer
+    return answer.json if answer.body[:1] == b"{" else None
+
+
+def sign_in(window, login=ADMIN[0], there="#tabs a"):
+    window.type("[name=login]", login)
+    window.type("[name=password]", ADMIN[1])
+    window.press("Sign in")
+    window.find(there)
+
+
+def with_admin(server):
+    server.token = admin(server)
+    ask(server, "POST", "/v1/identities", {"login": ADMIN[0], "password": ADMIN[1]})
+    assert control(server, command="admin_add", login=ADMIN[0])["ok"]
+    return server
+
+
+def signed_in(driver, server):
+    window = driver.open(f"http://127.0.0.1:{server.http_port}/")
+    sign_in(window)
+    return window
+
+
+def look(window, name):
+    """A picture for who wants to see it."""
+    if folder := os.environ.get("HERALD_PICTURES"):
+        window.picture(pathlib.Path(folder) / f"{name}.png")
+
+
+def fits(window):
+    """On any screen, in light and dark; and has names for who cannot see it."""
+    for width, dark in ((320, False), (390, True), (1440, False)):
+        window.look(width, dark=dark)
+        assert (window.beyond(), window.barriers()) == ([], [])
+
+
+def show(window, place):
+    window.run("location.hash = arguments[0]", place)
+    window.reload()
+
+
+def user(server, login):
+    return ask(server, "GET", f"/v1/identities?login={login}&groups=true&has_password=true")
+
+
+def load(server, text):
+    after = ""
+    while after is not None:
+        after = ask(server, "POST", f"/v1/import{after and f'?after={after}'}", text.encode())["next"]
+
+
+def signs_in(server, login, password):
+    with Http(server) as http:
+        return http.request("POST", "/v1/sessions", {"login": login, "password": password}).status == 201
+
+
+def tick(window, label):
+    """Toggles the checkbox with this label by keyboard."""
+    window.wait("""Array.from(document.querySelectorAll('.tick')).some((one) => {
+        if (!one.innerText.startsWith(a[0]) || !one.checkVisibility()) return false;
+        one.control.focus();
+        return true;
+    })""", label)
+    window.keys("Space")

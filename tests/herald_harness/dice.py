@@ -1,0 +1,10 @@
+"""Random numbers for tests. The seed is printed, and HERALD_SEED sets it."""
+
+import os
+import random
+
+
+def new_dice():
+    seed = int(os.environ.get("HERALD_SEED", random.randrange(1 << 32)))
+    print(f"HERALD_SEED={seed}")
+    return random.Random(seed)

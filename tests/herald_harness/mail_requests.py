@@ -1,0 +1,22 @@
+"""Requests that make a server send e-mail. `site` is a Provider (openid.py)."""
+
+from .names import new_name
+
+
+def add_user(site, verified=True, **fields):
+    address = fields.pop("email", f"{new_name()}@example.org")
+    user = site.add_user(email=address, email_verified=verified, **fields)
+    user.email, user.basic, user.path = address, (user.login, user.password), f"/v1/identities/{user.uuid}"
+    return user
+
+
+def reset(site, login, **more):
+    """Requests a reset, and returns the response and the result that only the audit log has."""
+    mark = site.server.log_length()
+    response = site.request("POST", "/v1/resets", {"login": login}, **more)
+    line = site.server.wait_log(msg="password reset requested", after=mark)
+    return response, line.text.rpartition("result=")[2].strip()
+
+
+def invite(site, user):
+    return site.request("POST", f"{user.path}/invitations", token=site.admin)

@@ -1,0 +1,47 @@
+"""A subscriber that receives messages as Server-Sent Events."""
+
+import json
+from urllib.request import Request, urlopen
+
+from .clock import Deadline
+
+
+class Reader:
+    """Begins at `place`, as a browser says it, or where `query` says."""
+
+    def __init__(self, server, query="", place="", port=None, **headers):
+        self.place = place
+        headers |= {"Last-Event-ID": place} if place else {}
+        address = f"http://127.0.0.1:{port or server.http_port}/v1/activities{query}"
+        self.answer = urlopen(Request(address, headers=headers), timeout=Deadline().seconds)
+
+    def event(self):
+        """The next one that says something: (what, data). None at the end."""
+        event = {}
+        while line := self.answer.readline().decode():
+            name, _, value = line.rstrip("\n").partition(": ")
+            event[name] = value
+            if line != "\n":
+                continue
+            self.place = event.get("id", self.place)
+            if "data" in event:
+                return event.get("event", "heard"), json.loads(event["data"])
+            event = {}
+        return None
+
+    def begun(self):
+        """Until it has its first place."""
+        while not self.place:
+            line = self.answer.readline().decode()
+            assert line, "ended before it began"
+            self.place = line.partition("id: ")[2].strip()
+        return self
+
+    def numbers(self, count):
+        """`n` of the next activities."""
+        heard = [self.event() for _ in range(count)]
+        assert all(what == "heard" for what, _ in heard), heard
+        return [data["activity"]["n"] for _, data in heard]
+
+    def close(self):
+        self.answer.close()
