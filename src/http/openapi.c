@@ -1,4 +1,4 @@
-// docs/openapi.yaml out of the table of routes. tests/system/test_http_api.py holds the two together, and
+// docs/openapi.yaml out of the table of routes. tests/system/api/test_http_api.py holds the two together, and
 // every answer of a server under test against the schemas.
 #include "http/api_section.h"
 #include "http/proto/problem.h"

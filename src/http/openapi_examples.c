@@ -1,4 +1,5 @@
-// The example bodies in docs/openapi.yaml. tests/system/test_openapi.py validates them against their schemas.
+// The example bodies in docs/openapi.yaml. tests/system/api/test_openapi.py validates them against
+// their schemas.
 #include "http/api_section.h"
 
 #include <stddef.h>

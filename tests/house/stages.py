@@ -39,16 +39,16 @@ SLOWEST = 20  # are named
 PATIENCE = 2700  # seconds for a command: to end one that hangs, also on a machine that is slow or busy
 # These tests of whole servers run again under ThreadSanitizer. Together they use the workers and the threads for storage,
 # history, catch-up, password hashing and mail.
-THREADED = ["tests/conformance/test_activities.py", "tests/system/test_room_delivery.py", "tests/system/test_history.py",
-            "tests/system/test_openid.py", "tests/system/test_ldap_server.py", "tests/system/test_mail_delivery.py"]
+THREADED = ["tests/conformance/test_activities.py", "tests/system/rooms/test_room_delivery.py", "tests/system/rooms/test_history.py",
+            "tests/system/signin/test_openid.py", "tests/system/signin/test_ldap_server.py", "tests/system/signin/test_mail_delivery.py"]
 # Unit tests of floors with threads that start none, and take long.
 UNTHREADED = ["cluster batch", "etcd wal", "stream listen", "stream reader", "stream reel", "stream reel_keep"]
 # What a single server does, once more by a member of a cluster (herald_harness/server.py).
-MEMBER = ["tests/system/test_http_api.py", "tests/system/test_http_changes.py", "tests/system/test_identity_cli.py"]
+MEMBER = ["tests/system/api/test_http_api.py", "tests/system/api/test_http_changes.py", "tests/system/accounts/test_identity_cli.py"]
 # What clients see, once more with TLS between them and the server, and once more by the program as it is released.
 CLIENTS = ["tests/conformance/test_activities.py", "tests/conformance/test_clients.py", "tests/conformance/test_framing.py"]
 # What depends on the optimizer, once more with the release build.
-OPTIMIZED = ["tests/system/test_released.py", "tests/system/test_secrets.py"]
+OPTIMIZED = ["tests/system/upgrades/test_released.py", "tests/system/server/test_secrets.py"]
 
 SANITIZERS = {
     "ASAN_OPTIONS": "detect_leaks=1:strict_string_checks=1:detect_stack_use_after_return=1",
@@ -244,7 +244,7 @@ def pytest(what, binary, name=None, spread="worksteal", marks="", **environment)
     report = LOGS / f"{name}.xml"
     report.unlink(missing_ok=True)
     for place in (ROOT / one for one in whats):
-        if not (any(place.glob("test_*.py")) if place.is_dir() else place.exists()):
+        if not (any(place.rglob("test_*.py")) if place.is_dir() else place.exists()):
             return Outcome(skipped=[f"{place}: no tests are there"])
     # A server hashes passwords on threads that are nicer than the rest: beside the servers of other tests they would starve.
     # Where all are as nice as can be, none is nicer.

@@ -1,5 +1,5 @@
-"""A cluster under faults, ten times for a minute, and for half an hour: tests/system/test_cluster_network.py has the short
-form."""
+"""A cluster under faults, ten times for a minute, and for half an hour.
+tests/system/cluster/test_cluster_network.py has the short form."""
 
 import os
 import random

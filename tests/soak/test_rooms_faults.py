@@ -1,4 +1,4 @@
-"""Rooms in a cluster whose members are cut off, killed and stopped, at length: tests/system/test_rooms_cluster.py."""
+"""Rooms in a cluster whose members are cut off, killed and stopped, at length: tests/system/rooms/test_rooms_cluster.py."""
 
 from herald_harness.cluster import needs_etcd
 from herald_harness.room_faults import FAULTS, live

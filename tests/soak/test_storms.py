@@ -1,4 +1,4 @@
-"""Storms and attacks at their full size; the long forms of tests/system/test_attacks.py."""
+"""Storms and attacks at their full size; the long forms of tests/system/server/test_attacks.py."""
 
 import itertools
 import json

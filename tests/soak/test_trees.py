@@ -1,5 +1,5 @@
 """Trees of 30 real processes, whose servers die, fall asleep, are stopped and return. The long form of
-tests/system/test_failure_trees.py, with the promise: whole again within two announce intervals."""
+tests/system/federation/test_failure_trees.py, with the promise: whole again within two announce intervals."""
 
 import os
 import random

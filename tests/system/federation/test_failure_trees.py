@@ -160,8 +160,8 @@ def test_nobody_stays_with_a_server_that_hangs(start):
 def test_every_claim_about_failures_names_a_test_that_exists():
     """docs/demonstrations.md: "behind every claim stands a test"."""
     text = (ROOT / "docs" / "demonstrations.md").read_text(encoding="utf-8")
-    short = {"trees": "system/test_failure_trees.py", "attacks": "system/test_attacks.py",
-             "resources": "system/test_resources.py"}
+    short = {"trees": "system/federation/test_failure_trees.py", "attacks": "system/server/test_attacks.py",
+             "resources": "system/server/test_resources.py"}
     claims = 0
     for line in text.splitlines():
         place = None

@@ -1,5 +1,5 @@
-// A program around libherald for tests/system/test_library.py: commands on stdin, events as JSON lines on
-// stdout, its own poll() loop over both as herald.h asks for it.
+// A program around libherald for tests/system/clients/test_library.py: commands on stdin, events as JSON
+// lines on stdout, its own poll() loop over both as herald.h asks for it.
 //
 //     drive SERVER... [user=U] [secret=S] [register=1] [once=1] [connect_timeout=MS] [give_up=MS]
 //           [max_redirects=N] [max_message=N] [max_unsent=N] [tls=1|2] [ca=FILE] [know=KEY] [since=] [rooms=1]

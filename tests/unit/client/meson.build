@@ -13,7 +13,7 @@ foreach name, sources : {
 }
   test('client ' + name, executable('client_' + name, sources, dependencies: [client, cmocka]), suite: 'unit', timeout: 120)
 endforeach
-# What tests/system/test_library.py drives the library with.
+# What tests/system/clients/test_library.py drives the library with.
 executable('drive', 'drive.c', dependencies: client)
 test('client faults', executable('client_faults', 'faults.c', fault_files, include_directories: '..', link_args: fault_link_args, dependencies: [client, cmocka]),
   suite: 'unit', timeout: 120)
