@@ -132,9 +132,9 @@ BROKEN = {
     "came back": ("cluster/log/order_replica", pretend("change->kind == CHANGE_ERASE")),
     "leaked": ("cluster/log/order_replica", pretend("change->kind == CHANGE_MEMBER_REMOVE")),
     "doubled": ("cluster/log/propose", (r"proposal->err = \(struct err\)\{0\};",
-                                    r"\g<0> proposal->change.message.key = (struct message_key){0};")),
+                                        r"\g<0> proposal->change.message.key = (struct message_key){0};")),
     "reordered": ("cluster/log/propose_queue", (r"while \(messages.first\) move_first\(&messages, &batch\);",
-                                            r"if (messages.first) move_first(&messages, &messages); \g<0>")),
+                                                r"if (messages.first) move_first(&messages, &messages); \g<0>")),
 }
 
 
