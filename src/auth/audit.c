@@ -3,6 +3,7 @@
 
 #include "wire/app.h"
 
+#include <assert.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -71,6 +72,7 @@ static struct log_field name_changed(unsigned sets, char text[CHANGED_SIZE]) {
                  {CHANGE_SETS_DISABLED, "disabled"},     {CHANGE_SETS_ADMIN, "admin"},
                  {CHANGE_SETS_SPEAKERS, "speakers"},     {ROOM_SETS_HISTORY << ROOM_SHIFT, "history"},
                  {ROOM_SETS_PAST << ROOM_SHIFT, "past"}, {ROOM_SETS_MAX_AGE << ROOM_SHIFT, "max_age"}};
+    static_assert(CHANGE_SETS_ACCOUNT == 63, "name the new account field in the audit log");
     size_t len = 0;
     text[0] = '\0';
     for (size_t i = 0; i < sizeof names / sizeof *names; i++)
@@ -147,8 +149,25 @@ static void audit_bulk_deletion(const struct message_change *erase, struct audit
     audit(AUDIT_messages_deleted, &what);
 }
 
-void audit_change(const struct change *change, const struct answer *answer, struct audit what) {
+static void audit_token(const struct change *change, struct audit what) {
     char id[UUID_TEXT_SIZE], group[UUID_TEXT_SIZE];
+    add_detail(&what, uuid_field("id", &change->uuid, id));
+    if (change->kind == CHANGE_TOKEN_ADD) add_detail(&what, L_STR("label", change->label));
+    if (change->signin.act_for_everyone) add_detail(&what, L_STR("act_for", "everyone"));
+    if (!uuid_is_nil(&change->signin.act_for))
+        add_detail(&what, uuid_field("act_for", &change->signin.act_for, group));
+    audit(change->kind == CHANGE_TOKEN_ADD ? AUDIT_token_made : AUDIT_token_revoked, &what);
+}
+
+static void audit_keys(const struct change *change, struct audit what) {
+    char id[UUID_TEXT_SIZE];
+    add_detail(&what, uuid_field("kid", &change->uuid, id));
+    if (!change->signin.unless_present)
+        add_detail(&what, flag_field("now", change->signin.withdraw_ms <= change->at_ms));
+    audit(change->signin.unless_present ? AUDIT_keys_made : AUDIT_keys_rotated, &what);
+}
+
+void audit_change(const struct change *change, const struct answer *answer, struct audit what) {
     switch (change->kind) {
     case CHANGE_CREATE: audit_account(AUDIT_account_made, change, &answer->account, what); break;
     case CHANGE_MODIFY: audit_account(AUDIT_account_changed, change, &answer->account, what); break;
@@ -167,20 +186,8 @@ void audit_change(const struct change *change, const struct answer *answer, stru
         audit(change->kind == CHANGE_SETTING_PUT ? AUDIT_setting_changed : AUDIT_setting_deleted, &what);
         break;
     case CHANGE_TOKEN_ADD:
-    case CHANGE_TOKEN_REVOKE:
-        add_detail(&what, uuid_field("id", &change->uuid, id));
-        if (change->kind == CHANGE_TOKEN_ADD) add_detail(&what, L_STR("label", change->label));
-        if (change->signin.act_for_everyone) add_detail(&what, L_STR("act_for", "everyone"));
-        if (!uuid_is_nil(&change->signin.act_for))
-            add_detail(&what, uuid_field("act_for", &change->signin.act_for, group));
-        audit(change->kind == CHANGE_TOKEN_ADD ? AUDIT_token_made : AUDIT_token_revoked, &what);
-        break;
-    case CHANGE_KEYS_ADD:
-        add_detail(&what, uuid_field("kid", &change->uuid, id));
-        if (!change->signin.unless_present)
-            add_detail(&what, flag_field("now", change->signin.withdraw_ms <= change->at_ms));
-        audit(change->signin.unless_present ? AUDIT_keys_made : AUDIT_keys_rotated, &what);
-        break;
+    case CHANGE_TOKEN_REVOKE: audit_token(change, what); break;
+    case CHANGE_KEYS_ADD: audit_keys(change, what); break;
     case CHANGE_SESSION_ADD:
         what.uuid = &change->member;
         if (change->session == SESSION_LINK) audit(AUDIT_link_made, &what);
@@ -193,6 +200,19 @@ void audit_change(const struct change *change, const struct answer *answer, stru
     case CHANGE_CREDENTIAL_REMOVE: audit_credential(change, answer, what); break;
     case CHANGE_CREDENTIAL_RESET: audit_account(AUDIT_factors_reset, change, &answer->account, what); break;
     case CHANGE_LOGIN_RELEASE: audit_account(AUDIT_login_released, change, &answer->account, what); break;
-    default: break;
+    // The code that proposes these kinds audits them, because the change does not say why it was made.
+    case CHANGE_SESSION_END:
+    case CHANGE_GRANT_ADD:
+    case CHANGE_MESSAGE:
+    // These kinds are not audited. They are everyday actions of users, or the server's own housekeeping.
+    case CHANGE_EDIT:
+    case CHANGE_READ:
+    case CHANGE_GRANT_REFRESH:
+    case CHANGE_RENEW:
+    case CHANGE_RESERVE:
+    case CHANGE_RELEASE:
+    case CHANGE_EPOCH:
+    case CHANGE_IMPORT:
+    case CHANGE_KEYS_WITHDRAW: break;
     }
 }

@@ -13,32 +13,47 @@
 #include <assert.h>
 #include <string.h>
 
-static apply_function *const functions[] = {
-    SIGNIN_APPLY_FUNCTIONS,
-    [CHANGE_CREATE] = apply_create,
-    [CHANGE_MODIFY] = apply_modify,
-    [CHANGE_DELETE] = apply_delete,
-    [CHANGE_SETTING_PUT] = apply_setting_put,
-    [CHANGE_SETTING_DELETE] = apply_setting_delete,
-    [CHANGE_TOKEN_ADD] = apply_token_add,
-    [CHANGE_TOKEN_REVOKE] = apply_token_revoke,
-    [CHANGE_RENEW] = apply_renew,
-    [CHANGE_RESERVE] = apply_reserve,
-    [CHANGE_RELEASE] = apply_release,
-    [CHANGE_EPOCH] = apply_epoch,
-    [CHANGE_GROUP_ADD] = apply_group_add,
-    [CHANGE_GROUP_MODIFY] = apply_group_modify,
-    [CHANGE_GROUP_DELETE] = apply_group_delete,
-    [CHANGE_MEMBER_ADD] = apply_member_add,
-    [CHANGE_MEMBER_REMOVE] = apply_member_remove,
-    [CHANGE_SESSION_ADD] = apply_session_add,
-    [CHANGE_SESSION_END] = apply_session_end,
-    [CHANGE_MESSAGE] = apply_message,
-    [CHANGE_EDIT] = apply_edit,
-    [CHANGE_ERASE] = apply_erase,
-    [CHANGE_READ] = apply_read,
-    [CHANGE_IMPORT] = apply_import,
-};
+// Returns NULL for a number that is not a kind.
+static apply_function *function_of(enum change_kind kind) {
+    switch (kind) {
+    case CHANGE_CREATE: return apply_create;
+    case CHANGE_MODIFY: return apply_modify;
+    case CHANGE_DELETE: return apply_delete;
+    case CHANGE_SETTING_PUT: return apply_setting_put;
+    case CHANGE_SETTING_DELETE: return apply_setting_delete;
+    case CHANGE_TOKEN_ADD: return apply_token_add;
+    case CHANGE_TOKEN_REVOKE: return apply_token_revoke;
+    case CHANGE_RENEW: return apply_renew;
+    case CHANGE_RESERVE: return apply_reserve;
+    case CHANGE_RELEASE: return apply_release;
+    case CHANGE_EPOCH: return apply_epoch;
+    case CHANGE_GROUP_ADD: return apply_group_add;
+    case CHANGE_GROUP_MODIFY: return apply_group_modify;
+    case CHANGE_GROUP_DELETE: return apply_group_delete;
+    case CHANGE_MEMBER_ADD: return apply_member_add;
+    case CHANGE_MEMBER_REMOVE: return apply_member_remove;
+    case CHANGE_SESSION_ADD: return apply_session_add;
+    case CHANGE_SESSION_END: return apply_session_end;
+    case CHANGE_MESSAGE: return apply_message;
+    case CHANGE_EDIT: return apply_edit;
+    case CHANGE_ERASE: return apply_erase;
+    case CHANGE_READ: return apply_read;
+    case CHANGE_IMPORT: return apply_import;
+    case CHANGE_APP_ADD: return apply_app_add;
+    case CHANGE_APP_MODIFY:
+    case CHANGE_APP_SECRET:
+    case CHANGE_APP_DELETE: return apply_app_change;
+    case CHANGE_KEYS_ADD: return apply_keys_add;
+    case CHANGE_KEYS_WITHDRAW: return apply_keys_withdraw;
+    case CHANGE_CREDENTIAL_ADD: return apply_credential_add;
+    case CHANGE_CREDENTIAL_REMOVE: return apply_credential_remove;
+    case CHANGE_CREDENTIAL_RESET: return apply_credential_reset;
+    case CHANGE_GRANT_ADD: return apply_grant_add;
+    case CHANGE_GRANT_REFRESH: return apply_grant_refresh;
+    case CHANGE_LOGIN_RELEASE: return apply_login_release;
+    }
+    return NULL;
+}
 
 // The bookkeeping of every change that is done.
 static int note_done(struct store *store, const struct change *change, struct answer *answer,
@@ -94,11 +109,12 @@ static int still_holds(struct store *store, const struct change *change, struct 
 
 enum outcome store_apply(struct store *store, const struct change *change, struct answer *answer,
                          struct err *err) {
+    apply_function *apply = function_of(change->kind);
     int known = 0;
     assert(store->writer && !sqlite3_get_autocommit(store->db)); // within begin ... commit
     memset(answer, 0, sizeof *answer);
 
-    if (!change_kind_name(change->kind)) {
+    if (!apply) {
         (void)err_set(err, ERR_VERSION,
                       "the change has type %d, which this version of Herald does not support",
                       (int)change->kind);
@@ -113,7 +129,7 @@ enum outcome store_apply(struct store *store, const struct change *change, struc
     known = change->kind == CHANGE_MESSAGE ? 1 : still_holds(store, change, err);
     if (known < 0) return answer->outcome = OUTCOME_FAILED;
     if (known == 0) return answer->outcome = OUTCOME_CREDENTIAL;
-    answer->outcome = functions[change->kind](store, change, answer, err);
+    answer->outcome = apply(store, change, answer, err);
     if (answer->outcome == OUTCOME_REPEATED) answer->clock = store->meta.clock;
     if (answer->outcome == OUTCOME_DONE && note_done(store, change, answer, err) != 0)
         answer->outcome = OUTCOME_FAILED;

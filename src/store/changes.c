@@ -2,39 +2,56 @@
 #include "store/internal.h"
 #include "store/journal.h"
 
-static bool of_member(enum change_kind kind) {
-    return kind == CHANGE_MEMBER_ADD || kind == CHANGE_MEMBER_REMOVE || change_is_of_credential(kind);
-}
+// What the row of an event holds besides its kind and time.
+enum contents {
+    HOLDS_OBJECT, // change.uuid, and the login and name in answer.account
+    HOLDS_MEMBER, // the same, and change.member
+    HOLDS_LABEL,  // change.uuid and change.label
+    HOLDS_KEY,    // change.setting
+};
 
-static bool of_account(enum change_kind kind) {
-    return kind == CHANGE_CREATE || kind == CHANGE_MODIFY || kind == CHANGE_DELETE || kind == CHANGE_RENEW;
-}
-
-static bool of_setting(enum change_kind kind) {
-    return kind == CHANGE_SETTING_PUT || kind == CHANGE_SETTING_DELETE;
+static enum contents contents_of(enum change_kind kind) {
+    switch (change_family(kind)) {
+    case FAMILY_ACCOUNT:
+    case FAMILY_GROUP:
+    case FAMILY_APP:
+    case FAMILY_KEYS:
+    case FAMILY_LOGIN: return HOLDS_OBJECT;
+    case FAMILY_MEMBERSHIP:
+    case FAMILY_CREDENTIAL: return HOLDS_MEMBER;
+    case FAMILY_TOKEN:
+    case FAMILY_EPOCH: return HOLDS_LABEL;
+    case FAMILY_SETTING: return HOLDS_KEY;
+    case FAMILY_RESERVATION:
+    case FAMILY_SESSION:
+    case FAMILY_MESSAGE:
+    case FAMILY_GRANT: break; // These have no events.
+    }
+    return HOLDS_LABEL;
 }
 
 int changes_note(struct store *store, const struct change *change, const struct answer *answer,
                  struct err *err) {
+    enum contents contents = contents_of(change->kind);
     struct row row = row_begin(store, STATEMENT_LOG);
     row_put_natural(&row, answer->clock);
     row_put_number(&row, change->kind);
     row_put_number(&row, change->kind == CHANGE_MODIFY || change->kind == CHANGE_GROUP_MODIFY
                              ? (int64_t)change->sets
                              : 0);
-    if (of_setting(change->kind))
+    if (contents == HOLDS_KEY)
         row_put_nothing(&row);
     else
         row_put_bytes(&row, change->uuid.bytes, sizeof change->uuid.bytes);
-    if (of_account(change->kind) || change_is_of_group(change->kind) || change_is_of_signin(change->kind)) {
+    if (contents == HOLDS_OBJECT || contents == HOLDS_MEMBER) {
         row_put_fold(&row, answer->account.login);
         row_put_text(&row, answer->account.name);
     } else {
         row_put_nothing(&row);
-        row_put_text(&row, of_setting(change->kind) ? change->setting : change->label);
+        row_put_text(&row, contents == HOLDS_KEY ? change->setting : change->label);
     }
     row_put_number(&row, change->at_ms);
-    row_put_uuid(&row, of_member(change->kind) ? &change->member : &(struct uuid){0});
+    row_put_uuid(&row, contents == HOLDS_MEMBER ? &change->member : &(struct uuid){0});
     return row_run(&row, err);
 }
 
@@ -55,10 +72,11 @@ static bool copy_logged(struct row *row, struct logged *logged) {
         .at_ms = row_number(row, 6),
     };
     if (!row_str(row, 4, &logged->login) || !row_str(row, 5, &logged->name)) return false;
-    if (of_setting(logged->kind)) return true;
+    enum contents contents = contents_of(logged->kind);
+    if (contents == HOLDS_KEY) return true;
     struct uuid *uuid = change_is_of_group(logged->kind) ? &logged->group : &logged->uuid;
     return row_bytes(row, 3, uuid->bytes, sizeof uuid->bytes) &&
-           (!of_member(logged->kind) || row_bytes(row, 7, logged->member.bytes, sizeof logged->member.bytes));
+           (contents != HOLDS_MEMBER || row_bytes(row, 7, logged->member.bytes, sizeof logged->member.bytes));
 }
 
 // `whole`: none may be missing; else STORE_CHANGES_GONE.

@@ -4,6 +4,7 @@
 
 #include "base/clock.h"
 
+#include <assert.h>
 #include <inttypes.h>
 #include <stdio.h>
 
@@ -295,6 +296,8 @@ static const struct {
      "CREATE INDEX reads_room ON reads (room);"
      "CREATE INDEX reads_serial ON reads (serial);"},
 };
+static_assert(sizeof migrations / sizeof *migrations == STORE_SCHEMA_VERSION,
+              "a new migration needs the next STORE_SCHEMA_VERSION (store/store.h)");
 
 int schema_check(struct store *store, int64_t *version, struct err *err) {
     int64_t id, things;

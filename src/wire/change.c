@@ -23,38 +23,6 @@ enum { WHO_ALL = WHO_PERSON | WHO_MACHINE | WHO_STRICT | WHO_LINK | WHO_ROOM | W
 enum { IS_VERIFIED = 1, IS_DISABLED = 2, IS_ADMIN = 4, IS_ALL = 7 };
 enum { FLAG_EXPECTS = 1, FLAG_REQUEST = 2, FLAG_SECRET = 4, FLAG_ADMIN = 8, FLAG_MOVED = 16, FLAGS_ALL = 31 };
 
-const char *change_kind_name(enum change_kind kind) {
-    switch (kind) {
-#define CHANGE_NAME(name, number, text)                                                                      \
-    case CHANGE_##name: return text;
-        CHANGE_KINDS(CHANGE_NAME)
-#undef CHANGE_NAME
-    }
-    return NULL;
-}
-
-bool change_deletes(enum change_kind kind) {
-    return kind == CHANGE_DELETE || kind == CHANGE_SETTING_DELETE || kind == CHANGE_TOKEN_REVOKE ||
-           kind == CHANGE_GROUP_DELETE || kind == CHANGE_APP_DELETE;
-}
-
-static bool is_of_session(enum change_kind kind) {
-    return kind == CHANGE_SESSION_ADD || kind == CHANGE_SESSION_END;
-}
-
-bool change_is_silent(enum change_kind kind) {
-    return kind == CHANGE_RESERVE || kind == CHANGE_RELEASE || is_of_session(kind) ||
-           change_is_of_messages(kind) || change_is_of_grant(kind);
-}
-
-bool change_is_of_group(enum change_kind kind) {
-    return kind >= CHANGE_GROUP_ADD && kind <= CHANGE_MEMBER_REMOVE;
-}
-
-bool change_is_quiet(enum change_kind kind) {
-    return kind == CHANGE_RENEW || kind == CHANGE_EPOCH || change_is_of_keys(kind);
-}
-
 const char *outcome_name(enum outcome outcome) {
     static const char *const names[] = {
 #define OUTCOME_TEXT(name, text) text,
@@ -240,20 +208,14 @@ static bool is_of_token(const struct change *change) {
     return change->kind == CHANGE_TOKEN_ADD || change->kind == CHANGE_TOKEN_REVOKE;
 }
 
-static bool has_version(enum change_kind kind) {
-    return kind == CHANGE_MODIFY || kind == CHANGE_DELETE || kind == CHANGE_SETTING_PUT ||
-           kind == CHANGE_SETTING_DELETE || kind == CHANGE_GROUP_MODIFY || kind == CHANGE_GROUP_DELETE ||
-           (change_is_of_app(kind) && kind != CHANGE_APP_ADD);
-}
-
-// Nobody asks for it.
-static bool is_own(const struct change *change) {
-    return change->kind == CHANGE_RESERVE || change->kind == CHANGE_RELEASE || change->kind == CHANGE_EPOCH;
+// The second form came with batch level 4.
+static bool needs_later_form(enum change_kind kind) {
+    return change_level(kind) >= 4;
 }
 
 bool change_is_later(const struct change *change) {
-    if (change->kind > CHANGE_EPOCH || change_has_signin_fields(change)) return true;
-    if (is_own(change)) return false;
+    if (needs_later_form(change->kind) || change_has_signin_fields(change)) return true;
+    if (change_is_internal(change->kind)) return false;
     if (change->strict || change->machine || !uuid_is_nil(&change->person)) return true;
     if (change->kind == CHANGE_MODIFY) return change->sets > 7;
     return change->kind == CHANGE_CREATE && (change->email.text[0] || change->disabled || change->is_admin);
@@ -302,7 +264,7 @@ static unsigned code_who(struct coder *coder, struct change *change) {
 static unsigned flags_of(const struct change *change) {
     bool may = change->kind == CHANGE_CREATE || change->kind == CHANGE_RENEW ||
                (change->kind == CHANGE_MODIFY && change->sets & CHANGE_SETS_SECRET);
-    if (is_own(change)) return 0;
+    if (change_is_internal(change->kind)) return 0;
     return (change->expects ? FLAG_EXPECTS : 0u) | (change->request.key[0] ? FLAG_REQUEST : 0u) |
            (may && change->secret_hash[0] ? FLAG_SECRET : 0u) |
            (change->kind == CHANGE_CREATE && change->moved ? FLAG_MOVED : 0u) |
@@ -340,7 +302,18 @@ static void code_kind(struct coder *coder, struct change *change, bool secret, b
     case CHANGE_ERASE:
     case CHANGE_READ:
     case CHANGE_IMPORT: message_change_code(coder, change); break;
-    default: signin_code_kind(coder, change); break;
+    case CHANGE_APP_ADD:
+    case CHANGE_APP_MODIFY:
+    case CHANGE_APP_SECRET:
+    case CHANGE_APP_DELETE: signin_code_app(coder, change); break;
+    case CHANGE_KEYS_ADD:
+    case CHANGE_KEYS_WITHDRAW: signin_code_keys(coder, change); break;
+    case CHANGE_CREDENTIAL_ADD:
+    case CHANGE_CREDENTIAL_REMOVE:
+    case CHANGE_CREDENTIAL_RESET: signin_code_credential(coder, change); break;
+    case CHANGE_GRANT_ADD:
+    case CHANGE_GRANT_REFRESH: signin_code_grant(coder, change); break;
+    case CHANGE_LOGIN_RELEASE: CODE_TEXT(coder, change->login.fold, 1); break;
     }
 }
 
@@ -356,13 +329,13 @@ static void fields(struct coder *coder, struct change *change) {
     coder_require(coder, flags <= FLAGS_ALL);
     coder_require(coder, !secret || change->kind == CHANGE_CREATE || change->kind == CHANGE_MODIFY ||
                              change->kind == CHANGE_RENEW);
-    coder_require(coder, flags == 0 || !is_own(change));
+    coder_require(coder, flags == 0 || !change_is_internal(change->kind));
     coder_require(coder, !change_is_silent(change->kind) || (flags & FLAG_REQUEST) == 0);
     change->moved = flags & FLAG_MOVED;
     coder_require(coder, !change->moved || change->kind == CHANGE_CREATE);
     change->at_ms = (int64_t)code_natural(coder, (uint64_t)change->at_ms, 8);
     change->expects = flags & FLAG_EXPECTS;
-    coder_require(coder, !change->expects || has_version(change->kind));
+    coder_require(coder, !change->expects || change_is_versioned(change->kind));
     if (change->expects) change->expected = code_natural(coder, change->expected, 8);
     if (flags & FLAG_ADMIN) {
         code_bytes(coder, change->admin.bytes, sizeof change->admin.bytes);
@@ -400,6 +373,8 @@ int change_decode(struct str bytes, struct change *change) {
 }
 
 bool change_form_known(struct str bytes) {
-    if (bytes.len < 2 || !change_kind_name((enum change_kind)(uint8_t)bytes.ptr[1])) return false;
-    return bytes.ptr[0] == CHANGE_LATER || (bytes.ptr[0] == CHANGE_VERSION && bytes.ptr[1] <= CHANGE_EPOCH);
+    if (bytes.len < 2) return false;
+    enum change_kind kind = (enum change_kind)(uint8_t)bytes.ptr[1];
+    if (!change_kind_name(kind)) return false;
+    return bytes.ptr[0] == CHANGE_LATER || (bytes.ptr[0] == CHANGE_VERSION && !needs_later_form(kind));
 }

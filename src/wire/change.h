@@ -6,44 +6,10 @@
 #include "base/secret.h"
 #include "base/text.h"
 #include "base/uuid.h"
+#include "wire/change_kinds.h"
 #include "wire/email.h"
 #include "wire/message_change.h"
 #include "wire/signin_change.h"
-
-// One list, many uses: the enum, the byte in the log (never given to another kind), change_kind_name().
-#define CHANGE_KINDS(X)                                                                                      \
-    X(CREATE, 1, "create") /* an account */                                                                  \
-    X(MODIFY, 2, "modify") /* what `sets` names */                                                           \
-    X(DELETE, 3, "delete")                                                                                   \
-    X(SETTING_PUT, 4, "setting_put") /* makes or replaces */                                                 \
-    X(SETTING_DELETE, 5, "setting_delete")                                                                   \
-    X(TOKEN_ADD, 6, "token_add") /* an admin token */                                                        \
-    X(TOKEN_REVOKE, 7, "token_revoke")                                                                       \
-    X(RENEW, 8, "renew") /* a hash that others made, by one of ours of the same secret: nobody notices */    \
-    X(RESERVE, 9, "reserve") /* a login that other servers are asked for: nobody else is given it */         \
-    X(RELEASE, 10, "release")                                                                                \
-    X(EPOCH, 11, "epoch") /* another history comes in: clocks of both are earlier ones */                    \
-    X(GROUP_ADD, 12, "group_add")                                                                            \
-    X(GROUP_MODIFY, 13, "group_modify") /* what `sets` names */                                              \
-    X(GROUP_DELETE, 14, "group_delete")                                                                      \
-    X(MEMBER_ADD, 15, "member_add") /* or mutes who is in, or no longer */                                   \
-    X(MEMBER_REMOVE, 16, "member_remove")                                                                    \
-    X(SESSION_ADD, 17, "session_add") /* of a browser; or a link by which somebody sets a password */        \
-    X(SESSION_END, 18, "session_end")                                                                        \
-    MESSAGE_CHANGE_KINDS(X) SIGNIN_CHANGE_KINDS(X)
-
-enum change_kind {
-#define CHANGE_ENUM(name, number, text) CHANGE_##name = number,
-    CHANGE_KINDS(CHANGE_ENUM)
-#undef CHANGE_ENUM
-};
-
-const char *change_kind_name(enum change_kind kind); // NULL: no such kind
-bool change_deletes(enum change_kind kind);          // DELETE, SETTING_DELETE, TOKEN_REVOKE, GROUP_DELETE
-bool change_is_silent(enum change_kind kind); // RESERVE, RELEASE, SESSION_...: no event, no clock tells of it
-bool change_is_quiet(enum change_kind kind);  // RENEW, EPOCH: an event that nobody is told of
-bool change_is_of_group(
-    enum change_kind kind); // GROUP_..., MEMBER_...: told to its members and to admins only
 
 // What became of a change. Only DONE alters the state and advances the event clock (but change_is_silent).
 #define OUTCOMES(X)                                                                                          \

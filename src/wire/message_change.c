@@ -14,10 +14,6 @@ bool room_is_general(const struct uuid *uuid) {
     return memcmp(uuid, &room_general, sizeof *uuid) == 0;
 }
 
-bool change_is_of_messages(unsigned kind) {
-    return kind >= CHANGE_MESSAGE && kind <= CHANGE_IMPORT;
-}
-
 // An older node would refuse a membership change in General, because it knows no such group.
 bool change_has_room_fields(const struct change *change) {
     if (change->kind == CHANGE_MEMBER_ADD || change->kind == CHANGE_MEMBER_REMOVE)

@@ -41,13 +41,6 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#define MESSAGE_CHANGE_KINDS(X)                                                                              \
-    X(MESSAGE, 19, "message")                                                                                \
-    X(EDIT, 20, "edit")                                                                                      \
-    X(ERASE, 21, "erase")                                                                                    \
-    X(READ, 22, "read")                                                                                      \
-    X(IMPORT, 23, "import")
-
 #define STORED_MESSAGE_MAX ((size_t)1024 * 1024) // bytes of a stored activity
 #define MESSAGE_KEY_MAX    255                   // bytes of an idempotency key
 #define MESSAGE_ORIGIN_MAX 70                    // bytes of a server ID followed by ".rooms"
@@ -149,7 +142,6 @@ int read_marker_append(struct buf *value, const struct read_marker *marker);
 // Takes the next marker off the value of a READ change. Returns false at its end.
 bool read_marker_next(struct str *value, struct read_marker *marker);
 
-bool change_is_of_messages(unsigned kind); // Takes an enum change_kind.
 // Returns whether a group or membership change needs batch level 6.
 bool change_has_room_fields(const struct change *change);
 

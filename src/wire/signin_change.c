@@ -3,26 +3,6 @@
 #include "wire/change.h"
 #include "wire/coder.h"
 
-bool change_is_of_app(unsigned kind) {
-    return kind >= CHANGE_APP_ADD && kind <= CHANGE_APP_DELETE;
-}
-
-bool change_is_of_keys(unsigned kind) {
-    return kind == CHANGE_KEYS_ADD || kind == CHANGE_KEYS_WITHDRAW;
-}
-
-bool change_is_of_credential(unsigned kind) {
-    return kind >= CHANGE_CREDENTIAL_ADD && kind <= CHANGE_CREDENTIAL_RESET;
-}
-
-bool change_is_of_grant(unsigned kind) {
-    return kind == CHANGE_GRANT_ADD || kind == CHANGE_GRANT_REFRESH;
-}
-
-bool change_is_of_signin(unsigned kind) {
-    return kind >= CHANGE_APP_ADD && kind <= CHANGE_LOGIN_RELEASE;
-}
-
 const char *credential_kind_name(int kind) {
     switch (kind) {
     case CREDENTIAL_TOTP: return "totp";
@@ -72,7 +52,7 @@ static void code_credential_ids(struct coder *coder, struct change *change) {
 
 // --- kinds -------------------------------------------------------------------------------------------------
 
-static void code_app(struct coder *coder, struct change *change) {
+void signin_code_app(struct coder *coder, struct change *change) {
     struct app_settings settings;
     bool adds = change->kind == CHANGE_APP_ADD;
     code_uuid(coder, &change->uuid);
@@ -88,7 +68,7 @@ static void code_app(struct coder *coder, struct change *change) {
     }
 }
 
-static void code_keys(struct coder *coder, struct change *change) {
+void signin_code_keys(struct coder *coder, struct change *change) {
     struct signin_fields *signin = &change->signin;
     code_time(coder, &signin->withdraw_ms);
     code_switch(coder, &signin->encryption);
@@ -120,7 +100,13 @@ static void code_credential_add(struct coder *coder, struct change *change) {
     coder_require(coder, change->value.len >= codes && change->value.len - codes <= CREDENTIAL_DATA_MAX);
 }
 
-static void code_grant(struct coder *coder, struct change *change) {
+void signin_code_credential(struct coder *coder, struct change *change) {
+    code_account(coder, change);
+    if (change->kind == CHANGE_CREDENTIAL_ADD) code_credential_add(coder, change);
+    if (change->kind == CHANGE_CREDENTIAL_REMOVE) code_credential_ids(coder, change);
+}
+
+void signin_code_grant(struct coder *coder, struct change *change) {
     struct signin_fields *signin = &change->signin;
     code_uuid(coder, &change->uuid);
     if (change->kind == CHANGE_GRANT_REFRESH) {
@@ -134,16 +120,6 @@ static void code_grant(struct coder *coder, struct change *change) {
     code_small(coder, &signin->scopes, SCOPES_ALL);
     change->lasts_ms = (uint32_t)code_natural(coder, change->lasts_ms, 4);
     CODE_TEXT(coder, change->created_from, 0);
-}
-
-void signin_code_kind(struct coder *coder, struct change *change) {
-    if (change_is_of_app(change->kind)) code_app(coder, change);
-    if (change_is_of_keys(change->kind)) code_keys(coder, change);
-    if (change_is_of_grant(change->kind)) code_grant(coder, change);
-    if (change_is_of_credential(change->kind)) code_account(coder, change);
-    if (change->kind == CHANGE_CREDENTIAL_ADD) code_credential_add(coder, change);
-    if (change->kind == CHANGE_CREDENTIAL_REMOVE) code_credential_ids(coder, change);
-    if (change->kind == CHANGE_LOGIN_RELEASE) CODE_TEXT(coder, change->login.fold, 1);
 }
 
 void signin_code_fields(struct coder *coder, struct change *change) {

@@ -63,20 +63,6 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#define SIGNIN_CHANGE_KINDS(X)                                                                               \
-    X(APP_ADD, 30, "app_add")                                                                                \
-    X(APP_MODIFY, 31, "app_modify")                                                                          \
-    X(APP_SECRET, 32, "app_secret")                                                                          \
-    X(APP_DELETE, 33, "app_delete")                                                                          \
-    X(KEYS_ADD, 34, "keys_add")                                                                              \
-    X(KEYS_WITHDRAW, 35, "keys_withdraw")                                                                    \
-    X(CREDENTIAL_ADD, 36, "credential_add")                                                                  \
-    X(CREDENTIAL_REMOVE, 37, "credential_remove")                                                            \
-    X(CREDENTIAL_RESET, 38, "credential_reset")                                                              \
-    X(GRANT_ADD, 39, "grant_add")                                                                            \
-    X(GRANT_REFRESH, 40, "grant_refresh")                                                                    \
-    X(LOGIN_RELEASE, 41, "login_release")
-
 // OAuth scopes, as stored in a grant.
 enum {
     SCOPE_OPENID = 1,
@@ -121,19 +107,15 @@ struct signin_fields {
 struct change;
 struct coder;
 
-// These predicates take an enum change_kind.
-bool change_is_of_app(unsigned kind);
-bool change_is_of_keys(unsigned kind);
-bool change_is_of_credential(unsigned kind);
-bool change_is_of_grant(unsigned kind);
-bool change_is_of_signin(unsigned kind); // any of SIGNIN_CHANGE_KINDS
-
 // Returns the name of an enum credential_kind in the API and in the audit log.
 const char *credential_kind_name(int kind);
 
 // Returns whether a change of an earlier kind sets one of the fields above, and so needs batch level 6.
 bool change_has_signin_fields(const struct change *change);
 
-// For change.c: these encode or decode the fields of a sign-in kind, and those that an earlier kind gains.
-void signin_code_kind(struct coder *coder, struct change *change);
+// For change.c: these encode or decode the fields of each family, and those that an earlier kind gains.
+void signin_code_app(struct coder *coder, struct change *change);
+void signin_code_keys(struct coder *coder, struct change *change);
+void signin_code_credential(struct coder *coder, struct change *change);
+void signin_code_grant(struct coder *coder, struct change *change);
 void signin_code_fields(struct coder *coder, struct change *change);

@@ -1,6 +1,7 @@
 // Batch encoding. See order_batch.h.
 #include "cluster/log/order_batch.h"
 
+#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -25,19 +26,27 @@ size_t batch_room(const struct proposal *proposal) {
     return (change_is_later(&proposal->change) ? LATER : FIXED) + proposal->change.value.len;
 }
 
+#define LEVEL_CHECK(kind, byte, name, family, level, queue, audience, traits)                                \
+    static_assert((level) >= 1 && (level) <= BATCH_LEVEL, #kind                                              \
+                  ": raise BATCH_LEVEL to the level of this kind, and describe the level in order_batch.h");
+CHANGE_KINDS(LEVEL_CHECK)
+#undef LEVEL_CHECK
+
 uint8_t batch_level_of(enum change_kind kind) {
-    if (kind > CHANGE_SESSION_END) return BATCH_MESSAGES;
-    if (kind > CHANGE_EPOCH) return 4;
-    if (kind == CHANGE_EPOCH) return 3;
-    return kind == CHANGE_RENEW || kind == CHANGE_RESERVE || kind == CHANGE_RELEASE ? 2 : 1;
+    return change_level(kind);
 }
 
-uint8_t batch_level_for(const struct change *change) {
-    if (change->kind > CHANGE_SESSION_END) return batch_level_of(change->kind);
+// Returns the level that introduced the newest optional field that the change uses.
+static uint8_t level_of_fields(const struct change *change) {
     if (change_has_room_fields(change) || change_has_signin_fields(change)) return BATCH_MESSAGES;
     if (change->strict) return BATCH_STRICT;
     if (change_is_later(change)) return 4;
-    return change->moved ? 2 : batch_level_of(change->kind);
+    return change->moved ? 2 : 1;
+}
+
+uint8_t batch_level_for(const struct change *change) {
+    uint8_t of_kind = batch_level_of(change->kind), of_fields = level_of_fields(change);
+    return of_kind > of_fields ? of_kind : of_fields;
 }
 
 uint8_t batch_level(const struct proposal *first) {

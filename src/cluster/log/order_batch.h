@@ -48,7 +48,7 @@ bool batch_asks(const struct proposal *first);
 //   3  epochs that start inside the log
 //   4  groups, sessions and everything else for which change_is_later is true
 //   5  changes with the `strict` flag
-//   6  stored room messages, and all other kinds of changes that were added after sessions
+//   6  stored room messages and single sign-on
 #define BATCH_STRICT   5
 #define BATCH_MESSAGES 6
 uint8_t batch_level_of(enum change_kind kind); // the lowest feature level that can apply this kind

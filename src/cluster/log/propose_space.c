@@ -4,9 +4,7 @@
 #include "store/backup/image.h"
 
 static bool stores_body(const struct proposal *proposal) {
-    enum change_kind kind = proposal->change.kind;
-    return (kind == CHANGE_MESSAGE || kind == CHANGE_EDIT || kind == CHANGE_IMPORT) &&
-           proposal->change.value.len > 0;
+    return change_is_bulky(proposal->change.kind) && proposal->change.value.len > 0;
 }
 
 static const char *find_shortage(struct store *store, uint64_t log_bytes, uint64_t new_bytes) {

@@ -106,24 +106,36 @@ static int entry_is_there(struct look *look, const struct logged *logged) {
             memcmp(&entry.uuid, &logged->uuid, sizeof entry.uuid) == 0);
 }
 
+// Returns false for the events that only keep the database in order, and whose loss harms no user.
+static bool is_worth_keeping(enum change_kind kind) {
+    return kind != CHANGE_RENEW && kind != CHANGE_EPOCH;
+}
+
+static int change_is_there(struct look *look, const struct logged *logged) {
+    switch (change_family(logged->kind)) {
+    case FAMILY_ACCOUNT: return account_is_there(look, logged);
+    case FAMILY_SETTING: return setting_is_there(look, logged);
+    case FAMILY_TOKEN: return token_is_there(look, logged);
+    case FAMILY_GROUP: return group_is_there(look, logged);
+    case FAMILY_MEMBERSHIP: return member_is_there(look, logged);
+    case FAMILY_APP:
+    case FAMILY_KEYS:
+    case FAMILY_CREDENTIAL:
+    case FAMILY_LOGIN: return entry_is_there(look, logged);
+    case FAMILY_EPOCH: // It is not worth keeping.
+    case FAMILY_RESERVATION:
+    case FAMILY_SESSION:
+    case FAMILY_MESSAGE:
+    case FAMILY_GRANT: break; // These have no events.
+    }
+    return 1;
+}
+
 static bool compare(const struct logged *logged, void *context) {
     struct look *look = context;
     if (logged->clock > look->shared) return false;
-    if (change_is_quiet(logged->kind) && !change_is_of_keys(logged->kind)) return true;
-    switch (logged->kind) {
-    case CHANGE_SETTING_PUT:
-    case CHANGE_SETTING_DELETE: look->rc = setting_is_there(look, logged); break;
-    case CHANGE_TOKEN_ADD:
-    case CHANGE_TOKEN_REVOKE: look->rc = token_is_there(look, logged); break;
-    case CHANGE_GROUP_ADD:
-    case CHANGE_GROUP_MODIFY:
-    case CHANGE_GROUP_DELETE: look->rc = group_is_there(look, logged); break;
-    case CHANGE_MEMBER_ADD:
-    case CHANGE_MEMBER_REMOVE: look->rc = member_is_there(look, logged); break;
-    default:
-        look->rc = (change_is_of_signin(logged->kind) ? entry_is_there : account_is_there)(look, logged);
-        break;
-    }
+    if (!is_worth_keeping(logged->kind)) return true;
+    look->rc = change_is_there(look, logged);
     if (look->rc == 0) look->shared = logged->clock - 1;
     return look->rc == 1;
 }
@@ -297,7 +309,7 @@ static bool find_unnoted(const char *path, void *context) {
 }
 
 static bool count_one(const struct logged *logged, void *context) {
-    *(uint64_t *)context += !change_is_quiet(logged->kind) || change_is_of_keys(logged->kind);
+    *(uint64_t *)context += is_worth_keeping(logged->kind);
     return true;
 }
 
@@ -408,18 +420,29 @@ struct listing {
 static int look_up(struct store *store, const struct logged *logged, struct conflict_side *side,
                    struct buf *value, struct err *err) {
     char key[CHANGE_SETTING_MAX + 1];
-    bool setting = logged->kind == CHANGE_SETTING_PUT || logged->kind == CHANGE_SETTING_DELETE;
-    bool token = logged->kind == CHANGE_TOKEN_ADD || logged->kind == CHANGE_TOKEN_REVOKE;
     int found = 0;
     buf_truncate(value, 0);
-    if (setting && str_copy(logged->name, key, sizeof key))
-        found = store_setting(store, key, &side->setting, value, err);
-    else if (!uuid_is_nil(&logged->member))
+    switch (change_family(logged->kind)) {
+    case FAMILY_ACCOUNT: found = store_find_uuid(store, &logged->uuid, &side->account, NULL, err); break;
+    case FAMILY_SETTING:
+        if (str_copy(logged->name, key, sizeof key))
+            found = store_setting(store, key, &side->setting, value, err);
+        break;
+    case FAMILY_GROUP: found = store_group(store, &logged->group, &(struct group){0}, err); break;
+    case FAMILY_MEMBERSHIP:
         found = store_membership(store, &logged->group, &logged->member, &(struct membership){0}, err);
-    else if (change_is_of_group(logged->kind))
-        found = store_group(store, &logged->group, &(struct group){0}, err);
-    else if (!setting && !token)
-        found = store_find_uuid(store, &logged->uuid, &side->account, NULL, err);
+        break;
+    case FAMILY_TOKEN: // The list shows only the events of these families, and not their objects.
+    case FAMILY_APP:
+    case FAMILY_CREDENTIAL:
+    case FAMILY_LOGIN:
+    case FAMILY_EPOCH: // The list omits these two.
+    case FAMILY_KEYS:
+    case FAMILY_RESERVATION:
+    case FAMILY_SESSION:
+    case FAMILY_MESSAGE:
+    case FAMILY_GRANT: break; // These have no events.
+    }
     side->setting.value = buf_str(value);
     side->there = found == 1;
     return found < 0 ? -1 : 0;

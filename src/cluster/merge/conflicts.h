@@ -54,8 +54,8 @@ struct conflict {
     const struct logged *logged;
     struct conflict_side had, has;
     // `had` is the object's last state on this node, and `has` is its state in the cluster's
-    // database. Both are empty for tokens. For groups and group memberships only `there` (whether it
-    // exists) is set.
+    // database. For groups and group memberships only `there` (whether it exists) is set. Both are
+    // empty for all other families.
 };
 // Calls `each` for every conflict, oldest first, until it returns false. `home` is DATA/cluster. Sets *epoch
 // to the epoch of the reported revisions.

@@ -4,6 +4,7 @@
 #include "cluster/merge/merge_signin.h"
 #include "store/directory/directory.h"
 
+#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -141,6 +142,8 @@ static bool same_email(const struct account *had, const struct account *has) {
 // 5). Returns false if it left something out for that reason.
 static bool fill_account(const struct merge *merge, const struct person *had, const struct person *has,
                          bool there, struct change *change) {
+    static_assert(CHANGE_SETS_ACCOUNT == 63,
+                  "merge the new account field here, and compare it in advise_account");
     const struct account *account = &had->account;
     change->uuid = account->uuid;
     (void)login_parse(str_of(account->login), &change->login, NULL);
@@ -351,6 +354,32 @@ int merge_advise(const struct merge *merge, const struct logged *logged, struct 
     case CHANGE_GROUP_DELETE: return advise_group(merge, logged, change, err);
     case CHANGE_MEMBER_ADD:
     case CHANGE_MEMBER_REMOVE: return advise_member(merge, logged, change, err);
-    default: return merge_advise_signin(merge, logged, change, value, err);
+    case CHANGE_APP_ADD:
+    case CHANGE_APP_MODIFY:
+    case CHANGE_APP_SECRET:
+    case CHANGE_APP_DELETE: return merge_advise_app(merge, logged, change, value, err);
+    case CHANGE_KEYS_ADD:
+    case CHANGE_KEYS_WITHDRAW: return merge_advise_keys(merge, logged, change, err);
+    case CHANGE_CREDENTIAL_ADD:
+    case CHANGE_CREDENTIAL_REMOVE:
+    case CHANGE_CREDENTIAL_RESET: return merge_advise_credential(merge, logged, change, value, err);
+    // These kinds are not merged. The next sign-in renews a hash again, and the cluster has its own epoch.
+    case CHANGE_RENEW:
+    case CHANGE_EPOCH:
+    case CHANGE_LOGIN_RELEASE: // See rule 2 of merge_signin.h.
+    // These kinds have no events, so they never arrive here. merge_messages.h merges from the rows instead.
+    case CHANGE_MESSAGE:
+    case CHANGE_EDIT:
+    case CHANGE_ERASE:
+    case CHANGE_IMPORT:
+    // These kinds have no events either, and what they stored in the abandoned database is lost.
+    case CHANGE_READ:
+    case CHANGE_RESERVE:
+    case CHANGE_RELEASE:
+    case CHANGE_SESSION_ADD:
+    case CHANGE_SESSION_END:
+    case CHANGE_GRANT_ADD:
+    case CHANGE_GRANT_REFRESH: break;
     }
+    return MERGE_NOTHING;
 }

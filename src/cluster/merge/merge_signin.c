@@ -11,6 +11,11 @@ static int out_of_memory(struct err *err) {
     return err_set(err, ERR_MEMORY, "out of memory");
 }
 
+static void begin_change(const struct logged *logged, struct change *change) {
+    change->at_ms = logged->at_ms;
+    change->machine = true; // The change was authorized when it was first made.
+}
+
 // --- applications ------------------------------------------------------------------------------------------
 
 // Proposes the settings that the application has in the abandoned database. `has` is NULL if the cluster lacks it.
@@ -32,12 +37,13 @@ static int propose_settings(const struct merge *merge, const struct app *had, co
     return merge_has_event(&merge->ends, CHANGE_APP_MODIFY, &had->uuid) ? MERGE_CONFLICT : MERGE_PROPOSE;
 }
 
-static int advise_app(const struct merge *merge, const struct logged *logged, struct change *change,
-                      struct buf *value, struct err *err) {
+int merge_advise_app(const struct merge *merge, const struct logged *logged, struct change *change,
+                     struct buf *value, struct err *err) {
     struct app had = {0}, has = {0};
     int before = store_app(merge->had, &logged->uuid, &had, err);
     int now = store_app(merge->has, &logged->uuid, &has, err);
     if (before < 0 || now < 0) return -1;
+    begin_change(logged, change);
     change->kind = logged->kind;
     change->uuid = logged->uuid;
     change->token = had.secret;
@@ -102,8 +108,10 @@ static bool compare_key(const struct stored_key *key, void *context) {
     return true;
 }
 
-static int advise_keys(const struct merge *merge, struct change *change, struct err *err) {
+int merge_advise_keys(const struct merge *merge, const struct logged *logged, struct change *change,
+                      struct err *err) {
     struct key_comparison comparison = {merge, change, err, MERGE_NOTHING};
+    begin_change(logged, change);
     change->kind = CHANGE_KEYS_WITHDRAW;
     change->signin.revision = merge->shared;
     return store_keys(merge->has, change->at_ms, compare_key, &comparison, err) < 0 ? -1 : comparison.advice;
@@ -238,14 +246,11 @@ int merge_adjust_account(const struct merge *merge, const struct logged *logged,
     return advice == MERGE_CONFLICT ? MERGE_PARTLY : MERGE_PROPOSE;
 }
 
-int merge_advise_signin(const struct merge *merge, const struct logged *logged, struct change *change,
-                        struct buf *value, struct err *err) {
+int merge_advise_credential(const struct merge *merge, const struct logged *logged, struct change *change,
+                            struct buf *value, struct err *err) {
     struct credential_walk walk = {
         .merge = merge, .logged = logged, .change = change, .value = value, .err = err};
-    change->at_ms = logged->at_ms;
-    change->machine = true; // The change was authorized when it was first made.
-    if (change_is_of_app(logged->kind)) return advise_app(merge, logged, change, value, err);
-    if (change_is_of_keys(logged->kind)) return advise_keys(merge, change, err);
-    if (logged->kind == CHANGE_CREDENTIAL_ADD) return advise_added(&walk);
-    return change_is_of_credential(logged->kind) ? propose_removal(&walk, &logged->member) : MERGE_NOTHING;
+    begin_change(logged, change);
+    return logged->kind == CHANGE_CREDENTIAL_ADD ? advise_added(&walk)
+                                                 : propose_removal(&walk, &logged->member);
 }

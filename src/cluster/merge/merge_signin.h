@@ -9,9 +9,13 @@
 
 #include "cluster/merge/merge.h"
 
-// Like merge_advise, for the kinds of wire/signin_change.h.
-int merge_advise_signin(const struct merge *merge, const struct logged *logged, struct change *change,
-                        struct buf *value, struct err *err);
+// Like merge_advise, for one family each. `change` must be zeroed.
+int merge_advise_app(const struct merge *merge, const struct logged *logged, struct change *change,
+                     struct buf *value, struct err *err);
+int merge_advise_keys(const struct merge *merge, const struct logged *logged, struct change *change,
+                      struct err *err);
+int merge_advise_credential(const struct merge *merge, const struct logged *logged, struct change *change,
+                            struct buf *value, struct err *err);
 // Adjusts the advice for a change of an account, so that a new password removes the same credentials as it did
 // in the abandoned database. Returns the new advice, or -1.
 int merge_adjust_account(const struct merge *merge, const struct logged *logged, int advice,

@@ -13,6 +13,7 @@
 #include "http/signin/credentials.h"
 #include "wire/value.h"
 
+#include <assert.h>
 #include <inttypes.h>
 #include <string.h>
 
@@ -40,6 +41,7 @@ static int write_account(struct buf *out, const struct logged *logged, bool own)
     } fields[] = {{CHANGE_SETS_LOGIN, "login", true},        {CHANGE_SETS_NAME, "name", true},
                   {CHANGE_SETS_SECRET, "password", true},    {CHANGE_SETS_EMAIL, "email", false},
                   {CHANGE_SETS_DISABLED, "disabled", false}, {CHANGE_SETS_ADMIN, "admin", false}};
+    static_assert(CHANGE_SETS_ACCOUNT == 63, "name the new account field in the change feed");
     const char *before = ",\"sets\":[";
     for (size_t i = 0; i < sizeof fields / sizeof *fields; i++) {
         if ((logged->sets & fields[i].bit) == 0 || !(own || fields[i].public)) continue;
@@ -59,14 +61,9 @@ static int write_group(struct buf *out, const struct logged *logged) {
     return rc | buf_printf(out, ",\"member\":\"%s\",\"login\":", uuid) | value_write_text(out, logged->login);
 }
 
-// These events have no `uuid` or `key` either.
-static int write_signin(struct buf *out, const struct logged *logged) {
+// This event has no `uuid` or `key` either.
+static int write_credential(struct buf *out, const struct logged *logged) {
     char uuid[UUID_TEXT_SIZE];
-    if (change_is_of_app(logged->kind))
-        return buf_append_text(out, ",\"app\":") | value_write_text(out, logged->name);
-    if (logged->kind == CHANGE_LOGIN_RELEASE)
-        return buf_append_text(out, ",\"login\":") | value_write_text(out, logged->login);
-    if (!change_is_of_credential(logged->kind)) return 0;
     uuid_format(&logged->member, uuid);
     return buf_printf(out, ",\"member\":\"%s\",\"login\":", uuid) | value_write_text(out, logged->login);
 }
@@ -75,20 +72,23 @@ int change_write(struct buf *out, uint64_t epoch, const struct logged *logged, b
     int rc = buf_printf(out, "{\"clock\":\"%" PRIu64 ".%" PRIu64 "\",\"kind\":\"%s\"", epoch, logged->clock,
                         change_kind_name(logged->kind)) |
              time_write(out, "at", logged->at_ms);
-    switch (logged->kind) {
-    case CHANGE_CREATE:
-    case CHANGE_MODIFY:
-    case CHANGE_DELETE: rc |= write_account(out, logged, own); break;
-    case CHANGE_SETTING_PUT:
-    case CHANGE_SETTING_DELETE:
-        rc |= buf_append_text(out, ",\"key\":") | value_write_text(out, logged->name);
+    switch (change_family(logged->kind)) {
+    case FAMILY_ACCOUNT: rc |= write_account(out, logged, own); break;
+    case FAMILY_SETTING: rc |= buf_append_text(out, ",\"key\":") | value_write_text(out, logged->name); break;
+    case FAMILY_GROUP:
+    case FAMILY_MEMBERSHIP: rc |= write_group(out, logged); break;
+    case FAMILY_APP: rc |= buf_append_text(out, ",\"app\":") | value_write_text(out, logged->name); break;
+    case FAMILY_CREDENTIAL: rc |= write_credential(out, logged); break;
+    case FAMILY_LOGIN:
+        rc |= buf_append_text(out, ",\"login\":") | value_write_text(out, logged->login);
         break;
-    case CHANGE_GROUP_ADD:
-    case CHANGE_GROUP_MODIFY:
-    case CHANGE_GROUP_DELETE:
-    case CHANGE_MEMBER_ADD:
-    case CHANGE_MEMBER_REMOVE: rc |= write_group(out, logged); break;
-    default: rc |= write_signin(out, logged); break;
+    case FAMILY_TOKEN: // The events of these families have no further fields.
+    case FAMILY_EPOCH:
+    case FAMILY_KEYS:
+    case FAMILY_RESERVATION:
+    case FAMILY_SESSION:
+    case FAMILY_MESSAGE:
+    case FAMILY_GRANT: break; // These have no events.
     }
     return rc | buf_append_text(out, "}");
 }
@@ -101,12 +101,20 @@ static bool is_of(const struct follow *follow, const struct uuid *account) {
 static bool is_told(const struct events *events, const struct logged *logged) {
     const struct follow *follow = events->follow;
     struct membership membership;
-    if (change_is_quiet(logged->kind) || room_is_general(&logged->group)) return false;
-    if (change_is_of_signin(logged->kind)) return follow->admin || is_of(follow, &logged->member);
-    if (!change_is_of_group(logged->kind) || follow->admin) return true;
-    if (follow->asker != ASKER_ACCOUNT) return false;
-    return is_of(follow, &logged->member) ||
-           store_membership(events->store, &logged->group, &follow->principal.id, &membership, NULL) == 1;
+    switch (change_audience(logged->kind)) {
+    case AUDIENCE_EVERYONE: return true;
+    case AUDIENCE_MEMBERS:
+        if (room_is_general(&logged->group)) return false;
+        return follow->admin || is_of(follow, &logged->member) ||
+               (follow->asker == ASKER_ACCOUNT &&
+                store_membership(events->store, &logged->group, &follow->principal.id, &membership, NULL) ==
+                    1);
+    case AUDIENCE_OWNER: return follow->admin || is_of(follow, &logged->member);
+    case AUDIENCE_ADMINS: return follow->admin;
+    case AUDIENCE_NOBODY:
+    case AUDIENCE_NO_EVENT: break;
+    }
+    return false;
 }
 
 static bool add_event(const struct logged *logged, void *context) {

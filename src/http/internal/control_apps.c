@@ -151,7 +151,7 @@ static void on_applied(struct proposal *proposal, void *context) {
     (void)context;
     if (proposal->answer.outcome != OUTCOME_DONE) {
         respond_failure(talk, proposal);
-    } else if (kind == CHANGE_APP_DELETE || !change_is_of_app(kind)) {
+    } else if (kind == CHANGE_APP_DELETE || change_family(kind) != FAMILY_APP) {
         struct json_writer json = begin_result(talk);
         if (kind == CHANGE_KEYS_ADD) put_keys(&json, talk->control->store);
         end_result(talk, &json);

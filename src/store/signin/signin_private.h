@@ -10,14 +10,6 @@ apply_function apply_credential_add, apply_credential_remove, apply_credential_r
 apply_function apply_grant_add, apply_grant_refresh;                                  // grants.c
 apply_function apply_login_release;                                                   // former_logins.c
 
-#define SIGNIN_APPLY_FUNCTIONS                                                                               \
-    [CHANGE_APP_ADD] = apply_app_add, [CHANGE_APP_MODIFY] = apply_app_change,                                \
-    [CHANGE_APP_SECRET] = apply_app_change, [CHANGE_APP_DELETE] = apply_app_change,                          \
-    [CHANGE_KEYS_ADD] = apply_keys_add, [CHANGE_KEYS_WITHDRAW] = apply_keys_withdraw,                        \
-    [CHANGE_CREDENTIAL_ADD] = apply_credential_add, [CHANGE_CREDENTIAL_REMOVE] = apply_credential_remove,    \
-    [CHANGE_CREDENTIAL_RESET] = apply_credential_reset, [CHANGE_GRANT_ADD] = apply_grant_add,                \
-    [CHANGE_GRANT_REFRESH] = apply_grant_refresh, [CHANGE_LOGIN_RELEASE] = apply_login_release
-
 // Returns `outcome` after noting the explanation for the client.
 static inline enum outcome refuse_with(struct answer *answer, enum outcome outcome, const char *refusal) {
     answer->refusal = refusal;

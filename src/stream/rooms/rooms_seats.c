@@ -164,19 +164,39 @@ static void note_changed(struct seats *seats, struct person *person, uint64_t cl
     note_stale(seats, person);
 }
 
-static bool note_change(const struct logged *logged, void *context) {
-    struct seats *seats = context;
-    bool of_group = logged->kind == CHANGE_GROUP_MODIFY || logged->kind == CHANGE_GROUP_DELETE;
-    const struct room *room = of_group ? room_find(seats, &logged->group) : NULL;
+static void note_room_changed(struct seats *seats, const struct logged *logged) {
+    const struct room *room = room_find(seats, &logged->group);
     for (const struct seat *seat = room != NULL ? room->seats : NULL; seat != NULL; seat = seat->next)
         note_changed(seats, seat->person, logged->clock);
-    if (logged->kind == CHANGE_MEMBER_ADD || logged->kind == CHANGE_MEMBER_REMOVE)
-        note_changed(seats, seats_find(seats, &logged->member), logged->clock);
-    if ((logged->kind == CHANGE_SETTING_PUT || logged->kind == CHANGE_SETTING_DELETE) &&
-        (str_equal_text(logged->name, "herald.general") || str_equal_text(logged->name, "herald.direct")))
-        seats->changed = seats->all_changed = logged->clock;
-    if (logged->kind == CHANGE_MODIFY || logged->kind == CHANGE_DELETE)
-        note_stale(seats, seats_find(seats, &logged->uuid));
+}
+
+// Marks the cached memberships that an event may have changed. Missing one would leak a room's messages.
+static bool note_change(const struct logged *logged, void *context) {
+    struct seats *seats = context;
+    switch (change_family(logged->kind)) {
+    case FAMILY_ACCOUNT:
+        if (logged->kind != CHANGE_CREATE && logged->kind != CHANGE_RENEW)
+            note_stale(seats, seats_find(seats, &logged->uuid));
+        break;
+    case FAMILY_SETTING:
+        if (str_equal_text(logged->name, "herald.general") || str_equal_text(logged->name, "herald.direct"))
+            seats->changed = seats->all_changed = logged->clock;
+        break;
+    case FAMILY_GROUP:
+        if (logged->kind != CHANGE_GROUP_ADD) note_room_changed(seats, logged);
+        break;
+    case FAMILY_MEMBERSHIP: note_changed(seats, seats_find(seats, &logged->member), logged->clock); break;
+    case FAMILY_TOKEN: // These families do not affect rooms.
+    case FAMILY_EPOCH:
+    case FAMILY_APP:
+    case FAMILY_KEYS:
+    case FAMILY_CREDENTIAL:
+    case FAMILY_LOGIN:
+    case FAMILY_RESERVATION:
+    case FAMILY_SESSION:
+    case FAMILY_MESSAGE:
+    case FAMILY_GRANT: break; // These have no events.
+    }
     return true;
 }
 

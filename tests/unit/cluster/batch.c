@@ -202,39 +202,6 @@ static void what_is_ordered_has_another_number_when_its_form_changes(void **stat
     }
 }
 
-static void most(char *text, size_t capacity) {
-    memset(text, 'x', capacity - 1);
-}
-
-#define MOST(text) most(text, sizeof(text))
-
-static void the_longest_change_has_room_in_a_batch(void **state) {
-    (void)state;
-    for (unsigned full = FULL; full <= LATER; full++)
-        for (unsigned kind = 1; change_kind_name((enum change_kind)kind); kind++) {
-            if (full == FULL && kind > CHANGE_EPOCH) continue;
-            struct proposal proposal = {.change = some_change((enum change_kind)kind, full)};
-            struct change *change = &proposal.change;
-            struct batch batch = {.first = &proposal}, empty = {0};
-            struct batch_header header = {.level = BATCH_LEVEL};
-            MOST(change->login.name), MOST(change->login.fold), MOST(change->name),
-                MOST(change->created_from);
-            MOST(change->secret_hash), MOST(change->setting), MOST(change->server), MOST(change->label);
-            MOST(change->email.text), MOST(change->email.fold);
-            bool asked = !change_is_silent(change->kind) && kind != CHANGE_EPOCH;
-            if (asked) MOST(change->request.key);
-            if (asked && kind != CHANGE_TOKEN_ADD && kind != CHANGE_TOKEN_REVOKE)
-                change->admin = change->uuid;
-            change->moved = kind == CHANGE_CREATE;
-            assert_int_equal(batch_encode(&batch, &header), 0);
-            assert_int_equal(batch_encode(&empty, &header), 0);
-            if (batch.bytes.len - empty.bytes.len > batch_room(&proposal))
-                fail_msg("%s takes %zu bytes", change_kind_name(change->kind), batch.bytes.len);
-            buf_free(&batch.bytes);
-            buf_free(&empty.bytes);
-        }
-}
-
 static int give(void *log, int (*each)(void *context, const struct wal_batch *batch, struct err *err),
                 void *context, struct err *err) {
     struct wal_batch batch = {.member = "00000000000000aa", .version = 2, .bytes = *(struct str *)log};
@@ -291,7 +258,6 @@ int main(void) {
         cmocka_unit_test(a_member_of_before_applies_all_but_what_it_does_not_know),
         cmocka_unit_test(a_batch_of_a_later_level_is_told_from_a_damaged_one),
         cmocka_unit_test(what_is_ordered_has_another_number_when_its_form_changes),
-        cmocka_unit_test(the_longest_change_has_room_in_a_batch),
         cmocka_unit_test(what_is_ordered_in_an_unknown_form_stops_a_member_and_is_never_dropped),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

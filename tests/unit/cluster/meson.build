@@ -22,3 +22,6 @@ test('cluster image', executable('cluster_image', 'image.c', link_args: wrapped,
   suite: 'unit', timeout: 120)
 test('cluster member', executable('cluster_member', 'member.c', link_args: ['-Wl,--wrap=kill', '-Wl,--wrap=etcd_commit'], dependencies: [cluster, cmocka]),
   suite: 'unit', timeout: 120)
+test('cluster change_kinds',
+  executable('cluster_change_kinds', 'change_kinds.c', 'kind_samples.c', dependencies: [cluster, cmocka]),
+  suite: 'unit', timeout: 120)

@@ -1,0 +1,125 @@
+// The kinds of replicated change, with everything about a kind that is data. change.h has the fields.
+//
+// Everything else about a kind is decided by a `switch` without `default`, so the build fails until a new kind
+// has a case in each. The codec, apply, the audit log and the merge switch on the kind. The code that writes or
+// reads events in the change log switches on the family. CONTRIBUTING.md has the steps for adding a kind.
+#pragma once
+
+#include <stdbool.h>
+#include <stdint.h>
+
+// The columns:
+//   byte      The kind's number in the replicated log and in the table `changes`. It is never reused.
+//   name      The name of the kind's event in the change feed.
+//   family    What the change is about (enum change_family).
+//   level     The batch level that a node needs in order to apply the kind (cluster/log/order_batch.h).
+//   queue     Where the change waits to be written (enum change_queue).
+//   audience  Which clients see its event in the change feed (enum change_audience).
+//   traits    PLAIN, or any of these:
+//               DELETES    It deletes its object, so its result has version 0 and a merge keeps the object deleted.
+//               VERSIONED  It can require a version of its object (`expects`).
+//               INTERNAL   Only the server proposes it, so its encoding has no flags.
+//               BULKY      It stores `value`, so it is refused while disk space is short.
+//
+// clang-format off
+#define CHANGE_KINDS(X)                                                                                      \
+    /* kind            byte name                 family   level queue     audience  traits */                \
+    X(CREATE,             1, "create",            ACCOUNT,     1, ACCOUNTS, EVERYONE, PLAIN)                 \
+    X(MODIFY,             2, "modify",            ACCOUNT,     1, ACCOUNTS, EVERYONE, VERSIONED)             \
+    X(DELETE,             3, "delete",            ACCOUNT,     1, ACCOUNTS, EVERYONE, VERSIONED | DELETES)   \
+    X(SETTING_PUT,        4, "setting_put",       SETTING,     1, ACCOUNTS, EVERYONE, VERSIONED)             \
+    X(SETTING_DELETE,     5, "setting_delete",    SETTING,     1, ACCOUNTS, EVERYONE, VERSIONED | DELETES)   \
+    X(TOKEN_ADD,          6, "token_add",         TOKEN,       1, ACCOUNTS, EVERYONE, PLAIN)                 \
+    X(TOKEN_REVOKE,       7, "token_revoke",      TOKEN,       1, ACCOUNTS, EVERYONE, DELETES)               \
+    /* Replaces an imported password hash with Herald's own hash of the same password. */                    \
+    X(RENEW,              8, "renew",             ACCOUNT,     2, ACCOUNTS, NOBODY,   PLAIN)                 \
+    /* Reserves a login while federated servers are asked whether it is free. */                             \
+    X(RESERVE,            9, "reserve",           RESERVATION, 2, ACCOUNTS, NO_EVENT, INTERNAL)              \
+    X(RELEASE,           10, "release",           RESERVATION, 2, ACCOUNTS, NO_EVENT, INTERNAL)              \
+    /* Raises the epoch and revision above those of a node that joins with its own database. */                        \
+    X(EPOCH,             11, "epoch",             EPOCH,       3, ACCOUNTS, NOBODY,   INTERNAL)              \
+    X(GROUP_ADD,         12, "group_add",         GROUP,       4, ACCOUNTS, MEMBERS,  PLAIN)                 \
+    X(GROUP_MODIFY,      13, "group_modify",      GROUP,       4, ACCOUNTS, MEMBERS,  VERSIONED)             \
+    X(GROUP_DELETE,      14, "group_delete",      GROUP,       4, ACCOUNTS, MEMBERS,  VERSIONED | DELETES)   \
+    /* Also mutes or unmutes an account that is a member already. */                                         \
+    X(MEMBER_ADD,        15, "member_add",        MEMBERSHIP,  4, ACCOUNTS, MEMBERS,  PLAIN)                 \
+    X(MEMBER_REMOVE,     16, "member_remove",     MEMBERSHIP,  4, ACCOUNTS, MEMBERS,  PLAIN)                 \
+    /* Adds a browser session, or a link that sets a password or verifies an address. */                     \
+    X(SESSION_ADD,       17, "session_add",       SESSION,     4, ACCOUNTS, NO_EVENT, PLAIN)                 \
+    X(SESSION_END,       18, "session_end",       SESSION,     4, ACCOUNTS, NO_EVENT, PLAIN)                 \
+    /* message_change.h describes the next five kinds. */                                                    \
+    X(MESSAGE,           19, "message",           MESSAGE,     6, MESSAGES, NO_EVENT, BULKY)                 \
+    X(EDIT,              20, "edit",              MESSAGE,     6, MESSAGES, NO_EVENT, BULKY)                 \
+    X(ERASE,             21, "erase",             MESSAGE,     6, MESSAGES, NO_EVENT, PLAIN)                 \
+    X(READ,              22, "read",              MESSAGE,     6, MESSAGES, NO_EVENT, PLAIN)                 \
+    X(IMPORT,            23, "import",            MESSAGE,     6, MESSAGES, NO_EVENT, BULKY)                 \
+    /* signin_change.h describes the next twelve kinds. */                                                   \
+    X(APP_ADD,           30, "app_add",           APP,         6, ACCOUNTS, ADMINS,   PLAIN)                 \
+    X(APP_MODIFY,        31, "app_modify",        APP,         6, ACCOUNTS, ADMINS,   VERSIONED)             \
+    X(APP_SECRET,        32, "app_secret",        APP,         6, ACCOUNTS, ADMINS,   VERSIONED)             \
+    X(APP_DELETE,        33, "app_delete",        APP,         6, ACCOUNTS, ADMINS,   VERSIONED | DELETES)   \
+    X(KEYS_ADD,          34, "keys_add",          KEYS,        6, ACCOUNTS, NOBODY,   PLAIN)                 \
+    X(KEYS_WITHDRAW,     35, "keys_withdraw",     KEYS,        6, ACCOUNTS, NOBODY,   PLAIN)                 \
+    X(CREDENTIAL_ADD,    36, "credential_add",    CREDENTIAL,  6, ACCOUNTS, OWNER,    PLAIN)                 \
+    X(CREDENTIAL_REMOVE, 37, "credential_remove", CREDENTIAL,  6, ACCOUNTS, OWNER,    PLAIN)                 \
+    X(CREDENTIAL_RESET,  38, "credential_reset",  CREDENTIAL,  6, ACCOUNTS, OWNER,    PLAIN)                 \
+    X(GRANT_ADD,         39, "grant_add",         GRANT,       6, ACCOUNTS, NO_EVENT, PLAIN)                 \
+    X(GRANT_REFRESH,     40, "grant_refresh",     GRANT,       6, ACCOUNTS, NO_EVENT, PLAIN)                 \
+    X(LOGIN_RELEASE,     41, "login_release",     LOGIN,       6, ACCOUNTS, ADMINS,   PLAIN)
+// clang-format on
+
+enum change_kind {
+#define CHANGE_ENUM(kind, byte, name, family, level, queue, audience, traits) CHANGE_##kind = (byte),
+    CHANGE_KINDS(CHANGE_ENUM)
+#undef CHANGE_ENUM
+};
+
+// The kinds of one family change the same sort of object, and their events have the same fields.
+enum change_family {
+    FAMILY_ACCOUNT = 1,
+    FAMILY_SETTING,
+    FAMILY_TOKEN, // an admin token
+    FAMILY_RESERVATION,
+    FAMILY_EPOCH,
+    FAMILY_GROUP,
+    FAMILY_MEMBERSHIP,
+    FAMILY_SESSION,
+    FAMILY_MESSAGE,
+    FAMILY_APP,
+    FAMILY_KEYS,
+    FAMILY_CREDENTIAL,
+    FAMILY_GRANT,
+    FAMILY_LOGIN, // the former login of a renamed or deleted account
+};
+
+// cluster/log/propose_queue.h describes the two queues.
+enum change_queue {
+    CHANGE_QUEUE_ACCOUNTS, // It is written first.
+    CHANGE_QUEUE_MESSAGES, // It is limited in memory and rate, and its changes wake the readers of rooms.
+};
+
+// A change with an event advances the database revision and gets a row in the change log.
+enum change_audience {
+    AUDIENCE_NO_EVENT, // Such a change cannot use change.request, and merge_advise never sees it.
+    AUDIENCE_NOBODY,   // The change has an event, but neither the feed nor the list of conflicts shows it.
+    AUDIENCE_ADMINS,
+    AUDIENCE_OWNER,    // Admins, and the account in the event's `member`.
+    AUDIENCE_MEMBERS,  // The same, and the current members of the event's `group`.
+    AUDIENCE_EVERYONE, // Every client that may read the feed. By default that includes anonymous clients.
+};
+
+// These functions read the table. For a number that is not a kind, they treat every column as zero.
+const char *change_kind_name(enum change_kind kind); // NULL if there is no such kind
+enum change_family change_family(enum change_kind kind);
+uint8_t change_level(enum change_kind kind);
+enum change_audience change_audience(enum change_kind kind);
+
+bool change_is_of_messages(enum change_kind kind); // Its queue is MESSAGES.
+bool change_is_of_group(enum change_kind kind);    // Its family is GROUP or MEMBERSHIP.
+bool change_is_silent(enum change_kind kind);      // Its audience is NO_EVENT.
+bool change_is_quiet(enum change_kind kind);       // Its audience is NOBODY.
+
+bool change_deletes(enum change_kind kind);
+bool change_is_versioned(enum change_kind kind);
+bool change_is_internal(enum change_kind kind);
+bool change_is_bulky(enum change_kind kind);
