@@ -16,8 +16,8 @@ struct typed {
     const char *forms[2]; // "--server", "-s"; NULL if unused
     const char *word;     // name of its value; NULL if it takes none
     const char *help;
-    unsigned commands; // bit mask of the herald commands that accept it
-    bool maybe;        // the value is optional
+    enum cli_option option; // set only for herald
+    bool maybe;             // the value is optional
 };
 
 struct program {
@@ -40,7 +40,7 @@ static void take_herald(struct program *program) {
                                     .word = row->value == CLI_VALUE_NONE ? NULL : row->word,
                                     .maybe = row->value == CLI_VALUE_MAYBE,
                                     .help = row->help,
-                                    .commands = row->commands});
+                                    .option = (enum cli_option)i});
     }
 }
 
@@ -88,7 +88,7 @@ static void choices(const char *words, char out[LONGEST]) {
 }
 
 static bool is_for(const struct program *program, const struct typed *typed, int command) {
-    return !program->has_commands || (typed->commands & 1u << command) != 0;
+    return !program->has_commands || cli_accepts((enum cli_command)command, typed->option);
 }
 
 // --- bash -------------------------------------------------------------------------------------------------
@@ -175,10 +175,10 @@ static void quoted(const char *text, const char *escaped) {
 static void fish_option(const struct program *program, const struct typed *typed) {
     char words[LONGEST];
     printf("complete -c %s", program->name);
-    if (program->has_commands && (typed->commands & 1u << CLI_course) == 0) {
+    if (!is_for(program, typed, CLI_course)) {
         printf(" -n '__fish_seen_subcommand_from");
         for (int i = 0; i < CLI_course; i++)
-            if (typed->commands & 1u << i) printf(" %s", cli_command((enum cli_command)i)->name);
+            if (is_for(program, typed, i)) printf(" %s", cli_command((enum cli_command)i)->name);
         printf("'");
     }
     for (int form = 0; form < 2; form++) {

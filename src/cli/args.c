@@ -56,7 +56,7 @@ bool args_is_anonymous(const struct args *args) {
 }
 
 bool args_uses_http(const struct args *args) {
-    return (CLI_IN_HTTP & (1u << args->command)) != 0 || args_listed(args, CLI_OPTION_as) != NULL;
+    return cli_in_http(args->command) || args_listed(args, CLI_OPTION_as) != NULL;
 }
 
 static int keep(struct buf *to, struct str secret) {
@@ -90,7 +90,7 @@ static bool find_option(struct str typed, enum cli_command command, enum cli_opt
     bool any = false;
     for (unsigned i = 0; i < CLI_OPTION_COUNT; i++) {
         const struct cli_option_row *row = cli_option((enum cli_option)i);
-        bool fits = row->commands & (1u << command);
+        bool fits = cli_accepts(command, (enum cli_option)i);
         if (!is_form(typed, row->long_form, row->short_form) || (any && !fits)) continue;
         *found = (enum cli_option)i;
         any = true;
@@ -226,8 +226,7 @@ static int take_password_file(struct walk *walk, const char *name, const char *v
 
 static int take_own_password_file(struct walk *walk, const char *name, const char *value) {
     struct args *args = walk->args;
-    if (!(CLI_IN_STREAM & (1u << args->command)))
-        return take_password_file(walk, name, value, &args->password);
+    if (!cli_in_stream(args->command)) return take_password_file(walk, name, value, &args->password);
     args->secret_file = value;
     args->secret_file_option = name;
     return 0;
@@ -275,7 +274,7 @@ static int add_servers(struct walk *walk, const char *value) {
     }
     if (walk->args->server_count > 0) return 0;
     return wrong(walk, "--server", "needs a server address, such as 127.0.0.1:%s",
-                 CLI_IN_HTTP & (1u << walk->args->command) ? "3781" : "3780");
+                 cli_in_http(walk->args->command) ? "3781" : "3780");
 }
 
 static int take_choice(struct walk *walk, const char *name, const char *value, const char **choice) {
@@ -481,7 +480,7 @@ static int check_words(struct walk *walk) {
         if (args->login) return wrong(walk, "--login", "is given twice");
         args->login = args->words[1];
     }
-    if (row->most != 1 || args->word_count == 0 || CLI_IN_ROLL & (1u << args->command)) return 0;
+    if (row->most != 1 || args->word_count == 0 || !cli_in_stream(args->command)) return 0;
     if (args->user) return wrong(walk, "--user", "is given twice");
     args->user = args->words[0];
     return 0;
@@ -490,9 +489,8 @@ static int check_words(struct walk *walk) {
 static int check_options(struct walk *walk, const char *const *given) {
     const struct cli_command_row *row = cli_command(walk->args->command);
     for (unsigned i = 0; i < CLI_OPTION_COUNT; i++) {
-        const struct cli_option_row *option = cli_option((enum cli_option)i);
-        if (!given[i] || option->commands & (1u << walk->args->command)) continue;
-        if (i == CLI_OPTION_password && CLI_IN_SESSION & (1u << walk->args->command))
+        if (!given[i] || cli_accepts(walk->args->command, (enum cli_option)i)) continue;
+        if (i == CLI_OPTION_password && cli_in_session(walk->args->command))
             return wrong(walk, given[i], "is not available here; use --password");
         if (walk->args->command == CLI_course)
             return wrong(walk, given[i], "needs a command; herald --help lists the commands");

@@ -154,8 +154,10 @@ enum cli_command {
         CLI_COMMAND_COUNT
 };
 
-#define CLI_IN(command) (1u << CLI_##command)
-#define CLI_IN_ALL      (~0u)
+// A set of commands is an expression whose lowest bit says whether the variable `command` is in the set. Sets
+// combine with |, & and ~ like bit masks, but the number of commands has no limit.
+#define CLI_IN(name) (command == CLI_##name ? 1u : 0u)
+#define CLI_IN_ALL   1u
 // Of the roll: they speak HTTP, but for restore and admin. The others speak the activity stream.
 #define CLI_IN_ACCOUNT                                                                                       \
     (CLI_IN(create) | CLI_IN(lookup) | CLI_IN(reverse_lookup) | CLI_IN(modify) | CLI_IN(delete) |            \
@@ -178,6 +180,9 @@ struct cli_command_row {
 };
 
 const struct cli_command_row *cli_command(enum cli_command command);
+bool cli_in_http(enum cli_command command);    // CLI_IN_HTTP
+bool cli_in_stream(enum cli_command command);  // CLI_IN_STREAM
+bool cli_in_session(enum cli_command command); // CLI_IN_SESSION
 
 struct buf;
 void cli_help(enum cli_command command, struct buf *out); // of CLI_course: of herald altogether

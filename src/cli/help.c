@@ -18,7 +18,7 @@ static const struct cli_command_row commands[CLI_COMMAND_COUNT] = {
 
 static const struct cli_option_row options[CLI_OPTION_COUNT] = {
 #define OPTION_ROW(name, long_form, short_form, word, value, commands, help)                                 \
-    [CLI_OPTION_##name] = {(long_form), (short_form), (word), CLI_VALUE_##value, (commands), (help)},
+    [CLI_OPTION_##name] = {(long_form), (short_form), (word), CLI_VALUE_##value, (help)},
     CLI_OPTIONS(OPTION_ROW)
 #undef OPTION_ROW
 };
@@ -30,6 +30,29 @@ const struct cli_option_row *cli_option(enum cli_option option) {
     return &options[option];
 }
 
+bool cli_in_http(enum cli_command command) {
+    return CLI_IN_HTTP;
+}
+
+bool cli_in_stream(enum cli_command command) {
+    return CLI_IN_STREAM;
+}
+
+bool cli_in_session(enum cli_command command) {
+    return CLI_IN_SESSION;
+}
+
+bool cli_accepts(enum cli_command command, enum cli_option option) {
+    switch (option) {
+#define OPTION_CASE(name, long_form, short_form, word, value, set, help)                                     \
+    case CLI_OPTION_##name: return (set) & 1u;
+        CLI_OPTIONS(OPTION_CASE)
+#undef OPTION_CASE
+    case CLI_OPTION_COUNT: break;
+    }
+    return false;
+}
+
 static void two_columns(struct buf *out, size_t start, const char *right) {
     size_t used = out->len - start;
     if (used + 2 > COLUMN) {
@@ -39,9 +62,9 @@ static void two_columns(struct buf *out, size_t start, const char *right) {
     buf_printf(out, "%*s%s\n", (int)(COLUMN - used), "", right);
 }
 
-static bool is_common(const struct cli_option_row *option) {
+static bool is_common(enum cli_option option) {
     unsigned commands_with = 0;
-    for (unsigned i = 0; i < CLI_COMMAND_COUNT; i++) commands_with += option->commands >> i & 1;
+    for (unsigned i = 0; i < CLI_COMMAND_COUNT; i++) commands_with += cli_accepts(i, option);
     return commands_with > OWN_MOST;
 }
 
@@ -49,7 +72,7 @@ static void help_options(enum cli_command command, bool common, struct buf *out)
     for (unsigned i = 0; i < CLI_OPTION_COUNT; i++) {
         const struct cli_option_row *option = &options[i];
         size_t start = out->len;
-        if (!(option->commands & (1u << command)) || is_common(option) != common) continue;
+        if (!cli_accepts(command, i) || is_common(i) != common) continue;
         buf_printf(out, "  %s", option->short_form ? option->short_form : "    ");
         if (option->long_form) buf_printf(out, "%s%s", option->short_form ? ", " : "", option->long_form);
         if (option->word) buf_printf(out, " %s", option->word);
@@ -57,11 +80,11 @@ static void help_options(enum cli_command command, bool common, struct buf *out)
     }
 }
 
-static void help_commands(unsigned which, struct buf *out) {
+static void help_commands(bool of_stream, struct buf *out) {
     for (unsigned i = 0; i < CLI_COMMAND_COUNT; i++) {
         const struct cli_command_row *command = &commands[i];
         size_t start = out->len;
-        if (!(which & (1u << i))) continue;
+        if (i == CLI_course || cli_in_stream(i) != of_stream) continue;
         buf_printf(out, "  %s %s", command->name, command->words);
         two_columns(out, start, command->does);
     }
@@ -73,9 +96,9 @@ static void help_all(struct buf *out) {
              "use: herald COMMAND [OPTION...]\n"
              "     herald [-u USER [-s PASSWORD]] [-rh HOST] [-rp PORT]\n\n"
              "Accounts and administration:\n");
-    help_commands(CLI_IN_ROLL, out);
+    help_commands(false, out);
     buf_append_text(out, "\nMessaging:\n");
-    help_commands(CLI_IN_STREAM & ~CLI_IN(course), out);
+    help_commands(true, out);
     buf_printf(out, "\nWithout a command:\n%s\n\nOptions:\n", commands[CLI_course].more);
     help_options(CLI_course, true, out);
     help_options(CLI_course, false, out);

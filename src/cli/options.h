@@ -179,8 +179,8 @@ enum cli_value { CLI_VALUE_NONE, CLI_VALUE_ONE, CLI_VALUE_MAYBE };
 struct cli_option_row {
     const char *long_form, *short_form, *word;
     enum cli_value value;
-    unsigned commands;
     const char *help;
 };
 
 const struct cli_option_row *cli_option(enum cli_option option);
+bool cli_accepts(enum cli_command command, enum cli_option option);

@@ -154,7 +154,7 @@ static enum exits locate(struct lookup *lookup) {
 
 enum exits locate_streams(struct args *args) {
     int status = 0;
-    if (!(CLI_IN_STREAM & (1u << args->command)) || args_uses_http(args)) return EXIT_DONE;
+    if (!cli_in_stream(args->command) || args_uses_http(args)) return EXIT_DONE;
     for (size_t i = 0; i < args->server_count; i++)
         if (args_is_url(args->servers[i])) status |= buf_printf(&args->api_urls, "%s,", args->servers[i]);
     if (status == 0 && args->api_urls.len == 0) return EXIT_DONE;

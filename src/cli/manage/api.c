@@ -466,10 +466,9 @@ static void say_next(const struct api *api, const struct ask *ask) {
     if (api->args->command == CLI_app && str_equal_text(code, "credentials_missing"))
         say("use an admin's --user LOGIN, or --data DIR on the server's machine");
     // An admin token does not help with these refusals.
-    bool needs_person = api->args->command == CLI_app || (api->args->command == CLI_cluster && api->is_token);
-    needs_person |=
-        (CLI_IN(rooms) | CLI_IN(history) | CLI_IN(message) | CLI_IN(post)) & (1u << api->args->command) &&
-        ask->status == 403;
+    enum cli_command command = api->args->command;
+    bool needs_person = command == CLI_app || (command == CLI_cluster && api->is_token);
+    needs_person |= (CLI_IN(rooms) | CLI_IN(history) | CLI_IN(message) | CLI_IN(post)) && ask->status == 403;
     if (needs_person && !str_equal_text(code, "credentials_wrong") &&
         (ask->status == 401 || ask->status == 403))
         return;

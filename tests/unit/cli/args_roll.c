@@ -224,8 +224,8 @@ static void every_command_with_a_password_accepts_both_spellings(void **state) {
         enum cli_command command = (enum cli_command)(i / 2);
         const struct cli_command_row *row = cli_command(command);
         const char *word = row->least > 1 ? "x y" : row->least > 0 ? "x" : "", *option = spellings[i % 2];
-        bool http = CLI_IN_PASSWORD & (1u << command);
-        if (!http && !(CLI_IN_SESSION & (1u << command))) continue;
+        bool http = CLI_IN_PASSWORD;
+        if (!http && !cli_in_session(command)) continue;
         (void)snprintf(line, sizeof line, "herald %s hush %s %s", option, row->name, word);
         parse(line);
         assert_int_equal(args.command, command);
