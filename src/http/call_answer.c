@@ -3,7 +3,6 @@
 #include "base/clock.h"
 #include "base/hash_text.h"
 #include "cluster/members/member.h"
-#include "http/apps/app_routes.h"
 #include "http/factors/credential_routes.h"
 #include "http/json_entries.h"
 #include "http/mail/mail_routes.h"
@@ -326,7 +325,7 @@ static enum problem absent(const struct call *call, enum change_kind kind) {
 void call_changed(struct call *call, const struct answer *answer) {
     bool mailed = call->edit->proposal.change.signin.mailed;
     if ((mailed ? mailed_link_changed(call, answer) : sessions_changed(call, answer->outcome)) ||
-        apps_changed(call, answer) || credentials_changed(call, answer))
+        credentials_changed(call, answer))
         return;
     switch (answer->outcome) {
     case OUTCOME_DONE:

@@ -27,7 +27,7 @@
 
 #define CLOCK_WAIT_MS 5000u // maximum wait for the database to reach a client's revision
 
-static step_function step_repeat, step_who_or_retry, step_copies, step_audit, step_tell, step_import_result;
+static step_function step_repeat, step_who_or_retry, step_tell, step_import_result;
 
 // --- the standard lists of steps. steps.h describes the shared steps ---------------------------------------
 
@@ -553,7 +553,7 @@ enum step_result step_propose(struct call *call) {
 
 // Waits until as many nodes have the write as Herald-Write-Concern requests. The write has already succeeded,
 // so the response only reports how many nodes have it.
-static enum step_result step_copies(struct call *call) {
+enum step_result step_copies(struct call *call) {
     enum outcome outcome = call->edit->proposal.answer.outcome;
     bool done = outcome == OUTCOME_DONE || outcome == OUTCOME_REPEATED;
     if (call->copies < 2 || !done) return STEP_DONE;
@@ -567,17 +567,19 @@ static enum step_result step_copies(struct call *call) {
 
 // Buffers the audit line and lets the other requests of the same commit do so too. Their lines then share a
 // system call, which still precedes the responses.
-static enum step_result step_audit(struct call *call) {
-    if (call->buffers_audit) return STEP_DONE;
+enum step_result step_audit(struct call *call) {
+    bool first_run = !call->buffers_audit;
     call->buffers_audit = true;
-    call_audit_change(call);
-    if (log_is_flushed() || call->worker->draining) return STEP_DONE;
-    call_again(call);
-    return STEP_WAITING;
+    if (first_run) call_audit_change(call);
+    if (first_run && !log_is_flushed() && !call->worker->draining) {
+        call_again(call);
+        return STEP_WAITING;
+    }
+    log_flush();
+    return STEP_DONE;
 }
 
 static enum step_result step_tell(struct call *call) {
-    log_flush();
     call_changed(call, &call->edit->proposal.answer);
     return STEP_OVER;
 }

@@ -48,12 +48,16 @@ step_function step_may;       // Checks permissions.
 step_function step_allowance; // Applies the per-address rate limit for new accounts.
 step_function step_hash;      // Hashes a new password with argon2id.
 step_function step_propose;   // Submits call->edit and waits for its outcome. It may run more than once.
+step_function step_copies;    // Waits for the nodes that Herald-Write-Concern requires.
+step_function step_audit;     // Writes the audit line of call->edit.
 step_function step_look;      // Responds through route->handle.
 
 // Authenticates before it calls `prepare`, and does not look up an Idempotency-Key.
 extern const struct step authenticated_write_steps[];
-extern const struct step import_steps[];       // Performs one write after another until `prepare` responds.
-extern const struct step write_result_steps[]; // Applies Herald-Write-Concern, audits the write and responds.
+extern const struct step import_steps[]; // Performs one write after another until `prepare` responds.
+// Runs step_copies and step_audit, and responds with call_changed. A new feature lists those two steps itself,
+// and then a step of its own that responds, as app_write_steps does (http/apps/app_routes.c).
+extern const struct step write_result_steps[];
 
 // --- for use inside steps and route handlers --------------------------------------------------------------
 // Call this when something was not found that another node may have just created. If it returns true, the

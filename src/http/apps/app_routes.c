@@ -80,19 +80,33 @@ static enum step_result step_first_keys(struct call *call) {
     return call->edit->proposal.change.kind == CHANGE_APP_ADD ? step_all_keys(call) : STEP_DONE;
 }
 
+static void respond_changed_app(struct call *call, struct app_edit *edit, const struct answer *answer) {
+    bool adds = answer->kind == CHANGE_APP_ADD;
+    app_finish(edit, answer);
+    call_begin_answer(call, answer);
+    if (adds)
+        (void)buf_printf(&call->worker->header, "Location: %s/v1/apps/%s\r\n",
+                         reverse_proxy_prefix(call->worker->settings.address, call->request), edit->app.name);
+    respond_app(call, adds ? 201 : 200, &edit->app, edit->secret);
+}
+
+static enum step_result step_respond(struct call *call) {
+    const struct answer *answer = &call->edit->proposal.answer;
+    struct app_refusal refusal;
+    if (app_explain(answer, &refusal))
+        respond_refusal(call, &refusal);
+    else if (answer->outcome == OUTCOME_DONE && call->kept != NULL && answer->kind != CHANGE_APP_DELETE)
+        respond_changed_app(call, call->kept, answer);
+    else
+        call_changed(call, answer);
+    return STEP_OVER;
+}
+
 // Unlike the standard steps, these authenticate first, because validating the body reveals what exists.
 static const struct step app_write_steps[] = {
-    STEP(step_request),
-    STEP(step_started),
-    STEP(step_clock),
-    STEP(step_session),
-    STEP(step_who),
-    STEP(step_may),
-    STEP(step_current),
-    STEP(step_change),
-    STEP(step_first_keys),
-    STEP(step_propose),
-    STEP_GOTO(write_result_steps),
+    STEP(step_request), STEP(step_started), STEP(step_clock),   STEP(step_session),    STEP(step_who),
+    STEP(step_may),     STEP(step_current), STEP(step_change),  STEP(step_first_keys), STEP(step_propose),
+    STEP(step_copies),  STEP(step_audit),   STEP(step_respond),
 };
 
 // Ignores Idempotency-Key. A secret is not stored, so a response could not be replayed.
@@ -167,25 +181,6 @@ static bool release_login(struct call *call) {
         return true;
     call_problem(call, PROBLEM_PARAMETER, err.text, "login");
     return false;
-}
-
-bool apps_changed(struct call *call, const struct answer *answer) {
-    struct app_refusal refusal;
-    struct app_edit *edit = call->kept;
-    if (call->route->steps != app_write_steps) return false;
-    if (app_explain(answer, &refusal)) {
-        respond_refusal(call, &refusal);
-        return true;
-    }
-    if (answer->outcome != OUTCOME_DONE || edit == NULL || answer->kind == CHANGE_APP_DELETE) return false;
-    bool adds = answer->kind == CHANGE_APP_ADD;
-    app_finish(edit, answer);
-    call_begin_answer(call, answer);
-    if (adds)
-        (void)buf_printf(&call->worker->header, "Location: %s/v1/apps/%s\r\n",
-                         reverse_proxy_prefix(call->worker->settings.address, call->request), edit->app.name);
-    respond_app(call, adds ? 201 : 200, &edit->app, edit->secret);
-    return true;
 }
 
 // --- the API -----------------------------------------------------------------------------------------------
