@@ -22,8 +22,9 @@ FLOORS = {"base": 0, "wire": 1, "net": 1, "store": 2, "tree": 2, "etcd": 2, "lis
           "auth": 4, "stream": 5, "http": 6, "ldap": 6, "daemon": 7}
 SIDES = {"client": {"base", "wire", "net"}, "ask": {"base", "net"},
          "cli": {"base", "wire", "net", "store", "lists", "client", "ask"}}
-# The layers within cli, where "" is the folder itself. main.c may include all of them.
-DRAWERS = {"": 0, "local": 1, "manage": 2, "import": 3, "live": 3, "mirror": 3}
+# The layers within a folder, where "" is the folder itself. main.c may include all of them.
+DRAWERS = {"cli": {"": 0, "local": 1, "manage": 2, "import": 3, "live": 3, "mirror": 3},
+           "cluster": {"": 0, "log": 1, "merge": 2, "members": 3}}
 
 # Folders that must be free of I/O, with the folders that they may include.
 PURE = {"tree": {"base", "wire"}, "oauth": {"base", "wire"}}
@@ -92,13 +93,14 @@ def floors():
                 continue
             if "/" not in name or other not in FLOORS.keys() | SIDES.keys():
                 yield path, number, f'the include path lacks its folder: write #include "{home}/{name}"'
-            elif home in SIDES:
-                if other != home and other not in SIDES[home]:
-                    yield path, number, f"{home}/ must not include {other}/"
-                elif other == home and path.name != "main.c" and drawer(name) not in {"", drawer(inside)} \
-                        and DRAWERS[drawer(name)] >= DRAWERS[drawer(inside)]:
+            elif other == home:
+                if home in DRAWERS and path.name != "main.c" and drawer(name) not in {"", drawer(inside)} \
+                        and DRAWERS[home][drawer(name)] >= DRAWERS[home][drawer(inside)]:
                     yield path, number, f"{home}/{drawer(inside)} must not include {home}/{drawer(name)}/"
-            elif other != home and (other not in FLOORS or FLOORS[other] >= FLOORS[home]):
+            elif home in SIDES:
+                if other not in SIDES[home]:
+                    yield path, number, f"{home}/ must not include {other}/"
+            elif other not in FLOORS or FLOORS[other] >= FLOORS[home]:
                 yield path, number, f"{home}/ must not include {other}/: pass a struct of callbacks instead"
 
 

@@ -1,8 +1,8 @@
 // Implements order.h, read-only, over the write-ahead log of the stopped local etcd. It delivers the batches
 // that the account database lacks. Afterwards the database has every change that this machine ever received.
+#include "base/address.h"
 #include "base/log.h"
 #include "cluster/log/order.h"
-#include "cluster/members/member_roster.h"
 #include "etcd/wal.h"
 
 #include <inttypes.h>
@@ -22,7 +22,7 @@ struct remains {
     struct remain *left, *given; // oldest first
     struct remain *last;         // last entry of `left`
     uint64_t revision;           // stays unchanged, because a new log will follow this one
-    char elsewhere[ROSTER_ADDRESS];
+    char elsewhere[ADDRESS_HOST_MAX + sizeof ":65535"];
 };
 
 // --- reading ----------------------------------------------------------------------------------------------
