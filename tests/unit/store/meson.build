@@ -5,3 +5,7 @@ test('store random', executable('store_random', 'random.c', 'model.c', dependenc
 test('store faults',
   executable('store_faults', 'faults.c', fault_files, link_args: fault_link_args, dependencies: [store, cmocka]),
   suite: 'long', timeout: 600)
+test('store tables',
+  executable('store_tables', 'tables.c', c_args: '-DRELEASED="' + meson.project_source_root() / 'tests/released' + '"',
+    dependencies: [store, cmocka]),
+  suite: 'unit', timeout: 120)
