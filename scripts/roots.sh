@@ -14,9 +14,13 @@ disable_services() {
     chmod 755 "$policy"
 }
 
-# install_packages PACKAGE...: installs packages on this system, as root.
+# install_packages PACKAGE...: installs packages on this system, as root. The output of apt goes to a log.
 install_packages() {
-    note "installing $*"
+    local log what="$# packages"
+    [ $# -gt 3 ] || what=$*
+    log=$(mktemp --tmpdir herald-install-XXXXXX.log) # A root shares the temporary directory with the machine.
+    chmod 644 "$log"
+    note "installing $what with apt-get (log: $log)"
     (
         exec 8>/run/herald-env.lock
         flock 8
@@ -25,12 +29,16 @@ install_packages() {
             disable_services ''
         fi
         export DEBIAN_FRONTEND=noninteractive
-        apt-get -qq update >&2
-        set -- apt-get -qq -o DPkg::Lock::Timeout=300 install -y --no-install-recommends "$@"
+        echo "Installing $*"
+        apt-get -q update
+        set -- apt-get -q -o DPkg::Lock::Timeout=300 -o Dpkg::Use-Pty=0 install -y --no-install-recommends "$@"
         # In a root, the machine's user lists are mounted over the root's own. Packages must add their users to the latter.
         [ -z "${IN_HERALD_ROOT:-}" ] || set -- unshare --mount sh -c 'umount -q /etc/passwd /etc/group; exec "$@"' sh "$@"
-        "$@" >&2
-    ) || die "apt-get could not install $*. Its error message is above."
+        "$@"
+    ) &>"$log" </dev/null && return
+    # dpkg continues after a package has failed, so the cause can be far from the end of the log.
+    { grep -m 1 -B 5 -A 2 '^dpkg: error' "$log" && echo ...; tail -n 12 "$log"; } >&2
+    die "apt-get could not install $what. Its error message is above, and its full output is in $log."
 }
 
 # host_apt ARG...: runs apt-get with this machine's sources and private package lists, which any user can update.
