@@ -26,6 +26,33 @@ def pytest_configure(config):
         resource.setrlimit(resource.RLIMIT_NOFILE, (hard, hard))
 
 
+# The timeouts in seconds of tests that need more than the default in setup.cfg, by marker or folder.
+LONGER_TIMEOUTS = {"long": 1200, "packaging": 2400, "soak": 7200}
+TIMEOUT = pytest.StashKey()
+
+
+def pytest_collection_modifyitems(config, items):
+    if config.getoption("timeout") is not None:
+        return
+    for item in items:
+        names = {item.path.parent.name, *(mark.name for mark in item.iter_markers())}
+        limits = [seconds for name, seconds in LONGER_TIMEOUTS.items() if name in names]
+        if limits and "timeout" not in names:
+            item.add_marker(pytest.mark.timeout(max(limits)))
+
+
+@pytest.hookimpl(tryfirst=True, optionalhook=True)
+def pytest_timeout_set_timer(item, settings):
+    item.stash[TIMEOUT] = settings
+
+
+@pytest.hookimpl(tryfirst=True)
+def pytest_runtest_teardown(item):
+    """Restarts the timer. pytest-timeout cancels it when a test fails, so the fixtures could then hang without a limit."""
+    if TIMEOUT in item.stash:
+        item.config.hook.pytest_timeout_set_timer(item=item, settings=item.stash[TIMEOUT])
+
+
 class Fleet:
     """The servers of one test."""
 

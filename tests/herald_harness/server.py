@@ -218,7 +218,7 @@ class Server:
         self._reader.start()
         try:
             self._await_listening()
-        except AssertionError:
+        except BaseException:  # This includes the test's timeout and Ctrl-C.
             self.kill()  # nobody else knows of it
             raise
 

@@ -103,7 +103,7 @@ def flake8() -> Iterator[Fault]:
 
 def mypy() -> Iterator[Fault]:
     """New Python has type annotations, and mypy finds nothing in it. Tests need none."""
-    new = _pythons("tests/house", "bench", *SCRIPTS)
+    new = [path for path in _pythons("tests/house", "bench", *SCRIPTS) if not path.name.startswith("test_")]
     for folder in sorted({path.parent for path in new}):  # separately, because folders may reuse module names
         here = [path for path in new if path.parent == folder]
         run = _run("mypy", "--cache-dir", ROOT / "build-test" / "mypy" / folder.relative_to(ROOT), "--no-error-summary",

@@ -5,7 +5,8 @@
 Without arguments it lints and tests every feature once. --all adds the stages that repeat tests with other builds, transports
 and sanitizers, the long scenarios, and packaging.
 
-It prints one line for each stage, with its time. The output of a stage is shown if it fails, and is kept in build-test/log/.
+It shows the progress of the running stage (progress.py), and then prints one line with the stage's result and time.
+The output of a stage is shown if it fails, and is kept in build-test/log/.
 The last line is `N passed, N failed` (and `, N skipped`); the slowest tests and the reasons for skips come before it. Each of
 these counts as one test: a lint rule, a build without warnings, a unit test case, a simulation, a fuzzer run, a pytest case.
 The exit status is 0 if no test failed.
@@ -30,9 +31,12 @@ import xml.etree.ElementTree as ElementTree
 
 import closed_pipe
 import etcd
+import progress
+import supervise
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 LOGS = ROOT / "build-test" / "log"
+PROGRESS = progress.Progress(sys.stdout)
 WORKERS = 3 * max(2, os.cpu_count() or 2)  # of pytest: its tests wait most of their time
 FUZZ_SECONDS = 4
 SLOWEST = 20  # are named
@@ -85,17 +89,18 @@ def run(command, log, timeout, **environment):
     """Runs it in ROOT; (exit status, output). The output is kept as LOGS/log."""
     LOGS.mkdir(parents=True, exist_ok=True)
     path = LOGS / f"{log}.log"
-    if os.sched_getscheduler(0) == os.SCHED_IDLE:  # it may have to wait for all other stages
+    background = os.sched_getscheduler(0) == os.SCHED_IDLE
+    if background:  # it may have to wait for all other stages
         timeout += 3 * PATIENCE
-    with open(path, "w", encoding="utf-8") as out:
+    with open(path, "w", encoding="utf-8") as out, PROGRESS.command(path, background):
+        process = subprocess.Popen([sys.executable, supervise.__file__, str(timeout), *command], cwd=ROOT,
+                                   env=os.environ | environment, stdout=out, stderr=subprocess.STDOUT, stdin=subprocess.DEVNULL)
         try:
-            status = subprocess.run(command, cwd=ROOT, env=os.environ | environment, stdout=out,
-                                    stderr=subprocess.STDOUT, stdin=subprocess.DEVNULL, timeout=timeout,
-                                    check=False).returncode
-        except subprocess.TimeoutExpired:
-            out.write(f"\nnot done after {timeout} s: {' '.join(command)}\n")
-            status = -1
-    return status, path.read_text(encoding="utf-8", errors="replace")
+            status = process.wait()
+        except KeyboardInterrupt:
+            process.wait()  # pytest stops its servers. After a second Ctrl-C, supervise.py kills them.
+            raise
+    return status, progress.without_progress(path.read_text(encoding="utf-8", errors="replace"))
 
 
 def junit(path, status, output):
@@ -136,7 +141,7 @@ def build(folder, targets=()):
         if status != 0:
             return Outcome(failed=1, output=output)
         stamp.write_text(key)
-    status, output = run(["ninja", "-C", folder, "--quiet", "-k", "0", *targets], log, PATIENCE)
+    status, output = run(["ninja", "-C", folder, "-k", "0", *targets], log, PATIENCE, NINJA_STATUS="[%f/%t] ")
     return None if status == 0 else Outcome(failed=1, output=output)
 
 
@@ -249,10 +254,15 @@ def pytest(what, binary, name=None, spread="worksteal", marks="", **environment)
     # A server hashes passwords on threads that are nicer than the rest: beside the servers of other tests they would starve.
     # Where all are as nice as can be, none is nicer.
     command = ["nice", "-n", "19", sys.executable, "-B", "-m", "pytest", *whats, "-q", "-n", str(WORKERS), "--dist", spread,
-               "-ra", "-m", marks, f"--junitxml={report}"]
+               "-ra", "-o", "console_output_style=count", "-m", marks, f"--junitxml={report}"]
     status, output = run(command, name, PATIENCE, HERALDD=str(ROOT / binary / "heraldd"),
                          TSAN_OPTIONS=SANITIZERS["TSAN_OPTIONS"], PYTHONDONTWRITEBYTECODE="1", **environment)
     return junit(report, status, output)
+
+
+def harness():
+    """Tests the harness of the black-box tests, this runner, and scripts/build."""
+    return build("build-asan", ["heraldd"]) or pytest(["tests/herald_harness", "tests/house"], "build-asan", "harness")
 
 
 def conformance():
@@ -296,9 +306,9 @@ def packages():
     return build("build-release") or pytest("tests/packaging", "build-release", spread="loadfile", HERALD_DEADLINE="60")
 
 
-STAGES = [gcc, clang, unit, conformance, system, long, repeats, packages, lint, threads, fuzz]
-DEFAULT = [gcc, clang, unit, conformance, system, lint]
-QUICK = [lint, clang, unit, conformance]
+STAGES = [gcc, clang, unit, harness, conformance, system, long, repeats, packages, lint, threads, fuzz]
+DEFAULT = [gcc, clang, unit, harness, conformance, system, lint]
+QUICK = [lint, clang, unit, harness, conformance]
 
 
 def begin_beside(chosen):
@@ -333,11 +343,13 @@ def main():
         if name not in names:
             parser.error(f"no such stage: {name}; there are {', '.join(names)}")
     chosen = [names[name] for name in arguments.stages] or (QUICK if arguments.quick else STAGES if arguments.all else DEFAULT)
+    print(f"stages: {', '.join(stage.__name__ for stage in chosen)} (logs in {LOGS.relative_to(ROOT)})", flush=True)
     total, beside = Outcome(), begin_beside(chosen)
     for stage in chosen:
         started = time.monotonic()
         try:
-            outcome = (stage in beside and beside[stage].result()) or stage()  # a build that went well has none
+            with PROGRESS.stage(stage.__name__):
+                outcome = (stage in beside and beside[stage].result()) or stage()  # a build that went well has none
         except KeyboardInterrupt:
             for waiting in beside.values():
                 waiting.cancel()
