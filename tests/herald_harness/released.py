@@ -1,27 +1,30 @@
-"""What earlier releases have left in tests/released, and today's programs with it.
+"""Plays the sessions in tests/released, each with its own server and the data that it asks for.
 
-    perform ──► a place of its own, with the data the session asks for ──► a server ──► play (session.py)
+    perform ──► unpack the recorded data ──► set the clock to the day of the recording ──► start a server ──► play (session.py)
 
-In the place, ports are those that everybody has, and paths are always the same: the folder is /mnt."""
+A session runs in its own namespaces (apart.py), so it has the default ports, and its folder is always /mnt."""
 
 import lzma
 import os
 import shutil
+import subprocess
 import time
 
+from .apart import apart
+from .library import compiled
 from .places import WallClock
 from .server import ROOT, Server
-from .session import play
+from .session import differences, play, read
 
 RELEASED = ROOT / "tests" / "released"
-PASSING = shutil.ignore_patterns("control.sock", "*.db-shm", "*.lock")
-SPARSE = ("reel", "rooms")  # These files are megabytes of mostly zeros, so the repository stores them compressed.
+TRANSIENT = shutil.ignore_patterns("control.sock", "*.db-shm", "*.lock")
+COMPRESS_ABOVE = 32 * 1024  # Databases and ring buffers are mostly zeros, so the repository stores them compressed.
 
 
-def _begin(release, name, place):
-    """Puts there what a session of that release has left. Returns what its clock said then."""
-    shutil.copytree(release / name, place, dirs_exist_ok=True)
-    for packed in place.glob("data/*.xz"):
+def unpack(kept, place):
+    """Copies the files that a session left, and returns the time at which that session ended."""
+    shutil.copytree(kept, place, dirs_exist_ok=True)
+    for packed in place.rglob("*.xz"):
         packed.with_suffix("").write_bytes(lzma.decompress(packed.read_bytes()))
         packed.unlink()
     for folder, _, files in os.walk(place):
@@ -32,33 +35,52 @@ def _begin(release, name, place):
 
 
 def keep(place, names, kept):
-    """What a session has left, for later releases."""
+    """Saves the named files of a finished session, and the time of its clock, for later releases."""
     shutil.rmtree(kept, ignore_errors=True)
-    for name in names:
+    for name in [*names, "clock"]:
         one = place / name
         (kept / name).parent.mkdir(parents=True, exist_ok=True)
-        shutil.copytree(one, kept / name, ignore=PASSING) if one.is_dir() else shutil.copy(one, kept / name)
-    for sparse in (kept / "data" / name for name in SPARSE):
-        if sparse.exists():
-            sparse.with_suffix(".xz").write_bytes(lzma.compress(sparse.read_bytes()))
-            sparse.unlink()
-    (kept / "clock").write_text(f"{time.time():.0f}\n")
+        shutil.copytree(one, kept / name, ignore=TRANSIENT) if one.is_dir() else shutil.copy(one, kept / name)
+    for large in [file for file in kept.rglob("*") if file.is_file() and file.stat().st_size > COMPRESS_ABOVE]:
+        large.with_name(f"{large.name}.xz").write_bytes(lzma.compress(large.read_bytes()))
+        large.unlink()
 
 
-def perform(release, session, place, programs):
-    """All of play(); the server's end is part of it. To be called in apart(place, ...)."""
-    words, data, env = session.says("heraldd"), session.says("data"), {}
+def perform(release, session, place, programs, clients=None):
+    """Returns the results of play(), and checks that the server ends well. Call it inside apart(place, ...).
+
+    `clients` is the folder of the example clients. The default is the release's own copy."""
+    words, data, backup = (session.says(name) for name in ("heraldd", "data", "restores"))
+    env, ahead, server = {}, 0, None
+    variables = {"RELEASE": str(release), "CLIENTS": str(clients or release / "examples")}
     shutil.copy(release / "herald.conf", place)
-    if data:
-        clock = WallClock(place)  # as if it was today: what is kept for a day is there
-        clock.jump(int(_begin(release, data[0], place) + 60 - time.time()))
+    if data:  # All programs run one minute after the recording, so its sessions, tokens and certificates never expire.
+        clock, ahead = WallClock(place), int(unpack(release / data[0], place) + 60 - time.time())
+        clock.jump(ahead)
         env = clock.env
-    if words is None:
-        return list(play(session, "/mnt", programs, **env))
-    server = Server(place / "data", *words, plain=True, data=place / "data", env=env)
+    if backup:
+        shutil.rmtree(place / "data")
+        subprocess.run([programs["herald"], "restore", *backup, "--data", "data"], cwd=place, env=env, check=True)
+    if words is not None:
+        server = Server(place / "data", *words, plain=True, data=place / "data", env=env)
+        variables["SERVER"] = str(server.process.pid)
     try:
-        return list(play(session, "/mnt", programs, SERVER=str(server.process.pid), **env))
+        return list(play(session, "/mnt", programs, **variables, **env))
     finally:
-        if session.says("killed") is not None:
-            server.kill()
-        server.finish()
+        if server:
+            if session.says("killed") is not None:
+                server.kill()
+            server.finish()
+        (place / "clock").write_text(f"{time.time() + ahead:.0f}\n")
+
+
+def replay(path, build, place, clients=None):
+    """Plays a recorded session with the programs of a build. Returns the differences as text, or an empty string."""
+    release, session = path.parent, read(path)
+    assert session.steps, f"{path} has no commands"
+    programs = {"heraldd": build / "heraldd", "herald": build / "herald",
+                "program": compiled(release / "program.c", release / "include", build, place)}
+    (place / "home").mkdir()
+    done = apart(place, lambda: perform(release, session, place, programs, clients))
+    return "\n".join(f"$ {was.line}\n    " + "\n    ".join([*differences(was, now), *errors.splitlines()[:5]])
+                     for was, now, errors in done if differences(was, now))

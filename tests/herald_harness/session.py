@@ -3,9 +3,10 @@
     # What the session is about.
     # heraldd WORDS                  how its server is started; without it there is none
     # data NAME                      with what an earlier session has left
+    # restores FILE                  the server starts from this backup file of that data
     # leaves NAME FILES              what is kept of it with the release, under this name
     # killed                         the server is, at the end
-    functions for the shell
+    functions for the shell          $RELEASE is the recording's folder, and $CLIENTS has the example clients
     $ a command
     what it wrote to standard output
     [1]                              its exit status, unless 0

@@ -228,11 +228,11 @@ def anywhere():
 
 @rule
 def awake():
-    """Tests wait for events with a deadline; they do not sleep."""
+    """Tests wait for events with a deadline; they do not sleep. The recorded example clients are not tests."""
     sleep = re.compile(r"\b(?:u|nano|time\.|clock_nano)?sleep\s*\(|^\s*sleep\s+[0-9$]")
     for path in files(["tests"], ".c", ".h", ".py", ".sh"):
         for number, line in enumerate(lines(path), 1):
-            if path != pathlib.Path(__file__).resolve() and sleep.search(line):
+            if path != pathlib.Path(__file__).resolve() and path.parent.name != "examples" and sleep.search(line):
                 yield path, number, "tests must not sleep: wait for the event with a deadline"
 
 

@@ -8,11 +8,9 @@ import re
 
 import pytest
 import yaml
-from herald_harness.apart import apart
-from herald_harness.library import compiled
-from herald_harness.released import RELEASED, perform
+from herald_harness.released import RELEASED, replay
 from herald_harness.server import ROOT
-from herald_harness.session import Step, differences, read
+from herald_harness.session import Step, differences
 
 SESSIONS = sorted(RELEASED.glob("*/*.session"))
 APIS = sorted(RELEASED.glob("*/openapi.yaml"))
@@ -25,14 +23,8 @@ def name(path):
 @pytest.mark.parametrize("path", SESSIONS, ids=name)
 def test_what_a_release_answered_is_answered_still(path, plain, tmp_path, monkeypatch):
     monkeypatch.setenv("HERALDD", str(plain / "heraldd"))
-    programs = {"heraldd": plain / "heraldd", "herald": plain / "herald",
-                "program": compiled(path.parent / "program.c", path.parent / "include", plain, tmp_path)}
-    (tmp_path / "home").mkdir()
-    session = read(path)
-    done = apart(tmp_path, lambda: perform(path.parent, session, tmp_path, programs))
-    broken = [f"$ {was.line}\n    " + "\n    ".join([*differences(was, now), *said.splitlines()[:5]])
-              for was, now, said in done if differences(was, now)]
-    assert session.steps and not broken, "\n".join(broken)
+    changed = replay(path, plain, tmp_path)
+    assert not changed, changed
 
 
 OBJECT = '{"a":1,"b":["x"],"info":"words"}'

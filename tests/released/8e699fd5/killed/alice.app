@@ -1,0 +1,1 @@
+herald_app_5abc19287ce98bc36fdae283c2edf5986b5221ca8cd86ef577eabc31e2451597
