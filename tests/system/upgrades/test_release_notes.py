@@ -1,0 +1,35 @@
+"""The changelog and the manual name each release, and keep the notes about old releases in one place."""
+
+import re
+
+from herald_harness.server import ROOT
+
+CHANGELOG = (ROOT / "CHANGES.md").read_text()
+PAGES_ABOUT_OLD_RELEASES = {"upgrading.md", "client-protocol.md", "server-protocol.md"}
+
+
+def test_the_headings_of_the_changelog_are_unique():
+    headings = re.findall(r"(?m)^#+ (.*)", CHANGELOG)
+    assert len(set(headings)) == len(headings)
+
+
+def test_each_release_begins_with_at_most_ten_lines_of_highlights_and_then_its_required_actions():
+    releases = CHANGELOG.split("\n## ")[1:]
+    assert releases
+    for release in releases:
+        highlights, *sections = release.split("\n### ")
+        name, *lines = filter(None, highlights.splitlines())
+        assert 1 <= len(lines) <= 10, name
+        assert not any(section.startswith("Required actions") for section in sections[1:]), name
+
+
+def test_the_upgrade_page_lists_every_release():
+    listed = re.findall(r"(?m)^\| (\d+\.\d+\.\w+) \|", (ROOT / "docs" / "upgrading.md").read_text())
+    assert listed == re.findall(r"(?m)^## (\S+)", CHANGELOG)
+
+
+def test_pages_name_old_releases_and_only_the_upgrade_page_and_the_protocols_describe_them():
+    for page in [ROOT / "README.md", *(ROOT / "docs").glob("*.md"), *(ROOT / "docs" / "man").iterdir()]:
+        prose = " ".join(re.sub(r"(?ms)^```.*?^```$", "", page.read_text()).split())
+        assert not re.findall(r"(?i)\b(?:earlier|older|previous) (?:Herald )?(?:release|version)", prose), page.name
+        assert page.name in PAGES_ABOUT_OLD_RELEASES or not re.findall(r"(?<![\d.])0\.1\.0", prose), page.name
