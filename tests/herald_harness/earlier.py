@@ -1,4 +1,4 @@
-"""Builds the server of an earlier commit from the git history, for tests of rolling upgrades."""
+"""Builds the server of a recorded release from the git history, for tests of rolling upgrades."""
 
 import fcntl
 import shutil
@@ -7,13 +7,17 @@ from pathlib import Path
 
 import pytest
 
+from .released import RELEASED
 from .server import ROOT
 
-LEVEL_4 = "f3cb9a8c0a0dd9991eda5272387aeca641a15a39"  # This release knows batch levels up to 4.
+LEVEL_4 = "f3cb9a8c0a0dd9991eda5272387aeca641a15a39"  # Release 0.1.0b knows batch levels up to 4.
+LEVEL_6 = "8e699fd5a4e25d7d784c3d615ba1a049e2e82809"  # Release 0.1.0c knows batch levels up to 6.
 
 
 def earlier(commit: str) -> Path:
     """Returns the path of that commit's heraldd. The first call builds it in build-COMMIT, and later calls reuse it."""
+    assert any(commit.startswith(recording.name) for recording in RELEASED.iterdir()), \
+        f"upgrade tests start from recorded releases only, and tests/released has no recording of {commit}"
     folder = ROOT / f"build-{commit[:7]}"
     program = folder / "heraldd"
     folder.mkdir(exist_ok=True)

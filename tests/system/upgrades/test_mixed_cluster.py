@@ -1,0 +1,149 @@
+"""A rolling upgrade from release 0.1.0c, during which old and new nodes write every family of change.
+
+To cover a new feature, write a function that takes a Site. Add it to FAMILIES if 0.1.0c has the feature, and otherwise call it
+after the upgrade. The test fails if a table stays empty, so it names a new table that nothing here writes."""
+
+import pytest
+from herald_harness import binary, eventually, new_name
+from herald_harness.cluster import Cluster, needs_etcd
+from herald_harness.cluster_admin import upgrade
+from herald_harness.earlier import LEVEL_6, earlier
+from herald_harness.factors import ADDRESS, Site, credentials_of
+from herald_harness.foreign_hashes import HASHES, let_in, move
+from herald_harness.replicas import await_equal_digests, await_equal_tables, reports, tables_of
+from herald_harness.room_requests import path_of
+from herald_harness.server import version
+
+pytestmark = [needs_etcd, pytest.mark.long]
+
+EMPTY_TABLES = {"reserved"}  # It has rows only while a federated server is being asked for a login.
+
+
+def as_user(site, user, method, path, body=None):
+    response = site.request(method, path, body, user=(user.login, user.password))
+    assert response.status < 300, response
+    return response.json if response.body else None
+
+
+def write_accounts(site):
+    changed, deleted = site.add_user(), site.add_user()
+    site.change_user(changed, login=new_name(), name="Changed", email=f"{new_name()}@example.org", email_verified=True)
+    site.change_user(changed, password="another password", disabled=True)
+    site.manage("DELETE", f"/v1/identities/{deleted.uuid}")
+    assert site.request("POST", "/v1/identities", {"login": new_name()}, Idempotency_Key=new_name("a key ") * 2).status == 201
+    imported, _ = move(site.server, site.admin)
+    assert let_in(site.server, imported)
+    eventually(lambda: HASHES["bcrypt"] not in tables_of(site.server)["accounts"]["secret_hash"], "the hash is replaced")
+
+
+def write_settings(site):
+    kept, deleted = (f"/v1/settings/{new_name()}" for _ in range(2))
+    for path in (kept, kept, deleted):
+        assert site.request("PUT", path, new_name().encode(), token=site.admin).status < 300
+    site.manage("DELETE", deleted)
+
+
+def write_admin_tokens(site):
+    site.control("token_add", label="backend", act_for_everyone=True)
+    site.control("token_revoke", id=site.control("token_add", label="lost")["id"])
+
+
+def write_groups(site):
+    staying, leaving = site.add_user(), site.add_user()
+    path = f"/v1/groups/{site.add_group(staying, leaving)['uuid']}"
+    site.manage("PATCH", path, {"name": new_name("group"), "past": "all", "max_age": "90d"})
+    site.manage("PUT", f"{path}/members/{staying.uuid}", {"muted": True, "moderator": True})
+    site.manage("DELETE", f"{path}/members/{leaving.uuid}")
+    site.manage("DELETE", f"/v1/groups/{site.add_group(staying)['uuid']}")
+
+
+def write_sessions(site):
+    user, other = site.add_user(), site.add_user()
+    site.sign_out(site.sign_in(user))
+    assert site.session(link=site.link(user), password="another password").status == 201
+    site.sign_in(other)
+    site.manage("DELETE", f"/v1/identities/{other.uuid}/sessions")
+    site.link(other)
+
+
+def write_messages(site):
+    author, reader = site.add_user(), site.add_user()
+    group = site.add_group(author, reader)["name"]
+    for room, own in ((f"to={group}",) * 2, ("to=@general",) * 2, (f"with={reader.login}", f"with={author.login}")):
+        edited, deleted = (as_user(site, author, "POST", f"/v1/activities?{room}", {"text": text}) for text in ("one", "two"))
+        as_user(site, author, "PUT", path_of(edited["name"]), {"text": "edited"})
+        as_user(site, author, "DELETE", path_of(deleted["name"]))
+        as_user(site, reader, "POST", f"/v1/activities?{own}", {"text": "purged"})
+    as_user(site, reader, "PUT", f"/v1/read?{own}", {"id": edited["id"]})
+    site.manage("DELETE", f"/v1/messages?by={reader.uuid}")
+
+
+def write_applications(site):
+    app, user, chief = site.add_app(), site.add_user(), site.add_admin()
+    site.change_app(app, stream=True)
+    site.control("app_secret", name=app.name)
+    site.control("app_delete", name=site.add_app().name)
+    as_user(site, chief, "POST", "/v1/keys", {"now": True})
+    site.change_user(user, login=new_name())
+    as_user(site, chief, "DELETE", f"/v1/reserved-logins/{user.login}")
+    site.manage("DELETE", f"/v1/identities/{user.uuid}")
+
+
+def write_grants(site):
+    public, confidential, cookie = site.add_app(public=True), site.add_app(), site.sign_in(site.add_user())
+    assert site.accepts(site.refresh(public, site.tokens(public, cookie)).json)
+    revoked = site.tokens(confidential, cookie)
+    assert site.post("/oauth/revoke", confidential, token=revoked["refresh_token"]).status == 200
+    assert not site.accepts(revoked)
+
+
+def write_credentials(site):
+    user, reset = site.add_user(), site.add_user()
+    app = site.enrol(user)
+    assert site.session(user, code=app.next_code()).status == site.session(user, code=app.recovery_codes[0]).status == 201
+    assert site.use_passkey(site.add_passkey(user, app.cookie)).status == 201
+    _, removed = (site.add(user, app.cookie, "app_password", label=label) for label in ("kept", "removed"))
+    assert site.send(app.cookie, "DELETE", f"{credentials_of(user)}/{removed['id']}").status == 204
+    site.add_passkey(reset)
+    site.manage("DELETE", credentials_of(reset))
+
+
+FAMILIES = [write_accounts, write_settings, write_admin_tokens, write_groups, write_sessions, write_messages, write_applications,
+            write_grants, write_credentials]
+
+
+def write_at(cluster, *numbers):
+    for number in numbers:
+        site = Site(cluster.members[number], ADDRESS)
+        for family in FAMILIES:
+            family(site)
+    await_equal_tables(cluster)
+
+
+def restart(cluster, number):
+    """Restarts a node with the program in HERALDD. The nodes then compare digests that cover all writes so far."""
+    written = max(report["applied"] for report in reports(cluster.members[number]))
+    upgrade(cluster, number)
+    await_equal_digests(cluster, written)
+
+
+def test_old_and_new_nodes_write_every_family_of_change_and_keep_equal_databases(start, tmp_path, monkeypatch):
+    current, new = binary(), version()
+    monkeypatch.setenv("HERALDD", str(earlier(LEVEL_6)))
+    cluster = Cluster.of_three(lambda **options: start(address=ADDRESS, **options), tmp_path)
+    cluster.await_ready()
+    monkeypatch.setenv("HERALDD", str(current))
+    assert new != "0.1.0"
+
+    for upgraded in range(3):
+        assert [cluster.told(number)["version"] for number in range(3)] == [new] * upgraded + ["0.1.0"] * (3 - upgraded)
+        write_at(cluster, *([upgraded - 1] if upgraded else []), upgraded)  # at the latest new node, and at an old node
+        restart(cluster, upgraded)
+    assert [cluster.told(number)["version"] for number in range(3)] == [new] * 3
+    write_at(cluster, 2)
+    restart(cluster, 0)
+
+    empty = {table for table, columns in tables_of(cluster.members[0]).items() if not any(columns.values())}
+    assert empty <= EMPTY_TABLES, "add a function that writes these tables"
+    # A diverged node would have repaired itself from a snapshot, which hides the difference.
+    assert not list(tmp_path.glob("*/cluster/abandoned-*")) and not any(node.count_log("diverged") for node in start.servers)
