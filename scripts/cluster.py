@@ -11,6 +11,7 @@ import os
 import pathlib
 import shutil
 import signal
+import socket
 import subprocess
 import sys
 import time
@@ -22,6 +23,7 @@ ROOT = pathlib.Path(__file__).resolve().parents[1]
 HOME = pathlib.Path(os.environ.get("CLUSTER_FOLDER", ROOT / "build" / "cluster"))
 PORT = int(os.environ.get("CLUSTER_PORT", "3800"))
 HERALDD = pathlib.Path(os.environ.get("HERALDD", ROOT / "build" / "heraldd"))
+OPTIONS = HOME / "options"  # the options that `up` chose for every node
 PATIENCE = 60.0
 
 
@@ -50,10 +52,20 @@ class Member:
             return 0
         return pid if str(self.data).encode() in command else 0
 
+    def require_http_port(self) -> None:
+        """Exits if the HTTP port is in use. The node would run without HTTP, and the other server would respond in its place."""
+        try:
+            socket.create_server(("127.0.0.1", self.port + 1)).close()
+        except OSError as error:
+            sys.exit(f"node {self.number} cannot listen on port {self.port + 1}: {os.strerror(error.errno or 0)}")
+
     def start(self, *how: str) -> None:
         """Starts the node. `how` holds the options to bootstrap or join a cluster, and is empty for a restart."""
+        self.require_http_port()
         self.folder.mkdir(parents=True, exist_ok=True)
         command = [str(HERALDD), "--data", str(self.data), "--listen", f"127.0.0.1:{self.port}", *how]
+        if OPTIONS.exists():
+            command += OPTIONS.read_text(encoding="utf-8").split()
         if etcd():
             command += ["--etcd", etcd()]
         with open(self.folder / "log", "ab") as log:
@@ -143,11 +155,14 @@ def let_in(member: Member) -> None:
     report(f"node {member.number} is ready at {member.http}")
 
 
-def up(count: int, data: str) -> None:
+def up(count: int, data: str, discover: bool, survive: str) -> None:
     if count < 1:
         sys.exit("a cluster needs at least one node")
     if members():
         sys.exit("a cluster already exists; restart it with scripts/cluster heal, or delete it with scripts/cluster down")
+    HOME.mkdir(parents=True, exist_ok=True)
+    options = (["--discover"] if discover else []) + (["--survive", survive] if survive else [])
+    OPTIONS.write_text(" ".join(options), encoding="utf-8")
     first = Member(1)
     if data:
         shutil.copytree(data, first.data, ignore=shutil.ignore_patterns("lock", "*.sock"))
@@ -209,8 +224,8 @@ def add() -> None:
         sys.exit("no cluster exists; create one with scripts/cluster up")
     known = next((found for found in map(names, members()) if found), [member.folder.name for member in members()])
     new = Member(next(number for number in range(1, len(known) + 2) if f"s{number}" not in known))
+    await_end([new.pid()] if new.pid() else [])  # a node that was just removed may still be stopping
     if new.is_out():  # a removed node had this number, so delete its data
-        await_end([new.pid()] if new.pid() else [])
         shutil.rmtree(new.folder)
     let_in(new)
 
@@ -267,6 +282,8 @@ def main() -> None:
     begin = commands.add_parser("up", help="create and start a cluster")
     begin.add_argument("count", nargs="?", type=int, default=3, metavar="N", help="number of nodes (default 3)")
     begin.add_argument("--data", default="", metavar="DIR", help="start with a copy of the accounts in this data directory")
+    begin.add_argument("--discover", action="store_true", help="run every node with multicast discovery")
+    begin.add_argument("--survive", default="", metavar="TIME", help="accept writes after this long without quorum, such as 5s")
     commands.add_parser("add", help="add a node")
     commands.add_parser("status", help="show the state of each node")
     commands.add_parser("kill", help="kill node N with SIGKILL").add_argument("number", type=int, metavar="N")
