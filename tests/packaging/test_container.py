@@ -4,13 +4,15 @@ needs."""
 import concurrent.futures
 import json
 import os
+import shlex
 import signal
 import subprocess
-import tempfile
 
 import pytest
 from herald_harness import Deadline, eventually, reserve_port
+from herald_harness.cluster import ask
 from herald_harness.command import herald_run
+from herald_harness.demonstrations import Reader, sections
 from herald_harness.machine import debian
 from herald_harness.network import network
 from herald_harness.server import ROOT
@@ -165,35 +167,39 @@ def test_three_containers_are_a_cluster(podman, tmp_path):
 
 
 class Compose:
-    """compose.yaml, on a machine of its own."""
+    """Runs compose.yaml in the calling thread's network namespace. `program` is podman-compose with this test's podman."""
 
-    def __init__(self, podman, machine, folder):
-        self.podman, self.under = podman, [*machine.under, *podman.command[:-1]]
-        self.path = folder / "podman"
+    def __init__(self, podman, folder):
+        self.podman, self.under = podman, podman.command[:-1]
+        self.path, self.program = folder / "podman", folder / "bin" / "podman-compose"
         self.path.write_text(f'#!/bin/sh\nexec podman {" ".join(podman.places)} "$@"\n', encoding="utf-8")
         self.path.chmod(0o755)
+        command = ["env", *(f"{name}={podman.env[name]}" for name in ("PATH", "TMPDIR", "HOME", "XDG_CONFIG_HOME")), *self.under,
+                   "podman-compose", f"--podman-path={self.path}", "--podman-run-args=--cgroups=disabled --ulimit=host"]
+        # The output passes through a file, because a pipe would stay open as long as the containers run.
+        log = shlex.quote(str(folder / "compose.log"))
+        self.program.parent.mkdir()
+        self.program.write_text(f'#!/bin/sh\n{shlex.join(command)} "$@" </dev/null >{log} 2>&1\n'
+                                f'status=$?\ncat {log}\nexit $status\n', encoding="utf-8")
+        self.program.chmod(0o755)
 
     def __call__(self, *words):
-        command = [*self.under, "podman-compose", f"--podman-path={self.path}", f"--file={ROOT / 'compose.yaml'}",
-                   "--podman-run-args=--cgroups=disabled --ulimit=host", *words]
-        with tempfile.TemporaryFile("w+") as said:  # a pipe would stay open as long as the containers run
-            done = subprocess.run(command, env=self.podman.env, stdin=subprocess.DEVNULL, stdout=said, stderr=said, check=False,
-                                  timeout=Deadline().seconds * 30)
-            said.seek(0)
-            assert done.returncode == 0, said.read()[-3000:]
+        done = subprocess.run([self.program, f"--file={ROOT / 'compose.yaml'}", *words], capture_output=True, text=True,
+                              check=False, timeout=Deadline().seconds * 30)
+        assert done.returncode == 0, done.stdout[-3000:]
 
-    def up(self):
-        """Their health is looked at by systemd otherwise."""
+    def with_health_checks(self, project, action):
+        """Runs the containers' health checks until action() returns. On a real machine, systemd runs them."""
         with concurrent.futures.ThreadPoolExecutor(1) as pool:
-            up = pool.submit(self, "up", "-d", "--no-build")
+            running = pool.submit(action)
 
-            def is_up():
+            def has_returned():
                 for number in (1, 2):
-                    subprocess.run([*self.under, self.path, "healthcheck", "run", f"herald_s{number}_1"], env=self.podman.env,
+                    subprocess.run([*self.under, self.path, "healthcheck", "run", f"{project}_s{number}_1"], env=self.podman.env,
                                    capture_output=True, check=False)
-                return up.done()
-            eventually(is_up, "all are up", seconds=120)
-            up.result()
+                return running.done()
+            eventually(has_returned, "all containers have started", seconds=120)
+            running.result()
 
     def ask(self, number, *words):
         """herald, in that container."""
@@ -203,12 +209,28 @@ class Compose:
 
 
 def test_one_command_starts_a_cluster_whose_members_find_each_other_by_name(podman, tmp_path):
-    with network(1) as machines:
-        compose = Compose(podman, machines[0], tmp_path)
+    with network(0):
+        compose = Compose(podman, tmp_path)
         for _ in range(2):  # the second time they come back
-            compose.up()
+            compose.with_health_checks("herald", lambda: compose("up", "-d", "--no-build"))
             eventually(lambda: compose.ask(2, "cluster", "status").count("voter") == 3,
                        lambda: compose.ask(2, "cluster", "status"), seconds=60)
             eventually(lambda: "alice" in compose.ask(1, "create", "alice") + compose.ask(3, "lookup", "alice"), "she is there")
             compose("down")
         compose("down", "--volumes")
+
+
+def test_the_demonstration_runs_twice_beside_a_default_server(podman, start, tmp_path):
+    """The first run omits the final `stop`, so it leaves its containers and volumes to the second run."""
+    first, *steps = sections()["Containers"]
+    with network(0):
+        server, compose = start(listen="127.0.0.1:3780"), Compose(podman, tmp_path)
+        reader = Reader(tmp_path, tmp_path / "home", path=[compose.program.parent])
+        try:
+            for rest in (steps[:-1], steps):
+                compose.with_health_checks("herald-demo", lambda: reader.follow([first]))
+                reader.follow(rest)
+            assert "herald-demo" not in podman("ps", "--all") + podman("volume", "ls")
+        finally:
+            reader.follow(steps[-1:])
+        assert ask(server, "GET", "/v1/identities")[1]["identities"] == []

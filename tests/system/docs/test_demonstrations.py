@@ -1,102 +1,97 @@
-"""Runs the commands of docs/demonstrations.md in order in one shell, with other ports and data directories.
+"""Runs docs/demonstrations.md beside a server on the default ports, in a network namespace that also confines its multicast.
 
-    ```sh               commands to run
-    ```text             their expected output; `…` matches any text, or any lines if it is alone on a line
-    <!-- until: … -->   the next block is repeated until its output matches"""
+tests/packaging/test_container.py runs the demonstration with containers."""
 
-import os
 import re
-import shlex
 import shutil
-import sys
-from collections.abc import Iterator
+import socket
 from pathlib import Path
 
 import pytest
-from herald_harness import binary, eventually, reserve_port
-from herald_harness.command import command_environment, herald
-from herald_harness.pages import ROOT, Shell, Step, blocks_of, seen
-from herald_harness.server import REPORTS, reserve_ports
+from herald_harness.apart import apart
+from herald_harness.cluster import ask, needs_etcd
+from herald_harness.demonstrations import PAGE, STOP, Reader, sections
 
-PAGE = ROOT / "docs" / "demonstrations.md"
-PATIENCE = 90.0
-# The page may call only these programs, which every Linux system has, besides Herald's own.
-HOST_TOOLS = ["base32", "bash", "cat", "grep", "head", "sleep", "sort", "tail", "timeout", "tr"]
+SECTIONS = sections()
+TREE = "Activity stream"
+CLUSTERS = [heading for heading in SECTIONS if heading not in (TREE, "Containers")]
 
-pytestmark = pytest.mark.skipif(not (os.environ.get("HERALD_ETCD") or shutil.which("etcd")),
-                                reason="etcd is not installed (tests/house/etcd.py fetches it)")
+pytestmark = pytest.mark.skipif(not shutil.which("curl"), reason="curl is not installed")
 
 
-def steps() -> list[Step]:
-    """Returns the blocks of commands, each with its expected output."""
-    found: list[Step] = []
-    for block in blocks_of(PAGE.read_text(encoding="utf-8"), "until"):
-        if block.language == "sh":
-            found.append(block)
-        elif block.language == "text":
-            found[-1].shows.append(block.text)
-    return found
+def files_in(folder):
+    return {path: path.is_file() and path.read_bytes() for path in folder.rglob("*")}
 
 
-class Place:
-    """Maps the ports and paths on the page to those that this test uses."""
-
-    def __init__(self, folder: Path) -> None:
-        self.build = folder / "build"
-        self.build.mkdir()
-        self.members = reserve_ports(60)
-        self.ports = {"3780": str(reserve_port()), "3790": str(reserve_port())}
-        self.tools = folder / "tools"
-        self.tools.mkdir()
-        for name in HOST_TOOLS:
-            (self.tools / name).symlink_to(shutil.which(name) or name)
-        (self.tools / "heraldd").symlink_to(binary())
-        (self.tools / "herald").symlink_to(herald())
-        self.programs = {"./scripts/cluster": f"PATH={shlex.quote(os.environ['PATH'])} {sys.executable} -B scripts/cluster.py",
-                         "$PWD/build:$PATH": str(self.tools)}
-
-    def here(self, text: str) -> str:
-        for name, program in self.programs.items():
-            text = text.replace(name, program)
-        text = re.sub(r"(?<![\w/])build/", f"{self.build}/", text)
-        text = re.sub(r"\b37[89]0\b", lambda match: self.ports[match[0]], text)
-        return re.sub(r"\b38(\d\d)\b", lambda match: str(self.members + int(match[1])), text)
+def listening_ports():
+    with open("/proc/thread-self/net/tcp", encoding="ascii") as table:
+        return {int(port, 16) for port in re.findall(r":(\w{4}) \w+:0000 0A ", table.read())}
 
 
 @pytest.fixture
-def place(tmp_path: Path) -> Place:
-    return Place(tmp_path)
+def beside_a_server(start, home, tmp_path):
+    """Returns a function that calls body(reader), and checks that the reader's own server and saved files are untouched."""
+    saved = home / ".config" / "herald" / "token"
+    saved.parent.mkdir(parents=True)
+    saved.touch(0o600)
+    saved.write_text("the token of another server\n")
+
+    def run(body):
+        # /mnt is tmp_path, whose own name is too long for the sockets of a cluster node. Each of the variables would make a
+        # demonstration fail or use the reader's server.
+        reader = Reader(Path("/mnt"), home, HERALD_SERVERS="http://127.0.0.1:3781,127.0.0.1:3780", HERALD_TOKEN="another token",
+                        HERALD_CONNECT="127.0.0.1:3780", HERALD_ANONYMOUS="refuse", HERALD_REGISTRATION="admin",
+                        CLUSTER_FOLDER=str(home / "cluster"), CLUSTER_PORT="3770")
+        server = start(listen="127.0.0.1:3780")
+        files, mark = files_in(home), server.log_length()
+        try:
+            body(reader)
+            assert listening_ports() == {3780, 3781}
+            assert not (reader.checkout / "build" / "demo").exists()
+        finally:
+            reader.expect(STOP)
+        assert [line.text for line in server.log[mark:] if "127.0.0.1" in line.text] == []
+        assert ask(server, "GET", "/v1/identities")[1]["identities"] == []
+        assert files_in(home) == files
+    return lambda body: apart(tmp_path, lambda: run(body))
 
 
-@pytest.fixture
-def shell(place: Place, home: Path) -> Iterator[Shell]:
-    opened = Shell(command_environment(home, CLUSTER_FOLDER=str(place.build / "cluster"), CLUSTER_PORT=str(place.members),
-                                       HERALDD=str(binary()), HERALD_ETCD=os.environ.get("HERALD_ETCD")))
-    yield opened
-    opened.type(place.here("./scripts/cluster down"), PATIENCE)
-    opened.close()
+def test_the_table_links_to_five_sections_that_start_and_stop_their_own_servers():
+    systems = re.findall(r"(?m)^\| \[(.*?)\]\(#", PAGE.read_text(encoding="utf-8"))
+    assert len(systems) == 5 and systems == [*CLUSTERS, TREE]
+    for steps in SECTIONS.values():
+        assert re.match(r"\./scripts/demo (cluster|containers|tree)\b", steps[0].text) and steps[-1].text == STOP
 
 
-def play(shell: Shell, place: Place, step: Step) -> None:
-    text, expected = place.here(step.text), place.here("".join(step.shows))
-    last: list[str] = []
-
-    def shows() -> bool:
-        shown, status = shell.type(text, PATIENCE)
-        last[:] = [*shown, f"status {status}"]
-        return seen(expected, shown) if expected else status == 0
-
-    def story() -> str:
-        return "\n".join([step.text, "actual output:", *last, "", "expected output:", expected])
-    if step.kind:
-        eventually(shows, story, PATIENCE)
-    else:
-        assert shows(), story()
+@pytest.mark.parametrize("heading", [TREE, *(pytest.param(one, marks=[pytest.mark.long, needs_etcd]) for one in CLUSTERS)])
+def test_a_section_runs_twice_beside_a_default_server(heading, beside_a_server):
+    """The first run omits the final `stop`, so it leaves its processes and files to the second run."""
+    def body(reader):
+        reader.follow(SECTIONS[heading][:-1])
+        reader.follow(SECTIONS[heading])
+    beside_a_server(body)
 
 
 @pytest.mark.long
-def test_the_demonstrations(shell: Shell, place: Place) -> None:
-    for step in steps():
-        play(shell, place, step)
-    for log in place.build.glob("*.log"):
-        assert not REPORTS.search(log.read_text(encoding="utf-8", errors="replace")), log
+@needs_etcd
+def test_a_section_runs_after_another_was_abandoned_halfway(beside_a_server):
+    def body(reader):
+        for heading in [TREE, *CLUSTERS]:
+            reader.follow(SECTIONS[heading][:len(SECTIONS[heading]) // 2])
+        reader.follow(SECTIONS[TREE])
+    beside_a_server(body)
+
+
+@pytest.mark.parametrize("command, port, error", [
+    ("tree", 3910, "scripts/demo: the server north did not start; its log is:\n…\n…3910…Address already in use…\n…"),
+    pytest.param("tree", 3921, "scripts/demo: the server south did not start; its log is:\n…\n…3921…Address already in use…\n…",
+                 marks=pytest.mark.long),
+    pytest.param("cluster", 3911, "node 1 cannot listen on port 3911: Address already in use", marks=pytest.mark.long),
+], ids=["tree-tcp", "tree-http", "cluster-http"])
+def test_a_port_in_use_is_reported_and_no_client_runs(command, port, error, beside_a_server):
+    def body(reader):
+        with socket.create_server(("127.0.0.1", port)):
+            reader.expect(f"./scripts/demo {command}; echo status $?", f"{error}\nstatus 1")
+            reader.expect("./scripts/demo herald create alice", "scripts/demo: no demonstration is running…")
+        reader.expect(STOP)
+    beside_a_server(body)
