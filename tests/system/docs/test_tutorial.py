@@ -117,6 +117,8 @@ class Tutorial:
                 self.terminals[name].wait((TIME.pattern if TIME.match(line) else "^") + re.escape(TIME.sub("", line)) + "$")
 
     def follow(self, step):
+        self.terminals["alice"].line("/undo")
+        self.terminals["anonymous"].wait(r"alice: \[deleted\]$")
         for name in ("alice", "anonymous"):
             self.terminals[name].line("/quit")
         step.shows = ["herald: logged in as anonymous at 127.0.0.1:3780"]
