@@ -95,3 +95,32 @@ def test_scripts_env_looks_for_every_library_that_the_build_requires():
     modules.discard(("libcrypto", ""))  # The module openssl includes it.
     assert set(re.findall(r"(?m)^\S+ +# module (\S+) ?(.*)$", listed)) == modules
     assert set(re.findall(r"has_headers: '([^']+)'", build)) <= set(re.findall(r"# header (\S+)", listed))
+
+
+FAKE_APT = """#!/bin/sh
+case "$*" in *" install "*)
+    echo 'Unpacking libsample-dev'
+    [ -z "$FAULT" ] || echo "dpkg: error processing package libsample-dev: $FAULT" >&2
+    seq -f 'Setting up package %g' 100
+    [ -z "$FAULT" ]
+esac
+"""
+
+
+@pytest.mark.parametrize("fault", ["", "No space left on device"])
+def test_installation_goes_to_a_log_and_a_failure_shows_its_cause(clone, fault):
+    (clone.path / "apt-get").write_text(FAKE_APT)
+    (clone.path / "apt-get").chmod(0o755)
+    # The installation takes a lock in /run and writes a policy for services to /usr/sbin.
+    script = "mount -t tmpfs none /run; mount -t tmpfs none /usr/sbin; exec scripts/env echo ran"
+    done = clone.run("unshare", "--map-root-user", "--mount", "sh", "-ec", script, FAULT=fault, TMPDIR=str(clone.path),
+                     PATH=f"{clone.path}:{os.environ['PATH']}")
+    [log] = clone.path.glob("herald-install-*.log")
+    first, *rest = done.stderr.splitlines()
+    assert first == f"scripts/env: installing libsample-dev with apt-get (log: {log})"
+    assert "Unpacking libsample-dev" in log.read_text() and "Setting up package 50\n" in log.read_text()
+    if fault:
+        assert (done.returncode, done.stdout) == (1, "")
+        assert fault in done.stderr and str(log) in rest[-1] and len(rest) < 25
+    else:
+        assert (done.returncode, done.stdout, rest) == (0, "ran\n", [])
