@@ -1,11 +1,14 @@
 test('sim balance', executable('sim_balance', 'balance.c', dependencies: [tree]),
   suite: 'long', timeout: 300)
+# Code that several simulations share. Each links only what it calls.
+sim_shared = static_library('sim_shared', 'cluster/history.c', 'cluster/history_order.c', 'cluster/history_session.c',
+  'cluster/journal.c', 'cluster/story.c', dependencies: [cluster])
+
 # Servers in virtual time, story by story.
 sims = {}
-world = static_library('sim_world', 'world.c', 'world_plant.c', 'world_server.c', 'world_story.c', 'cluster/story.c',
-  dependencies: [stream])
+world = static_library('sim_world', 'world.c', 'world_plant.c', 'world_server.c', 'world_story.c', dependencies: [stream])
 foreach name : ['tree', 'register', 'activity', 'announce', 'clients', 'hostile']
-  sims += {name: executable('sim_' + name, name + '.c', link_whole: world, dependencies: [stream])}
+  sims += {name: executable('sim_' + name, name + '.c', link_whole: world, link_with: sim_shared, dependencies: [stream])}
   test('sim ' + name, sims[name], suite: name == 'hostile' ? 'long' : 'sim', timeout: 300)
 endforeach
 
@@ -13,15 +16,14 @@ endforeach
 test('sim election', executable('sim_election', 'election.c', dependencies: [cluster]), suite: 'sim', timeout: 300)
 
 # What clients were told, held against what was promised: a program for any test, and its own.
-history = files('cluster/history.c', 'cluster/history_order.c', 'cluster/history_session.c')
-history_program = executable('history', 'cluster/history_main.c', history, dependencies: [base])
-test('sim history', executable('sim_history', 'cluster/history_test.c', history, dependencies: [base, cmocka]),
+history = sim_shared.extract_objects('cluster/history.c', 'cluster/history_order.c', 'cluster/history_session.c')
+history_program = executable('history', 'cluster/history_main.c', objects: history, dependencies: [base])
+test('sim history', executable('sim_history', 'cluster/history_test.c', objects: history, dependencies: [base, cmocka]),
   suite: 'sim', timeout: 120)
 test('sim history example', history_program, args: [files('cluster/example.history')], suite: 'sim')
 
 # One roll on several members.
 sim_roll = executable('sim_roll',
-  'cluster/journal.c',
   'cluster/power.c',
   'cluster/roll.c',
   'cluster/roll_check.c',
@@ -30,19 +32,18 @@ sim_roll = executable('sim_roll',
   'cluster/roll_members.c',
   'cluster/roll_reads.c',
   'cluster/roll_views.c',
-  'cluster/story.c',
-  history,
+  link_with: sim_shared,
   dependencies: [cluster])
 test('sim roll', sim_roll, suite: 'sim', timeout: 900)
 
 # Most of them are lost, and the rest goes on.
-generations = files('cluster/generations.c', 'cluster/generations_clients.c', 'cluster/generations_machines.c',
-  'cluster/journal.c', 'cluster/story.c')
-sim_generations = executable('sim_generations', generations, dependencies: [cluster])
+generations = files('cluster/generations.c', 'cluster/generations_clients.c', 'cluster/generations_machines.c')
+sim_generations = executable('sim_generations', generations, link_with: sim_shared, dependencies: [cluster])
 test('sim generations', sim_generations, suite: 'sim', timeout: 900)
 
 # The same without a person: who is left goes on by itself.
-sim_survivors = executable('sim_survivors', generations, c_args: ['-DSURVIVES=1'], dependencies: [cluster])
+sim_survivors = executable('sim_survivors', generations, c_args: ['-DSURVIVES=1'], link_with: sim_shared,
+  dependencies: [cluster])
 test('sim survivors', sim_survivors, suite: 'long', timeout: 900)
 
 # What they must find: faults put into src/, each a patch.

@@ -1,7 +1,7 @@
-# The pure cores, compiled directly.
+# These tests link only the object under test, which must not depend on the rest of the layer.
 foreach name : ['throttle', 'verified']
   test('auth ' + name,
-    executable('auth_' + name, name + '.c', '../../../src/auth' / name + '.c', fault_files,
+    executable('auth_' + name, name + '.c', fault_files, objects: auth_lib.extract_objects(name + '.c'),
       link_args: fault_link_args, include_directories: '..', dependencies: [base, cmocka]),
     suite: name == 'throttle' ? 'long' : 'unit', timeout: 120)
 endforeach

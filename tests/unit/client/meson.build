@@ -1,17 +1,8 @@
-foreach name, sources : {
-  'conn': ['conn.c'],
-  'events': ['events.c'],
-  'outbox': ['outbox.c'],
-  'plan': ['plan.c', 'world.c'],
-  'plan_end': ['plan_end.c', 'world.c'],
-  'plan_redirect': ['plan_redirect.c', 'world.c'],
-  'plan_random': ['plan_random.c', 'world.c'],
-  'rooms': ['rooms.c'],
-  'session': ['session.c'],
-  'tally': ['tally.c'],
-  'where': ['where.c'],
-}
-  test('client ' + name, executable('client_' + name, sources, dependencies: [client, cmocka]), suite: 'unit', timeout: 120)
+# Only the tests of the plan call this helper, and so only they link it.
+client_world = static_library('client_world', 'world.c', dependencies: [client, cmocka])
+foreach name : ['conn', 'events', 'outbox', 'plan', 'plan_end', 'plan_redirect', 'plan_random', 'rooms', 'session', 'tally', 'where']
+  test('client ' + name, executable('client_' + name, name + '.c', link_with: client_world, dependencies: [client, cmocka]),
+    suite: 'unit', timeout: 120)
 endforeach
 # What tests/system/clients/test_library.py drives the library with.
 executable('drive', 'drive.c', dependencies: client)

@@ -1,9 +1,12 @@
-# Those that stand on others of the floor.
-foreach name, more : {'acquaint': [], 'balance': [], 'locks': ['locks_desk.c'], 'locks_limits': ['locks_desk.c'], 'node': ['stage.c'],
-    'node_announce': ['stage.c'], 'node_circle': ['stage.c'], 'node_hangs': ['stage.c'], 'node_kin': ['stage.c'], 'node_kind': ['stage.c'],
-    'node_lock': ['stage.c'], 'node_message': ['stage.c'], 'node_resume': ['stage.c'], 'peers': [], 'tree': []}
+# Helpers that several tests share, compiled once.
+tree_helpers = static_library('tree_helpers', 'locks_desk.c', 'stage.c', include_directories: '..', dependencies: [tree, cmocka])
+desk = tree_helpers.extract_objects('locks_desk.c')
+stage = tree_helpers.extract_objects('stage.c')
+foreach name, helper : {'acquaint': [], 'balance': [], 'locks': desk, 'locks_limits': desk, 'node': stage,
+    'node_announce': stage, 'node_circle': stage, 'node_hangs': stage, 'node_kin': stage, 'node_kind': stage,
+    'node_lock': stage, 'node_message': stage, 'node_resume': stage, 'peers': [], 'tree': []}
   test('tree ' + name,
-    executable('tree_' + name, name + '.c', more, fault_files, link_args: fault_link_args,
+    executable('tree_' + name, name + '.c', fault_files, objects: helper, link_args: fault_link_args,
       include_directories: '..', dependencies: [tree, cmocka]),
     suite: name in ['balance', 'locks_limits'] ? 'long' : 'unit', timeout: 120)
 endforeach
