@@ -1,24 +1,24 @@
 // Entry point of the web UI: tracks the signed-in user and the open tab. The URL fragment holds the current
 // view, such as #people?begins=car.
-import { account } from "./account.js";
+import { account } from "./account/account.js";
 import { byId, icon, make, pause, siteName } from "./dom.js";
-import { gate, signInAgain } from "./signin.js";
+import { gate, signInAgain } from "./account/signin.js";
 import { Refused } from "./herald.js";
 import { SessionClient } from "./session.js";
 
 /** @type {{id: string, title: string, all?: true, under?: string, load: () => Promise<{open: Tab}>}[]}
  * `id` also names the icon in index.html. `all` shows the tab to non-admins. `under` is the parent tab of a view without its own tab. */
 const TABS = [
-  { id: "stream", title: "Chat", all: true, load: () => import("./chat.js") },
-  { id: "people", title: "Users", load: () => import("./users.js") },
-  { id: "import", title: "Import", under: "people", load: () => import("./import.js") },
-  { id: "groups", title: "Groups", load: () => import("./groups.js") },
-  { id: "apps", title: "Applications", load: () => import("./applications.js") },
-  { id: "settings", title: "Settings", load: () => import("./site.js") },
-  { id: "texts", title: "Key-value settings", under: "settings", load: () => import("./settings.js") },
-  { id: "servers", title: "Servers", load: () => import("./servers.js") },
-  { id: "health", title: "Health", load: () => import("./health.js") },
-  { id: "account", title: "Account", all: true, under: "account", load: () => import("./account_page.js") },
+  { id: "stream", title: "Chat", all: true, load: () => import("./chat/chat.js") },
+  { id: "people", title: "Users", load: () => import("./admin/users.js") },
+  { id: "import", title: "Import", under: "people", load: () => import("./admin/import.js") },
+  { id: "groups", title: "Groups", load: () => import("./admin/groups.js") },
+  { id: "apps", title: "Applications", load: () => import("./admin/applications.js") },
+  { id: "settings", title: "Settings", load: () => import("./admin/site.js") },
+  { id: "texts", title: "Key-value settings", under: "settings", load: () => import("./admin/settings.js") },
+  { id: "servers", title: "Servers", load: () => import("./admin/servers.js") },
+  { id: "health", title: "Health", load: () => import("./admin/health.js") },
+  { id: "account", title: "Account", all: true, under: "account", load: () => import("./account/account_page.js") },
 ];
 
 const herald = new SessionClient(new URL("..", import.meta.url).href); // A reverse proxy may serve the page under a path.
@@ -105,7 +105,7 @@ function watchSession(page, forget, left) {
   document.addEventListener("visibilitychange", () => document.hidden || check(), { signal: left });
   drawMe();
   (async () => {
-    for (; !left.aborted && herald.me?.admin; await pause(3000)) if (!document.hidden && !later) await (await import("./server_status.js")).glance();
+    for (; !left.aborted && herald.me?.admin; await pause(3000)) if (!document.hidden && !later) await (await import("./admin/server_status.js")).glance();
   })();
   if (herald.me) check();
   return check;
@@ -207,7 +207,7 @@ async function start() {
     herald.announced = (news) => news === "signedIn" && !link && location.reload();
     if (!herald.me) await gate({ herald, about, signIn: () => {}, signOut: async () => {} }, link, owner?.login);
     if (herald.me?.needs_second_factor) history.replaceState(null, "", "#account");
-    if (verification && herald.me && await (await import("./account_email.js")).confirmAddress(herald, verification)) verification = "";
+    if (verification && herald.me && await (await import("./account/account_email.js")).confirmAddress(herald, verification)) verification = "";
     await stay(about);
     document.title = siteName(about);
   }

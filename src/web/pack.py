@@ -1,7 +1,10 @@
 """pack.py OUT FILE...: embeds the web UI's files in a C table (src/http/ops/web.h). The first file is the HTML page.
 
-Scripts are served without comment lines, inline types and indentation. Everything else, including the line numbers,
-is the same as in the source."""
+Every file is served as /web/NAME, whichever folder it is in. Moving a file therefore keeps its address, which open
+tabs and the other nodes of a cluster still use during an upgrade.
+
+Scripts are served without comment lines, inline types, indentation and the folders in relative paths. Everything else,
+including the line numbers, is the same as in the source."""
 
 import hashlib
 import pathlib
@@ -13,6 +16,7 @@ TYPES = {".html": "text/html; charset=utf-8", ".css": "text/css; charset=utf-8",
 
 COMMENT = re.compile(rb"^ *(//.*|/\*\*([^*]|\*(?!/))*\*/)$", re.M)
 TYPE = re.compile(rb"/\*\* @type \{[^*\n]*\} \*/ ")
+FOLDERS = re.compile(rb'(?<=")\.\.?/(?:\w+/)*(?=[\w-]+\.\w+")')  # "../chat/" in "../chat/chat.js"
 
 
 def content(file: pathlib.Path) -> bytes:
@@ -21,6 +25,7 @@ def content(file: pathlib.Path) -> bytes:
     if file.suffix != ".js" or file.name == "herald.js":
         return whole
     code = TYPE.sub(b"", COMMENT.sub(lambda found: b"\n" * found[0].count(b"\n"), whole))
+    code = FOLDERS.sub(b"./", code)
     if any(line.count(b"`") % 2 for line in code.splitlines()):
         return code  # A template literal spans lines, so its indentation is text.
     return re.sub(rb"(?m)^ +", b"", code)
@@ -29,6 +34,9 @@ def content(file: pathlib.Path) -> bytes:
 def main() -> None:
     out, *names = sys.argv[1:]
     files = [pathlib.Path(name) for name in names]
+    addresses = [file.name for file in files]
+    if clashes := [str(file) for file in files if addresses.count(file.name) > 1]:
+        sys.exit(f"pack.py: files with the same name would have the same address; rename one: {', '.join(clashes)}")
     with open(out, "w", encoding="ascii") as code:
         code.write('// Made by src/web/pack.py.\n#include "http/ops/web.h"\n\n')
         for number, file in enumerate(files):

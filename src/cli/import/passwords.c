@@ -21,7 +21,7 @@
 
 // The password has no letters, so it cannot spell a word in any language, and it is the same on every keyboard layout. It has
 // no 0 or 1, which look like letters, and no digit twice in a row. Each group has 8 * 7 * 7 * 7 values, which is 11.4 bits.
-// newPassword in src/web/user.js builds the same form.
+// newPassword in src/web/admin/user.js builds the same form.
 static void write_password(const struct secret_digest *digest, char *at) {
     for (size_t group = 0; group < GROUPS; group++) {
         uint64_t random = 0;

@@ -324,7 +324,7 @@ def passwords_of_the_command(site):
 
 
 def passwords_of_the_web_ui(_):
-    source = re.search(r"function newPassword\(.*?\n}", (ROOT / "src/web/user.js").read_text(), re.S)[0]
+    source = re.search(r"function newPassword\(.*?\n}", (ROOT / "src/web/admin/user.js").read_text(), re.S)[0]
     script = f"{source}; for (let i = 0; i < 2000; i++) console.log(newPassword());"
     return subprocess.run(["node", "-e", script], capture_output=True, text=True, check=True, timeout=60).stdout.split()
 

@@ -37,7 +37,7 @@ def files(http):
 def test_the_page_is_whole(http):
     found = files(http)
     assert found["/web/herald.js"].body == (ROOT / "examples" / "herald.js").read_bytes()
-    served = {name for name in (path.name for path in (ROOT / "src" / "web").iterdir()) if re.search(r"\.(js|css|svg)$", name)}
+    served = {name for name in (path.name for path in (ROOT / "src" / "web").rglob("*")) if re.search(r"\.(js|css|svg)$", name)}
     assert served <= {path.removeprefix("/web/") for path in found}, "files that nothing asks for"
 
 
@@ -83,7 +83,8 @@ def test_what_a_browser_has_is_not_sent_again(http):
 
 
 def test_nothing_else_is_served(http):
-    for path in ("/web/", "/web", "/web/pack.py", "/web/../web/herald.css", "/web/%2e%2e/index.html", "/index.html"):
+    for path in ("/web/", "/web", "/web/pack.py", "/web/../web/herald.css", "/web/%2e%2e/index.html", "/index.html",
+                 "/web/chat", "/web/chat/chat.js", "/web/chat/../herald.css"):
         assert http.request("GET", path, check=False).status == 404, path
     assert http.request("POST", "/", body={}, check=False).status == 405
 

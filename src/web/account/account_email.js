@@ -1,0 +1,55 @@
+// The account page's section for the email address, and the use of a verification link.
+import { section } from "./account_section.js";
+import { box, button, closer, form, inRow, make, name, toast } from "../dom.js";
+
+/** @typedef {import("./account_section.js").AccountState} AccountState */
+
+/** @param {Herald} herald */
+const ownPath = (herald) => `/v1/identities/${herald.me?.uuid}`;
+
+/** @param {Herald} herald */
+async function sendVerification(herald) {
+  const { to } = await herald.request("POST", `${ownPath(herald)}/verifications`);
+  toast(make("span", {}, "A verification link is on its way to ", name(to), "."));
+}
+
+/** @param {AccountState} state @param {string} current */
+function changeAddress({ page: { herald, about }, refresh }, current) {
+  const field = { name: "email", label: "Email", hint: "Leave it empty to remove the address.", value: current, required: false, inputMode: "email", autocomplete: "email" };
+  const dialog = box("Email address", form([field], "Save", async (values) => {
+    const email = values.email.trim(), changed = email !== current;
+    if (changed) await herald.request("PATCH", ownPath(herald), { email });
+    dialog.close();
+    await refresh();
+    if (changed && email && about.mail) await sendVerification(herald).catch((why) => toast(why.message));
+  }, closer("Cancel")));
+}
+
+/** @param {AccountState} state */
+export async function emailAddress(state) {
+  const { herald, about } = state.page;
+  const { email = "", email_verified: verified, admin } = await herald.request("GET", ownPath(herald));
+  const uses = about.mail && !admin ? "signing in, for applications and for resetting your password" : "signing in and for applications";
+  return section("Email address",
+    email ? make("p", { style: "overflow-wrap: anywhere" }, name(email), " ", make("b", {}, verified ? "Verified" : "Not verified")) : make("p", {}, "You have no email address."),
+    make("p", "soft", `A verified address works for ${uses}.`, email && !verified && !about.mail && " Ask an admin to verify yours."),
+    inRow(email && !verified && about.mail && button("Send verification email", () => sendVerification(herald), { className: "main" }),
+      make("button", { onclick: () => changeAddress(state, email) }, email ? "Change address…" : "Add address…")));
+}
+
+/**
+ * Uses a verification link and shows the result. Resolves to false if the link belongs to another user, so that it can be tried again.
+ * @param {Herald} herald @param {string} link
+ */
+export async function confirmAddress(herald, link) {
+  const close = closer("Continue");
+  close.className = "main";
+  try {
+    const { email } = await herald.request("POST", "/v1/verifications", { link });
+    box("Email address verified", make("p", {}, "Thank you. ", name(email), " now belongs to your account."), inRow(close));
+    return true;
+  } catch (why) {
+    box("The address was not verified", make("p", {}, /** @type {Error} */ (why).message), inRow(close));
+    return /** @type {Refused} */ (why).status !== 403;
+  }
+}

@@ -1,0 +1,30 @@
+// The account page (#account), on which users manage how they sign in. Each section has its own function.
+import { emailAddress } from "./account_email.js";
+import { adminNotice, appPasswords, authenticatorApp, passkeys } from "./account_factors.js";
+import "../admin_styles.js";
+import { fill, make, name } from "../dom.js";
+
+/** @typedef {import("./account_section.js").AccountState} AccountState */
+
+/** @type {((state: AccountState) => HTMLElement | null | Promise<HTMLElement | null>)[]} */
+const SECTIONS = [adminNotice, emailAddress, authenticatorApp, passkeys, appPasswords];
+
+/** @type {Tab} */
+export const open = (root, page) => {
+  const { herald } = page;
+  const heading = make("h1", { tabIndex: -1 }, "Account"), body = make("div", "form");
+  root.className = "admin";
+  root.append(make("main", "single", make("div", "head", make("div", "grow", heading, make("p", "soft", "Signed in as ", name(herald.me?.login || ""))),
+    make("a", { href: "#" }, "Back to chat")), body));
+
+  const draw = async () => {
+    const { credentials, recovery_codes_left: recoveryCodes } = await herald.request("GET", `/v1/identities/${herald.me?.uuid}/credentials`);
+    fill(body, ...await Promise.all(SECTIONS.map((one) => one({ page, credentials, recoveryCodes, refresh }))));
+  };
+  // The control that had the focus is replaced.
+  const refresh = async () => {
+    await draw();
+    heading.focus({ preventScroll: true });
+  };
+  return { shown: () => draw().catch((why) => fill(body, make("p", { className: "wrong", role: "alert" }, why.message))) };
+};

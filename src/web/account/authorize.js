@@ -1,0 +1,99 @@
+// The login page for applications (/signin). The URL fragment holds the encrypted request. The server names the
+// next step, until it returns the address at which the browser goes back to the application.
+import { button, byId, form, make, name, siteName } from "../dom.js";
+import { Herald } from "../herald.js";
+import { gate, link } from "./signin.js";
+
+/** @typedef {{step: string, app?: string, login?: string, login_hint?: string, scopes?: string[], location?: string}} Pending */
+
+/** @type {Record<string, string>} */
+const SCOPES = {
+  profile: "See your name and username",
+  email: "See your verified e-mail address",
+  groups: "See your groups",
+  stream: "Read and send messages as you",
+  offline_access: "Keep its access after you sign out",
+};
+
+const herald = new Herald(new URL("..", import.meta.url).href); // A reverse proxy may serve the page under a path.
+const request = location.hash.slice(1);
+
+/** @param {string} title @param {Content} content @returns {HTMLElement} */
+const heading = (title, ...content) => make("div", {}, make("h1", {}, title), make("p", "soft", ...content));
+
+/** @param {HTMLElement} content */
+function show(content) {
+  byId("page").replaceChildren(make("main", "gate", content));
+  /** @type {HTMLElement | null} */ (content.querySelector(".main"))?.focus();
+}
+
+/** @param {string} title @param {string} text */
+const notice = (title, text) => show(make("div", "form notice", heading(title, text)));
+
+/** @param {HTMLFormElement} actions @param {(HTMLElement | string)[]} content */
+function ask(actions, ...content) {
+  actions.prepend(...content);
+  show(actions);
+}
+
+/** @param {unknown} why */
+const fail = (why) => notice("Cannot continue", /** @type {Error} */ (why).message);
+
+/** @param {About} about @param {Pending} pending */
+async function signIn(about, pending) {
+  await gate({ herald, about, signIn: () => {}, signOut: async () => {} }, "", undefined,
+    { name: pending.app || "", login: pending.login_hint || pending.login });
+  await proceed(about, {}, true);
+}
+
+/**
+ * Asks the server for the next step, and shows it.
+ * @param {About} about @param {{confirm?: true, cancel?: true}} choice @param {boolean} [signedIn] The user has just signed in.
+ * @returns {Promise<void>}
+ */
+async function proceed(about, choice, signedIn = false) {
+  /** @type {Pending} */
+  const pending = await herald.request("POST", "/v1/authorizations", { request, ...choice });
+  const app = pending.app || "";
+  const user = name(pending.login || "");
+  const again = (/** @type {string} */ label) => link(label, () => signIn(about, { ...pending, login: "", login_hint: "" }).catch(fail));
+  const refuse = (/** @type {string} */ label, /** @type {Content} */ ...why) =>
+    ask(form([], `Back to ${app}`, () => proceed(about, { cancel: true }), again(label)), heading(`No access to ${app}`, ...why));
+  switch (pending.step) {
+    case "sign_in":
+      if (signedIn) throw new Error("Your session could not be stored. Allow cookies for this site, or try again later.");
+      return signIn(about, pending);
+    case "confirm": {
+      const rights = (pending.scopes || []).filter((scope) => scope in SCOPES).map((scope) => make("li", {}, SCOPES[scope]));
+      return ask(form([], "Continue", () => proceed(about, { confirm: true }), again("Use another account"), make("span", "grow"),
+        button("Cancel", () => proceed(about, { cancel: true }), { className: "link" })),
+      heading(`Sign in to ${app}`, "You are signed in as ", user, ".", rights.length > 0 && ` ${app} asks for these permissions:`),
+      rights.length > 0 ? make("ul", {}, ...rights) : "");
+    }
+    case "not_admitted":
+      return refuse("Use another account", "You are signed in as ", user, `, and this account is not in a group that may use ${app}. Ask an admin for access.`);
+    case "second_factor":
+      return refuse("Sign in again", `${app} requires a second factor, and `, user,
+        " signed in with only a password. Set up an authenticator app or a passkey in your account, and then sign in again.");
+    case "sign_out":
+      return ask(form([], "Sign out", async () => {
+        await herald.signOut();
+        await proceed(about, {});
+      }, link("Stay signed in", () => notice("Still signed in", "You can close this page."))),
+      heading(`Sign out of ${siteName(about)}?`, "You are signed in as ", user, "."));
+    default:
+      // The page's Content Security Policy would block a redirect to another origin after a form submission.
+      if (pending.location) return location.replace(pending.location);
+      return notice("Signed out", "You can close this page.");
+  }
+}
+
+async function start() {
+  addEventListener("hashchange", () => location.reload());
+  if (!request) return notice("Nothing to sign in to", "Open the application that you want to use. It will send you to this page.");
+  const about = await herald.request("GET", "/v1/about");
+  document.title = `Sign in · ${siteName(about)}`;
+  return proceed(about, {});
+}
+
+start().catch(fail);

@@ -1,0 +1,205 @@
+// Creates passwords or invitation links for many users, as slips to print, as a CSV file or by email.
+import { failureList, fullName, progressBar, runBatch } from "./batch.js";
+import { box, button, closer, fill, inRow, make, name, siteName } from "../dom.js";
+import { Refused } from "../herald.js";
+import { byName, date, people, sheet } from "../list.js";
+import { checkbox, lockDialog } from "../panel.js";
+import { newPassword } from "./user.js";
+
+/** @typedef {"passwords" | "links" | "emails"} Kind */
+
+/** @type {Record<Kind, {label: string, hint: string, noun: string}>} */
+const KINDS = {
+  passwords: { label: "Passwords", hint: "Best on paper. Users can change them later.", noun: "password" },
+  links: { label: "Invitation links", hint: "You pass them on. Users choose a password that you never see.", noun: "invitation link" },
+  emails: { label: "Invitation emails", hint: "Each user gets a link by email and chooses a password.", noun: "invitation email" },
+};
+
+/** @param {number} count @param {Kind} kind */
+const counted = (count, kind) => `${count.toLocaleString()} ${KINDS[kind].noun}${count === 1 ? "" : "s"}`;
+
+// Returns the address at which users reach this site. The admin's own address is only a fallback.
+/** @param {Page} page */
+const siteAddress = ({ about, herald }) => about.address || herald.address;
+
+/** @param {Page} page */
+const addressWarning = (page) => /^https?:\/\/(localhost|127\.|\[::1\])/.test(siteAddress(page)) && make("p", "note small",
+  `Users will get the address ${siteAddress(page)}, which works only on the server’s machine. To change it, set the server option “address”.`);
+
+/** @param {Person} user */
+const groupsOf = (user) => [...user.groups || []].sort(byName).join(", ");
+
+// Orders slips so that those of one class lie together.
+/** @param {Person} a @param {Person} b */
+const byGroupAndName = (a, b) => byName(groupsOf(a), groupsOf(b)) || byName(a.name || a.login, b.name || b.login);
+
+/** @param {Page} page @param {Slip} slip */
+function printedSlip(page, { user, secret, until }) {
+  const facts = until ? [["Username", user.login], ["Link", secret]] : [["Address", siteAddress(page)], ["Username", user.login], ["Password", secret]];
+  return make("section", "slip", make("p", "small", name([siteName(page.about), groupsOf(user)].filter(Boolean).join(" · "))),
+    make("h2", {}, name(user.name || user.login)),
+    make("dl", {}, ...facts.flatMap(([title, text]) => [make("dt", {}, title), make("dd", {}, make("code", {}, name(text)))])),
+    until && make("p", "small", `Open the link by ${date(until)} to choose your password.`));
+}
+
+/** @param {Page} page @param {Kind} kind @param {Slip[]} slips */
+function download(page, kind, slips) {
+  const heading = ["login", "name", "email", "groups", ...(kind === "links" ? ["link", "expires"] : ["password", "address"])];
+  sheet(`${kind}.csv`, [heading, ...slips.map(({ user, secret, until }) =>
+    [user.login, user.name || "", user.email || "", groupsOf(user), secret, until || siteAddress(page)])]).click();
+}
+
+// Returns a function that creates the slip of one user. Calling it again for a user repeats the same password under
+// the same idempotency key, so a lost response cannot leave an unknown password behind.
+/** @param {Herald} herald @param {Kind} kind @returns {(user: Recipient) => Promise<Slip>} */
+function slipMaker(herald, kind) {
+  /** @type {Map<string, [string, string]>} */
+  const attempts = new Map();
+  return async (user) => {
+    const path = `/v1/identities/${user.uuid}`;
+    if (kind === "links") {
+      const { address, until } = await herald.request("POST", `${path}/links`);
+      return { user, secret: address, until };
+    }
+    const [password, key] = attempts.get(user.uuid) || [newPassword(), newPassword()];
+    attempts.set(user.uuid, [password, key]);
+    // The condition protects a user who has chosen a password or become an admin since the list was loaded.
+    await herald.request("PATCH", path, { password }, { "If-Match": user.tag, "Idempotency-Key": key }).catch((why) => {
+      throw why instanceof Refused && why.status === 412 ? new Refused(412, { detail: "The account has just changed, so its password was kept." }, 0) : why;
+    });
+    return { user, secret: password };
+  };
+}
+
+// Creates the slips and shows them. Nothing but the Done button closes the dialog, because the secrets exist nowhere else.
+/** @param {Page} page @param {HTMLDialogElement} dialog @param {HTMLElement} body @param {Kind} kind @param {Recipient[]} users */
+async function createSlips(page, dialog, body, kind, users) {
+  /** @type {Slip[]} */
+  const slips = [];
+  const create = slipMaker(page.herald, kind);
+  // A modal dialog is cut off on paper, so the slips are printed from the page behind it.
+  const paper = make("div", "slips");
+  let saved = false;
+  lockDialog(dialog);
+  document.body.append(paper);
+  dialog.addEventListener("close", () => paper.remove());
+
+  const finish = () => {
+    if (saved || !slips.length) return dialog.close();
+    const keep = closer("Go back");
+    const question = box("Close without saving?", make("p", {}, `You have not printed or downloaded the ${counted(slips.length, kind)}. They cannot be shown again.`),
+      inRow(keep, button("Close anyway", async () => [question, dialog].forEach((one) => one.close()), { className: "alarm" })));
+    keep.className = "main";
+  };
+  /** @param {string} text @param {() => void} act */
+  const saver = (text, act) => make("button", { className: (text === "Print") === (kind === "passwords") ? "main" : "", hidden: !slips.length, onclick: () => {
+    saved = true;
+    act();
+  } }, text);
+
+  /** @param {Recipient[]} pending */
+  const run = async (pending) => {
+    let stopped = false;
+    const bar = progressBar(), stop = make("button", { onclick: () => (stopped = true) }, "Stop");
+    fill(body, bar, inRow(stop));
+    stop.focus();
+    const failures = await runBatch(pending, async (user) => {
+      slips.push(await create(user));
+      saved = false;
+    }, bar, () => stopped);
+    slips.sort((a, b) => byGroupAndName(a.user, b.user));
+    fill(paper, ...slips.map((slip) => printedSlip(page, slip)));
+    fill(body, make("p", { role: "status" }, make("b", {}, `${counted(slips.length, kind)} created.`), slips.length && " Print or download them now. They will not be shown again."),
+      failures.length && failureList(failures),
+      inRow(saver("Print", () => print()), saver("Download CSV", () => download(page, kind, slips)),
+        failures.length && make("button", { onclick: () => run(failures.map(({ item }) => item)) }, "Try again"),
+        make("button", { className: "bare", onclick: finish }, "Done")),
+      slips.length && make("div", { className: "picklist", tabIndex: 0, role: "region", "aria-label": KINDS[kind].label }, make("table", kind, ...slips.map(({ user, secret }) =>
+        make("tr", {}, make("td", {}, name(user.login), make("span", "soft small line", name(user.name))), make("td", {}, make("code", { translate: false }, secret)))))));
+    /** @type {HTMLElement | null} */ (body.querySelector(".row > .main:not([hidden])") || body.querySelector(".row > :not([hidden])"))?.focus();
+  };
+  await run(users);
+}
+
+// Mails an invitation to each user. There is nothing to save, because the admin never sees the links.
+/** @param {Page} page @param {HTMLElement} body @param {Recipient[]} users @param {number} [earlier] The number already queued. */
+async function mailInvitations(page, body, users, earlier = 0) {
+  let stopped = false;
+  const bar = progressBar(), stop = make("button", { onclick: () => (stopped = true) }, "Stop"), done = closer("Done");
+  fill(body, bar, inRow(stop));
+  stop.focus();
+  const failures = await runBatch(users, ({ uuid }) => page.herald.request("POST", `/v1/identities/${uuid}/invitations`), bar, () => stopped || !body.isConnected);
+  const queued = earlier + users.length - failures.length;
+  done.className = "main";
+  fill(body, make("p", { role: "status" }, make("b", {}, `${counted(queued, "emails")} queued.`), " The Health tab shows whether the mail server has accepted them."),
+    failures.length && failureList(failures),
+    inRow(done, failures.length && make("button", { onclick: () => mailInvitations(page, body, failures.map(({ item }) => item), queued) }, "Try again")));
+  done.focus();
+}
+
+// Returns the reason why a user cannot be chosen, or an empty string.
+/** @param {Person} user */
+const exclusion = (user) => (user.admin ? "Admins are left out" : user.disabled ? "Disabled" : "");
+
+/**
+ * Returns the form in which the admin chooses the users. Only users without a password are preselected.
+ * @param {Recipient[]} users @param {Kind[]} offered @param {Kind} kind @param {(kind: Kind, chosen: Recipient[]) => void} start
+ */
+function chooser(users, offered, kind, start) {
+  const rows = users.sort(byGroupAndName).map((user) => {
+    const remark = exclusion(user) || [user.moderator && "Moderator", user.has_password && "Has a password",
+      offered.includes("emails") && !user.email && "No email address"].filter(Boolean).join(" · ");
+    return { user, ...checkbox(name(fullName(user)), remark, { checked: !exclusion(user) && !user.has_password, disabled: !!exclusion(user) }) };
+  });
+  const ticked = () => rows.filter(({ input, whole }) => input.checked && !whole.hidden).map(({ user }) => user);
+  const chosen = () => ticked().filter((user) => kind !== "emails" || user.email);
+  // A teacher who moderates the class is reset only by a tick of their own.
+  const resettable = rows.filter(({ user }) => user.has_password && !user.moderator && !exclusion(user));
+  const all = checkbox("Include users who already have a password", "", { onchange: () => resettable.forEach(({ input }) => (input.checked = all.input.checked)) });
+  const groups = [...new Set(users.flatMap((user) => user.groups || []))].sort(byName);
+  const group = make("select", { onchange: () => rows.forEach(({ user, whole }) => (whole.hidden = !!group.value && !user.groups?.includes(group.value))) },
+    make("option", { value: "" }, "All groups"), ...groups.map((one) => make("option", { value: one }, one)));
+  const warning = make("p", { className: "wrong", role: "status" }), submit = make("button", "main");
+  const update = () => {
+    const replaced = kind === "passwords" ? chosen().filter((user) => user.has_password).length : 0;
+    const unreachable = ticked().length - chosen().length;
+    warning.textContent = replaced ? `This replaces the password of ${people(replaced)} and signs them out.`
+      : unreachable ? `This leaves out ${people(unreachable)} without an email address.` : "";
+    submit.textContent = `${kind === "emails" ? "Send" : "Create"} ${counted(chosen().length, kind)}`;
+    submit.disabled = !chosen().length;
+  };
+  const kinds = offered.map((one) =>
+    checkbox(KINDS[one].label, KINDS[one].hint, { type: "radio", name: "kind", checked: one === kind, onchange: () => (kind = one) }).whole);
+  update();
+  return make("form", { className: "form", onchange: update, onsubmit: (/** @type {Event} */ event) => {
+    event.preventDefault();
+    start(kind, chosen());
+  } }, make("fieldset", {}, make("legend", {}, "Create"), ...kinds), groups.length > 1 && make("label", {}, "Group", group),
+  make("fieldset", {}, make("legend", {}, "For these users"), make("div", "picklist", ...rows.map(({ whole }) => whole), !rows.length && make("p", "soft", "No users.")),
+    resettable.length && all.whole), warning, inRow(submit, closer("Cancel")));
+}
+
+/**
+ * Opens the dialog that creates passwords or invitation links.
+ * @param {Page} page @param {string} title @param {{uuid: string, moderator?: true}[]} candidates @param {Kind} [kind] The preselected kind.
+ * @param {() => void} [finished] Called after the first attempt for the chosen users has ended.
+ */
+export async function handOut(page, title, candidates, kind = "passwords", finished) {
+  const bar = progressBar(), body = make("div", "form", bar, inRow(closer("Cancel")));
+  const dialog = box(title, body);
+  /** @type {Recipient[]} */
+  const users = [];
+  const failures = await runBatch(candidates, async ({ uuid, moderator }) => {
+    const response = await page.herald.ask("GET", `/v1/identities/${uuid}?groups=true&has_password=true`);
+    users.push({ ...await response.json(), moderator, tag: response.headers.get("etag") });
+  }, bar, () => !dialog.open);
+  // A user who has been deleted in the meantime needs no password.
+  const failure = failures.find(({ why }) => !(why instanceof Refused && why.status === 404));
+  if (failure) fill(body, make("p", { className: "wrong", role: "alert" }, failure.why.message), inRow(closer("Close")));
+  else {
+    const offered = /** @type {Kind[]} */ (Object.keys(KINDS)).filter((one) => one !== "emails" || page.about.mail);
+    fill(body, addressWarning(page), chooser(users, offered, kind,
+      (wanted, chosen) => (wanted === "emails" ? mailInvitations(page, body, chosen) : createSlips(page, dialog, body, wanted, chosen)).then(finished)));
+  }
+  /** @type {HTMLElement | null} */ (body.querySelector(":checked, button"))?.focus();
+}

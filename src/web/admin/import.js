@@ -1,0 +1,224 @@
+// The Import admin page: previews a file of users, then imports it. The import continues while another tab of
+// the UI is open.
+import { button, fill, inRow, make, name, pause } from "../dom.js";
+import { handOut } from "./handout.js";
+import { Refused } from "../herald.js";
+import { people, sheet } from "../list.js";
+import { checkbox } from "../panel.js";
+
+// The server's upload limit, in bytes.
+const MOST = 1024 * 1024;
+/** @type {Record<string, string>} */
+const COLUMNS = {
+  login: "Username", name: "Full name", first_name: "First name", last_name: "Last name", password: "Password", email: "Email",
+  groups: "Groups", disabled: "Disabled", "": "Ignore",
+};
+
+// The options of an import, by query parameter. All but the first two only refine an update.
+const OPTIONS = [
+  ["verified", "Mark email addresses as verified", "Only verified addresses work for signing in and are passed to applications."],
+  ["update", "Update existing users", "Sets their name, email and status, and moves them between the groups in the file. Passwords are kept."],
+  ["replace_groups", "Remove them from all other groups", "For example, from last year’s class. This includes groups that you added by hand."],
+  ["enable_listed", "Enable disabled users who are in the file", ""],
+  ["reassign", "Reassign accounts that belong to another person", "The previous owner’s password and sessions end. Without this, such lines are skipped."],
+];
+
+// Guesses windows-1252 for a file that is not UTF-8, because files saved on Windows do not declare their
+// encoding.
+
+/** @param {File} file */
+async function encodingOf(file) {
+  const bytes = new Uint8Array(await file.arrayBuffer());
+  try {
+    new TextDecoder("utf-8", { fatal: true }).decode(bytes);
+    return "";
+  } catch {
+    // The server recognizes UTF-16 by its byte order mark.
+    return bytes[0] >= 0xfe && bytes[1] >= 0xfe ? "" : "windows-1252";
+  }
+}
+
+/** @param {Line[]} lines */
+const listed = (lines, file = "refused.csv") => [
+  make("ul", "small", ...lines.slice(0, 20).map(({ line, login, why }) => make("li", {}, `Line ${line}: `, make("b", {}, name(login)), " ", name(why)))),
+  sheet(file, [["line", "login", "reason"], ...lines.map(({ line, login, why }) => [`${line}`, login, why])], "Download as CSV"),
+];
+
+/** @type {Tab} */
+export const open = (root, page) => {
+  const { herald } = page;
+  let file = new File([], ""), encoding = "", ended = false;
+  /** @type {Record<string, string>} Maps a Herald field to the column that the user selected for it. */
+  let chosen = {};
+  const about = make("p", "soft");
+  const body = make("div", { className: "form", "aria-live": "polite" });
+  const input = make("input", { type: "file", accept: ".xlsx,.ods,.csv,.tsv,.txt,.json,.jsonl,.ndjson,.ldif,.ldf,.htpasswd" });
+  const options = OPTIONS.map(([key, label, hint]) => checkbox(label, hint, { name: key }));
+  const [verified, update, ...refinements] = options;
+  const refined = make("div", { className: "nested", hidden: true }, ...refinements.map(({ whole }) => whole));
+  const settings = make("fieldset", { hidden: true, onchange: () => {
+    refined.hidden = !update.input.checked;
+    if (refined.hidden) for (const one of refinements) one.input.checked = false;
+    look();
+  } }, make("legend", {}, "Options"), verified.whole, update.whole, refined);
+  root.className = "admin";
+  root.append(make("main", {}, make("div", "head", make("div", "grow", make("h1", {}, "Import"), about)), make("div", "form", make("div", "sheet form", make("label", {}, "File", input),
+    make("p", "soft", "Choose a spreadsheet (xlsx, ods or CSV), or a JSON, LDIF or htpasswd file. You see a preview first."),
+    make("p", "soft", "A spreadsheet needs a header row and a “Username” column. Name, email, password and group (or class) columns are optional."), settings), body)));
+
+  /** @param {Record<string, string>} more @returns {Promise<Read>} */
+  const ask = (more) => {
+    const columns = Object.entries(chosen).map((pair) => pair.join("=")).join(",");
+    const flags = Object.fromEntries(options.map(({ input: { name: key, checked } }) => [key, checked ? "true" : ""]));
+    const query = Object.entries({ file: file.name, columns, encoding, ...flags, ...more }).filter(([, value]) => value);
+    return herald.request("POST", `/v1/import?${query.map(([key, value]) => `${key}=${encodeURIComponent(value)}`).join("&")}`, file);
+  };
+
+  /** @param {Read["columns"][0]} column */
+  const choice = ({ name: title, is = "" }) => {
+    const select = make("select", { onchange: () => {
+      if (is) chosen[is] = "";
+      if (select.value) chosen[select.value] = title;
+      look();
+    } }, ...Object.entries({ [is]: is, ...COLUMNS }).map(([value, text]) => make("option", { value, selected: value === is }, text)));
+    return make("label", {}, name(title), select);
+  };
+
+  /** @param {Read["first"][0]} one */
+  const row = (one) => make("tr", {}, ...[one.login, one.name, one.email, one.groups.join(", "), one.password ? "••••••••" : "none", one.disabled ? "Disabled" : "Enabled"].map((text) => make("td", {}, name(text))));
+
+  /** @param {string} title @param {number} count @param {Content} more */
+  const count = (title, count, ...more) => (count ? [make("dt", "number", count.toLocaleString()), make("dd", {}, title, ...more)] : []);
+
+  /** @param {Read} seen */
+  const show = (seen) => {
+    const picks = make("div", { className: "sheet picks", role: "group", "aria-label": "Column mapping" }, ...seen.columns.map(choice));
+    const all = seen.made + seen.updated + seen.present + seen.refused;
+    const table = make("div", { className: "sheet rows scroll", tabIndex: 0, role: "region", "aria-label": "Preview" }, make("table", {}, make("tr", {}, ...["Username", "Full name", "Email", "Groups", "Password", "Status"].map((text) => make("th", {}, text))), ...seen.first.map(row)),
+    make("div", "foot soft", `First ${seen.first.length} of ${all.toLocaleString()}`));
+    const what = make("div", "sheet form", make("dl", "counts", ...count("to import", seen.made),
+      ...count("of them have no password. You can create passwords or invitation links in the next step.", seen.no_password),
+      ...count("of them are disabled", seen.disabled),
+      ...count("to update", seen.updated),
+      ...count("already exist", seen.present),
+      ...count("cannot be imported:", seen.refused, ...(seen.refused ? listed(seen.lines) : [])),
+      ...count("to review:", seen.notes.length, ...(seen.notes.length ? listed(seen.notes, "check.csv") : []))));
+    if (seen.trouble) fill(what, make("p", "wrong", !all && seen.columns.length ? "No username column found. Select it below, or add a “Username” column to the file and choose the file again." : seen.trouble), ...what.childNodes);
+    const label = seen.made ? `Import ${people(seen.made)}${seen.updated ? ` and update ${seen.updated.toLocaleString()}` : ""}`
+      : seen.updated ? `Update ${people(seen.updated)}` : `Add ${people(seen.joined)} to groups`;
+    if (!update.input.checked && (seen.present || seen.lines.some(({ why }) => why.includes("already taken")))) {
+      what.append(make("p", "soft", "To change users who already exist, select “Update existing users” above."));
+    }
+    if (seen.made || seen.updated || seen.joined) what.append(inRow(make("button", { className: "main", onclick: () => work(seen, what) }, label)));
+    if (!all && seen.trouble?.includes("an account exists")) what.append(make("p", "soft", seen.trouble));
+    fill(body, what, seen.columns.length && picks, seen.first.length && table);
+    about.textContent = [file.name, seen.separator && `${{ ",": "commas", ";": "semicolons", "|": "pipes" }[seen.separator] || "tabs"} between fields`].filter(Boolean).join(", ");
+  };
+
+  let previews = 0;
+  // Previews the import. For a new file, "verified" is preselected unless the file has its own column for that.
+  const look = async (newFile = false) => {
+    const mine = ++previews;
+    about.textContent = file.name;
+    // The button of the previous preview must not start an import with other options than it describes.
+    const focused = Array.from(body.querySelectorAll("select")).findIndex((one) => one === document.activeElement);
+    body.inert = true;
+    try {
+      if (file.size > MOST) throw new Error("This file is larger than 1 MB. Split it, or use the herald import command.");
+      const seen = await ask({ preview: "true" });
+      if (mine !== previews) return;
+      if (newFile && seen.columns.some(({ is }) => is === "email_verified")) {
+        verified.input.checked = false;
+        await look();
+        return;
+      }
+      show(seen);
+    } catch (why) {
+      if (mine !== previews) return;
+      fill(body, make("p", { className: "wrong", role: "alert" }, /** @type {Error} */ (why).message));
+    }
+    body.inert = false;
+    body.querySelectorAll("select")[focused]?.focus();
+  };
+  // Browsers report no change when the same file is chosen again, although the admin may have corrected it.
+  input.onclick = () => void (input.value = "");
+  input.onchange = async () => {
+    if (!input.files?.[0]) return;
+    [file] = input.files;
+    chosen = {};
+    verified.input.checked = true;
+    settings.hidden = false;
+    encoding = file.size > MOST ? "" : await encodingOf(file);
+    await look(true);
+  };
+
+  // Imports the file in batches. A batch whose response was lost is resent, and its users then count as
+  // already existing.
+
+  /** @param {Read} seen @param {HTMLElement} place */
+  const work = async (seen, place) => {
+    const all = seen.made + seen.updated + seen.present + seen.refused, done = { made: 0, updated: 0, present: 0, refused: 0 };
+    /** @type {Set<string>} */
+    const withoutPassword = new Set();
+    /** @type {Line[]} */
+    const lines = [];
+    let after = "", stopped = false;
+    const bar = make("progress", { max: all, value: 0, "aria-label": "Import progress" });
+    const left = make("span", "soft", "You can use other pages of this app meanwhile.");
+    const stop = make("button", { onclick: () => (stopped = true) }, "Stop");
+    /** @param {BeforeUnloadEvent} event */
+    const stay = (event) => event.preventDefault();
+    const go = async () => {
+      stopped = false;
+      input.disabled = settings.disabled = true;
+      // Only the progress remains, so that the columns cannot change in the middle of the file.
+      fill(body, place);
+      addEventListener("beforeunload", stay);
+      fill(place, bar, inRow(stop, left));
+      stop.focus();
+      let wrong = "";
+      while (!stopped && !ended && !wrong) {
+        try {
+          const piece = await ask({ after });
+          for (const key of /** @type {const} */ (["made", "updated", "present", "refused"])) done[key] += piece[key];
+          lines.push(...piece.lines);
+          for (const uuid of piece.without_password) withoutPassword.add(uuid);
+          bar.value = done.made + done.updated + done.present + done.refused;
+          left.textContent = `${bar.value.toLocaleString()} of ${all.toLocaleString()}. You can use other pages of this app meanwhile.`;
+          wrong = piece.trouble || "";
+          after = piece.next || "";
+          if (!after) break;
+        } catch (why) {
+          if (why instanceof Refused && why.status < 500) wrong = why.message;
+          else left.textContent = "The server is busy or unreachable. Retrying…";
+          await pause(1000);
+        }
+      }
+      removeEventListener("beforeunload", stay);
+      input.disabled = settings.disabled = false;
+      const over = !stopped && !wrong;
+      const made = over ? Math.min(seen.made, done.made + Math.max(0, done.present - seen.present)) : done.made;
+      const results = [(made || !done.updated) && `${people(made)} imported`, done.updated && `${people(done.updated)} updated`].filter(Boolean).join(", ");
+      const nextStep = make("span", {}, `hand out logins. The import left ${people(withoutPassword.size)} without a password.`);
+      const handedOut = () => {
+        fill(nextStep, "choose moderators and room settings in ", make("a", { href: "#groups" }, "Groups"), ".");
+        place.querySelector(".main")?.classList.remove("main");
+      };
+      const logins = over && withoutPassword.size > 0 && make("button", { className: "main",
+        onclick: () => handOut(page, "Logins for the imported users", Array.from(withoutPassword, (uuid) => ({ uuid })), "passwords", handedOut) },
+      page.about.mail ? "Create passwords or send invitations…" : "Create passwords or invitation links…");
+      const heading = make("h2", { tabIndex: -1 }, over ? results : `Stopped: ${results}`);
+      settings.hidden = over;
+      // Let the admin choose the same file again after correcting it.
+      input.value = "";
+      fill(place, heading, wrong && make("p", "wrong", wrong),
+        ...(done.refused ? [make("p", {}, `${people(done.refused)} skipped:`), ...listed(lines)] : []),
+        logins && make("p", {}, make("b", {}, "Next step: "), nextStep),
+        inRow(logins, over ? make("a", { href: "#people" }, "View users") : button("Resume", go, { className: "main" })));
+      (logins || heading).focus();
+    };
+    await go();
+  };
+
+  return { close: () => (ended = true) };
+};

@@ -1,0 +1,33 @@
+// The Email section of the Health page: the state of the mail queue, and a test email.
+import { box, closer, day, fill, form, hour, inRow, make, name, toast } from "../dom.js";
+
+/** @param {Herald} herald */
+function sendTest(herald) {
+  const dialog = box("Send test email", make("p", "soft", "If the mail server refuses it, you see its reply here."),
+    form([{ name: "to", label: "Recipient", inputMode: "email", autocomplete: "email" }], "Send", async ({ to }) => {
+      await herald.request("POST", "/v1/mail/test", { to: to.trim() });
+      dialog.close();
+      toast("The mail server accepted the test email.");
+    }, closer("Cancel")));
+}
+
+/**
+ * Returns the section, and a function that refreshes it and resolves to the current problem or an empty string.
+ * @param {Herald} herald @returns {[HTMLElement, () => Promise<string>]}
+ */
+export function mailStatus(herald) {
+  const facts = make("div", { className: "form", style: "overflow-wrap: anywhere" });
+  const test = make("button", { hidden: true, onclick: () => sendTest(herald) }, "Send test email…");
+  const refresh = async () => {
+    const { enabled, server, from, queued, sent, failed, trouble, last_failure: last } = await herald.request("GET", "/v1/mail");
+    const at = Date.parse(last?.at);
+    test.hidden = !enabled;
+    fill(facts, !enabled && make("p", "soft", "Email is off. Set the server options “smtp” and “mail_from” for password resets and invitations."),
+      enabled && make("p", {}, `${sent.toLocaleString()} sent, ${queued.toLocaleString()} waiting, ${failed.toLocaleString()} failed`,
+        make("span", "soft small line", "From ", name(from), " through ", name(server))),
+      trouble && make("p", "wrong", name(trouble)),
+      last && make("p", "small", `Last failure, ${day(at)}, ${hour(at)}, to `, name(last.to), ": ", name(last.error)));
+    return trouble ? "The mail server is unavailable." : "";
+  };
+  return [make("section", "sheet form", make("h2", {}, "Email"), facts, inRow(test)), refresh];
+}

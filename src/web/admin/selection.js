@@ -1,0 +1,156 @@
+// Selects users in the list of the Users page, and applies an action to all of them.
+import { failureList, nameList, progressBar, runBatch } from "./batch.js";
+import { box, button, closer, fill, form, inRow, make, toast, when } from "../dom.js";
+import { handOut } from "./handout.js";
+import { byLogin, people } from "../list.js";
+import { perhaps } from "./server_status.js";
+
+export class Selection {
+  /** @type {Map<string, Person>} The selection outlasts a search, so that users can be collected one by one. */
+  #users = new Map();
+  /** @type {WeakMap<Element, Person>} */
+  #owners = new WeakMap();
+  /** @type {HTMLInputElement | undefined} The checkbox at which a Shift-click starts its range. */
+  #anchor;
+  #count = make("b", { role: "status" });
+
+  /**
+   * @param {Page} page @param {HTMLElement} body The table body that holds the rows.
+   * @param {() => {groups: Group[], shown: string}} groups Returns all groups, and the UUID of the one that is shown.
+   * @param {(deleted: string[]) => void} changed Called after an action, with the UUIDs of deleted users.
+   */
+  constructor(page, body, groups, changed) {
+    this.page = page;
+    this.body = body;
+    this.groups = groups;
+    this.changed = changed;
+    this.all = make("input", { type: "checkbox", "aria-label": "Select all listed users", onchange: () => this.#set(this.#boxes(), this.all.checked) });
+    /** @type {[string, () => unknown][]} */
+    const actions = [["Add to group…", () => this.#membership(true)], ["Remove from group…", () => this.#membership(false)],
+      ["New passwords…", () => handOut(page, "New passwords", this.#chosen(), "passwords")],
+      ["Invitation links…", () => handOut(page, "Invitation links", this.#chosen(), "links")],
+      ["Disable…", () => this.#status(true)], ["Enable…", () => this.#status(false)], ["Delete…", () => this.#delete()]];
+    // On a phone the buttons would cover the list, so this button unfolds them.
+    const unfold = make("button", { className: "narrow main", "aria-expanded": "false", onclick: () => (unfold.ariaExpanded = `${unfold.ariaExpanded === "false"}`) }, "Actions");
+    this.bar = make("div", { className: "selection sheet", role: "group", "aria-label": "Selected users", hidden: true },
+      inRow(make("span", "grow", this.#count, " ", make("button", { className: "link", onclick: () => this.#clear() }, "Clear")), unfold),
+      inRow(...actions.map(([text, onclick]) => make("button", { className: text === "Delete…" ? "alarm" : "", onclick }, text))));
+    new MutationObserver(() => this.#draw()).observe(body, { childList: true });
+  }
+
+  // Returns the checkbox for a user's row.
+  /** @param {Person} user */
+  checkbox(user) {
+    const input = make("input", { type: "checkbox", "aria-label": `Select ${user.login}`, onclick: (/** @type {MouseEvent} */ { shiftKey }) => {
+      const boxes = this.#boxes(), here = boxes.indexOf(input);
+      const start = shiftKey && this.#anchor?.isConnected ? boxes.indexOf(this.#anchor) : here;
+      this.#anchor = input;
+      this.#set(boxes.slice(Math.min(start, here), Math.max(start, here) + 1), input.checked);
+    } });
+    this.#owners.set(input, user);
+    return input;
+  }
+
+  #boxes() {
+    return Array.from(this.body.querySelectorAll("input"));
+  }
+
+  /** @param {Element} input */
+  #owner(input) {
+    return /** @type {Person} */ (this.#owners.get(input));
+  }
+
+  #chosen() {
+    return Array.from(this.#users.values()).sort(byLogin);
+  }
+
+  /** @param {HTMLInputElement[]} boxes @param {boolean} selected */
+  #set(boxes, selected) {
+    for (const user of boxes.map((input) => this.#owner(input))) {
+      if (selected) this.#users.set(user.uuid, user);
+      else this.#users.delete(user.uuid);
+    }
+    this.#draw();
+  }
+
+  #clear() {
+    this.#users.clear();
+    this.#draw();
+    this.all.focus();
+  }
+
+  #draw() {
+    const boxes = this.#boxes(), total = this.#users.size;
+    for (const input of boxes) input.checked = this.#users.has(this.#owner(input).uuid);
+    const listed = boxes.filter(({ checked }) => checked).length;
+    this.all.checked = listed > 0 && listed === boxes.length;
+    this.all.indeterminate = listed > 0 && listed < boxes.length;
+    this.#count.textContent = `${people(total)} selected${total > listed ? `, ${total - listed} not listed here` : ""}`;
+    this.bar.hidden = !total;
+  }
+
+  /**
+   * Runs an action in the dialog that confirmed it. Users for whom it fails stay selected.
+   * @param {HTMLDialogElement} dialog @param {Person[]} users @param {string} result Completes "3 users ...".
+   * @param {(user: Person) => Promise<unknown>} act
+   */
+  async #apply(dialog, users, result, act) {
+    const bar = progressBar(), content = /** @type {HTMLElement} */ (dialog.firstElementChild), [heading] = content.children;
+    fill(content, heading, bar, inRow(closer("Stop")));
+    content.querySelector("button")?.focus();
+    const failures = await runBatch(users, act, bar, () => !dialog.open);
+    const failed = new Set(failures.map(({ item }) => item)), done = users.filter((user) => !failed.has(user));
+    const summary = `${people(done.length)} ${result}.`;
+    this.#users = new Map(Array.from(failed, (user) => [user.uuid, user]));
+    this.#draw();
+    this.changed(result === "deleted" ? done.map(({ uuid }) => uuid) : []);
+    if (failures.length && dialog.open) {
+      fill(content, heading, make("p", {}, summary), failureList(failures), inRow(closer("Close")));
+      content.querySelector("button")?.focus();
+      return;
+    }
+    dialog.close();
+    this.all.focus();
+    toast(summary);
+  }
+
+  /** @param {boolean} adds */
+  #membership(adds) {
+    const { herald } = this.page, users = this.#chosen(), { groups, shown } = this.groups();
+    const title = adds ? `Add ${people(users.length)} to a group` : `Remove ${people(users.length)} from a group`;
+    if (!groups.length) return box(title, make("p", {}, "There are no groups yet. Create one on the Groups tab."), inRow(closer("Close")));
+    const choice = make("select", { required: true }, make("option", { value: "" }, "Choose a group"),
+      ...groups.map((one) => make("option", { value: one.uuid, selected: !adds && one.uuid === shown }, one.name)));
+    const fields = form([make("label", {}, "Group", choice)], adds ? "Add to group" : "Remove from group", () => {
+      const path = `/v1/groups/${choice.value}/members`;
+      return this.#apply(dialog, users, `${adds ? "added to" : "removed from"} ${choice.selectedOptions[0].text}`,
+        ({ uuid }) => (adds ? herald.request("PUT", `${path}/${uuid}`, {}) : perhaps(herald.request("DELETE", `${path}/${uuid}`))));
+    }, closer("Cancel"));
+    const dialog = box(title, nameList(users), fields);
+  }
+
+  // Returns the selected users except the signed-in admin, who must not be locked out, and a note if that admin was selected.
+  /** @returns {[Person[], Node | false]} */
+  #others() {
+    const users = this.#chosen().filter(({ uuid }) => uuid !== this.page.herald.me?.uuid);
+    return [users, users.length < this.#users.size && make("p", "soft", "Your own account is left out.")];
+  }
+
+  /** @param {boolean} disabled */
+  #status(disabled) {
+    const [users, note] = this.#others(), verb = disabled ? "Disable" : "Enable";
+    const confirm = button(verb, () => this.#apply(dialog, users, disabled ? "disabled" : "enabled",
+      ({ uuid }) => this.page.herald.request("PATCH", `/v1/identities/${uuid}`, { disabled })), { className: "main", disabled: !users.length });
+    const dialog = box(`${verb} ${people(users.length)}?`, nameList(users), note,
+      make("p", "soft", disabled ? "They are signed out and cannot sign in. Their accounts are kept." : "They can sign in again."), inRow(confirm, closer("Cancel")));
+  }
+
+  #delete() {
+    const [users, note] = this.#others(), phrase = `delete ${users.length}`;
+    const confirm = form([{ name: "typed", label: `Type “${phrase}” to confirm` }], "Delete", () => this.#apply(dialog, users, "deleted",
+      ({ uuid }) => perhaps(this.page.herald.request("DELETE", `/v1/identities/${uuid}`))), closer("Cancel"));
+    const dialog = box(`Delete ${people(users.length)}?`, nameList(users), note,
+      make("p", "soft", "This cannot be undone. To keep the accounts, disable them instead."),
+      when(confirm, (field) => users.length > 0 && field("typed").trim() === phrase));
+  }
+}

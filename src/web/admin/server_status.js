@@ -1,0 +1,59 @@
+// Finds problems of the cluster. Every tab checks for them, so this module is separate from the Servers page.
+import { byId } from "../dom.js";
+import { Herald, Refused } from "../herald.js";
+
+/** @param {string[]} names */
+const listed = (names, word = "or") => names.join(", ").replace(/, ([^,]*)$/, ` ${word} $1`);
+
+// Returns [problem, consequence, remedy], or null if the cluster is healthy. The problem is empty if there is
+// only a risk.
+/** @param {Cluster | null} cluster @returns {[string, string, string] | null} */
+function trouble(cluster) {
+  if (!cluster || cluster.members.length === 1) {
+    return ["", "Single server: if its disk fails, all accounts are lost.", cluster ? "Add two nodes so that any one of the three can fail." :
+      "Keep a backup, or run heraldd with --cluster on three machines so that any one can fail."];
+  }
+  const deciding = cluster.members.filter(({ role }) => role === "voter");
+  const away = cluster.members.filter(({ state }) => state === "away").map((one) => one.name);
+  const there = deciding.filter(({ state }) => state !== "away").map((one) => one.name);
+  const spare = there.length - Math.floor(deciding.length / 2) - 1;
+  const ill = cluster.trouble || cluster.members.find((one) => one.trouble)?.trouble;
+  // The server's message already includes the remedy.
+  if (ill) return [ill, "", ""];
+  if (away.length) {
+    return [`${listed(away, "and")} ${away.length > 1 ? "are" : "is"} offline.`,
+      spare > 0 ? "The cluster still works." : `The cluster still works. If ${listed(there)} also fails, accounts become read-only.`,
+      "Check that the machine is on, and run systemctl start herald there. If it is permanently lost, remove it here and add a new node."];
+  }
+  return spare > 0 ? null : ["", `If ${listed(there)} fails, accounts become read-only.`, "Add a node: a cluster of three tolerates one failure."];
+}
+
+// Converts a 404 response to null.
+/** @template T @param {Promise<T>} asked */
+export const perhaps = (asked) => asked.catch((why) => {
+  if (why instanceof Refused && why.status === 404) return null;
+  throw why;
+});
+
+/** @param {Herald} herald @returns {Promise<Cluster | null>} Null if the server is not in a cluster. */
+export const clusterOf = (herald) => perhaps(herald.request("GET", "/v1/cluster"));
+
+// Fetches the state of all servers. Flags the Servers tab if there is a problem or this server is
+// unreachable.
+/** @param {Herald} herald */
+export async function survey(herald) {
+  const mark = (/** @type {unknown} */ wrong) => byId("tabs").classList.toggle("trouble", !!wrong);
+  try {
+    const { servers } = await herald.request("GET", "/v1/servers");
+    const cluster = servers[0].state === "linked" ? null : await clusterOf(herald), wrong = trouble(cluster);
+    mark(wrong?.[0]);
+    return { servers, cluster, wrong };
+  } catch (why) {
+    mark(!(why instanceof Refused && why.status < 500));
+    throw why;
+  }
+}
+
+// Updates the Servers tab's flag from any tab. It uses a separate client, which shares the session cookie but
+// never prompts for a password.
+export const glance = () => survey(new Herald(new URL("..", import.meta.url).href)).catch(() => {});

@@ -1,0 +1,366 @@
+// The Chat page. It lays out the parts, and connects them to the model:
+//
+//   chat_connection ──events──► chat_state ──changed──► chat.js ──render──► sidebar, timeline, composer, members
+//
+// The URL fragment selects the conversation: #stream?room=UUID, #stream?with=UUID or #stream?room=public. An added
+// &message=ID opens a room at that message.
+import { Notifier, showCountInIcon } from "./chat_alerts.js";
+import { Composer, hasTouchKeyboard } from "./chat_composer.js";
+import { excerpt } from "./chat_format.js";
+import { MemberList } from "./chat_members.js";
+import { iconButton } from "./chat_message.js";
+import { displayName } from "./chat_people.js";
+import { PUBLIC } from "./chat_room.js";
+import { Search } from "./chat_search.js";
+import { countLabel, findConversation, roomSymbol, Sidebar } from "./chat_sidebar.js";
+import { ChatState } from "./chat_state.js";
+import { Timeline } from "./chat_timeline.js";
+import { box, closer, fill, form, icon, make, name, toast } from "../dom.js";
+import { tabStorage } from "../session.js";
+
+// Rendering takes at most about this share of the time, so that a flood of messages cannot freeze the page.
+const RENDER_SHARE = 0.2;
+const RENDER_MIN_MS = 16;
+const RENDER_MAX_MS = 1000;
+const UUID = /^[0-9a-f-]{36}$/;
+
+// From this width on, the side panel stands beside the messages instead of covering them. chat.css has the same value.
+const wide = matchMedia("(min-width: 68rem)");
+
+// Returns the key of the room that a URL fragment names, or an empty string.
+/** @param {URLSearchParams} query */
+function requestedKey(query) {
+  const kind = ["room", "with"].find((one) => query.has(one)), value = query.get(kind ?? "") ?? "";
+  if (!kind) return "";
+  // An invalid address must not fall back to another room, in which the user might then post by mistake.
+  return `${kind}=${value}` === PUBLIC ? PUBLIC : `${kind}=${UUID.test(value) ? value : "unknown"}`;
+}
+
+/** @implements {ChatActions} */
+class ChatView {
+  /** @type {{room: Room, available: boolean, timeline: Timeline, members: MemberList, composer: Composer | null} | undefined} */
+  #open;
+  /** @type {URLSearchParams | undefined} The address to open once the room list has loaded. */
+  #requested;
+  /** @type {"" | "members" | "search"} */
+  #panel = "";
+  #headerLook = "";
+  #renderDelay = RENDER_MIN_MS;
+  /** @type {ReturnType<typeof setTimeout> | undefined} */
+  #renderTimer;
+  #closed = new AbortController();
+  #root;
+  #page;
+  /** @type {ChatState} */
+  #state;
+  /** @type {Notifier} */
+  #notifier;
+  #sidebar;
+  #search;
+
+  #menuCount = make("span", { className: "badge", hidden: true });
+  #menu = iconButton("menu", "Conversations", () => this.#showDrawer(!this.#root.classList.contains("drawer-open")), { className: "icon-button chat-menu" });
+  #title = make("div", "chat-title");
+  #searchField = make("input", { type: "search", placeholder: "Search", "aria-label": "Search messages", maxLength: 120, enterKeyHint: "search" });
+  #searchForm = make("form", { className: "search", role: "search" }, icon("search"), this.#searchField);
+  #pause = make("button", { className: "bare", onclick: () => (this.#open?.timeline.paused ? this.#open.timeline.jumpToLatest() : this.#open?.timeline.pause()) });
+  #membersButton = iconButton("people", "Members", () => this.#toggleMembers());
+  #offline = make("p", { className: "chat-notice warning", role: "status", hidden: true }, "Reconnecting… Your messages will be sent when the connection is back.");
+  #notice = make("p", { className: "chat-notice", hidden: true });
+  #body = make("div", "chat-body");
+  #main = make("main", "chat-main", make("header", "chat-header", this.#menu, this.#title, this.#searchForm, this.#pause, this.#membersButton),
+    this.#offline, this.#notice, this.#body);
+  #aside = make("aside", { className: "chat-panel", hidden: true });
+
+  /** @param {HTMLElement} root @param {AppPage} page */
+  constructor(root, page) {
+    this.#root = root;
+    this.#page = page;
+    this.#state = new ChatState(page.herald, {
+      changed: this.#changed,
+      added: (room, message, isNews) => {
+        const timeline = room === this.#open?.room ? this.#open.timeline : null;
+        if (isNews) this.#notifier.notify(room, message, Boolean(timeline?.showsLatest));
+        timeline?.add(message, isNews);
+      },
+      edited: (message) => this.#open?.timeline.edit(message),
+      deleted: (key) => {
+        this.#open?.timeline.delete(key);
+        this.#search.delete(key);
+        this.#notifier.withdraw(key);
+      },
+      seen: (key) => this.#notifier.withdraw(key),
+      stale: () => this.#open?.available && this.#open.timeline.reload(),
+      resumed: () => this.#open?.members.retry(),
+      accountChanged: () => {
+        page.checkSession();
+        this.#open?.members.load();
+      },
+      refused: ({ room, error }) => {
+        if (room !== this.#open?.room.key || root.hidden) toast("Your message to ", name(this.#state.room(room).title), ` was not sent: ${error}`);
+      },
+    });
+    this.#notifier = new Notifier(this.#state);
+    this.#sidebar = new Sidebar(this.#state, this.#notifier.button);
+    this.#search = new Search(this.#state);
+    this.#menu.append(this.#menuCount);
+    root.className = page.herald.me ? "chat" : "chat guest";
+    root.append(this.#sidebar.element, make("div", { className: "chat-backdrop", onclick: () => this.#showDrawer(false) }), this.#main, this.#aside);
+    this.#listen();
+  }
+
+  #listen() {
+    const { signal } = this.#closed;
+    addEventListener("keydown", (event) => this.#pressed(event), { signal });
+    addEventListener("focus", this.#changed, { signal });
+    wide.addEventListener("change", () => this.#panel === "search" || this.#showPanel(this.#defaultPanel()), { signal });
+    document.addEventListener("visibilitychange", this.#changed, { signal });
+    this.#searchField.oninput = () => this.#open?.room.isPublic && this.#open.timeline.filter(this.#searchField.value);
+    this.#searchForm.onsubmit = (event) => {
+      event.preventDefault();
+      const text = this.#searchField.value.trim();
+      if (!text || !this.#open || this.#open.room.isPublic) return;
+      this.#search.start(text, this.#open.room);
+      this.#showPanel("search", !wide.matches);
+    };
+    // A link to the current address fires no hashchange, but must still close the drawer or scroll to its message.
+    this.#root.onclick = ({ target }) => {
+      const link = /** @type {Element} */ (target).closest("a");
+      if (link?.href === location.href) this.shown(new URLSearchParams(link.hash.split("?")[1]));
+    };
+    // By default, a dropped file would replace the page.
+    this.#main.ondragover = (event) => event.dataTransfer?.types.includes("Files") && event.preventDefault();
+    this.#main.ondrop = (event) => this.#open?.composer?.refuseFiles(event, event.dataTransfer);
+  }
+
+  close() {
+    this.#closed.abort();
+    clearTimeout(this.#renderTimer);
+    this.#closeRoom();
+    this.#state.close();
+    this.#notifier.close();
+    showCountInIcon(0, false);
+  }
+
+  // --- navigation ---
+
+  /** @param {URLSearchParams} query */
+  shown(query) {
+    this.#requested = query;
+    this.#render();
+  }
+
+  /** @param {URLSearchParams} query */
+  #navigate(query) {
+    const state = this.#state, { me } = state.herald, last = tabStorage(state.herald, "room"), id = Number(query.get("message")) || 0;
+    this.#sidebar.render(this.#open?.room);
+    const remembered = this.#sidebar.order.find(({ key }) => key === last.get());
+    const room = state.room(me ? requestedKey(query) || (remembered ?? this.#sidebar.order[0]).key : PUBLIC);
+    last.set(room.key);
+    this.#showDrawer(false);
+    if (room !== this.#open?.room) this.#openRoom(room);
+    else if (me?.admin) {
+      // No event reports other users' memberships, which the admin may just have changed on another page.
+      state.refresh();
+      this.#open.members.load();
+    }
+    if (!wide.matches) this.#showPanel("");
+    if (room.isDirect && !room.info) state.lookUp(room).catch(() => {});
+    if (this.#open?.available) this.#open.timeline.open(id);
+    if (!hasTouchKeyboard() && !(id && this.#panel === "search")) this.#open?.composer?.focus();
+  }
+
+  /** @param {Room} room */
+  #openRoom(room) {
+    const state = this.#state, available = room.isPublic || room.info !== null;
+    if (this.#open?.room.isPublic || room.isPublic) this.#searchField.value = "";
+    this.#closeRoom();
+    const timeline = new Timeline(state, room, this, this.#changed), members = new MemberList(state, room, this.#changed);
+    const composer = state.herald.me && new Composer(state, room, {
+      maxBytes: this.#page.about.max_message,
+      candidates: () => (members.members.length > 0 ? members.members : state.people.all.filter(({ uuid }) => !room.isDirect || uuid === room.uuid)),
+      lastOwn: () => timeline.lastOwn,
+      sent: () => timeline.jumpToLatest(),
+    });
+    this.#open = { room, available, timeline, members, composer };
+    const unavailable = make("div", "chat-unavailable delayed", make("h2", {}, "This conversation is not available"),
+      make("p", "soft", room.isDirect ? "The user does not exist, or you cannot write to them." : "You are not a member of this room, or it was deleted."));
+    fill(this.#body, available ? timeline.element : unavailable, composer?.element ?? make("div", "composer row",
+      make("p", "grow soft", "You are reading as a guest."), make("button", { className: "main", onclick: this.#page.signIn }, "Sign in")));
+    composer?.render();
+    members.load();
+    if (this.#panel !== "search" || room.isPublic) this.#showPanel(this.#defaultPanel());
+  }
+
+  #closeRoom() {
+    this.#open?.timeline.close();
+    this.#open?.members.close();
+  }
+
+  /** @param {boolean} open */
+  #showDrawer(open) {
+    const wasOpen = this.#root.classList.contains("drawer-open");
+    this.#root.classList.toggle("drawer-open", open);
+    this.#menu.ariaExpanded = `${open}`;
+    this.#main.inert = open;
+    if (open) /** @type {HTMLElement | null} */ (this.#sidebar.element.querySelector("[aria-current]"))?.focus();
+    else if (wasOpen) this.#menu.focus();
+  }
+
+  #defaultPanel() {
+    return wide.matches && this.#open?.available && !this.#open.room.isDirect && localStorage.getItem("members") !== "closed" ? "members" : "";
+  }
+
+  #toggleMembers() {
+    const show = this.#panel !== "members";
+    if (wide.matches) localStorage.setItem("members", show ? "open" : "closed");
+    if (show) this.#open?.members.load();
+    this.#showPanel(show ? "members" : "", true);
+  }
+
+  #closePanel() {
+    if (this.#panel === "members") return this.#toggleMembers();
+    this.#searchField.value = "";
+    this.#showPanel(this.#defaultPanel());
+    this.#searchField.focus();
+  }
+
+  /** @param {"" | "members" | "search"} panel @param {boolean} [moveFocus] */
+  #showPanel(panel, moveFocus = false) {
+    const title = panel === "search" ? "Search results" : this.#open?.room.isPublic ? "Senders" : "Members";
+    const close = iconButton("close", `Close ${title.toLowerCase()}`, () => this.#closePanel());
+    if (panel !== "search") this.#search.stop();
+    this.#panel = panel;
+    this.#aside.hidden = !panel;
+    this.#aside.ariaLabel = title;
+    this.#aside.dataset.panel = panel;
+    this.#membersButton.ariaExpanded = `${panel === "members"}`;
+    fill(this.#aside, make("div", "chat-header", make("h2", "grow", title), close),
+      panel && make("div", "chat-panel-content", panel === "search" ? this.#search.element : this.#open?.members.element));
+    if (moveFocus) (panel ? close : this.#membersButton).focus();
+    this.#changed();
+  }
+
+  /** @param {KeyboardEvent} event */
+  #pressed(event) {
+    const { key, altKey, shiftKey } = event, step = { ArrowUp: -1, ArrowDown: 1 }[key], open = this.#open;
+    if (this.#root.hidden || !open || event.defaultPrevented || event.isComposing || document.querySelector("dialog[open], #me :focus")) return;
+    if (key === "k" && (event.ctrlKey || event.metaKey) && this.#state.herald.me) findConversation(this.#state, false);
+    else if (step && altKey) {
+      const rooms = this.#sidebar.order.filter((room) => !shiftKey || room.unread > 0 || room === open.room);
+      location.hash = rooms.at((rooms.indexOf(open.room) + step) % rooms.length)?.href ?? "";
+    } else if (key !== "Escape") return;
+    else if (this.#root.classList.contains("drawer-open")) this.#showDrawer(false);
+    else if (this.#panel === "search" || (this.#panel && !wide.matches)) this.#closePanel();
+    else if (event.target === this.#searchField) return;
+    else if (open.available) {
+      open.timeline.jumpToLatest();
+      open.composer?.focus();
+    }
+    event.preventDefault();
+  }
+
+  // --- actions ---
+
+  /** @param {ChatUser} user */
+  showProfile(user) {
+    this.#open?.members.showProfile(user);
+  }
+
+  /** @param {ChatMessage} message */
+  reply(message) {
+    this.#open?.composer?.reply(message);
+  }
+
+  /** @param {ChatMessage} message */
+  edit(message) {
+    this.#open?.composer?.edit(message);
+  }
+
+  /** @param {PendingMessage} pending */
+  takeBack({ activity }) {
+    this.#state.outbox.remove(activity.id);
+    this.#open?.composer?.restore(activity.object.content);
+  }
+
+  /** @param {ChatMessage} message */
+  remove(message) {
+    const { herald, people } = this.#state;
+    const dialog = box("Delete message?", make("p", "message-quote", make("b", {}, name(displayName(people.authorOf(message)))), " ", name(excerpt(message.text, people))),
+      make("p", "soft", "The message is deleted for everyone. This cannot be undone."), form([], "Delete", async () => {
+        const [, origin, number] = /^(.*)\/(\d+)$/s.exec(message.key) ?? [];
+        await herald.ask("DELETE", `/v1/activities/${encodeURIComponent(origin)}/${number}`);
+        dialog.close();
+      }, closer("Cancel")));
+  }
+
+  // --- rendering ---
+
+  // Schedules one render for any number of changes.
+  #changed = () => {
+    if (!this.#closed.signal.aborted) this.#renderTimer ??= setTimeout(() => this.#render(), this.#renderDelay);
+  };
+
+  #render() {
+    const began = performance.now(), state = this.#state;
+    clearTimeout(this.#renderTimer);
+    this.#renderTimer = undefined;
+    if (!state.loaded) return;
+    const requested = this.#root.hidden ? undefined : this.#requested;
+    if (requested) {
+      this.#requested = undefined;
+      this.#navigate(requested);
+    }
+    // The user has joined or left the open room.
+    if (this.#open && !this.#open.room.isPublic && this.#open.available !== (this.#open.room.info !== null)) {
+      this.#openRoom(this.#open.room);
+      if (this.#open.available) this.#open.timeline.open();
+      if (!hasTouchKeyboard() && document.activeElement === document.body) this.#open.composer?.focus();
+    }
+    const open = this.#open;
+    if (open && !this.#root.hidden) {
+      this.#renderHeader(open.room, open.members.presence(open.room.uuid), open.timeline.paused);
+      open.composer?.render();
+      open.timeline.render();
+      if (this.#panel === "members") open.members.render();
+      this.#sidebar.render(open.room);
+    }
+    this.#renderCounts();
+    this.#renderDelay = Math.min(RENDER_MAX_MS, Math.max(RENDER_MIN_MS, (performance.now() - began) / RENDER_SHARE));
+  }
+
+  /** @param {Room} room @param {string} presence @param {boolean} paused */
+  #renderHeader(room, presence, paused) {
+    const { info, isPublic, isDirect, title } = room, { about } = this.#page;
+    const details = isDirect ? [info?.name && `@${info.with}`, presence] : isPublic ? [about.anonymous === "accept" ? "Visible to everyone, also without an account" : "Visible to all users"]
+      : [info?.members && `${info.members.toLocaleString()} ${info.members === 1 ? "member" : "members"}`, info?.speakers && "Read-only",
+        info && !info.history && "No history", info?.history && info.max_age && `Messages are kept for ${info.max_age.replace(/^1d$/, "1 day").replace(/d$/, " days")}`];
+    const notice = isPublic ? this.#state.publicGap
+      : room.isGeneral && info && about.registration === "open" ? "Registration is open, so anyone can create an account and read General." : "";
+    this.#offline.hidden = !this.#state.offline;
+    const look = JSON.stringify([room.key, title, details, notice, paused]);
+    if (look === this.#headerLook) return;
+    this.#headerLook = look;
+    fill(this.#title, roomSymbol(room), make("h1", "cut-short", name(title)), make("p", "soft small cut-short", details.filter(Boolean).join(" · ")));
+    fill(this.#pause, icon(paused ? "down" : "pause"), make("span", "pause-label", paused ? "Resume" : "Pause"));
+    this.#notice.textContent = notice;
+    this.#notice.hidden = !notice;
+    this.#pause.hidden = !isPublic;
+    this.#membersButton.hidden = isDirect || !(info || isPublic);
+    this.#searchField.placeholder = isPublic ? "Filter" : "Search";
+    this.#searchField.ariaLabel = isPublic ? "Filter recent messages" : "Search messages";
+  }
+
+  #renderCounts() {
+    const rooms = [...this.#state.rooms.values()].filter(({ unread }) => unread > 0), count = rooms.reduce((sum, { unread }) => sum + unread, 0);
+    const urgent = rooms.some((room) => room.isDirect || room.unreadMentions > 0), label = count ? countLabel(count) : "";
+    this.#page.setStatus(this.#open?.room.title ?? "", label);
+    showCountInIcon(count, urgent);
+    Object.assign(this.#menuCount, { hidden: !count, textContent: label, className: urgent ? "badge urgent" : "badge" });
+    this.#menu.ariaLabel = count ? `Conversations, ${label} unread` : "Conversations";
+    this.#notifier.closeRead();
+  }
+}
+
+/** @type {Tab} */
+export const open = (root, page) => new ChatView(root, page);

@@ -1,0 +1,329 @@
+// The model of the chat view: the user's rooms, their unread counts and their history. It applies the events of the shared
+// subscription, and reports changes to the view.
+import { SharedConnection } from "./chat_connection.js";
+import { mentionedLogins } from "./chat_format.js";
+import { isTransient, Outbox } from "./chat_outbox.js";
+import { People } from "./chat_people.js";
+import { merge, PUBLIC, Room, roomKey, toMessage, UNREAD_MAX } from "./chat_room.js";
+import { pause } from "../dom.js";
+
+// The number of message keys that are remembered to drop duplicates and deleted messages.
+const KEYS_MAX = 5000;
+// The least interval between two reloads of the room list.
+const REFRESH_MS = 300;
+const RETRY_MS = 2000;
+
+/**
+ * @typedef {object} Observer
+ * @property {() => void} changed Something that the view shows has changed. The calls are frequent.
+ * @property {(room: Room, message: ChatMessage, isNews: boolean) => void} added `isNews` is false for own and replayed messages.
+ * @property {(message: ChatMessage) => void} edited
+ * @property {(key: string) => void} deleted
+ * @property {(key: string) => void} seen Another tab shows this message to the user.
+ * @property {() => void} stale Events were missed, so the loaded history must be read again.
+ * @property {() => void} resumed The subscription has reconnected and continues without a gap.
+ * @property {() => void} accountChanged The user's name or memberships may have changed.
+ * @property {(pending: PendingMessage) => void} refused
+ */
+
+// Adds a key to a set, and drops the oldest key if the set is full. Returns whether the key is new.
+/** @param {Set<string>} keys @param {string} key */
+function remember(keys, key) {
+  if (keys.has(key)) return false;
+  keys.add(key);
+  if (keys.size > KEYS_MAX) keys.delete(keys.values().next().value ?? "");
+  return true;
+}
+
+export class ChatState {
+  /** @type {Map<string, Room>} */
+  rooms = new Map();
+  // Whether the room list has been loaded.
+  loaded = false;
+  offline = false;
+  // The setting herald.direct, and whether General is on.
+  direct = "off";
+  general = true;
+  // Describes the latest gap in the public stream, or is empty.
+  publicGap = "";
+  /** @type {Set<string>} */
+  #received = new Set();
+  /** @type {Set<string>} */
+  #deleted = new Set();
+  /** @type {Set<Room>} The rooms whose read marker the server does not have yet. */
+  #unsavedMarkers = new Set();
+  /** @type {Set<Room>} The rooms whose history has been searched for mentions. Later mentions arrive with the subscription. */
+  #searched = new Set();
+  // The user's groups and permissions in the last room list, for comparison with the next list.
+  #memberships = "";
+  /** @type {ChatEvent[]} The events that arrived before the room list. */
+  #early = [];
+  // Stored messages up to this ID existed when the page was loaded.
+  #lastAtStart = 0;
+  #startedAt = Date.now();
+  #refreshing = false;
+  #refreshAgain = false;
+  #savingMarkers = false;
+  #closed = false;
+  #observer;
+
+  /** @param {Herald} herald @param {Observer} observer */
+  constructor(herald, observer) {
+    this.herald = herald;
+    this.#observer = observer;
+    this.people = new People(herald, observer.changed);
+    this.outbox = new Outbox(herald, observer.changed, (pending) => {
+      this.refresh();
+      observer.refused(pending);
+    });
+    this.connection = new SharedConnection(herald, (event) => this.#apply(event));
+    this.room(PUBLIC);
+    this.loaded = !herald.me;
+    this.refresh();
+  }
+
+  close() {
+    this.#closed = true;
+    this.connection.close();
+    this.outbox.close();
+  }
+
+  // Returns the room with this key, and creates it if necessary.
+  /** @param {string} key */
+  room(key) {
+    const room = this.rooms.get(key) ?? new Room(key, this.herald.me);
+    this.rooms.set(key, room);
+    return room;
+  }
+
+  /** @param {ChatMessage} message */
+  isOwn({ author, login }) {
+    const { me } = this.herald;
+    return me !== null && (author ? author === me.uuid : login === me.login);
+  }
+
+  /** @param {ChatMessage} message */
+  mentionsMe(message) {
+    const login = this.herald.me?.login.toLowerCase();
+    return login !== undefined && !this.isOwn(message) && mentionedLogins(message.text).includes(login);
+  }
+
+  // --- the room list ---
+
+  /** Reloads the room list. Calls during a reload are merged into one further reload. */
+  async refresh() {
+    this.#refreshAgain = true;
+    if (this.#refreshing || !this.herald.me) return;
+    this.#refreshing = true;
+    while (this.#refreshAgain && !this.#closed) {
+      this.#refreshAgain = false;
+      const failed = await this.#loadRooms().then(() => false, isTransient);
+      this.#refreshAgain ||= failed;
+      await pause(failed ? RETRY_MS : REFRESH_MS);
+    }
+    this.#refreshing = false;
+  }
+
+  async #loadRooms() {
+    const searched = this.#searched; // If a gap replaces the set meanwhile, this list is too old to count for the new set.
+    /** @type {{rooms: RoomInfo[], general: boolean, direct: string}} */
+    const { rooms, general, direct } = await this.herald.request("GET", "/v1/read");
+    const listed = new Set(rooms.map((info) => this.#describe(info)));
+    // The list omits direct conversations without messages, such as one that the user has just opened.
+    for (const room of this.rooms.values()) if (!listed.has(room) && (!room.isDirect || direct === "off")) room.info = null;
+    [this.general, this.direct] = [general, direct];
+    if (!this.loaded) this.#lastAtStart = Math.max(0, ...rooms.map(({ last }) => last));
+    const memberships = JSON.stringify(rooms.filter(({ group }) => group).map((info) => ({ ...info, read: 0, last: 0, unread: 0, members: 0 })));
+    if (this.loaded && memberships !== this.#memberships) this.#observer.accountChanged();
+    this.#memberships = memberships;
+    this.loaded = true;
+    for (const event of this.#early.splice(0)) this.#apply(event);
+    this.#observer.changed();
+    for (const room of searched) if (!listed.has(room)) searched.delete(room);
+    for (const room of listed) {
+      if (!searched.has(room)) await this.#findMentions(room);
+      searched.add(room);
+    }
+  }
+
+  // Loads the description of a room that is not listed, such as a new direct conversation.
+  /** @param {Room} room */
+  async lookUp(room) {
+    const { rooms: [info] } = await this.herald.request("GET", `/v1/read?${room.query}`);
+    this.#describe(info);
+    this.#observer.changed();
+  }
+
+  /** @param {RoomInfo} info */
+  #describe(info) {
+    const room = this.room(roomKey(info));
+    room.info = info;
+    room.read = Math.max(room.read, info.read);
+    if (info.peer && info.with && info.name) this.people.learn({ uuid: info.peer, login: info.with, name: info.name === info.with ? "" : info.name });
+    return room;
+  }
+
+  // Searches the unread part of a room for mentions that arrived while the page was closed.
+  /** @param {Room} room */
+  async #findMentions(room) {
+    if (room.isDirect || !room.info?.unread || room.read >= room.info.last) return;
+    const { messages } = await this.request(`${room.query}&after=${room.read}&limit=${UNREAD_MAX}&q=${encodeURIComponent(`@${this.herald.me?.login}`)}`);
+    for (const { message } of messages) if (this.mentionsMe(message)) room.mentions.add(message.id);
+    this.#observer.changed();
+  }
+
+  // --- history ---
+
+  /**
+   * Reads a page of GET /v1/messages.
+   * @param {string} query @returns {Promise<{messages: {room: Room, message: ChatMessage}[], next: number | null}>}
+   */
+  async request(query) {
+    /** @type {{messages: WireMessage[], authors: Record<string, {login: string, name: string}>, next: number | null}} */
+    const { messages, authors, next } = await this.herald.request("GET", `/v1/messages?${query}`);
+    for (const [uuid, author] of Object.entries(authors)) this.people.learn({ uuid, ...author });
+    const found = messages.map((wire) => ({ room: this.room(roomKey(wire)), message: toMessage(wire) }));
+    return { messages: found.filter(({ message }) => !this.#deleted.has(message.key)), next };
+  }
+
+  /**
+   * Returns a room's messages before or after a position, oldest first, and whether more follow in that direction. Live messages
+   * are included, because they may not be stored, and because the responding node may lag behind the subscription's node.
+   * @param {Room} room @param {"before" | "after"} direction @param {number} order Infinity stands for the end. @param {number} limit
+   */
+  async page(room, direction, order, limit) {
+    const position = order === Infinity ? "" : `&${direction}=${order}`;
+    const { messages, next } = room.isPublic ? { messages: [], next: null } : await this.request(`${room.query}${position}&limit=${limit}`);
+    const [low, high] = direction === "before" ? [(next ?? 1) - 1, order] : [order, (next ?? Infinity) + 1];
+    const live = room.recent.filter((message) => message.order > low && message.order < high);
+    const all = merge(messages.map(({ message }) => message), live);
+    for (const message of all) if (this.isOwn(message)) this.outbox.remove(message.activity.id);
+    return { messages: direction === "before" ? all.slice(-limit) : all.slice(0, limit), more: next !== null || all.length > limit };
+  }
+
+  // --- read markers ---
+
+  // Marks a room as read up to a stored message, on all devices.
+  /** @param {Room} room @param {number} id */
+  markRead(room, id) {
+    if (id <= room.read || !room.info) return;
+    room.read = id;
+    this.#unsavedMarkers.add(room);
+    this.#saveMarkers();
+    this.#observer.changed();
+  }
+
+  // The server holds each request for up to a second, so only one is sent at a time.
+  async #saveMarkers() {
+    if (this.#savingMarkers) return;
+    this.#savingMarkers = true;
+    for (const room of this.#unsavedMarkers) {
+      if (this.#closed) break;
+      this.#unsavedMarkers.delete(room);
+      if (!(await this.herald.ask("PUT", `/v1/read?${room.query}`, { id: room.read }).then(() => false, isTransient))) continue;
+      this.#unsavedMarkers.add(room);
+      await pause(RETRY_MS);
+    }
+    this.#savingMarkers = false;
+  }
+
+  // --- events ---
+
+  /** @param {ChatEvent} event */
+  #apply(event) {
+    if (!this.loaded) return void this.#early.push(event);
+    switch (event.type) {
+      case "message": this.#add(event.message, true); break;
+      case "backlog": for (const message of event.messages) this.#add(message, false); break;
+      case "edited": this.#edit(event.message); break;
+      case "deleted": this.#delete(event.key); break;
+      case "read": this.#moveMarker(this.room(roomKey(event.marker)), event.marker.read); break;
+      case "seen": this.#observer.seen(event.key); break;
+      case "disconnected": this.offline = true; break;
+      case "missedRooms": this.#resynchronize(); break;
+      case "missedPublic": this.publicGap = `${event.count || "Some"} public ${event.count === 1 ? "message was" : "messages were"} missed.`; break;
+      case "connected": this.#connect(event); break;
+      case "changed": this.refresh();
+    }
+    this.#observer.changed();
+  }
+
+  // All browsers resume at once after a restart, so each sends only one request. The room list has the changes that a subscription
+  // does not replay: read markers and memberships.
+  /** @param {{resumed: boolean, session?: Me}} event */
+  #connect({ resumed, session }) {
+    const { me } = this.herald;
+    this.offline = false;
+    if (resumed) {
+      this.refresh();
+      this.#observer.resumed();
+    } else {
+      this.#resynchronize();
+    }
+    if (!resumed || session?.login !== me?.login || session?.admin !== me?.admin) this.#observer.accountChanged();
+  }
+
+  // Forgets the stored messages that arrived live, because their edits and deletions may have been missed.
+  #resynchronize() {
+    for (const room of this.rooms.values()) {
+      room.recent = room.recent.filter(({ id }) => !id);
+      room.mentions.clear();
+    }
+    this.#searched = new Set();
+    this.outbox.forgetSent();
+    this.refresh();
+    this.#observer.stale();
+  }
+
+  /** @param {WireMessage} wire @param {boolean} live */
+  #add(wire, live) {
+    const room = this.room(roomKey(wire)), message = toMessage(wire), own = this.isOwn(message);
+    if (own) this.outbox.remove(message.activity.id);
+    if (this.#deleted.has(message.key) || this.#isDuplicate(room, message)) return;
+    // A subscription starts with a replay of the latest messages.
+    const isNews = remember(this.#received, message.key) && live && !own
+      && (message.id ? message.id > Math.max(room.read, this.#lastAtStart) : message.at >= this.#startedAt);
+    room.add(message);
+    if (isNews && !message.id) room.hasActivity = true;
+    if (message.id && this.mentionsMe(message)) room.mentions.add(message.id);
+    if (!room.info && !room.isPublic) this.refresh();
+    if (own && live && message.login !== this.herald.me?.login && message.id > this.#lastAtStart) this.#observer.accountChanged();
+    this.#observer.added(room, message, isNews);
+  }
+
+  // The server forgets the idempotency keys of messages without history when it restarts, so a retry can deliver a second copy.
+  /** @param {Room} room @param {ChatMessage} message */
+  #isDuplicate(room, { key, id, login, text, activity }) {
+    const hasUniqueId = !id && String(activity.id).startsWith("urn:uuid:");
+    return room.recent.some((other) => other.key === key || (hasUniqueId && other.activity.id === activity.id && other.login === login && other.text === text));
+  }
+
+  /** @param {WireMessage} wire Its `at` is the time of the edit. */
+  #edit(wire) {
+    const room = this.room(roomKey(wire)), edit = toMessage({ ...wire, at: Math.floor((wire.id ?? 0) / 1000), edited_at: wire.at });
+    room.recent = room.recent.map((message) => (message.key === edit.key ? { ...edit, at: message.at } : message));
+    if (this.mentionsMe(edit)) room.mentions.add(edit.id);
+    else room.mentions.delete(edit.id);
+    this.#observer.edited(edit);
+  }
+
+  /** @param {string} key */
+  #delete(key) {
+    const id = key.startsWith("log.rooms/") ? Number(key.split("/")[1]) : 0;
+    remember(this.#deleted, key);
+    for (const room of this.rooms.values()) {
+      room.recent = room.recent.filter((message) => message.key !== key);
+      room.mentions.delete(id);
+      // The event does not name the room, so any count of the server may have included the message.
+      if (key.split("/")[0].endsWith(".rooms") && room.info?.unread) this.refresh();
+    }
+    this.#observer.deleted(key);
+  }
+
+  /** @param {Room} room @param {number} id */
+  #moveMarker(room, id) {
+    room.read = Math.max(room.read, id);
+    // Only the server can count the rest of a partly read room.
+    if (id < (room.info?.last ?? 0)) this.refresh();
+  }
+}

@@ -1,0 +1,449 @@
+// The scrolling list of one room's messages. It holds a window of the history, which moves as the user scrolls:
+//
+//   older pages ◄── #hasOlder ──[ #messages: at most WINDOW ]── #hasNewer ──► newer pages, then live messages
+//
+// Rendering reuses unchanged rows, and keeps the first visible message at the same place on the screen.
+import { dayLabel, messageRow, pendingRow, repliedId, separator } from "./chat_message.js";
+import { fold } from "./chat_people.js";
+import { merge, UNREAD_MAX } from "./chat_room.js";
+import { fill, icon, make, name } from "../dom.js";
+
+const WINDOW = 400;
+const PAGE = 50;
+// The next page loads when the user scrolls within this many pixels of an end.
+const LOAD_MARGIN = 600;
+// Within this many pixels of the bottom, the list follows new messages.
+const BOTTOM_MARGIN = 24;
+// Consecutive messages from one user within this time share a heading.
+const RUN_MS = 5 * 60_000;
+// Screen readers announce new messages only if at most this many arrive at once.
+const ANNOUNCED_MAX = 3;
+const CONTROLS = "a, button";
+
+// Returns whether the user is looking at an element's page.
+/** @param {HTMLElement} element */
+export const isWatched = (element) => !document.hidden && document.hasFocus() && element.offsetParent !== null;
+
+/** @param {ChatMessage} a @param {ChatMessage} b */
+const sameSender = (a, b) => a.author === b.author && a.login === b.login && a.actor === b.actor;
+
+export class Timeline {
+  /** @type {ChatMessage[]} */
+  #messages = [];
+  #hasOlder = false;
+  #hasNewer = false;
+  #ready = false;
+  #following = true;
+  #paused = false;
+  #filter = "";
+  #error = "";
+  // The "New messages" line stands before the first message of another user above this ID.
+  #newAfter = Infinity;
+  // The number of messages that arrived below the visible part.
+  #arrived = 0;
+  /** @type {Map<string, {element: HTMLElement, inputs: unknown[]}>} Each row, with the values that it was rendered from. */
+  #rows = new Map();
+  /** @type {Map<number, ChatMessage | null | undefined>} The quoted messages by ID. Null is unavailable, and undefined is loading. */
+  #originals = new Map();
+  /** @type {ChatMessage[]} */
+  #unannounced = [];
+  // Loads run one after another, so that each starts from the window that the previous one left.
+  #loads = Promise.resolve();
+  #loading = 0;
+  #context;
+  #state;
+  #room;
+  #changed;
+
+  #top = make("div", "timeline-edge");
+  #list = make("ol");
+  #bottom = make("div", "timeline-edge");
+  #announcer = make("p", { className: "unseen", role: "status" });
+  #scroller = make("div", { className: "timeline-scroller", tabIndex: 0, role: "log", "aria-live": "off", "aria-label": "Messages" },
+    make("div", "timeline-content", this.#top, this.#list, this.#bottom));
+  #jump = make("button", { className: "jump", hidden: true, onclick: () => this.jumpToLatest() });
+  #resizes = new ResizeObserver(() => this.#following && this.#scrollToBottom());
+  element = make("div", "timeline", this.#scroller, this.#jump, this.#announcer);
+
+  /** @param {ChatState} state @param {Room} room @param {ChatActions} actions @param {() => void} changed Asks for a call of render(). */
+  constructor(state, room, actions, changed) {
+    this.#state = state;
+    this.#room = room;
+    this.#changed = changed;
+    this.#context = { state, room, actions, expanded: new Set() };
+    this.#scroller.onscroll = () => this.#scrolled();
+    this.#scroller.onkeydown = (event) => this.#moveFocus(event);
+    this.#scroller.addEventListener("focusin", ({ target }) => this.#exposeControls(/** @type {Element} */ (target).closest(".message")));
+    this.#resizes.observe(this.#scroller);
+  }
+
+  close() {
+    this.#resizes.disconnect();
+  }
+
+  get paused() {
+    return this.#paused;
+  }
+
+  // Whether a new message would appear in front of the user.
+  get showsLatest() {
+    return this.#ready && this.#following && isWatched(this.element);
+  }
+
+  // The user's latest message that can be edited.
+  get lastOwn() {
+    return this.#messages.filter((message) => message.id && !message.kind && this.#state.isOwn(message)).at(-1);
+  }
+
+  // --- loading ---
+
+  // Opens the room at a message, or else at the first unread message or the end.
+  /** @param {number} [id] */
+  open(id = 0) {
+    const { read, unread } = this.#room;
+    if (unread > 0) this.#newAfter = read;
+    return this.#load(async () => {
+      if (!id || !this.#messages.some((message) => message.id === id)) await this.#loadAround(id ? id - 1 : unread > 0 ? read : Infinity);
+      this.#following = !id && !unread;
+      this.#draw();
+      const found = this.#messages.find((message) => message.id >= id), target = id ? this.#rows.get(found?.key ?? "") : this.#rows.get("new");
+      if (target && !this.#following) this.#scrollTo(target.element, id ? this.#scroller.clientHeight / 3 : 48);
+      else this.#scrollToBottom();
+      for (const { element } of this.#rows.values()) element.classList.toggle("highlighted", found?.id === id && element === target?.element);
+    });
+  }
+
+  jumpToLatest() {
+    this.#paused = false;
+    if (this.#jump === document.activeElement) this.#scroller.focus();
+    return this.#load(async () => {
+      if (this.#hasNewer || !this.#ready) await this.#loadAround(Infinity);
+      this.#following = true;
+      this.#draw();
+      this.#scrollToBottom();
+    });
+  }
+
+  /** Reads the window again after events were missed, or retries a failed load. */
+  reload() {
+    this.#originals.clear();
+    return this.#load(async () => {
+      if (!this.#ready || this.#messages.length === 0) return void this.open();
+      const { messages, more } = await this.#state.page(this.#room, "after", this.#messages[0].order - 1, WINDOW);
+      const known = new Map(this.#messages.map((message) => [message.key, message]));
+      this.#messages = messages.map((message) => (known.get(message.key)?.editedAt === message.editedAt && known.get(message.key)) || message);
+      this.#hasNewer = more;
+      // The user has not seen the messages of the gap, so the list must not scroll past them.
+      if (this.#messages.some((message) => !known.has(message.key) && this.#isUnread(message))) this.#showNewLine();
+      this.#draw(true);
+    });
+  }
+
+  /** @param {() => Promise<void>} task */
+  #load(task) {
+    this.#loading++;
+    return (this.#loads = this.#loads.then(task).then(() => "", (why) => why.message).then((error) => {
+      this.#loading--;
+      this.#error = error;
+      this.#draw();
+      this.#scrolled();
+    }));
+  }
+
+  // Replaces the window with the messages on both sides of a position.
+  /** @param {number} order */
+  async #loadAround(order) {
+    const state = this.#state, room = this.#room;
+    const [older, newer] = await Promise.all([state.page(room, "before", order + 1, PAGE),
+      order === Infinity ? { messages: [], more: false } : state.page(room, "after", order, PAGE)]);
+    const messages = merge(older.messages, newer.messages), last = messages.at(-1)?.order ?? 0;
+    // Messages may have arrived while the slower of the two requests was under way.
+    this.#messages = newer.more ? messages : merge(messages, room.recent.filter((message) => message.order > last));
+    [this.#hasOlder, this.#hasNewer, this.#ready] = [older.more, newer.more, true];
+    this.#trim("older");
+  }
+
+  /** @param {"older" | "newer"} end */
+  #extend(end) {
+    this.#load(async () => {
+      const older = end === "older", edge = this.#messages.at(older ? 0 : -1)?.order ?? (older ? Infinity : 0);
+      const { messages, more } = await this.#state.page(this.#room, older ? "before" : "after", edge, PAGE);
+      this.#messages = merge(messages, this.#messages);
+      if (older) this.#hasOlder = more;
+      else this.#hasNewer = more;
+      this.#trim(older ? "newer" : "older");
+    });
+  }
+
+  // Drops the messages beyond the window's size from one end.
+  /** @param {"older" | "newer"} end */
+  #trim(end) {
+    if (this.#messages.length <= WINDOW) return;
+    this.#messages = end === "older" ? this.#messages.slice(-WINDOW) : this.#messages.slice(0, WINDOW);
+    if (end === "older") this.#hasOlder = true;
+    else [this.#hasNewer, this.#following] = [true, false];
+  }
+
+  // --- live changes ---
+
+  /** @param {ChatMessage} message @param {boolean} isNews */
+  add(message, isNews) {
+    if (isNews && !this.showsLatest) {
+      this.#arrived++;
+      if (message.id) this.#showNewLine();
+    }
+    if (isNews) this.#unannounced = [...this.#unannounced.slice(-ANNOUNCED_MAX), message];
+    this.#hasNewer ||= this.#paused;
+    // The replay at the start of a subscription can hold messages that precede the window.
+    if (!this.#ready || this.#hasNewer || (this.#hasOlder && message.order < (this.#messages[0]?.order ?? 0))) return;
+    if (message.order > (this.#messages.at(-1)?.order ?? 0)) this.#messages.push(message);
+    else this.#messages = merge([message], this.#messages);
+    this.#trim(this.#following ? "older" : "newer");
+  }
+
+  /** @param {ChatMessage} edit */
+  edit(edit) {
+    this.#messages = this.#messages.map((message) => (message.key === edit.key ? { ...edit, at: message.at } : message));
+    if (this.#originals.has(edit.id)) this.#originals.set(edit.id, edit);
+  }
+
+  /** @param {string} key */
+  delete(key) {
+    // The text for screen readers may be that of the deleted message.
+    this.#announcer.textContent = "";
+    this.#unannounced = this.#unannounced.filter((message) => message.key !== key);
+    this.#messages = this.#messages.filter((message) => message.key !== key);
+    for (const [id, original] of this.#originals) if (original?.key === key) this.#originals.set(id, null);
+  }
+
+  pause() {
+    [this.#paused, this.#following] = [true, false];
+    this.#changed();
+  }
+
+  // Shows only the loaded messages that contain a text.
+  /** @param {string} text */
+  filter(text) {
+    this.#filter = fold(text.trim());
+    this.#changed();
+  }
+
+  /** @param {ChatMessage} message */
+  #isUnread(message) {
+    return message.id > this.#room.read && !this.#state.isOwn(message);
+  }
+
+  // Moves the "New messages" line to the read marker.
+  #showNewLine() {
+    this.#newAfter = this.#room.read;
+  }
+
+  // --- rendering ---
+
+  render() {
+    if (this.element.offsetParent === null) return;
+    this.#draw();
+    this.#scrolled();
+    const news = this.#unannounced.splice(0), { people } = this.#state;
+    if (news.length === 0) return;
+    this.#announcer.textContent = news.length > ANNOUNCED_MAX ? "Several new messages"
+      : news.map((message) => `${people.authorOf(message).name || message.login}: ${message.text.slice(0, 300)}`).join("\n");
+  }
+
+  /** @param {boolean} [stopAtNewLine] Do not follow new messages beyond the "New messages" line, even if the user is watching. */
+  #draw(stopAtNewLine = false) {
+    const scroller = this.#scroller, { top } = scroller.getBoundingClientRect();
+    // Several anchors are noted, because the first one may be deleted.
+    const anchors = this.#following ? [] : this.#visibleRows(top, Infinity).slice(0, 5)
+      .map((row) => ({ key: row.dataset.key ?? "", bottom: row.getBoundingClientRect().bottom }));
+    const focused = /** @type {HTMLElement | null} */ (this.#list.querySelector(".message:focus-within"));
+    this.#drawEdges();
+    this.#drawRows();
+    if (focused && !focused.isConnected) (this.#rows.get(focused.dataset.key ?? "")?.element ?? scroller).focus({ preventScroll: true });
+
+    const anchor = anchors.find(({ key }) => this.#rows.has(key)), line = this.#rows.get("new")?.element;
+    const shift = anchor ? (this.#rows.get(anchor.key)?.element.getBoundingClientRect().bottom ?? 0) - anchor.bottom : 0;
+    if (Math.abs(shift) >= 0.5) scroller.scrollTop += shift;
+    if (!this.#following) return;
+    this.#scrollToBottom();
+    const unseen = (stopAtNewLine || !isWatched(this.element)) && this.#newAfter >= this.#room.read;
+    if (line && unseen && line.getBoundingClientRect().top < top) this.#scrollTo(line, 48);
+  }
+
+  #drawEdges() {
+    const room = this.#room, empty = this.#messages.length === 0 && !this.#hasOlder;
+    const kind = this.#error || (!this.#ready || this.#hasOlder ? "loading" : `${room.title} ${empty} ${room.info?.history} ${room.info?.past}`);
+    this.#bottom.textContent = this.#hasNewer && !this.#paused ? this.#error || "Loading…" : "";
+    if (this.#top.dataset.kind === kind) return;
+    this.#top.dataset.kind = kind;
+    if (this.#error) fill(this.#top, make("p", { className: "wrong", role: "alert" }, `Cannot load messages: ${this.#error}`), make("button", { onclick: () => this.reload() }, "Try again"));
+    else if (kind === "loading") fill(this.#top, "Loading…");
+    else fill(this.#top, make("div", "timeline-start", make("h2", {}, name(room.title)), make("p", {}, empty && "No messages yet. ", introduction(room))));
+  }
+
+  #drawRows() {
+    const context = this.#context, { people } = this.#state, { info } = this.#room;
+    const previous = this.#rows, rows = new Map();
+    /** @param {string} key @param {unknown[]} inputs @param {() => HTMLElement} create */
+    const put = (key, inputs, create) => {
+      const old = previous.get(key);
+      rows.set(key, old && inputs.every((input, index) => input === old.inputs[index]) ? old : { element: create(), inputs });
+    };
+    /** @type {ChatMessage | undefined} */
+    let before;
+    for (const [message, ...earlier] of this.#groups()) {
+      const date = new Date(message.at).toDateString(), newDay = !before || new Date(before.at).toDateString() !== date;
+      const isFirstNew = !rows.has("new") && message.id > this.#newAfter && !this.#state.isOwn(message);
+      if (newDay) put(`day ${message.key}`, [new Date().getDate()], () => separator(dayLabel(message.at), "day"));
+      if (isFirstNew) put("new", [], () => separator("New messages", "new"));
+      const first = !before || newDay || isFirstNew || !sameSender(before, message) || message.at - before.at > RUN_MS || repliedId(message) > 0;
+      const user = people.authorOf(message), original = this.#original(repliedId(message));
+      const names = original || message.text.includes("@") ? people.version : 0;
+      put(message.key, [message, first, original, earlier.length, user.login, user.name, people.hasNamesake(user), names, info?.can_post, info?.moderator], () => {
+        const row = messageRow(message, context, { first, original, earlier });
+        for (const control of row.querySelectorAll(CONTROLS)) control.setAttribute("tabindex", "-1");
+        if (previous.get(message.key)?.element.classList.contains("highlighted")) row.classList.add("highlighted");
+        return row;
+      });
+      before = message;
+    }
+    if (this.#filter && !before) put("none", [], () => separator("No recent message matches your search.", "day"));
+    let continues = before !== undefined && this.#state.isOwn(before) && Date.now() - before.at < RUN_MS;
+    for (const pending of this.#hasNewer ? [] : this.#state.outbox.of(this.#room.key)) {
+      const first = !continues;
+      put(pending.activity.id, [pending.error, pending.state === "sent", first], () => pendingRow(pending, context, first));
+      continues = true;
+    }
+    this.#rows = rows;
+    arrange(this.#list, Array.from(rows.values(), ({ element }) => element));
+  }
+
+  // Returns the messages of each row, newest first. Consecutive activities of one type from one sender, such as the readings of a
+  // sensor, share a row in the public stream.
+  #groups() {
+    /** @type {ChatMessage[][]} */
+    const groups = [];
+    for (const message of this.#messages) {
+      const { login, actor, kind, text } = message, last = groups.at(-1);
+      if (this.#filter && !fold(`${login} ${this.#state.people.authorOf(message).name} ${actor} ${kind} ${text}`).includes(this.#filter)) continue;
+      if (last && kind && this.#room.isPublic && last[0].kind === kind && sameSender(last[0], message)) last.unshift(message);
+      else groups.push([message]);
+    }
+    return groups;
+  }
+
+  // Returns a quoted message, and starts to load it if necessary. A reply holds no copy, so a deleted text disappears from quotes too.
+  /** @param {number} id */
+  #original(id) {
+    if (!id) return undefined;
+    if (this.#room.isPublic) return null;
+    if (!this.#originals.has(id)) {
+      const loaded = this.#messages.find((message) => message.id === id);
+      this.#originals.set(id, loaded);
+      if (!loaded) {
+        this.#state.page(this.#room, "after", id - 1, 1).then(({ messages: [found] }) => (found?.id === id ? found : null), () => null)
+          .then((found) => this.#originals.set(id, found)).then(this.#changed);
+      }
+    }
+    return this.#originals.get(id);
+  }
+
+  // --- scrolling ---
+
+  // Returns the message rows that reach below `top` and start above `bottom`.
+  /** @param {number} top @param {number} bottom */
+  #visibleRows(top, bottom) {
+    return /** @type {HTMLElement[]} */ ([...this.#list.querySelectorAll("[data-key]")]).filter((row) => {
+      const box = row.getBoundingClientRect();
+      return box.bottom > top && box.top < bottom;
+    });
+  }
+
+  #scrollToBottom() {
+    this.#scroller.scrollTop = this.#scroller.scrollHeight;
+  }
+
+  /** @param {HTMLElement} row @param {number} offset The distance from the top of the view, in pixels. */
+  #scrollTo(row, offset) {
+    this.#following = false;
+    this.#scroller.scrollTop += row.getBoundingClientRect().top - this.#scroller.getBoundingClientRect().top - offset;
+  }
+
+  // Loads further pages, and advances the read marker to the last message that the user can see.
+  #scrolled() {
+    if (!this.#ready || this.element.offsetParent === null) return;
+    const { scrollTop, scrollHeight, clientHeight } = this.#scroller, below = scrollHeight - scrollTop - clientHeight, room = this.#room;
+    this.#following = below < BOTTOM_MARGIN && !this.#hasNewer && !this.#paused;
+    if (!this.#loading && !this.#error && !this.#filter) {
+      if (this.#hasOlder && scrollTop < LOAD_MARGIN) this.#extend("older");
+      else if (this.#hasNewer && !this.#paused && below < LOAD_MARGIN) this.#extend("newer");
+    }
+    if (isWatched(this.element)) this.#markRead();
+    const count = room.isPublic || !room.info?.history ? this.#arrived : room.unread;
+    const label = count ? `${count >= UNREAD_MAX ? "99+" : count} new ${count === 1 ? "message" : "messages"}` : "Jump to latest";
+    this.#jump.hidden = this.#following || (!count && !this.#hasNewer && !this.#paused && below < clientHeight / 2);
+    if (this.#jump.textContent !== label) fill(this.#jump, icon("down"), label);
+  }
+
+  #markRead() {
+    const room = this.#room, { top, bottom } = this.#scroller.getBoundingClientRect();
+    if (this.#following) {
+      if (room.hasActivity) this.#changed();
+      [this.#arrived, room.hasActivity] = [0, false];
+    }
+    if (!this.#messages.some(({ id }) => id > room.read)) return;
+    const keys = this.#visibleRows(top, bottom).map((row) => row.dataset.key);
+    const seen = this.#messages.filter(({ key }) => keys.includes(key));
+    // A search result far below the first unread message does not mean that the user has read what lies between.
+    const skipped = this.#hasOlder && (this.#messages[0]?.order ?? 0) > room.read;
+    if (this.#following || !skipped) this.#state.markRead(room, Math.max(0, ...seen.map(({ id }) => id)));
+  }
+
+  // --- keyboard ---
+
+  // The list is one tab stop. The arrow keys move between messages, and Tab then reaches the controls of the focused message.
+  /** @param {KeyboardEvent} event */
+  #moveFocus(event) {
+    const step = { ArrowUp: -1, ArrowDown: 1 }[event.key];
+    if (event.key === "End") this.jumpToLatest();
+    if (!step || event.altKey) return;
+    const rows = /** @type {HTMLElement[]} */ ([...this.#list.querySelectorAll("[data-key]")]), { top, bottom } = this.#scroller.getBoundingClientRect();
+    const current = rows.findIndex((row) => row.contains(document.activeElement));
+    const next = current < 0 ? this.#visibleRows(top, bottom).at(-1) : rows[current + step];
+    if (!next) return;
+    event.preventDefault();
+    next.focus({ preventScroll: true });
+    next.scrollIntoView({ block: "nearest" });
+  }
+
+  /** @param {Element | null} row */
+  #exposeControls(row) {
+    for (const control of this.#list.querySelectorAll("[data-key] [tabindex='0']")) control.setAttribute("tabindex", "-1");
+    for (const control of row?.querySelectorAll(CONTROLS) ?? []) control.setAttribute("tabindex", "0");
+  }
+}
+
+// Returns the text at the start of a room, which says who can read it.
+/** @param {Room} room */
+function introduction({ isPublic, isDirect, isGeneral, info }) {
+  if (isPublic) return "The public stream shows only recent messages. It is not private.";
+  if (isDirect) return "Only the two of you can see this conversation.";
+  if (!info?.history) return "This room keeps no history. Members see only the messages that arrive while they are connected.";
+  if (isGeneral) return "Every user can see this room.";
+  return `Only members can see this room.${info.past === "joined" ? " You see the messages that were sent since you joined." : ""}`;
+}
+
+/**
+ * Makes `elements` the children of `parent`. Elements that are already in place are not touched, so they keep the focus and the
+ * text selection.
+ * @param {Element} parent @param {Element[]} elements
+ */
+export function arrange(parent, elements) {
+  const wanted = new Set(elements);
+  for (const child of [...parent.children]) if (!wanted.has(child)) child.remove();
+  let next = parent.firstElementChild;
+  for (const element of elements) {
+    if (element === next) next = next.nextElementSibling;
+    else parent.insertBefore(element, next);
+  }
+}
