@@ -54,25 +54,25 @@ paths:
             application/json:
               schema: {$ref: '#/components/schemas/Identity'}
               example: {uuid: 3f2b8c1e-7a54-4d09-9b6e-2c81d5f0a437, login: alice, name: Alice Smith, created_at: '2026-01-31T09:30:00.000Z', modified_at: '2026-01-31T09:30:00.000Z', created_from: 192.0.2.10}
-        "409":
-          $ref: '#/components/responses/Problem'
-        "422":
-          $ref: '#/components/responses/Problem'
         "400":
           $ref: '#/components/responses/Problem'
         "401":
           $ref: '#/components/responses/Problem'
         "403":
           $ref: '#/components/responses/Problem'
-        "429":
-          $ref: '#/components/responses/Problem'
-        "503":
+        "409":
           $ref: '#/components/responses/Problem'
         "411":
           $ref: '#/components/responses/Problem'
         "413":
           $ref: '#/components/responses/Problem'
         "415":
+          $ref: '#/components/responses/Problem'
+        "422":
+          $ref: '#/components/responses/Problem'
+        "429":
+          $ref: '#/components/responses/Problem'
+        "503":
           $ref: '#/components/responses/Problem'
     get:
       operationId: listIdentities
@@ -135,13 +135,13 @@ paths:
               example: {identities: [{uuid: 3f2b8c1e-7a54-4d09-9b6e-2c81d5f0a437, login: alice, name: Alice Smith, created_at: '2026-01-31T09:30:00.000Z', modified_at: '2026-01-31T09:30:00.000Z', created_from: 192.0.2.10}], next: null}
         "304":
           description: Not Modified.
-        "404":
-          $ref: '#/components/responses/Problem'
         "400":
           $ref: '#/components/responses/Problem'
         "401":
           $ref: '#/components/responses/Problem'
         "403":
+          $ref: '#/components/responses/Problem'
+        "404":
           $ref: '#/components/responses/Problem'
         "429":
           $ref: '#/components/responses/Problem'
@@ -231,15 +231,15 @@ paths:
           $ref: '#/components/responses/Problem'
         "403":
           $ref: '#/components/responses/Problem'
-        "429":
-          $ref: '#/components/responses/Problem'
-        "503":
-          $ref: '#/components/responses/Problem'
         "411":
           $ref: '#/components/responses/Problem'
         "413":
           $ref: '#/components/responses/Problem'
         "422":
+          $ref: '#/components/responses/Problem'
+        "429":
+          $ref: '#/components/responses/Problem'
+        "503":
           $ref: '#/components/responses/Problem'
   /v1/identities/{uuid}:
     get:
@@ -284,13 +284,13 @@ paths:
               example: {uuid: 3f2b8c1e-7a54-4d09-9b6e-2c81d5f0a437, login: alice, name: Alice Smith, created_at: '2026-01-31T09:30:00.000Z', modified_at: '2026-01-31T09:30:00.000Z', created_from: 192.0.2.10}
         "304":
           description: Not Modified.
-        "404":
-          $ref: '#/components/responses/Problem'
         "400":
           $ref: '#/components/responses/Problem'
         "401":
           $ref: '#/components/responses/Problem'
         "403":
+          $ref: '#/components/responses/Problem'
+        "404":
           $ref: '#/components/responses/Problem'
         "429":
           $ref: '#/components/responses/Problem'
@@ -348,29 +348,29 @@ paths:
             application/json:
               schema: {$ref: '#/components/schemas/Identity'}
               example: {uuid: 3f2b8c1e-7a54-4d09-9b6e-2c81d5f0a437, login: alice, name: Alice Smith, created_at: '2026-01-31T09:30:00.000Z', modified_at: '2026-01-31T09:30:00.000Z', created_from: 192.0.2.10}
-        "404":
-          $ref: '#/components/responses/Problem'
-        "409":
-          $ref: '#/components/responses/Problem'
-        "412":
-          $ref: '#/components/responses/Problem'
-        "422":
-          $ref: '#/components/responses/Problem'
         "400":
           $ref: '#/components/responses/Problem'
         "401":
           $ref: '#/components/responses/Problem'
         "403":
           $ref: '#/components/responses/Problem'
-        "429":
+        "404":
           $ref: '#/components/responses/Problem'
-        "503":
+        "409":
           $ref: '#/components/responses/Problem'
         "411":
+          $ref: '#/components/responses/Problem'
+        "412":
           $ref: '#/components/responses/Problem'
         "413":
           $ref: '#/components/responses/Problem'
         "415":
+          $ref: '#/components/responses/Problem'
+        "422":
+          $ref: '#/components/responses/Problem'
+        "429":
+          $ref: '#/components/responses/Problem'
+        "503":
           $ref: '#/components/responses/Problem'
     delete:
       operationId: deleteIdentity
@@ -412,21 +412,21 @@ paths:
             Idempotency-Replayed: {$ref: '#/components/headers/Replayed'}
             Herald-Copies: {$ref: '#/components/headers/Copies'}
             Herald-Away: {$ref: '#/components/headers/Away'}
-        "404":
-          $ref: '#/components/responses/Problem'
-        "412":
-          $ref: '#/components/responses/Problem'
         "400":
           $ref: '#/components/responses/Problem'
         "401":
           $ref: '#/components/responses/Problem'
         "403":
           $ref: '#/components/responses/Problem'
+        "404":
+          $ref: '#/components/responses/Problem'
+        "412":
+          $ref: '#/components/responses/Problem'
+        "422":
+          $ref: '#/components/responses/Problem'
         "429":
           $ref: '#/components/responses/Problem'
         "503":
-          $ref: '#/components/responses/Problem'
-        "422":
           $ref: '#/components/responses/Problem'
   /v1/identities/{uuid}/groups:
     get:
@@ -465,13 +465,13 @@ paths:
             application/json:
               schema: {$ref: '#/components/schemas/GroupPage'}
               example: {groups: [{uuid: 9d41e6a0-52c3-4b7f-8e15-6a0f3c9b72d8, name: support, members: 1, created_at: '2026-01-31T09:30:00.000Z', modified_at: '2026-01-31T09:30:00.000Z'}], next: null}
-        "404":
-          $ref: '#/components/responses/Problem'
         "400":
           $ref: '#/components/responses/Problem'
         "401":
           $ref: '#/components/responses/Problem'
         "403":
+          $ref: '#/components/responses/Problem'
+        "404":
           $ref: '#/components/responses/Problem'
         "429":
           $ref: '#/components/responses/Problem'
@@ -515,25 +515,25 @@ paths:
             application/json:
               schema: {$ref: '#/components/schemas/Session'}
               example: {uuid: 3f2b8c1e-7a54-4d09-9b6e-2c81d5f0a437, login: alice, admin: false, until: '2026-01-31T21:30:00.000Z'}
-        "409":
-          $ref: '#/components/responses/Problem'
-        "422":
-          $ref: '#/components/responses/Problem'
         "400":
           $ref: '#/components/responses/Problem'
         "401":
           $ref: '#/components/responses/Problem'
         "403":
           $ref: '#/components/responses/Problem'
-        "429":
-          $ref: '#/components/responses/Problem'
-        "503":
+        "409":
           $ref: '#/components/responses/Problem'
         "411":
           $ref: '#/components/responses/Problem'
         "413":
           $ref: '#/components/responses/Problem'
         "415":
+          $ref: '#/components/responses/Problem'
+        "422":
+          $ref: '#/components/responses/Problem'
+        "429":
+          $ref: '#/components/responses/Problem'
+        "503":
           $ref: '#/components/responses/Problem'
   /v1/sessions/self:
     get:
@@ -602,11 +602,11 @@ paths:
           $ref: '#/components/responses/Problem'
         "403":
           $ref: '#/components/responses/Problem'
+        "422":
+          $ref: '#/components/responses/Problem'
         "429":
           $ref: '#/components/responses/Problem'
         "503":
-          $ref: '#/components/responses/Problem'
-        "422":
           $ref: '#/components/responses/Problem'
   /v1/identities/{uuid}/links:
     post:
@@ -645,19 +645,19 @@ paths:
             application/json:
               schema: {$ref: '#/components/schemas/Link'}
               example: {address: 'https://chat.example.org/#link=TOKEN', until: '2026-02-07T09:30:00.000Z'}
-        "404":
-          $ref: '#/components/responses/Problem'
         "400":
           $ref: '#/components/responses/Problem'
         "401":
           $ref: '#/components/responses/Problem'
         "403":
           $ref: '#/components/responses/Problem'
+        "404":
+          $ref: '#/components/responses/Problem'
+        "422":
+          $ref: '#/components/responses/Problem'
         "429":
           $ref: '#/components/responses/Problem'
         "503":
-          $ref: '#/components/responses/Problem'
-        "422":
           $ref: '#/components/responses/Problem'
   /v1/identities/{uuid}/sessions:
     get:
@@ -736,11 +736,11 @@ paths:
           $ref: '#/components/responses/Problem'
         "403":
           $ref: '#/components/responses/Problem'
+        "422":
+          $ref: '#/components/responses/Problem'
         "429":
           $ref: '#/components/responses/Problem'
         "503":
-          $ref: '#/components/responses/Problem'
-        "422":
           $ref: '#/components/responses/Problem'
   /v1/identities/{uuid}/sessions/{session}:
     delete:
@@ -780,19 +780,19 @@ paths:
             Idempotency-Replayed: {$ref: '#/components/headers/Replayed'}
             Herald-Copies: {$ref: '#/components/headers/Copies'}
             Herald-Away: {$ref: '#/components/headers/Away'}
-        "404":
-          $ref: '#/components/responses/Problem'
         "400":
           $ref: '#/components/responses/Problem'
         "401":
           $ref: '#/components/responses/Problem'
         "403":
           $ref: '#/components/responses/Problem'
+        "404":
+          $ref: '#/components/responses/Problem'
+        "422":
+          $ref: '#/components/responses/Problem'
         "429":
           $ref: '#/components/responses/Problem'
         "503":
-          $ref: '#/components/responses/Problem'
-        "422":
           $ref: '#/components/responses/Problem'
   /v1/groups:
     post:
@@ -836,25 +836,25 @@ paths:
             application/json:
               schema: {$ref: '#/components/schemas/Group'}
               example: {uuid: 9d41e6a0-52c3-4b7f-8e15-6a0f3c9b72d8, name: support, members: 1, created_at: '2026-01-31T09:30:00.000Z', modified_at: '2026-01-31T09:30:00.000Z'}
-        "409":
-          $ref: '#/components/responses/Problem'
-        "422":
-          $ref: '#/components/responses/Problem'
         "400":
           $ref: '#/components/responses/Problem'
         "401":
           $ref: '#/components/responses/Problem'
         "403":
           $ref: '#/components/responses/Problem'
-        "429":
-          $ref: '#/components/responses/Problem'
-        "503":
+        "409":
           $ref: '#/components/responses/Problem'
         "411":
           $ref: '#/components/responses/Problem'
         "413":
           $ref: '#/components/responses/Problem'
         "415":
+          $ref: '#/components/responses/Problem'
+        "422":
+          $ref: '#/components/responses/Problem'
+        "429":
+          $ref: '#/components/responses/Problem'
+        "503":
           $ref: '#/components/responses/Problem'
     get:
       operationId: listGroups
@@ -891,13 +891,13 @@ paths:
             application/json:
               schema: {$ref: '#/components/schemas/GroupOrPage'}
               example: {groups: [{uuid: 9d41e6a0-52c3-4b7f-8e15-6a0f3c9b72d8, name: support, members: 1, created_at: '2026-01-31T09:30:00.000Z', modified_at: '2026-01-31T09:30:00.000Z'}], next: null}
-        "404":
-          $ref: '#/components/responses/Problem'
         "400":
           $ref: '#/components/responses/Problem'
         "401":
           $ref: '#/components/responses/Problem'
         "403":
+          $ref: '#/components/responses/Problem'
+        "404":
           $ref: '#/components/responses/Problem'
         "429":
           $ref: '#/components/responses/Problem'
@@ -932,13 +932,13 @@ paths:
             application/json:
               schema: {$ref: '#/components/schemas/Group'}
               example: {uuid: 9d41e6a0-52c3-4b7f-8e15-6a0f3c9b72d8, name: support, members: 1, created_at: '2026-01-31T09:30:00.000Z', modified_at: '2026-01-31T09:30:00.000Z'}
-        "404":
-          $ref: '#/components/responses/Problem'
         "400":
           $ref: '#/components/responses/Problem'
         "401":
           $ref: '#/components/responses/Problem'
         "403":
+          $ref: '#/components/responses/Problem'
+        "404":
           $ref: '#/components/responses/Problem'
         "429":
           $ref: '#/components/responses/Problem'
@@ -996,29 +996,29 @@ paths:
             application/json:
               schema: {$ref: '#/components/schemas/Group'}
               example: {uuid: 9d41e6a0-52c3-4b7f-8e15-6a0f3c9b72d8, name: support, members: 1, created_at: '2026-01-31T09:30:00.000Z', modified_at: '2026-01-31T09:30:00.000Z'}
-        "404":
-          $ref: '#/components/responses/Problem'
-        "409":
-          $ref: '#/components/responses/Problem'
-        "412":
-          $ref: '#/components/responses/Problem'
-        "422":
-          $ref: '#/components/responses/Problem'
         "400":
           $ref: '#/components/responses/Problem'
         "401":
           $ref: '#/components/responses/Problem'
         "403":
           $ref: '#/components/responses/Problem'
-        "429":
+        "404":
           $ref: '#/components/responses/Problem'
-        "503":
+        "409":
           $ref: '#/components/responses/Problem'
         "411":
+          $ref: '#/components/responses/Problem'
+        "412":
           $ref: '#/components/responses/Problem'
         "413":
           $ref: '#/components/responses/Problem'
         "415":
+          $ref: '#/components/responses/Problem'
+        "422":
+          $ref: '#/components/responses/Problem'
+        "429":
+          $ref: '#/components/responses/Problem'
+        "503":
           $ref: '#/components/responses/Problem'
     delete:
       operationId: deleteGroup
@@ -1060,21 +1060,21 @@ paths:
             Idempotency-Replayed: {$ref: '#/components/headers/Replayed'}
             Herald-Copies: {$ref: '#/components/headers/Copies'}
             Herald-Away: {$ref: '#/components/headers/Away'}
-        "404":
-          $ref: '#/components/responses/Problem'
-        "412":
-          $ref: '#/components/responses/Problem'
         "400":
           $ref: '#/components/responses/Problem'
         "401":
           $ref: '#/components/responses/Problem'
         "403":
           $ref: '#/components/responses/Problem'
+        "404":
+          $ref: '#/components/responses/Problem'
+        "412":
+          $ref: '#/components/responses/Problem'
+        "422":
+          $ref: '#/components/responses/Problem'
         "429":
           $ref: '#/components/responses/Problem'
         "503":
-          $ref: '#/components/responses/Problem'
-        "422":
           $ref: '#/components/responses/Problem'
   /v1/groups/{uuid}/members:
     get:
@@ -1121,15 +1121,13 @@ paths:
             application/json:
               schema: {$ref: '#/components/schemas/MemberPage'}
               example: {members: [{uuid: 3f2b8c1e-7a54-4d09-9b6e-2c81d5f0a437, login: alice, name: Alice Smith}], next: null}
-        "403":
-          $ref: '#/components/responses/Problem'
-        "404":
-          $ref: '#/components/responses/Problem'
         "400":
           $ref: '#/components/responses/Problem'
         "401":
           $ref: '#/components/responses/Problem'
         "403":
+          $ref: '#/components/responses/Problem'
+        "404":
           $ref: '#/components/responses/Problem'
         "429":
           $ref: '#/components/responses/Problem'
@@ -1183,19 +1181,15 @@ paths:
             Idempotency-Replayed: {$ref: '#/components/headers/Replayed'}
             Herald-Copies: {$ref: '#/components/headers/Copies'}
             Herald-Away: {$ref: '#/components/headers/Away'}
-        "404":
-          $ref: '#/components/responses/Problem'
-        "409":
-          $ref: '#/components/responses/Problem'
         "400":
           $ref: '#/components/responses/Problem'
         "401":
           $ref: '#/components/responses/Problem'
         "403":
           $ref: '#/components/responses/Problem'
-        "429":
+        "404":
           $ref: '#/components/responses/Problem'
-        "503":
+        "409":
           $ref: '#/components/responses/Problem'
         "411":
           $ref: '#/components/responses/Problem'
@@ -1204,6 +1198,10 @@ paths:
         "415":
           $ref: '#/components/responses/Problem'
         "422":
+          $ref: '#/components/responses/Problem'
+        "429":
+          $ref: '#/components/responses/Problem'
+        "503":
           $ref: '#/components/responses/Problem'
     delete:
       operationId: deleteMember
@@ -1246,19 +1244,19 @@ paths:
             Idempotency-Replayed: {$ref: '#/components/headers/Replayed'}
             Herald-Copies: {$ref: '#/components/headers/Copies'}
             Herald-Away: {$ref: '#/components/headers/Away'}
-        "404":
-          $ref: '#/components/responses/Problem'
         "400":
           $ref: '#/components/responses/Problem'
         "401":
           $ref: '#/components/responses/Problem'
         "403":
           $ref: '#/components/responses/Problem'
+        "404":
+          $ref: '#/components/responses/Problem'
+        "422":
+          $ref: '#/components/responses/Problem'
         "429":
           $ref: '#/components/responses/Problem'
         "503":
-          $ref: '#/components/responses/Problem'
-        "422":
           $ref: '#/components/responses/Problem'
   /v1/activities:
     post:
@@ -1314,31 +1312,29 @@ paths:
             application/json:
               schema: {$ref: '#/components/schemas/Accepted'}
               example: {authenticated_user: alice}
-        "403":
-          $ref: '#/components/responses/Problem'
-        "404":
-          $ref: '#/components/responses/Problem'
-        "409":
-          $ref: '#/components/responses/Problem'
-        "422":
-          $ref: '#/components/responses/Problem'
-        "500":
-          $ref: '#/components/responses/Problem'
         "400":
           $ref: '#/components/responses/Problem'
         "401":
           $ref: '#/components/responses/Problem'
         "403":
           $ref: '#/components/responses/Problem'
-        "429":
+        "404":
           $ref: '#/components/responses/Problem'
-        "503":
+        "409":
           $ref: '#/components/responses/Problem'
         "411":
           $ref: '#/components/responses/Problem'
         "413":
           $ref: '#/components/responses/Problem'
         "415":
+          $ref: '#/components/responses/Problem'
+        "422":
+          $ref: '#/components/responses/Problem'
+        "429":
+          $ref: '#/components/responses/Problem'
+        "500":
+          $ref: '#/components/responses/Problem'
+        "503":
           $ref: '#/components/responses/Problem'
     get:
       operationId: hearActivities
@@ -1354,7 +1350,7 @@ paths:
           description: "Return only data after this position: the `id` of the last event received or, for the load history, the time of the last step."
         - name: last
           in: query
-          schema: {type: integer, minimum: 0, default: 0}
+          schema: {type: integer, format: int64, minimum: 0, default: 0}
           description: "Start with this many of the most recent messages. Applies only without `since`."
         - name: rooms
           in: query
@@ -1394,14 +1390,15 @@ paths:
           content:
             text/event-stream:
               schema: {type: string}
+              x-events: {$ref: '#/components/schemas/MessageEvents'}
               example: "id: CURSOR\ndata: {\"activity\":{\"type\":\"Note\",\"content\":\"Hello\",\"authenticated_user\":\"alice\"},\"at\":1769851800000,\"name\":[\"east\",5]}\n\n"
-        "404":
-          $ref: '#/components/responses/Problem'
         "400":
           $ref: '#/components/responses/Problem'
         "401":
           $ref: '#/components/responses/Problem'
         "403":
+          $ref: '#/components/responses/Problem'
+        "404":
           $ref: '#/components/responses/Problem'
         "429":
           $ref: '#/components/responses/Problem'
@@ -1424,7 +1421,7 @@ paths:
         - name: number
           in: path
           required: true
-          schema: {type: integer, minimum: 1}
+          schema: {type: integer, format: int64, minimum: 1}
           description: "The second part of the message ID (`name`), a sequence number."
         - name: Herald-Clock
           in: header
@@ -1447,25 +1444,23 @@ paths:
       responses:
         "204":
           description: No Content.
-        "403":
-          $ref: '#/components/responses/Problem'
-        "404":
-          $ref: '#/components/responses/Problem'
         "400":
           $ref: '#/components/responses/Problem'
         "401":
           $ref: '#/components/responses/Problem'
         "403":
           $ref: '#/components/responses/Problem'
-        "429":
-          $ref: '#/components/responses/Problem'
-        "503":
+        "404":
           $ref: '#/components/responses/Problem'
         "411":
           $ref: '#/components/responses/Problem'
         "413":
           $ref: '#/components/responses/Problem'
         "415":
+          $ref: '#/components/responses/Problem'
+        "429":
+          $ref: '#/components/responses/Problem'
+        "503":
           $ref: '#/components/responses/Problem'
     delete:
       operationId: deleteActivity
@@ -1483,7 +1478,7 @@ paths:
         - name: number
           in: path
           required: true
-          schema: {type: integer, minimum: 1}
+          schema: {type: integer, format: int64, minimum: 1}
           description: "The second part of the message ID (`name`), a sequence number."
         - name: Herald-Clock
           in: header
@@ -1496,13 +1491,13 @@ paths:
       responses:
         "204":
           description: No Content.
-        "404":
-          $ref: '#/components/responses/Problem'
         "400":
           $ref: '#/components/responses/Problem'
         "401":
           $ref: '#/components/responses/Problem'
         "403":
+          $ref: '#/components/responses/Problem'
+        "404":
           $ref: '#/components/responses/Problem'
         "429":
           $ref: '#/components/responses/Problem'
@@ -1523,7 +1518,7 @@ paths:
           description: "Return only data after this position: the `id` of the last event received or, for the load history, the time of the last step."
         - name: last
           in: query
-          schema: {type: integer, minimum: 0, default: 0}
+          schema: {type: integer, format: int64, minimum: 0, default: 0}
           description: "Start with this many of the most recent messages. Applies only without `since`."
         - name: rooms
           in: query
@@ -1560,15 +1555,15 @@ paths:
       responses:
         "101":
           description: Switching Protocols.
-        "404":
-          $ref: '#/components/responses/Problem'
-        "426":
-          $ref: '#/components/responses/Problem'
         "400":
           $ref: '#/components/responses/Problem'
         "401":
           $ref: '#/components/responses/Problem'
         "403":
+          $ref: '#/components/responses/Problem'
+        "404":
+          $ref: '#/components/responses/Problem'
+        "426":
           $ref: '#/components/responses/Problem'
         "429":
           $ref: '#/components/responses/Problem'
@@ -1655,13 +1650,13 @@ paths:
               example: dark
         "304":
           description: Not Modified.
-        "404":
-          $ref: '#/components/responses/Problem'
         "400":
           $ref: '#/components/responses/Problem'
         "401":
           $ref: '#/components/responses/Problem'
         "403":
+          $ref: '#/components/responses/Problem'
+        "404":
           $ref: '#/components/responses/Problem'
         "429":
           $ref: '#/components/responses/Problem'
@@ -1731,23 +1726,23 @@ paths:
             application/json:
               schema: {$ref: '#/components/schemas/Setting'}
               example: {key: app/theme, version: 1, size: 4, modified_at: '2026-01-31T09:30:00.000Z'}
-        "412":
-          $ref: '#/components/responses/Problem'
         "400":
           $ref: '#/components/responses/Problem'
         "401":
           $ref: '#/components/responses/Problem'
         "403":
           $ref: '#/components/responses/Problem'
-        "429":
-          $ref: '#/components/responses/Problem'
-        "503":
-          $ref: '#/components/responses/Problem'
         "411":
+          $ref: '#/components/responses/Problem'
+        "412":
           $ref: '#/components/responses/Problem'
         "413":
           $ref: '#/components/responses/Problem'
         "422":
+          $ref: '#/components/responses/Problem'
+        "429":
+          $ref: '#/components/responses/Problem'
+        "503":
           $ref: '#/components/responses/Problem'
     delete:
       operationId: deleteSetting
@@ -1789,21 +1784,21 @@ paths:
             Idempotency-Replayed: {$ref: '#/components/headers/Replayed'}
             Herald-Copies: {$ref: '#/components/headers/Copies'}
             Herald-Away: {$ref: '#/components/headers/Away'}
-        "404":
-          $ref: '#/components/responses/Problem'
-        "412":
-          $ref: '#/components/responses/Problem'
         "400":
           $ref: '#/components/responses/Problem'
         "401":
           $ref: '#/components/responses/Problem'
         "403":
           $ref: '#/components/responses/Problem'
+        "404":
+          $ref: '#/components/responses/Problem'
+        "412":
+          $ref: '#/components/responses/Problem'
+        "422":
+          $ref: '#/components/responses/Problem'
         "429":
           $ref: '#/components/responses/Problem'
         "503":
-          $ref: '#/components/responses/Problem'
-        "422":
           $ref: '#/components/responses/Problem'
   /v1/changes:
     get:
@@ -1840,14 +1835,15 @@ paths:
           content:
             text/event-stream:
               schema: {type: string}
+              x-events: {$ref: '#/components/schemas/ChangeEvents'}
               example: "id: 1.42\nevent: setting_put\ndata: {\"clock\":\"1.42\",\"kind\":\"setting_put\",\"at\":\"2026-01-31T09:30:00.000Z\",\"key\":\"app/theme\"}\n\n"
-        "410":
-          $ref: '#/components/responses/Problem'
         "400":
           $ref: '#/components/responses/Problem'
         "401":
           $ref: '#/components/responses/Problem'
         "403":
+          $ref: '#/components/responses/Problem'
+        "410":
           $ref: '#/components/responses/Problem'
         "429":
           $ref: '#/components/responses/Problem'
@@ -1981,13 +1977,13 @@ paths:
             application/json:
               schema: {$ref: '#/components/schemas/Cluster'}
               example: {id: CLUSTER_ID, epoch: 1, clock: 42, majority: true, election: stable, coordinator: node1, members: [{name: node1, rank: 1, role: voter, state: coordinator, clock: 42, lag_ms: 0, address: '192.0.2.1:3782', http: '192.0.2.1:3781', stream: '192.0.2.1:3780', version: 0.2.0}]}
-        "404":
-          $ref: '#/components/responses/Problem'
         "400":
           $ref: '#/components/responses/Problem'
         "401":
           $ref: '#/components/responses/Problem'
         "403":
+          $ref: '#/components/responses/Problem'
+        "404":
           $ref: '#/components/responses/Problem'
         "429":
           $ref: '#/components/responses/Problem'
@@ -2017,13 +2013,13 @@ paths:
             application/json:
               schema: {$ref: '#/components/schemas/JoinToken'}
               example: {token: TOKEN}
-        "404":
-          $ref: '#/components/responses/Problem'
         "400":
           $ref: '#/components/responses/Problem'
         "401":
           $ref: '#/components/responses/Problem'
         "403":
+          $ref: '#/components/responses/Problem'
+        "404":
           $ref: '#/components/responses/Problem'
         "429":
           $ref: '#/components/responses/Problem'
@@ -2054,15 +2050,15 @@ paths:
       responses:
         "202":
           description: Accepted.
-        "404":
-          $ref: '#/components/responses/Problem'
-        "409":
-          $ref: '#/components/responses/Problem'
         "400":
           $ref: '#/components/responses/Problem'
         "401":
           $ref: '#/components/responses/Problem'
         "403":
+          $ref: '#/components/responses/Problem'
+        "404":
+          $ref: '#/components/responses/Problem'
+        "409":
           $ref: '#/components/responses/Problem'
         "429":
           $ref: '#/components/responses/Problem'
@@ -2201,23 +2197,23 @@ paths:
             application/json:
               schema: {$ref: '#/components/schemas/Authorization'}
               example: {step: confirm, app: wiki, login: alice, scopes: [openid, profile]}
-        "422":
-          $ref: '#/components/responses/Problem'
         "400":
           $ref: '#/components/responses/Problem'
         "401":
           $ref: '#/components/responses/Problem'
         "403":
           $ref: '#/components/responses/Problem'
-        "429":
-          $ref: '#/components/responses/Problem'
-        "503":
-          $ref: '#/components/responses/Problem'
         "411":
           $ref: '#/components/responses/Problem'
         "413":
           $ref: '#/components/responses/Problem'
         "415":
+          $ref: '#/components/responses/Problem'
+        "422":
+          $ref: '#/components/responses/Problem'
+        "429":
+          $ref: '#/components/responses/Problem'
+        "503":
           $ref: '#/components/responses/Problem'
   /v1/identities/{uuid}/grants:
     get:
@@ -2248,13 +2244,13 @@ paths:
             application/json:
               schema: {$ref: '#/components/schemas/Grants'}
               example: {grants: [{id: 5d0c8a52-3f0e-4b7a-9c55-0e6f1d2b7a90, app: wiki, scopes: [openid, email], address: 192.0.2.7, since: '2026-03-02T09:00:00.000Z', refreshed_at: '2026-03-04T09:00:00.000Z', until: '2026-04-03T09:00:00.000Z'}]}
-        "404":
-          $ref: '#/components/responses/Problem'
         "400":
           $ref: '#/components/responses/Problem'
         "401":
           $ref: '#/components/responses/Problem'
         "403":
+          $ref: '#/components/responses/Problem'
+        "404":
           $ref: '#/components/responses/Problem'
         "429":
           $ref: '#/components/responses/Problem'
@@ -2298,19 +2294,19 @@ paths:
             Idempotency-Replayed: {$ref: '#/components/headers/Replayed'}
             Herald-Copies: {$ref: '#/components/headers/Copies'}
             Herald-Away: {$ref: '#/components/headers/Away'}
-        "404":
-          $ref: '#/components/responses/Problem'
         "400":
           $ref: '#/components/responses/Problem'
         "401":
           $ref: '#/components/responses/Problem'
         "403":
           $ref: '#/components/responses/Problem'
+        "404":
+          $ref: '#/components/responses/Problem'
+        "422":
+          $ref: '#/components/responses/Problem'
         "429":
           $ref: '#/components/responses/Problem'
         "503":
-          $ref: '#/components/responses/Problem'
-        "422":
           $ref: '#/components/responses/Problem'
   /v1/identities/{uuid}/tokens:
     post:
@@ -2347,25 +2343,25 @@ paths:
             application/json:
               schema: {$ref: '#/components/schemas/AccessToken'}
               example: {access_token: herald_at_q8Zr0mYw, token_type: Bearer, expires_in: 900, scope: stream, uuid: 0b9f6c1e-7a43-4d1c-8f27-5c3e9a1d4b60, login: alice}
-        "404":
-          $ref: '#/components/responses/Problem'
-        "422":
-          $ref: '#/components/responses/Problem'
         "400":
           $ref: '#/components/responses/Problem'
         "401":
           $ref: '#/components/responses/Problem'
         "403":
           $ref: '#/components/responses/Problem'
-        "429":
-          $ref: '#/components/responses/Problem'
-        "503":
+        "404":
           $ref: '#/components/responses/Problem'
         "411":
           $ref: '#/components/responses/Problem'
         "413":
           $ref: '#/components/responses/Problem'
         "415":
+          $ref: '#/components/responses/Problem'
+        "422":
+          $ref: '#/components/responses/Problem'
+        "429":
+          $ref: '#/components/responses/Problem'
+        "503":
           $ref: '#/components/responses/Problem'
   /v1/keys:
     get:
@@ -2430,25 +2426,25 @@ paths:
             application/json:
               schema: {$ref: '#/components/schemas/Keys'}
               example: {keys: [{kid: 9a7e41d3-62c8-4f05-b1aa-3d8c7e0f5b12, signs_from: '2026-03-02T09:00:00.000Z', withdrawn_at: null, current: true}]}
-        "409":
-          $ref: '#/components/responses/Problem'
-        "422":
-          $ref: '#/components/responses/Problem'
         "400":
           $ref: '#/components/responses/Problem'
         "401":
           $ref: '#/components/responses/Problem'
         "403":
           $ref: '#/components/responses/Problem'
-        "429":
-          $ref: '#/components/responses/Problem'
-        "503":
+        "409":
           $ref: '#/components/responses/Problem'
         "411":
           $ref: '#/components/responses/Problem'
         "413":
           $ref: '#/components/responses/Problem'
         "415":
+          $ref: '#/components/responses/Problem'
+        "422":
+          $ref: '#/components/responses/Problem'
+        "429":
+          $ref: '#/components/responses/Problem'
+        "503":
           $ref: '#/components/responses/Problem'
   /v1/apps:
     get:
@@ -2521,25 +2517,25 @@ paths:
             application/json:
               schema: {$ref: '#/components/schemas/App'}
               example: {name: wiki, redirect_uris: ['https://wiki.example.org/cb'], groups: [staff], client_id: wiki, issuer: 'https://id.example.org', account: null, created_at: '2026-01-31T09:30:00.000Z', warnings: [], client_secret: SECRET}
-        "409":
-          $ref: '#/components/responses/Problem'
-        "422":
-          $ref: '#/components/responses/Problem'
         "400":
           $ref: '#/components/responses/Problem'
         "401":
           $ref: '#/components/responses/Problem'
         "403":
           $ref: '#/components/responses/Problem'
-        "429":
-          $ref: '#/components/responses/Problem'
-        "503":
+        "409":
           $ref: '#/components/responses/Problem'
         "411":
           $ref: '#/components/responses/Problem'
         "413":
           $ref: '#/components/responses/Problem'
         "415":
+          $ref: '#/components/responses/Problem'
+        "422":
+          $ref: '#/components/responses/Problem'
+        "429":
+          $ref: '#/components/responses/Problem'
+        "503":
           $ref: '#/components/responses/Problem'
   /v1/apps/{name}:
     get:
@@ -2570,13 +2566,13 @@ paths:
             application/json:
               schema: {$ref: '#/components/schemas/App'}
               example: {name: wiki, redirect_uris: ['https://wiki.example.org/cb'], groups: [staff], client_id: wiki, issuer: 'https://id.example.org', account: null, created_at: '2026-01-31T09:30:00.000Z', warnings: []}
-        "404":
-          $ref: '#/components/responses/Problem'
         "400":
           $ref: '#/components/responses/Problem'
         "401":
           $ref: '#/components/responses/Problem'
         "403":
+          $ref: '#/components/responses/Problem'
+        "404":
           $ref: '#/components/responses/Problem'
         "429":
           $ref: '#/components/responses/Problem'
@@ -2630,27 +2626,27 @@ paths:
             application/json:
               schema: {$ref: '#/components/schemas/App'}
               example: {name: wiki, redirect_uris: ['https://wiki.example.org/cb'], groups: [staff], client_id: wiki, issuer: 'https://id.example.org', account: null, created_at: '2026-01-31T09:30:00.000Z', warnings: []}
-        "404":
-          $ref: '#/components/responses/Problem'
-        "412":
-          $ref: '#/components/responses/Problem'
-        "422":
-          $ref: '#/components/responses/Problem'
         "400":
           $ref: '#/components/responses/Problem'
         "401":
           $ref: '#/components/responses/Problem'
         "403":
           $ref: '#/components/responses/Problem'
-        "429":
-          $ref: '#/components/responses/Problem'
-        "503":
+        "404":
           $ref: '#/components/responses/Problem'
         "411":
+          $ref: '#/components/responses/Problem'
+        "412":
           $ref: '#/components/responses/Problem'
         "413":
           $ref: '#/components/responses/Problem'
         "415":
+          $ref: '#/components/responses/Problem'
+        "422":
+          $ref: '#/components/responses/Problem'
+        "429":
+          $ref: '#/components/responses/Problem'
+        "503":
           $ref: '#/components/responses/Problem'
     delete:
       operationId: deleteApp
@@ -2688,21 +2684,21 @@ paths:
             Idempotency-Replayed: {$ref: '#/components/headers/Replayed'}
             Herald-Copies: {$ref: '#/components/headers/Copies'}
             Herald-Away: {$ref: '#/components/headers/Away'}
-        "404":
-          $ref: '#/components/responses/Problem'
-        "412":
-          $ref: '#/components/responses/Problem'
         "400":
           $ref: '#/components/responses/Problem'
         "401":
           $ref: '#/components/responses/Problem'
         "403":
           $ref: '#/components/responses/Problem'
+        "404":
+          $ref: '#/components/responses/Problem'
+        "412":
+          $ref: '#/components/responses/Problem'
+        "422":
+          $ref: '#/components/responses/Problem'
         "429":
           $ref: '#/components/responses/Problem'
         "503":
-          $ref: '#/components/responses/Problem'
-        "422":
           $ref: '#/components/responses/Problem'
   /v1/apps/{name}/secret:
     post:
@@ -2745,17 +2741,17 @@ paths:
             application/json:
               schema: {$ref: '#/components/schemas/App'}
               example: {name: wiki, redirect_uris: ['https://wiki.example.org/cb'], groups: [staff], client_id: wiki, issuer: 'https://id.example.org', account: null, created_at: '2026-01-31T09:30:00.000Z', warnings: [], client_secret: SECRET}
-        "404":
-          $ref: '#/components/responses/Problem'
-        "412":
-          $ref: '#/components/responses/Problem'
-        "422":
-          $ref: '#/components/responses/Problem'
         "400":
           $ref: '#/components/responses/Problem'
         "401":
           $ref: '#/components/responses/Problem'
         "403":
+          $ref: '#/components/responses/Problem'
+        "404":
+          $ref: '#/components/responses/Problem'
+        "412":
+          $ref: '#/components/responses/Problem'
+        "422":
           $ref: '#/components/responses/Problem'
         "429":
           $ref: '#/components/responses/Problem'
@@ -2794,19 +2790,19 @@ paths:
             Idempotency-Replayed: {$ref: '#/components/headers/Replayed'}
             Herald-Copies: {$ref: '#/components/headers/Copies'}
             Herald-Away: {$ref: '#/components/headers/Away'}
-        "404":
-          $ref: '#/components/responses/Problem'
         "400":
           $ref: '#/components/responses/Problem'
         "401":
           $ref: '#/components/responses/Problem'
         "403":
           $ref: '#/components/responses/Problem'
+        "404":
+          $ref: '#/components/responses/Problem'
+        "422":
+          $ref: '#/components/responses/Problem'
         "429":
           $ref: '#/components/responses/Problem'
         "503":
-          $ref: '#/components/responses/Problem'
-        "422":
           $ref: '#/components/responses/Problem'
   /v1/links/check:
     post:
@@ -2832,6 +2828,12 @@ paths:
         "400":
           $ref: '#/components/responses/Problem'
         "401":
+          $ref: '#/components/responses/Problem'
+        "411":
+          $ref: '#/components/responses/Problem'
+        "413":
+          $ref: '#/components/responses/Problem'
+        "415":
           $ref: '#/components/responses/Problem'
         "422":
           $ref: '#/components/responses/Problem'
@@ -2867,29 +2869,25 @@ paths:
             application/json:
               schema: {$ref: '#/components/schemas/Challenge'}
               example: {challenge: q0Zr8yT1, rp_id: id.example.org}
-        "401":
-          $ref: '#/components/responses/Problem'
-        "403":
-          $ref: '#/components/responses/Problem'
-        "409":
-          $ref: '#/components/responses/Problem'
-        "422":
-          $ref: '#/components/responses/Problem'
         "400":
           $ref: '#/components/responses/Problem'
         "401":
           $ref: '#/components/responses/Problem'
         "403":
           $ref: '#/components/responses/Problem'
-        "429":
-          $ref: '#/components/responses/Problem'
-        "503":
+        "409":
           $ref: '#/components/responses/Problem'
         "411":
           $ref: '#/components/responses/Problem'
         "413":
           $ref: '#/components/responses/Problem'
         "415":
+          $ref: '#/components/responses/Problem'
+        "422":
+          $ref: '#/components/responses/Problem'
+        "429":
+          $ref: '#/components/responses/Problem'
+        "503":
           $ref: '#/components/responses/Problem'
   /v1/identities/{uuid}/credentials:
     get:
@@ -2920,13 +2918,13 @@ paths:
             application/json:
               schema: {$ref: '#/components/schemas/Credentials'}
               example: {credentials: [{id: 5d1f0c0e-7f1b-4c55-9a0e-2b6f3c8d4e71, kind: app_password, label: Phone, created_at: '2026-03-02T09:30:00.000Z'}], recovery_codes_left: 0}
-        "404":
-          $ref: '#/components/responses/Problem'
         "400":
           $ref: '#/components/responses/Problem'
         "401":
           $ref: '#/components/responses/Problem'
         "403":
+          $ref: '#/components/responses/Problem'
+        "404":
           $ref: '#/components/responses/Problem'
         "429":
           $ref: '#/components/responses/Problem'
@@ -2974,27 +2972,27 @@ paths:
             application/json:
               schema: {$ref: '#/components/schemas/Credential'}
               example: {id: 5d1f0c0e-7f1b-4c55-9a0e-2b6f3c8d4e71, kind: app_password, label: Phone, created_at: '2026-03-02T09:30:00.000Z', password: herald_app_5f1c}
-        "404":
-          $ref: '#/components/responses/Problem'
-        "409":
-          $ref: '#/components/responses/Problem'
-        "422":
-          $ref: '#/components/responses/Problem'
         "400":
           $ref: '#/components/responses/Problem'
         "401":
           $ref: '#/components/responses/Problem'
         "403":
           $ref: '#/components/responses/Problem'
-        "429":
+        "404":
           $ref: '#/components/responses/Problem'
-        "503":
+        "409":
           $ref: '#/components/responses/Problem'
         "411":
           $ref: '#/components/responses/Problem'
         "413":
           $ref: '#/components/responses/Problem'
         "415":
+          $ref: '#/components/responses/Problem'
+        "422":
+          $ref: '#/components/responses/Problem'
+        "429":
+          $ref: '#/components/responses/Problem'
+        "503":
           $ref: '#/components/responses/Problem'
     delete:
       operationId: resetSecondFactors
@@ -3028,19 +3026,19 @@ paths:
             Idempotency-Replayed: {$ref: '#/components/headers/Replayed'}
             Herald-Copies: {$ref: '#/components/headers/Copies'}
             Herald-Away: {$ref: '#/components/headers/Away'}
-        "404":
-          $ref: '#/components/responses/Problem'
         "400":
           $ref: '#/components/responses/Problem'
         "401":
           $ref: '#/components/responses/Problem'
         "403":
           $ref: '#/components/responses/Problem'
+        "404":
+          $ref: '#/components/responses/Problem'
+        "422":
+          $ref: '#/components/responses/Problem'
         "429":
           $ref: '#/components/responses/Problem'
         "503":
-          $ref: '#/components/responses/Problem'
-        "422":
           $ref: '#/components/responses/Problem'
   /v1/identities/{uuid}/credentials/{credential}:
     delete:
@@ -3080,19 +3078,19 @@ paths:
             Idempotency-Replayed: {$ref: '#/components/headers/Replayed'}
             Herald-Copies: {$ref: '#/components/headers/Copies'}
             Herald-Away: {$ref: '#/components/headers/Away'}
-        "404":
-          $ref: '#/components/responses/Problem'
         "400":
           $ref: '#/components/responses/Problem'
         "401":
           $ref: '#/components/responses/Problem'
         "403":
           $ref: '#/components/responses/Problem'
+        "404":
+          $ref: '#/components/responses/Problem'
+        "422":
+          $ref: '#/components/responses/Problem'
         "429":
           $ref: '#/components/responses/Problem'
         "503":
-          $ref: '#/components/responses/Problem'
-        "422":
           $ref: '#/components/responses/Problem'
   /v1/resets:
     post:
@@ -3116,6 +3114,12 @@ paths:
         "401":
           $ref: '#/components/responses/Problem'
         "403":
+          $ref: '#/components/responses/Problem'
+        "411":
+          $ref: '#/components/responses/Problem'
+        "413":
+          $ref: '#/components/responses/Problem'
+        "415":
           $ref: '#/components/responses/Problem'
         "422":
           $ref: '#/components/responses/Problem'
@@ -3158,21 +3162,21 @@ paths:
             application/json:
               schema: {$ref: '#/components/schemas/QueuedEmail'}
               example: {to: alice@example.org, until: '2026-02-07T09:30:00.000Z'}
-        "404":
-          $ref: '#/components/responses/Problem'
-        "409":
-          $ref: '#/components/responses/Problem'
         "400":
           $ref: '#/components/responses/Problem'
         "401":
           $ref: '#/components/responses/Problem'
         "403":
           $ref: '#/components/responses/Problem'
+        "404":
+          $ref: '#/components/responses/Problem'
+        "409":
+          $ref: '#/components/responses/Problem'
+        "422":
+          $ref: '#/components/responses/Problem'
         "429":
           $ref: '#/components/responses/Problem'
         "503":
-          $ref: '#/components/responses/Problem'
-        "422":
           $ref: '#/components/responses/Problem'
   /v1/identities/{uuid}/verifications:
     post:
@@ -3211,21 +3215,21 @@ paths:
             application/json:
               schema: {$ref: '#/components/schemas/QueuedEmail'}
               example: {to: alice@example.org, until: '2026-02-07T09:30:00.000Z'}
-        "404":
-          $ref: '#/components/responses/Problem'
-        "409":
-          $ref: '#/components/responses/Problem'
         "400":
           $ref: '#/components/responses/Problem'
         "401":
           $ref: '#/components/responses/Problem'
         "403":
           $ref: '#/components/responses/Problem'
+        "404":
+          $ref: '#/components/responses/Problem'
+        "409":
+          $ref: '#/components/responses/Problem'
+        "422":
+          $ref: '#/components/responses/Problem'
         "429":
           $ref: '#/components/responses/Problem'
         "503":
-          $ref: '#/components/responses/Problem'
-        "422":
           $ref: '#/components/responses/Problem'
   /v1/verifications:
     post:
@@ -3265,25 +3269,25 @@ paths:
             application/json:
               schema: {$ref: '#/components/schemas/Identity'}
               example: {uuid: 3f2b8c1e-7a54-4d09-9b6e-2c81d5f0a437, login: alice, name: Alice Smith, created_at: '2026-01-31T09:30:00.000Z', modified_at: '2026-01-31T09:30:00.000Z', created_from: 192.0.2.10}
-        "409":
-          $ref: '#/components/responses/Problem'
-        "422":
-          $ref: '#/components/responses/Problem'
         "400":
           $ref: '#/components/responses/Problem'
         "401":
           $ref: '#/components/responses/Problem'
         "403":
           $ref: '#/components/responses/Problem'
-        "429":
-          $ref: '#/components/responses/Problem'
-        "503":
+        "409":
           $ref: '#/components/responses/Problem'
         "411":
           $ref: '#/components/responses/Problem'
         "413":
           $ref: '#/components/responses/Problem'
         "415":
+          $ref: '#/components/responses/Problem'
+        "422":
+          $ref: '#/components/responses/Problem'
+        "429":
+          $ref: '#/components/responses/Problem'
+        "503":
           $ref: '#/components/responses/Problem'
   /v1/mail:
     get:
@@ -3345,25 +3349,25 @@ paths:
       responses:
         "204":
           description: No Content.
-        "409":
-          $ref: '#/components/responses/Problem'
-        "422":
-          $ref: '#/components/responses/Problem'
         "400":
           $ref: '#/components/responses/Problem'
         "401":
           $ref: '#/components/responses/Problem'
         "403":
           $ref: '#/components/responses/Problem'
-        "429":
-          $ref: '#/components/responses/Problem'
-        "503":
+        "409":
           $ref: '#/components/responses/Problem'
         "411":
           $ref: '#/components/responses/Problem'
         "413":
           $ref: '#/components/responses/Problem'
         "415":
+          $ref: '#/components/responses/Problem'
+        "422":
+          $ref: '#/components/responses/Problem'
+        "429":
+          $ref: '#/components/responses/Problem'
+        "503":
           $ref: '#/components/responses/Problem'
   /v1/messages:
     get:
@@ -3384,11 +3388,11 @@ paths:
           description: "The login or UUID of the other user of a direct conversation."
         - name: before
           in: query
-          schema: {type: integer, minimum: 0}
+          schema: {type: integer, format: int64, minimum: 0}
           description: "Return only messages with a lower ID."
         - name: after
           in: query
-          schema: {type: integer, minimum: 0}
+          schema: {type: integer, format: int64, minimum: 0}
           description: "Return only messages with a higher ID, oldest first."
         - name: limit
           in: query
@@ -3413,13 +3417,13 @@ paths:
             application/json:
               schema: {$ref: '#/components/schemas/MessagePage'}
               example: {messages: [{id: 1796000704364021, name: [log.rooms, 1796000704364021], at: 1796000704364, author: 019b7a2e-5c41-7d3a-9f06-2b8e41c7d905, to: '@general', group: ffffffff-ffff-ffff-ffff-ffffffffffff, activity: {content: hello, authenticated_user: alice}}], authors: {019b7a2e-5c41-7d3a-9f06-2b8e41c7d905: {login: alice, name: Alice Smith}}, next: null}
-        "404":
-          $ref: '#/components/responses/Problem'
         "400":
           $ref: '#/components/responses/Problem'
         "401":
           $ref: '#/components/responses/Problem'
         "403":
+          $ref: '#/components/responses/Problem'
+        "404":
           $ref: '#/components/responses/Problem'
         "429":
           $ref: '#/components/responses/Problem'
@@ -3460,19 +3464,19 @@ paths:
             Idempotency-Replayed: {$ref: '#/components/headers/Replayed'}
             Herald-Copies: {$ref: '#/components/headers/Copies'}
             Herald-Away: {$ref: '#/components/headers/Away'}
-        "404":
-          $ref: '#/components/responses/Problem'
         "400":
           $ref: '#/components/responses/Problem'
         "401":
           $ref: '#/components/responses/Problem'
         "403":
           $ref: '#/components/responses/Problem'
+        "404":
+          $ref: '#/components/responses/Problem'
+        "422":
+          $ref: '#/components/responses/Problem'
         "429":
           $ref: '#/components/responses/Problem'
         "503":
-          $ref: '#/components/responses/Problem'
-        "422":
           $ref: '#/components/responses/Problem'
   /v1/read:
     get:
@@ -3506,13 +3510,13 @@ paths:
             application/json:
               schema: {$ref: '#/components/schemas/Conversations'}
               example: {general: true, direct: anyone, rooms: [{to: '@general', group: ffffffff-ffff-ffff-ffff-ffffffffffff, name: General, read: 0, last: 1796000704364021, unread: 1, members: 2, can_post: true, muted: false, moderator: false, history: true, past: all, max_age: null}]}
-        "404":
-          $ref: '#/components/responses/Problem'
         "400":
           $ref: '#/components/responses/Problem'
         "401":
           $ref: '#/components/responses/Problem'
         "403":
+          $ref: '#/components/responses/Problem'
+        "404":
           $ref: '#/components/responses/Problem'
         "429":
           $ref: '#/components/responses/Problem'
@@ -3559,17 +3563,13 @@ paths:
             Idempotency-Replayed: {$ref: '#/components/headers/Replayed'}
             Herald-Copies: {$ref: '#/components/headers/Copies'}
             Herald-Away: {$ref: '#/components/headers/Away'}
-        "404":
-          $ref: '#/components/responses/Problem'
         "400":
           $ref: '#/components/responses/Problem'
         "401":
           $ref: '#/components/responses/Problem'
         "403":
           $ref: '#/components/responses/Problem'
-        "429":
-          $ref: '#/components/responses/Problem'
-        "503":
+        "404":
           $ref: '#/components/responses/Problem'
         "411":
           $ref: '#/components/responses/Problem'
@@ -3578,6 +3578,10 @@ paths:
         "415":
           $ref: '#/components/responses/Problem'
         "422":
+          $ref: '#/components/responses/Problem'
+        "429":
+          $ref: '#/components/responses/Problem'
+        "503":
           $ref: '#/components/responses/Problem'
 components:
   headers:
@@ -3588,7 +3592,7 @@ components:
     Copies:
       description: >-
         The number of nodes that have the write on disk. Sent when Herald-Write-Concern requested more than a majority.
-      schema: {type: integer, minimum: 1}
+      schema: {type: integer, format: int32, minimum: 1}
     Away:
       description: The offline nodes. Sent together with Herald-Copies.
       schema: {type: string}
@@ -3617,7 +3621,6 @@ components:
         Unique, ignoring case. "anonymous" is reserved.
     Identity:
       type: object
-      additionalProperties: false
       required: [uuid, login, name, created_at, modified_at, created_from]
       properties:
         uuid: {$ref: '#/components/schemas/Uuid'}
@@ -3637,7 +3640,6 @@ components:
           description: "Present if the `secrets` parameter is true. Null if the user has no password."
     IdentityPage:
       type: object
-      additionalProperties: false
       required: [identities, next]
       properties:
         identities: {type: array, items: {$ref: '#/components/schemas/Identity'}}
@@ -3667,7 +3669,6 @@ components:
         created_from: {type: string, description: At most 64 printable ASCII characters.}
     Import:
       type: object
-      additionalProperties: false
       required: [columns, first, made, present, refused, no_password, lines, next]
       properties:
         separator: {type: string, description: "The field separator detected in a CSV file."}
@@ -3675,17 +3676,16 @@ components:
           type: array
           items:
             type: object
-            additionalProperties: false
             required: [name]
             properties: {name: {type: string}, is: {type: string, description: "The field that the column maps to. Absent if the column is ignored."}}
         first: {type: array, maxItems: 5, items: {$ref: '#/components/schemas/Listed'}}
-        made: {type: integer, description: "The number of users created. All counts cover this request only."}
-        present: {type: integer, description: "The number of users that already exist with the same name."}
-        refused: {type: integer}
-        no_password: {type: integer, description: "The number of created users that have no password."}
-        disabled: {type: integer, description: The number of created accounts that are disabled.}
-        joined: {type: integer, description: The number of existing accounts that get a new group.}
-        updated: {type: integer, description: The number of existing accounts that `update` changes.}
+        made: {type: integer, format: int32, description: "The number of users created. All counts cover this request only."}
+        present: {type: integer, format: int32, description: "The number of users that already exist with the same name."}
+        refused: {type: integer, format: int32}
+        no_password: {type: integer, format: int32, description: "The number of created users that have no password."}
+        disabled: {type: integer, format: int32, description: The number of created accounts that are disabled.}
+        joined: {type: integer, format: int32, description: The number of existing accounts that get a new group.}
+        updated: {type: integer, format: int32, description: The number of existing accounts that `update` changes.}
         without_password:
           type: array
           description: The UUIDs of the file's enabled users who have no password. Empty in a preview.
@@ -3696,23 +3696,20 @@ components:
           description: "Existing accounts that change or get a new group, and values of the file that are not applied."
           items:
             type: object
-            additionalProperties: false
             required: [line, login, why]
-            properties: {line: {type: integer}, login: {type: string}, why: {type: string}}
+            properties: {line: {type: integer, format: int32}, login: {type: string}, why: {type: string}}
         lines:
           type: array
           maxItems: 1000
           description: "The rejected lines, each with the reason."
           items:
             type: object
-            additionalProperties: false
             required: [line, login, why]
-            properties: {line: {type: integer}, login: {type: string}, why: {type: string}}
+            properties: {line: {type: integer, format: int32}, login: {type: string}, why: {type: string}}
         next: {type: [string, 'null'], description: "Pass this as `after` to continue the import. Null when it is complete."}
         trouble: {type: string, description: "The error that stopped the import before the end of the file."}
     Listed:
       type: object
-      additionalProperties: false
       required: [login, name, email, groups, password]
       properties:
         login: {type: string}
@@ -3752,7 +3749,6 @@ components:
         keep: {type: boolean, default: false, description: "If true, the session lasts 30 days and survives closing the browser. Otherwise it lasts at most 12 hours."}
     Session:
       type: object
-      additionalProperties: false
       required: [uuid, login, admin, until]
       properties:
         uuid: {$ref: '#/components/schemas/Uuid'}
@@ -3762,21 +3758,18 @@ components:
         until: {$ref: '#/components/schemas/Time'}
     Link:
       type: object
-      additionalProperties: false
       required: [address, until]
       properties:
         address: {type: string, description: "The URL of the link. It contains a secret token."}
         until: {$ref: '#/components/schemas/Time'}
     Sessions:
       type: object
-      additionalProperties: false
       required: [sessions]
       properties:
         sessions:
           type: array
           items:
             type: object
-            additionalProperties: false
             required: [id, client, address, since, until, self]
             properties:
               id: {$ref: '#/components/schemas/Uuid'}
@@ -3787,12 +3780,11 @@ components:
               self: {type: boolean, description: "Whether this session sent the request."}
     Group:
       type: object
-      additionalProperties: false
       required: [uuid, name, members, created_at, modified_at]
       properties:
         uuid: {$ref: '#/components/schemas/Uuid'}
         name: {type: string, description: "1 to 64 characters. Unique, ignoring case."}
-        members: {type: integer, minimum: 0, description: "The number of members."}
+        members: {type: integer, format: int32, minimum: 0, description: "The number of members."}
         speakers: {type: string, description: "The UUID of a group. Only members who are also in that group can post. If absent, all members can post."}
         history: {type: boolean, description: "False means that messages are only delivered live."}
         past: {enum: [joined, all], description: "`all` shows new members the earlier messages."}
@@ -3803,7 +3795,6 @@ components:
         modified_at: {$ref: '#/components/schemas/Time'}
     GroupPage:
       type: object
-      additionalProperties: false
       required: [groups, next]
       properties:
         groups: {type: array, items: {$ref: '#/components/schemas/Group'}}
@@ -3841,14 +3832,12 @@ components:
         moderator: {type: boolean, description: "Whether the member can delete messages and mute."}
     MemberPage:
       type: object
-      additionalProperties: false
       required: [members, next]
       properties:
         members:
           type: array
           items:
             type: object
-            additionalProperties: false
             required: [uuid, login, name]
             properties:
               uuid: {$ref: '#/components/schemas/Uuid'}
@@ -3859,63 +3848,66 @@ components:
         next: {type: [string, 'null']}
     Setting:
       type: object
-      additionalProperties: false
       required: [key, version, size, modified_at]
       properties:
         key: {type: string}
-        version: {type: integer, minimum: 1}
+        version: {type: integer, format: int64, minimum: 1}
         size: {type: integer, minimum: 0, maximum: 65536}
         modified_at: {$ref: '#/components/schemas/Time'}
     SettingPage:
       type: object
-      additionalProperties: false
       required: [settings, next]
       properties:
         settings: {type: array, items: {$ref: '#/components/schemas/Setting'}}
         next: {type: [string, 'null']}
-    Activity: {type: object, description: "A message, which is any JSON object. The server overwrites `authenticated_user`."}
+    Activity:
+      description: A message, which is any JSON object. The server overwrites `authenticated_user`.
+      type: object
+      additionalProperties: true
+    MessageName:
+      description: The origin and number of a message, which are needed to edit or delete it.
+      type: array
+      prefixItems: [{type: string}, {type: integer, format: int64}]
+      minItems: 2
+      maxItems: 2
     Accepted:
       type: object
-      additionalProperties: false
       required: [authenticated_user]
       properties:
         authenticated_user: {$ref: '#/components/schemas/Login'}
-        id: {type: integer, description: The ID of a stored room message.}
-        name: {type: array, minItems: 2, maxItems: 2, description: The message's origin and number.}
+        id: {type: integer, format: int64, description: The ID of a stored room message.}
+        name: {$ref: '#/components/schemas/MessageName'}
         stored: {const: false, description: The room message is delivered live and not stored.}
     Health:
       type: object
-      additionalProperties: false
       required: [status]
       properties:
         status: {enum: [live, ready]}
         trouble: {type: string, description: "A problem that does not affect readiness, and its remedy."}
     About:
       type: object
-      additionalProperties: false
       required: [name, version, registration, anonymous, max_message, has_admin]
       properties:
         name: {type: string}
         site_name: {type: string, description: The setting `herald.name`. Absent if unset or invalid.}
         address: {type: string, description: The option `address`. Absent if unset.}
         mail: {type: boolean, description: Present if the server can send e-mail.}
-        stream_port: {type: integer, description: The TCP port of the stream protocol.}
+        stream_port: {type: integer, format: int32, description: The TCP port of the stream protocol.}
         stream_tls: {type: boolean, description: Whether that port accepts TLS.}
         version: {type: string}
         registration: {enum: [open, admin], description: "The value of the option `registration`."}
         anonymous: {enum: [accept, refuse]}
-        max_message: {type: integer, description: "The maximum message size in bytes."}
+        max_message: {type: integer, format: int32, description: "The maximum message size in bytes."}
         has_admin: {type: boolean, description: Whether an enabled admin has a password.}
-        accounts: {type: integer, description: The number of users. Only with `metrics = public`.}
-        connections: {type: integer, description: Open connections. Only with `metrics = public`.}
+        accounts: {type: integer, format: int32, description: The number of users. Only with `metrics = public`.}
+        connections: {type: integer, format: int32, description: Open connections. Only with `metrics = public`.}
     Cluster:
       type: object
-      additionalProperties: false
       required: [id, epoch, clock, majority, election, coordinator, members]
       properties:
         id: {type: string, description: "The cluster ID, which is the same on all nodes."}
-        epoch: {type: integer}
-        clock: {type: integer, description: "The database revision of the responding node."}
+        epoch: {type: integer, format: int64}
+        clock: {type: integer, format: int64, description: "The database revision of the responding node."}
         majority: {type: boolean, description: "Whether the cluster has quorum and can accept writes."}
         election: {enum: [stable, bully, random, rank, chain], description: "The algorithm that elects the coordinator."}
         coordinator: {type: string, description: "The name of the coordinator. Empty if there is none."}
@@ -3923,15 +3915,14 @@ components:
         trouble: {type: string, description: "A cluster problem and its remedy. Absent if there is none."}
     Member:
       type: object
-      additionalProperties: false
       required: [name, rank, role, state, clock, lag_ms, address, http, stream, version]
       properties:
         name: {type: string}
-        rank: {type: integer, description: "The node number, which is the lowest that was unused when the node joined."}
+        rank: {type: integer, format: int32, description: "The node number, which is the lowest that was unused when the node joined."}
         role: {enum: [voter, standby], description: "Voters count towards quorum. Standbys do not."}
         state: {enum: [coordinator, follower, joining, away]}
-        clock: {type: integer}
-        lag_ms: {type: integer, description: "The replication lag behind the responding node, in milliseconds."}
+        clock: {type: integer, format: int64}
+        lag_ms: {type: integer, format: int64, description: "The replication lag behind the responding node, in milliseconds."}
         address: {type: string, description: "The HOST:PORT for traffic between nodes."}
         http: {type: string, description: "The HOST:PORT of the HTTP API. Empty if it is disabled."}
         stream: {type: string, description: "The HOST:PORT of the stream protocol."}
@@ -3939,14 +3930,12 @@ components:
         trouble: {type: string, description: "A problem with this node and its remedy. Absent if there is none."}
     Servers:
       type: object
-      additionalProperties: false
       required: [servers]
       properties:
         servers:
           type: array
           items:
             type: object
-            additionalProperties: false
             required: [id, parent, name, state, address, clients, version]
             properties:
               id: {type: string, description: "The server ID in the server protocol."}
@@ -3954,15 +3943,14 @@ components:
               name: {type: string, description: "The name of a cluster node or of the responding server. For other servers, the address."}
               state: {enum: [coordinator, follower, joining, away, linked], description: "`linked` means a server that has its own account database."}
               address: {type: string, description: "The HOST:PORT for clients. May be empty."}
-              clients: {type: integer, description: "The number of logged-in TCP clients."}
-              subscribers: {type: integer, description: "The number of subscribers over TCP, SSE and WebSocket. Only for the responding server."}
+              clients: {type: integer, format: int32, description: "The number of logged-in TCP clients."}
+              subscribers: {type: integer, format: int32, description: "The number of subscribers over TCP, SSE and WebSocket. Only for the responding server."}
               version: {type: string, description: "The version of a cluster node or of the responding server. Empty for other servers."}
     Load:
       type: object
-      additionalProperties: false
       required: [cores, numbers, steps]
       properties:
-        cores: {type: integer, description: "The number of CPU cores."}
+        cores: {type: integer, format: int32, description: "The number of CPU cores."}
         numbers:
           type: array
           description: "The names of the values in each step. Later versions may append more."
@@ -3976,21 +3964,21 @@ components:
             `wrong` (failed logins) and `cpu_ms` (CPU time). Values at its end: `listeners`
             (subscribers), `connections`, `sent_us` (p99 fan-out latency in microseconds),
             `disk_free` (bytes) and `away` (offline cluster nodes).
-          items: {type: array, items: {type: integer}}
+          items: {type: array, items: {type: integer, format: int64}}
     JoinToken:
       type: object
-      additionalProperties: false
       required: [token]
       properties: {token: {type: string, description: "The join token. Keep it secret."}}
     Change:
       description: "The data of one event in the change feed."
       type: object
-      additionalProperties: false
       required: [clock, kind, at]
       properties:
         clock: {type: string, pattern: '^\d+\.\d+$'}
         kind:
-          enum: [create, modify, delete, setting_put, setting_delete, token_add, token_revoke, group_add, group_modify,
+          type: string
+          x-extensible-enum: [create, modify, delete, setting_put, setting_delete,
+            token_add, token_revoke, group_add, group_modify,
             group_delete, member_add, member_remove, app_add, app_modify, app_secret, app_delete,
             credential_add, credential_remove, credential_reset, login_release]
         at: {$ref: '#/components/schemas/Time'}
@@ -4001,7 +3989,68 @@ components:
         app: {type: string}
         group: {$ref: '#/components/schemas/Uuid'}
         member: {$ref: '#/components/schemas/Uuid'}
-        sets: {type: array, items: {enum: [login, name, password, email, disabled, admin]}}
+        sets:
+          type: array
+          items: {type: string, x-extensible-enum: [login, name, password, email, disabled, admin]}
+    ChangeEvents:
+      description: The data of the events in the change feed. An event is named after its `kind`.
+      type: object
+      additionalProperties: {$ref: '#/components/schemas/Change'}
+    MessageEvents:
+      description: The data of the events in a subscription, by event name.
+      type: object
+      properties:
+        message: {$ref: '#/components/schemas/PublicMessage'}
+        room: {$ref: '#/components/schemas/RoomMessage'}
+        edited: {$ref: '#/components/schemas/RoomMessage'}
+        gone: {$ref: '#/components/schemas/MessageName'}
+        missed: {$ref: '#/components/schemas/MissedMessages'}
+        read: {$ref: '#/components/schemas/MovedReadMarker'}
+        changed: {const: rooms, description: The user's groups or permissions have changed.}
+        heartbeat: {const: true, description: Sent only with the parameter `heartbeat`.}
+    PublicMessage:
+      description: A message of the public stream. Its event has no `event` line.
+      type: object
+      required: [activity, name]
+      properties:
+        activity: {$ref: '#/components/schemas/Activity'}
+        at: {type: integer, format: int64, description: Milliseconds since 1970. Absent if unknown.}
+        name: {$ref: '#/components/schemas/MessageName'}
+    RoomMessage:
+      description: A new or edited message. It has either `to` and `group`, or `with` and `peer`.
+      type: object
+      required: [author, at, name, activity]
+      properties:
+        to: {type: string, description: "The name of the group, or `@general`."}
+        group: {$ref: '#/components/schemas/Uuid'}
+        with: {type: string, description: "The other user's login, or the UUID if deleted."}
+        peer: {$ref: '#/components/schemas/Uuid'}
+        id: {type: integer, format: int64, description: The ID of a stored message.}
+        stored: {const: false, description: The message is delivered live and not stored.}
+        author: {$ref: '#/components/schemas/Uuid'}
+        at: {type: integer, format: int64, description: Milliseconds since 1970.}
+        name: {$ref: '#/components/schemas/MessageName'}
+        activity: {$ref: '#/components/schemas/Activity'}
+    MissedMessages:
+      oneOf:
+        - description: Public messages that are no longer available. Empty if their number is unknown.
+          type: array
+          items:
+            type: object
+            required: [id, count]
+            properties:
+              id: {type: string, description: The origin of the messages.}
+              count: {type: integer, format: int64}
+        - {const: rooms, description: Room messages may be missing. Reload the history.}
+    MovedReadMarker:
+      type: object
+      required: [read]
+      properties:
+        to: {type: string, description: "The name of the group, or `@general`."}
+        group: {$ref: '#/components/schemas/Uuid'}
+        with: {type: string, description: "The other user's login, or the UUID if deleted."}
+        peer: {$ref: '#/components/schemas/Uuid'}
+        read: {type: integer, format: int64, description: The ID of the last message that was read.}
     AuthorizationRequest:
       type: object
       required: [request]
@@ -4013,7 +4062,6 @@ components:
     Authorization:
       type: object
       required: [step]
-      additionalProperties: false
       properties:
         step: {enum: [sign_in, confirm, not_admitted, second_factor, sign_out, done]}
         app: {type: string, description: The name of the application.}
@@ -4024,14 +4072,12 @@ components:
     Grants:
       type: object
       required: [grants]
-      additionalProperties: false
       properties:
         grants:
           type: array
           items:
             type: object
             required: [id, app, scopes, address, since, refreshed_at, until]
-            additionalProperties: false
             properties:
               id: {$ref: '#/components/schemas/Uuid'}
               app: {type: string, description: The name of the application.}
@@ -4046,16 +4092,17 @@ components:
       properties:
         ttl:
           type: [integer, string]
+          minimum: 1
+          maximum: 86400
           default: 3600
           description: The lifetime in seconds, or a duration such as `15m`. The limit is one day.
     AccessToken:
       type: object
       required: [access_token, token_type, expires_in, scope, uuid, login]
-      additionalProperties: false
       properties:
         access_token: {type: string}
         token_type: {const: Bearer}
-        expires_in: {type: integer, description: The lifetime in seconds.}
+        expires_in: {type: integer, format: int32, description: The lifetime in seconds.}
         scope: {const: stream}
         uuid: {$ref: '#/components/schemas/Uuid'}
         login: {type: string}
@@ -4067,14 +4114,12 @@ components:
     Keys:
       type: object
       required: [keys]
-      additionalProperties: false
       properties:
         keys:
           type: array
           items:
             type: object
             required: [kid, signs_from, withdrawn_at, current]
-            additionalProperties: false
             properties:
               kid: {$ref: '#/components/schemas/Uuid'}
               signs_from: {type: string, format: date-time}
@@ -4099,7 +4144,6 @@ components:
         second_factor: {type: boolean, description: "Refuses password-only sessions."}
     App:
       type: object
-      additionalProperties: false
       required: [name, client_id, issuer, redirect_uris, groups, account, created_at, warnings]
       properties:
         name: {type: string, pattern: '^[a-z0-9][a-z0-9._-]{0,63}$', description: "It cannot change."}
@@ -4125,7 +4169,6 @@ components:
         warnings: {type: array, items: {type: string}, description: "Problems of the setup. Lists omit unverified addresses."}
     Apps:
       type: object
-      additionalProperties: false
       required: [apps]
       properties:
         apps: {type: array, items: {$ref: '#/components/schemas/App'}}
@@ -4137,7 +4180,6 @@ components:
         link: {type: string, description: "The part of the link after `#link=`."}
     LinkOwner:
       type: object
-      additionalProperties: false
       required: [login, name]
       properties:
         login: {type: string}
@@ -4150,7 +4192,6 @@ components:
         kind: {enum: [sign_in, passkey, totp]}
     Challenge:
       type: object
-      additionalProperties: false
       required: [challenge]
       properties:
         challenge: {type: string, description: "In base64url. Decode it for the browser's WebAuthn API."}
@@ -4187,7 +4228,6 @@ components:
         passkey: {$ref: '#/components/schemas/Passkey'}
     Credential:
       type: object
-      additionalProperties: false
       required: [kind, created_at]
       properties:
         id: {$ref: '#/components/schemas/Uuid'}
@@ -4198,11 +4238,10 @@ components:
         recovery_codes: {type: array, items: {type: string}, description: "They replace all earlier codes, and are never shown again."}
     Credentials:
       type: object
-      additionalProperties: false
       required: [credentials, recovery_codes_left]
       properties:
         credentials: {type: array, items: {$ref: '#/components/schemas/Credential'}}
-        recovery_codes_left: {type: integer}
+        recovery_codes_left: {type: integer, format: int32}
     ResetRequest:
       type: object
       additionalProperties: false
@@ -4211,7 +4250,6 @@ components:
         login: {type: string, description: A login or a verified e-mail address.}
     QueuedEmail:
       type: object
-      additionalProperties: false
       required: [to, until]
       properties:
         to: {type: string}
@@ -4230,19 +4268,17 @@ components:
         to: {type: string}
     MailStatus:
       type: object
-      additionalProperties: false
       required: [enabled, queued, sent, failed]
       properties:
         enabled: {type: boolean}
         server: {type: string, description: The option `smtp`.}
         from: {type: string, description: The option `mail_from`.}
-        queued: {type: integer}
-        sent: {type: integer}
-        failed: {type: integer, description: E-mails that were rejected or given up.}
+        queued: {type: integer, format: int32}
+        sent: {type: integer, format: int64}
+        failed: {type: integer, format: int64, description: E-mails that were rejected or given up.}
         trouble: {type: string, description: Why the latest attempt to send failed.}
         last_failure:
           type: object
-          additionalProperties: false
           required: [at, to, error]
           properties:
             at: {$ref: '#/components/schemas/Time'}
@@ -4250,22 +4286,20 @@ components:
             error: {type: string}
     StoredMessage:
       type: object
-      additionalProperties: false
       required: [id, name, at, author, activity]
       properties:
-        id: {type: integer, description: "IDs increase with time across all rooms."}
-        name: {type: array, description: "The origin and number for editing or deleting it."}
-        at: {type: integer, description: "Milliseconds since 1970."}
-        edited_at: {type: integer, description: "The time of the last edit, if there was one."}
+        id: {type: integer, format: int64, description: "IDs increase with time across all rooms."}
+        name: {$ref: '#/components/schemas/MessageName'}
+        at: {type: integer, format: int64, description: "Milliseconds since 1970."}
+        edited_at: {type: integer, format: int64, description: "The time of the last edit, if there was one."}
         author: {$ref: '#/components/schemas/Uuid'}
         to: {type: string, description: "The name of the group, or `@general`."}
         group: {$ref: '#/components/schemas/Uuid'}
         with: {type: string, description: "The other user's login, or the UUID if deleted."}
         peer: {$ref: '#/components/schemas/Uuid'}
-        activity: {type: object}
+        activity: {$ref: '#/components/schemas/Activity'}
     MessagePage:
       type: object
-      additionalProperties: false
       required: [messages, authors, next]
       properties:
         messages: {type: array, items: {$ref: '#/components/schemas/StoredMessage'}}
@@ -4274,21 +4308,20 @@ components:
           description: The current names, by UUID, of the authors that the user may look up.
           additionalProperties:
             type: object
-            additionalProperties: false
             required: [login, name]
             properties: {login: {type: string}, name: {type: string}}
         next:
           type: [integer, 'null']
+          format: int64
           description: The value of `before` for the next page, or of `after` when paging forwards.
     ReadMarker:
       type: object
       additionalProperties: false
       required: [id]
       properties:
-        id: {type: integer, minimum: 0, description: "The ID of the last message that was read."}
+        id: {type: integer, format: int64, minimum: 0, description: "The ID of the last message that was read."}
     Conversation:
       type: object
-      additionalProperties: false
       required: [name, read, last, unread, can_post, muted, moderator, history, past, max_age]
       properties:
         to: {type: string, description: "The name of the group, or `@general`."}
@@ -4296,10 +4329,10 @@ components:
         with: {type: string, description: "The other user's login, or the UUID if deleted."}
         peer: {$ref: '#/components/schemas/Uuid'}
         name: {type: string, description: "The title to show. It is empty for a deleted user."}
-        read: {type: integer, description: "The user's read marker, or 0."}
-        last: {type: integer, description: "The ID of the newest message, or 0."}
+        read: {type: integer, format: int64, description: "The user's read marker, or 0."}
+        last: {type: integer, format: int64, description: "The ID of the newest message, or 0."}
         unread: {type: integer, maximum: 100, description: "Others' messages after the marker."}
-        members: {type: integer, description: "For General, it depends on the option `directory`."}
+        members: {type: integer, format: int32, description: "For General, it depends on the option `directory`."}
         can_post: {type: boolean}
         muted: {type: boolean}
         moderator: {type: boolean}
@@ -4309,7 +4342,6 @@ components:
         max_age: {type: [string, 'null']}
     Conversations:
       type: object
-      additionalProperties: false
       required: [general, direct, rooms]
       properties:
         general: {type: boolean, description: "Whether General is on (`herald.general`)."}
@@ -4318,16 +4350,16 @@ components:
     Problem:
       description: "An error with its cause and remedy (RFC 9457)."
       type: object
-      additionalProperties: false
       required: [type, title, status, code]
       properties:
         type: {type: string, pattern: '^urn:herald:problem:'}
         title: {type: string}
-        status: {type: integer}
+        status: {type: integer, format: int32}
         detail: {type: string}
         field: {type: string, description: "The body field, parameter or header that caused the error."}
         code:
-          enum:
+          type: string
+          x-extensible-enum:
             - bad_request
             - json_malformed
             - parameter_invalid

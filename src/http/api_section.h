@@ -21,13 +21,23 @@ struct openapi_example {
     const char *value;     // one line of YAML
 };
 
+// The lines below `properties` that identify a room: a group, or the other user of a direct conversation.
+#define ROOM_PROPERTIES                                                                                      \
+    "        to: {type: string, description: \"The name of the group, or `@general`.\"}",                    \
+        "        group: {$ref: '#/components/schemas/Uuid'}",                                                \
+        "        with: {type: string, description: \"The other user's login, or the UUID if deleted.\"}",    \
+        "        peer: {$ref: '#/components/schemas/Uuid'}"
+
 // Each array other than `routes` may be NULL, and otherwise ends with an entry that starts with NULL. A route can
 // use the parameters and examples of any section, but those of its own section take precedence.
 struct api_section {
     const struct route *routes; // All routes with the same path belong to one section and are adjacent.
     size_t count;
     const struct openapi_parameter *parameters;
-    const char *const *schemas; // lines of YAML below `components.schemas`
+    // Lines of YAML below `components.schemas`. Only request schemas have `additionalProperties: false`, because
+    // responses gain fields. A list of values that will grow is an `x-extensible-enum`. An integer has a
+    // `format` or a `maximum`.
+    const char *const *schemas;
     const struct openapi_example *examples;
 };
 

@@ -64,15 +64,21 @@ static int put_all_parameters(struct buf *out, const struct route *route) {
 
 // --- bodies and answers ---------------------------------------------------------------------------------
 
+// The schema of a stream of Server-Sent Events maps the name of each event to the schema of its data.
+static bool is_event_stream(struct str schema) {
+    const struct str suffix = STR("Events");
+    return schema.len >= suffix.len &&
+           str_equal((struct str){schema.ptr + schema.len - suffix.len, suffix.len}, suffix);
+}
+
 static const char *media_of(struct str schema) {
     static const char *const others[][2] = {{"Value", "application/octet-stream"},
-                                            {"Events", "text/event-stream"},
                                             {"Backup", "application/vnd.sqlite3"},
                                             {"Metrics", "text/plain"},
                                             {"Document", "application/yaml"}};
     for (size_t i = 0; i < sizeof others / sizeof *others; i++)
         if (str_equal_text(schema, others[i][0])) return others[i][1];
-    return "application/json";
+    return is_event_stream(schema) ? "text/event-stream" : "application/json";
 }
 
 // An example for this operation takes precedence over the general example of the schema.
@@ -102,6 +108,9 @@ static int put_content(struct buf *out, const char *indent, const struct route *
         rc |= buf_append_text(out, "{type: string}\n");
     else
         rc |= buf_printf(out, "{$ref: '#/components/schemas/%.*s'}\n", (int)schema.len, schema.ptr);
+    if (is_event_stream(schema))
+        rc |= buf_printf(out, "%s    x-events: {$ref: '#/components/schemas/%.*s'}\n", indent,
+                         (int)schema.len, schema.ptr);
     return rc | put_example(out, indent, route, schema);
 }
 
@@ -116,14 +125,12 @@ static int put_request_body(struct buf *out, const struct route *route) {
     return rc;
 }
 
-static int put_answer(struct buf *out, const struct route *route, struct str status, struct str schema) {
-    bool problem = status.ptr[0] >= '4',
-         repeats = status.ptr[0] == '2' &&
-                   (route->prepare != NULL || text_has(route->headers, STR("Idempotency-Key")));
-    int rc = buf_printf(out, "        \"%.*s\":\n", (int)status.len, status.ptr);
-    if (problem) return rc | buf_append_text(out, "          $ref: '#/components/responses/Problem'\n");
-    rc |=
-        buf_printf(out, "          description: %s.\n", http_reason((unsigned)strtoul(status.ptr, NULL, 10)));
+static int put_answer(struct buf *out, const struct route *route, unsigned status, struct str schema) {
+    bool repeats =
+        status / 100 == 2 && (route->prepare != NULL || text_has(route->headers, STR("Idempotency-Key")));
+    int rc = buf_printf(out, "        \"%u\":\n", status);
+    if (status >= 400) return rc | buf_append_text(out, "          $ref: '#/components/responses/Problem'\n");
+    rc |= buf_printf(out, "          description: %s.\n", http_reason(status));
     if (repeats)
         rc |=
             buf_append_text(out, "          headers:\n"
@@ -133,28 +140,35 @@ static int put_answer(struct buf *out, const struct route *route, struct str sta
     return rc | (schema.len > 0 ? put_content(out, "          ", route, schema) : 0);
 }
 
-// "200 Identity,304,404"
-static int put_listed(struct buf *out, const struct route *route, const char *list) {
-    int rc = 0;
+#define STATUS_END 600u
+
+// Adds a list such as "200 Identity,304,404" to `schemas`, which is indexed by status. A status that is listed
+// gets a pointer that is not NULL. Returns -1 if a status is invalid, or if it would lose its earlier schema.
+static int add_statuses(struct str schemas[STATUS_END], const char *list) {
     while (*list != '\0') {
-        size_t len = strcspn(list, ",");
-        const char *blank = memchr(list, ' ', len);
-        size_t status = blank != NULL ? (size_t)(blank - list) : len;
-        struct str schema = {blank != NULL ? blank + 1 : list, blank != NULL ? len - status - 1 : 0};
-        rc |= put_answer(out, route, (struct str){list, status}, schema);
-        list += len + (list[len] == ',');
+        char *rest;
+        unsigned long status = strtoul(list, &rest, 10);
+        rest += strspn(rest, " ");
+        struct str schema = {rest, strcspn(rest, ",")};
+        if (status < 100 || status >= STATUS_END) return -1;
+        if (schemas[status].len == 0) schemas[status] = schema;
+        if (schema.len > 0 && !str_equal(schemas[status], schema)) return -1;
+        list = rest + schema.len + (rest[schema.len] == ',');
     }
-    return rc;
+    return 0;
 }
 
-// What follows from who may and what is taken.
+// Writes each status once: the route's own statuses, and the errors that follow from its permissions and body.
 static int put_answers(struct buf *out, const struct route *route) {
-    int rc = buf_append_text(out, "      responses:\n") | put_listed(out, route, route->gives);
-    if (route->who == WHO_ANYONE) return rc;
-    rc |= put_listed(out, route, "400,401,403,429,503");
-    if (route->takes != TAKES_NOTHING) rc |= put_listed(out, route, "411,413");
-    if (route->takes != TAKES_NOTHING && route->takes != TAKES_BYTES) rc |= put_listed(out, route, "415");
-    if (route->prepare != NULL && strstr(route->gives, "422") == NULL) rc |= put_listed(out, route, "422");
+    struct str schemas[STATUS_END] = {0};
+    int rc = add_statuses(schemas, route->gives);
+    if (route->who != WHO_ANYONE) rc |= add_statuses(schemas, "400,401,403,429,503");
+    if (route->takes != TAKES_NOTHING) rc |= add_statuses(schemas, "411,413");
+    if (route->takes != TAKES_NOTHING && route->takes != TAKES_BYTES) rc |= add_statuses(schemas, "415");
+    if (route->prepare != NULL) rc |= add_statuses(schemas, "422");
+    rc |= buf_append_text(out, "      responses:\n");
+    for (unsigned status = 0; status < STATUS_END; status++)
+        if (schemas[status].ptr != NULL) rc |= put_answer(out, route, status, schemas[status]);
     return rc;
 }
 
@@ -193,6 +207,22 @@ static int put_route(struct buf *out, const struct route *route) {
     return rc | put_answers(out, route);
 }
 
+// Writes the path of the route at `first` with all its operations, unless an earlier route has written it.
+static int put_path(struct buf *out, unsigned first) {
+    const char *path = route_at(first)->path;
+    const struct route *route, *by_method[METHOD_COUNT] = {0};
+    int rc = 0;
+    for (unsigned i = 0; (route = route_at(i)) != NULL; i++) {
+        if (route->tag == NULL || strcmp(route->path, path) != 0) continue;
+        if (i < first) return 0;
+        if (by_method[route->method] != NULL) return -1; // No request could reach the second route.
+        by_method[route->method] = route;
+        if (i == first) rc |= buf_printf(out, "  %s:\n", path);
+        rc |= put_route(out, route);
+    }
+    return rc;
+}
+
 static const char *const security_schemes[] = {
     "  securitySchemes:",
     "    account: {type: http, scheme: basic, description: \"A user's login and password.\"}",
@@ -211,17 +241,17 @@ static const char *const problem_schema[] = {
     "    Problem:",
     "      description: \"An error with its cause and remedy (RFC 9457).\"",
     "      type: object",
-    "      additionalProperties: false",
     "      required: [type, title, status, code]",
     "      properties:",
     "        type: {type: string, pattern: '^urn:herald:problem:'}",
     "        title: {type: string}",
-    "        status: {type: integer}",
+    "        status: {type: integer, format: int32}",
     "        detail: {type: string}",
     ("        field: {type: string, description: \"The body field, parameter or header that caused the "
      "error.\"}"),
     "        code:",
-    "          enum:",
+    "          type: string",
+    "          x-extensible-enum:",
     NULL,
 };
 
@@ -238,16 +268,11 @@ int http_server_openapi(struct buf *out) {
 #undef OPENAPI_CODE
     };
     const struct route *route;
-    const char *path = "";
     int rc = buf_append_text(
         out, "# Generated from src/http/routes.c by tests/unit/http/openapi.c. Do not edit.\n");
     rc |= buf_append_text(out, preamble);
-    for (unsigned i = 0; (route = route_at(i)) != NULL; i++) {
-        if (route->tag == NULL) continue;
-        if (strcmp(path, route->path) != 0) rc |= buf_printf(out, "  %s:\n", route->path);
-        path = route->path;
-        rc |= put_route(out, route);
-    }
+    for (unsigned i = 0; (route = route_at(i)) != NULL; i++)
+        if (route->tag != NULL) rc |= put_path(out, i);
     rc |= buf_append_text(out, "components:\n"
                                "  headers:\n"
                                "    Replayed:\n"
@@ -259,7 +284,7 @@ int http_server_openapi(struct buf *out) {
                                "      description: >-\n"
                                "        The number of nodes that have the write on disk. Sent when "
                                "Herald-Write-Concern requested more than a majority.\n"
-                               "      schema: {type: integer, minimum: 1}\n"
+                               "      schema: {type: integer, format: int32, minimum: 1}\n"
                                "    Away:\n"
                                "      description: The offline nodes. Sent together with Herald-Copies.\n"
                                "      schema: {type: string}\n"

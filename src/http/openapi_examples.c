@@ -37,11 +37,11 @@ const struct openapi_example core_examples[] = {
     {"MemberPage", NULL, "{members: [{uuid: " USER_ID ", login: alice, name: Alice Smith}], next: null}"},
     {"Activity", NULL, "{type: Note, content: Hello}"},
     {"Accepted", NULL, "{authenticated_user: alice}"},
-    {"Events", "hearActivities",
+    {"MessageEvents", NULL,
      "\"id: CURSOR\\ndata: "
      "{\\\"activity\\\":{\\\"type\\\":\\\"Note\\\",\\\"content\\\":\\\"Hello\\\",\\\"authenticated_user\\\":"
      "\\\"alice\\\"},\\\"at\\\":1769851800000,\\\"name\\\":[\\\"east\\\",5]}\\n\\n\""},
-    {"Events", "followChanges",
+    {"ChangeEvents", NULL,
      "\"id: 1.42\\nevent: setting_put\\ndata: "
      "{\\\"clock\\\":\\\"1.42\\\",\\\"kind\\\":\\\"setting_put\\\",\\\"at\\\":\\\"2026-01-31T09:30:00."
      "000Z\\\",\\\"key\\\":\\\"app/theme\\\"}\\n\\n\""},

@@ -8,7 +8,7 @@ const struct openapi_parameter core_parameters[] = {
     {"name", "path", "{type: string}", "The name of the node."},
     {"origin", "path", "{type: string}",
      "The first part of the message ID (`name`), which identifies the server."},
-    {"number", "path", "{type: integer, minimum: 1}",
+    {"number", "path", "{type: integer, format: int64, minimum: 1}",
      "The second part of the message ID (`name`), a sequence number."},
     {"begins", "query", "{type: string}",
      "Search by prefix of the login or of words in the full name, ignoring case and accents. For admins, "
@@ -50,7 +50,7 @@ const struct openapi_parameter core_parameters[] = {
     {"since", "query", "{type: string}",
      "Return only data after this position: the `id` of the last event received or, for the load history, "
      "the time of the last step."},
-    {"last", "query", "{type: integer, minimum: 0, default: 0}",
+    {"last", "query", "{type: integer, format: int64, minimum: 0, default: 0}",
      "Start with this many of the most recent messages. Applies only without `since`."},
     {"to", "query", "{type: string}", "A room: the name or UUID of a group, or `@general`."},
     {"with", "query", "{type: string}", "The login or UUID of the other user of a direct conversation."},

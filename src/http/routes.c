@@ -158,7 +158,7 @@ static const struct route routes[] = {
               "tree with the `id` of the last event. The server then sends the missed messages and reports "
               "those that it no longer has. `since` also accepts a duration, such as `5m`. An idle stream "
               "gets a comment line every 15 seconds.",
-     .gives = "200 Events,404"},
+     .gives = "200 MessageEvents,404"},
 
     {METHOD_PUT, "/v1/activities/{origin}/{number}", WHO_ACCOUNT, TAKES_ACTIVITY, 0,
      .handle = activities_edit, .limited = true, .operation = "editActivity", .tag = "activities",
@@ -210,7 +210,7 @@ static const struct route routes[] = {
      .about = "Streams database changes as Server-Sent Events, starting after the revision in `since` or "
               "`Last-Event-ID`. Without either, only new changes are sent. Events contain no passwords or "
               "setting values. An idle stream gets a comment line every 15 seconds.",
-     .gives = "200 Events,410"},
+     .gives = "200 ChangeEvents,410"},
 
     {METHOD_GET, "/openapi.yaml", WHO_ANYONE, TAKES_NOTHING, JSON_MAX, .handle = openapi_get,
      .operation = "document", .tag = "health", .summary = "Get the OpenAPI document",

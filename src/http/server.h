@@ -49,5 +49,6 @@ void http_server_stop(struct http_server *server);
 // Frees the HTTP server. Call it before closing the password authenticator (struct desk). Accepts NULL.
 void http_server_close(struct http_server *server);
 
-// Generates docs/openapi.yaml from the route table. Returns -1 when out of memory.
+// Generates docs/openapi.yaml from the route table. Returns -1 when out of memory, or if the table
+// is inconsistent.
 int http_server_openapi(struct buf *out);

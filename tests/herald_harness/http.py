@@ -12,6 +12,7 @@ import jsonschema
 import yaml
 
 from .clock import Deadline
+from .closed_schemas import closed
 
 ROOT = Path(__file__).resolve().parents[2]
 
@@ -204,7 +205,7 @@ class Http:
 # --- docs/openapi.yaml ------------------------------------------------------------------------------------------
 @functools.cache
 def openapi():
-    return yaml.safe_load((ROOT / "docs/openapi.yaml").read_text(encoding="utf-8"))
+    return closed(yaml.safe_load((ROOT / "docs/openapi.yaml").read_text(encoding="utf-8")))
 
 
 @functools.cache

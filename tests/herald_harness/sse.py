@@ -4,6 +4,7 @@ import json
 from urllib.request import Request, urlopen
 
 from .clock import Deadline
+from .http import validate
 
 
 class Reader:
@@ -25,7 +26,9 @@ class Reader:
                 continue
             self.place = event.get("id", self.place)
             if "data" in event:
-                return event.get("event", "heard"), json.loads(event["data"])
+                data = json.loads(event["data"])
+                validate("MessageEvents", {event.get("event", "message"): data})
+                return event.get("event", "heard"), data
             event = {}
         return None
 

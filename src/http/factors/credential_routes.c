@@ -141,19 +141,19 @@ static const struct openapi_parameter parameters[] = {
     {NULL},
 };
 
-#define OBJECT  "      type: object", "      additionalProperties: false"
 #define TEXT    "{type: string, description: "
 #define STRINGS "{type: array, items: {type: string}, description: "
 #define KIND    "        kind: {enum: [totp, passkey, recovery_codes, app_password]}"
 
 static const char *const schemas[] = {
     "    NewChallenge:",
-    OBJECT,
+    "      type: object",
+    "      additionalProperties: false",
     "      required: [kind]",
     "      properties:",
     "        kind: {enum: [sign_in, passkey, totp]}",
     "    Challenge:",
-    OBJECT,
+    "      type: object",
     "      required: [challenge]",
     "      properties:",
     ("        challenge: " TEXT "\"In base64url. Decode it for the browser's WebAuthn API.\"}"),
@@ -180,7 +180,8 @@ static const char *const schemas[] = {
     ("            signature: " TEXT "\"Required for signing in.\"}"),
     ("            userHandle: " TEXT "\"Required for signing in.\"}"),
     "    NewCredential:",
-    OBJECT,
+    "      type: object",
+    "      additionalProperties: false",
     "      required: [kind]",
     "      properties:",
     KIND,
@@ -189,7 +190,7 @@ static const char *const schemas[] = {
     ("        code: " TEXT "\"For `totp`, the app's current code.\"}"),
     "        passkey: {$ref: '#/components/schemas/Passkey'}",
     "    Credential:",
-    OBJECT,
+    "      type: object",
     "      required: [kind, created_at]",
     "      properties:",
     "        id: {$ref: '#/components/schemas/Uuid'}",
@@ -199,11 +200,11 @@ static const char *const schemas[] = {
     ("        password: " TEXT "\"A new app password. It is never shown again.\"}"),
     ("        recovery_codes: " STRINGS "\"They replace all earlier codes, and are never shown again.\"}"),
     "    Credentials:",
-    OBJECT,
+    "      type: object",
     "      required: [credentials, recovery_codes_left]",
     "      properties:",
     "        credentials: {type: array, items: {$ref: '#/components/schemas/Credential'}}",
-    "        recovery_codes_left: {type: integer}",
+    "        recovery_codes_left: {type: integer, format: int32}",
     NULL,
 };
 

@@ -57,7 +57,6 @@ static const char *const schemas[] = {
     "        link: {type: string, description: \"The part of the link after `#link=`.\"}",
     "    LinkOwner:",
     "      type: object",
-    "      additionalProperties: false",
     "      required: [login, name]",
     "      properties:",
     "        login: {type: string}",
