@@ -2,6 +2,7 @@
 
 import re
 import subprocess
+import sys
 from types import SimpleNamespace
 
 import pytest
@@ -87,6 +88,14 @@ def test_nothing_else_is_served(http):
                  "/web/chat", "/web/chat/chat.js", "/web/chat/../herald.css"):
         assert http.request("GET", path, check=False).status == 404, path
     assert http.request("POST", "/", body={}, check=False).status == 405
+
+
+def test_the_build_refuses_two_files_that_would_have_the_same_address(tmp_path):
+    (tmp_path / "chat.js").touch()
+    web = ROOT / "src" / "web"
+    done = subprocess.run([sys.executable, web / "pack.py", tmp_path / "out.c", web / "chat" / "chat.js", tmp_path / "chat.js"],
+                          capture_output=True, text=True, check=False)
+    assert done.returncode == 1 and str(tmp_path / "chat.js") in done.stderr and not (tmp_path / "out.c").exists()
 
 
 def test_a_server_can_do_without_the_page(start):
