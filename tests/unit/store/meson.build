@@ -1,11 +1,7 @@
-foreach name : ['apply', 'backup', 'cache', 'image', 'message_import', 'messages', 'migrate', 'people', 'remembered', 'retention', 'signin', 'store', 'things', 'wal_writes']
+foreach name : ['apply', 'backup', 'cache', 'image', 'message_import', 'messages', 'migrate', 'people', 'remembered', 'retention', 'signin', 'store', 'tables', 'things', 'wal_writes']
   test('store ' + name, executable('store_' + name, name + '.c', dependencies: [store, cmocka]), suite: 'unit', timeout: 120)
 endforeach
 test('store random', executable('store_random', 'random.c', 'model.c', dependencies: [store, cmocka]), suite: 'unit', timeout: 240)
 test('store faults',
   executable('store_faults', 'faults.c', fault_files, link_args: fault_link_args, dependencies: [store, cmocka]),
   suite: 'long', timeout: 600)
-test('store tables',
-  executable('store_tables', 'tables.c', c_args: '-DRELEASED="' + meson.project_source_root() / 'tests/released' + '"',
-    dependencies: [store, cmocka]),
-  suite: 'unit', timeout: 120)

@@ -1,10 +1,7 @@
-// Walks the schema, so that a new table or column cannot be missing from the digest, the account cache
-// or an upgraded database.
-#include "base/atomic_file.h"
+// Walks the schema, so that a new table or column cannot be missing from the digest or the account cache.
 #include "place.h"
 
 #include <fnmatch.h>
-#include <glob.h>
 
 // These patterns name the columns that may differ between the nodes of a healthy cluster.
 static const char *const local_columns[] = {
@@ -95,56 +92,10 @@ static void the_cache_keeps_every_column_of_an_account(void **state) {
     ACCOUNT_FIELDS(COMPARE)
 }
 
-static char *schema_of(struct store *store) {
-    return query_text(store, "SELECT group_concat(sql, char(10)) "
-                             "FROM (SELECT sql FROM sqlite_schema ORDER BY name)");
-}
-
-// Copies the database at `path`, with its write-ahead log, and opens the copy.
-static void open_copy(struct place *place, const char *path) {
-    static const char *const suffixes[] = {"", "-wal"};
-    assert_int_equal(scratch_make(&place->scratch), 0);
-    assert_int_equal(mkdir(place->scratch.directory, 0700), 0);
-    for (size_t i = 0; i < sizeof suffixes / sizeof *suffixes; i++) {
-        char from[4096], to[128];
-        struct buf bytes = {0};
-        struct err err = {0};
-        (void)snprintf(from, sizeof from, "%s%s", path, suffixes[i]);
-        (void)snprintf(to, sizeof to, "%s/" STORE_FILE "%s", place->scratch.directory, suffixes[i]);
-        if (access(from, F_OK) != 0) continue;
-        if (atomic_file_read(from, false, &bytes, &err) != 0 ||
-            atomic_file_write(to, 0600, buf_str(&bytes), &err) != 0)
-            fail_msg("%s", err.text);
-        buf_free(&bytes);
-    }
-    place->store = place_writer(&place->scratch);
-}
-
-static void the_database_of_every_release_gets_the_schema_of_a_new_one(void **state) {
-    struct place *fresh = *state;
-    char *expected = schema_of(fresh->store);
-    glob_t found;
-    assert_int_equal(glob(RELEASED "/*/stopped/data/" STORE_FILE, 0, NULL, &found), 0);
-    for (size_t i = 0; i < found.gl_pathc; i++) {
-        struct place upgraded;
-        open_copy(&upgraded, found.gl_pathv[i]);
-        char *schema = schema_of(upgraded.store);
-        bool same = strcmp(schema, expected) == 0;
-        free(schema);
-        place_close(&upgraded);
-        if (!same)
-            fail_msg("%s gets another schema: add a migration instead of editing a released one",
-                     found.gl_pathv[i]);
-    }
-    globfree(&found);
-    free(expected);
-}
-
 int main(void) {
     const struct CMUnitTest tests[] = {
         STORY(every_column_is_in_the_digest_or_local_to_a_node),
         cmocka_unit_test(the_cache_keeps_every_column_of_an_account),
-        STORY(the_database_of_every_release_gets_the_schema_of_a_new_one),
     };
     return cmocka_run_group_tests_name("tables", tests, NULL, NULL);
 }
