@@ -2,56 +2,57 @@
 #include "store/internal.h"
 #include "store/journal.h"
 
-// What the row of an event holds besides its kind and time.
-enum contents {
-    HOLDS_OBJECT, // change.uuid, and the login and name in answer.account
-    HOLDS_MEMBER, // the same, and change.member
-    HOLDS_LABEL,  // change.uuid and change.label
-    HOLDS_KEY,    // change.setting
+// What the row of an event holds besides its kind and time. Without any of these, it holds change.uuid and
+// change.label.
+enum {
+    HOLDS_NAMES = 1,  // the login and the name in answer.account, instead of the label
+    HOLDS_KEY = 2,    // change.setting, instead of the UUID and the label
+    HOLDS_GROUP = 4,  // Its UUID is that of a group, and is read into logged.group.
+    HOLDS_MEMBER = 8, // change.member
 };
 
-static enum contents contents_of(enum change_kind kind) {
+static unsigned contents_of(enum change_kind kind) {
     switch (change_family(kind)) {
     case FAMILY_ACCOUNT:
-    case FAMILY_GROUP:
     case FAMILY_APP:
     case FAMILY_KEYS:
-    case FAMILY_LOGIN: return HOLDS_OBJECT;
-    case FAMILY_MEMBERSHIP:
-    case FAMILY_CREDENTIAL: return HOLDS_MEMBER;
-    case FAMILY_TOKEN:
-    case FAMILY_EPOCH: return HOLDS_LABEL;
+    case FAMILY_LOGIN: return HOLDS_NAMES;
+    case FAMILY_GROUP: return HOLDS_NAMES | HOLDS_GROUP;
+    case FAMILY_MEMBERSHIP: return HOLDS_NAMES | HOLDS_GROUP | HOLDS_MEMBER;
+    case FAMILY_CREDENTIAL: return HOLDS_NAMES | HOLDS_MEMBER;
     case FAMILY_SETTING: return HOLDS_KEY;
+    case FAMILY_TOKEN:
+    case FAMILY_EPOCH: return 0;
     case FAMILY_RESERVATION:
     case FAMILY_SESSION:
     case FAMILY_MESSAGE:
     case FAMILY_GRANT: break; // These have no events.
     }
-    return HOLDS_LABEL;
+    return 0;
 }
 
 int changes_note(struct store *store, const struct change *change, const struct answer *answer,
                  struct err *err) {
-    enum contents contents = contents_of(change->kind);
+    unsigned contents = contents_of(change->kind);
     struct row row = row_begin(store, STATEMENT_LOG);
     row_put_natural(&row, answer->clock);
     row_put_number(&row, change->kind);
     row_put_number(&row, change->kind == CHANGE_MODIFY || change->kind == CHANGE_GROUP_MODIFY
                              ? (int64_t)change->sets
                              : 0);
-    if (contents == HOLDS_KEY)
+    if (contents & HOLDS_KEY)
         row_put_nothing(&row);
     else
         row_put_bytes(&row, change->uuid.bytes, sizeof change->uuid.bytes);
-    if (contents == HOLDS_OBJECT || contents == HOLDS_MEMBER) {
+    if (contents & HOLDS_NAMES) {
         row_put_fold(&row, answer->account.login);
         row_put_text(&row, answer->account.name);
     } else {
         row_put_nothing(&row);
-        row_put_text(&row, contents == HOLDS_KEY ? change->setting : change->label);
+        row_put_text(&row, contents & HOLDS_KEY ? change->setting : change->label);
     }
     row_put_number(&row, change->at_ms);
-    row_put_uuid(&row, contents == HOLDS_MEMBER ? &change->member : &(struct uuid){0});
+    row_put_uuid(&row, contents & HOLDS_MEMBER ? &change->member : &(struct uuid){0});
     return row_run(&row, err);
 }
 
@@ -72,11 +73,12 @@ static bool copy_logged(struct row *row, struct logged *logged) {
         .at_ms = row_number(row, 6),
     };
     if (!row_str(row, 4, &logged->login) || !row_str(row, 5, &logged->name)) return false;
-    enum contents contents = contents_of(logged->kind);
-    if (contents == HOLDS_KEY) return true;
-    struct uuid *uuid = change_is_of_group(logged->kind) ? &logged->group : &logged->uuid;
+    unsigned contents = contents_of(logged->kind);
+    if (contents & HOLDS_KEY) return true;
+    struct uuid *uuid = contents & HOLDS_GROUP ? &logged->group : &logged->uuid;
     return row_bytes(row, 3, uuid->bytes, sizeof uuid->bytes) &&
-           (contents != HOLDS_MEMBER || row_bytes(row, 7, logged->member.bytes, sizeof logged->member.bytes));
+           (!(contents & HOLDS_MEMBER) ||
+            row_bytes(row, 7, logged->member.bytes, sizeof logged->member.bytes));
 }
 
 // `whole`: none may be missing; else STORE_CHANGES_GONE.

@@ -21,9 +21,12 @@ static const struct kind_row rows[] = {
 #undef KIND_ROW
 };
 
-// A commit of the message queue wakes only the readers of rooms, so the change feed would miss its event.
+// A kind of the message queue cannot have an event, because its commit wakes only the readers of rooms.
 #define KIND_CHECK(kind, byte, name, family, level, queue, audience, traits)                                 \
     static_assert((byte) > 0 && (byte) <= UINT8_MAX, #kind ": the byte must be between 1 and 255");          \
+    static_assert((FAMILY_##family >= FAMILY_RESERVATION) == (AUDIENCE_##audience == AUDIENCE_NO_EVENT),     \
+                  #kind                                                                                      \
+                  ": its audience and its place in enum change_family disagree on whether it has an event"); \
     static_assert(CHANGE_QUEUE_##queue != CHANGE_QUEUE_MESSAGES || AUDIENCE_##audience == AUDIENCE_NO_EVENT, \
                   #kind ": a kind in the queue MESSAGES must have the audience NO_EVENT");
 CHANGE_KINDS(KIND_CHECK)

@@ -1,8 +1,8 @@
 // The kinds of replicated change, with everything about a kind that is data. change.h has the fields.
 //
-// Everything else about a kind is decided by a `switch` without `default`, so the build fails until a new kind
-// has a case in each. The codec, apply, the audit log and the merge switch on the kind. The code that writes or
-// reads events in the change log switches on the family. CONTRIBUTING.md has the steps for adding a kind.
+// Everything else about a kind is decided by a `switch` without `default`, so the build fails until each has a
+// case for the kind or its family. Decisions about what a change does switch on the kind. Decisions about the
+// object that its event names switch on the family. CONTRIBUTING.md has the steps for adding a kind.
 #pragma once
 
 #include <stdbool.h>
@@ -79,17 +79,18 @@ enum change_family {
     FAMILY_ACCOUNT = 1,
     FAMILY_SETTING,
     FAMILY_TOKEN, // an admin token
-    FAMILY_RESERVATION,
     FAMILY_EPOCH,
     FAMILY_GROUP,
     FAMILY_MEMBERSHIP,
-    FAMILY_SESSION,
-    FAMILY_MESSAGE,
     FAMILY_APP,
     FAMILY_KEYS,
     FAMILY_CREDENTIAL,
-    FAMILY_GRANT,
     FAMILY_LOGIN, // the former login of a renamed or deleted account
+    // The families from here on have no events.
+    FAMILY_RESERVATION,
+    FAMILY_SESSION,
+    FAMILY_MESSAGE,
+    FAMILY_GRANT,
 };
 
 // cluster/log/propose_queue.h describes the two queues.
@@ -98,7 +99,8 @@ enum change_queue {
     CHANGE_QUEUE_MESSAGES, // It is limited in memory and rate, and its changes wake the readers of rooms.
 };
 
-// A change with an event advances the database revision and gets a row in the change log.
+// A change with an event advances the database revision and gets a row in the change log. contents_of
+// (store/changes.c) decides whether the event has the `member` and the `group` that two of the audiences need.
 enum change_audience {
     AUDIENCE_NO_EVENT, // Such a change cannot use change.request, and merge_advise never sees it.
     AUDIENCE_NOBODY,   // The change has an event, but neither the feed nor the list of conflicts shows it.

@@ -463,31 +463,10 @@ struct proposal *replica_give_up(struct replica *replica) {
 
 // --- installing a snapshot ---------------------------------------------------------------------------------
 
-// Returns whether an event ends the connections of the account or admin token that it names.
-static bool ends_connections(const struct logged *logged) {
-    switch (change_family(logged->kind)) {
-    case FAMILY_ACCOUNT: return logged->kind == CHANGE_DELETE || logged->sets & CHANGE_SETS_ENDING;
-    case FAMILY_TOKEN: return logged->kind == CHANGE_TOKEN_REVOKE;
-    case FAMILY_SETTING:
-    case FAMILY_EPOCH:
-    case FAMILY_GROUP:
-    case FAMILY_MEMBERSHIP:
-    case FAMILY_APP:
-    case FAMILY_KEYS:
-    case FAMILY_CREDENTIAL:
-    case FAMILY_LOGIN: return false;
-    case FAMILY_RESERVATION:
-    case FAMILY_SESSION:
-    case FAMILY_MESSAGE:
-    case FAMILY_GRANT: break; // These have no events.
-    }
-    return false;
-}
-
 static bool end_session(const struct logged *logged, void *context) {
     struct replica *replica = context;
     struct answer answer = {.whose = logged->uuid, .clock = logged->clock};
-    if (!ends_connections(logged)) return true;
+    if (!event_ends_connections(logged)) return true;
     atomic_store(&replica->ended, logged->clock);
     return watches_end(replica->watches, &answer) == 0;
 }

@@ -150,3 +150,47 @@ void watches_tell(struct watches *watches, uint64_t clock) {
     }
     pthread_mutex_unlock(&watches->mutex);
 }
+
+bool event_ends_connections(const struct logged *logged) {
+    switch (logged->kind) {
+    case CHANGE_MODIFY: return logged->sets & CHANGE_SETS_ENDING;
+    case CHANGE_DELETE:
+    case CHANGE_TOKEN_REVOKE: return true;
+    // Enabling TOTP or removing an app password ends connections on the nodes that apply the change. The event
+    // does not record the type of the credential, and a node that installs a snapshot keeps these connections.
+    case CHANGE_CREDENTIAL_ADD:
+    case CHANGE_CREDENTIAL_REMOVE:
+    // These kinds never set answer.ended.
+    case CHANGE_CREATE:
+    case CHANGE_SETTING_PUT:
+    case CHANGE_SETTING_DELETE:
+    case CHANGE_TOKEN_ADD:
+    case CHANGE_RENEW:
+    case CHANGE_RESERVE:
+    case CHANGE_RELEASE:
+    case CHANGE_EPOCH:
+    case CHANGE_GROUP_ADD:
+    case CHANGE_GROUP_MODIFY:
+    case CHANGE_GROUP_DELETE:
+    case CHANGE_MEMBER_ADD:
+    case CHANGE_MEMBER_REMOVE:
+    case CHANGE_SESSION_ADD:
+    case CHANGE_SESSION_END:
+    case CHANGE_MESSAGE:
+    case CHANGE_EDIT:
+    case CHANGE_ERASE:
+    case CHANGE_READ:
+    case CHANGE_IMPORT:
+    case CHANGE_APP_ADD:
+    case CHANGE_APP_MODIFY:
+    case CHANGE_APP_SECRET:
+    case CHANGE_APP_DELETE:
+    case CHANGE_KEYS_ADD:
+    case CHANGE_KEYS_WITHDRAW:
+    case CHANGE_CREDENTIAL_RESET:
+    case CHANGE_GRANT_ADD:
+    case CHANGE_GRANT_REFRESH:
+    case CHANGE_LOGIN_RELEASE: break;
+    }
+    return false;
+}

@@ -11,7 +11,7 @@
 // --- deleted objects ---------------------------------------------------------------------------------------
 
 static struct uuid name_thing(const struct logged *logged) {
-    struct uuid thing = change_is_of_group(logged->kind) ? logged->group : logged->uuid;
+    struct uuid thing = uuid_is_nil(&logged->group) ? logged->uuid : logged->group;
     if (!uuid_is_nil(&thing) && uuid_is_nil(&logged->member)) return thing;
     const struct secret_key nobody = {0};
     struct secret_digest digest;

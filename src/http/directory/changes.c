@@ -56,7 +56,7 @@ static int write_group(struct buf *out, const struct logged *logged) {
     char uuid[UUID_TEXT_SIZE];
     uuid_format(&logged->group, uuid);
     int rc = buf_printf(out, ",\"group\":\"%s\",\"name\":", uuid) | value_write_text(out, logged->name);
-    if (logged->kind != CHANGE_MEMBER_ADD && logged->kind != CHANGE_MEMBER_REMOVE) return rc;
+    if (change_family(logged->kind) != FAMILY_MEMBERSHIP) return rc;
     uuid_format(&logged->member, uuid);
     return rc | buf_printf(out, ",\"member\":\"%s\",\"login\":", uuid) | value_write_text(out, logged->login);
 }

@@ -400,24 +400,27 @@ static int write_setting(struct buf *out, const struct setting *setting) {
 }
 
 // ,"here":{...}   null: it is not there
-static int write_side(struct buf *out, const char *name, const struct conflict_side *side, bool setting) {
+static int write_side(struct buf *out, const char *name, const struct conflict_side *side,
+                      enum change_family family) {
     int rc = buf_printf(out, ",\"%s\":", name);
     if (!side->there) return rc | buf_append_text(out, "null");
-    return rc | (setting ? write_setting(out, &side->setting)
-                         : identity_write(out, &side->account, &(struct identity_more){.own = true}));
+    if (family == FAMILY_SETTING) return rc | write_setting(out, &side->setting);
+    // Released versions write an account without values for a group or a membership.
+    if (family == FAMILY_ACCOUNT || family == FAMILY_GROUP || family == FAMILY_MEMBERSHIP)
+        return rc | identity_write(out, &side->account, &(struct identity_more){.own = true});
+    return rc | buf_append_text(out, "{}");
 }
 
 static bool add_change(const struct conflict *conflict, void *context) {
     struct listing *listing = context;
     struct buf *out = &listing->changes;
-    enum change_kind kind = conflict->logged->kind;
-    bool setting = kind == CHANGE_SETTING_PUT || kind == CHANGE_SETTING_DELETE;
+    enum change_family family = change_family(conflict->logged->kind);
     if (out->len > 0) listing->rc |= buf_append_text(out, ",");
     listing->rc |= change_write(out, listing->epoch, conflict->logged, true);
-    if (kind != CHANGE_TOKEN_ADD && kind != CHANGE_TOKEN_REVOKE && listing->rc == 0) {
+    if (family != FAMILY_TOKEN && listing->rc == 0) {
         buf_truncate(out, out->len - 1);
-        listing->rc |= write_side(out, "here", &conflict->had, setting) |
-                       write_side(out, "cluster", &conflict->has, setting) | buf_append_text(out, "}");
+        listing->rc |= write_side(out, "here", &conflict->had, family) |
+                       write_side(out, "cluster", &conflict->has, family) | buf_append_text(out, "}");
     }
     return listing->rc == 0 && out->len < LIST_MOST;
 }
