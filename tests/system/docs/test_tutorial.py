@@ -213,15 +213,24 @@ def test_every_command_is_run_or_marked_as_skipped():
     assert [step.name for step in steps if step.kind == "step"] == list(ACTIONS)
 
 
-def test_the_tutorial_runs_as_written(start, tmp_path):
-    tutorial = Tutorial(start, tmp_path)
+def follow_the_tutorial(start, folder):
+    tutorial = Tutorial(start, folder)
     for step in steps_of(TUTORIAL.read_text()):
         step.text = step.text.rstrip("\n")
         if step.kind == "step":
             ACTIONS[step.name](tutorial, step)
         elif step.kind == "seen in":
             tutorial.seen(step)
-    tutorial.restart_with_a_shared_secret()
+    return tutorial
+
+
+def test_the_tutorial_runs_as_written(start, tmp_path):
+    follow_the_tutorial(start, tmp_path)
+
+
+@pytest.mark.long
+def test_the_servers_of_the_tutorial_link_again_with_a_secret_file(start, tmp_path):
+    follow_the_tutorial(start, tmp_path).restart_with_a_shared_secret()
 
 
 def test_run_the_readme_and_the_tutorial_create_different_users():
