@@ -25,7 +25,6 @@ def has(server, login):
     return ask(server, "GET", f"/v1/identities?login={login}")[0] == 200
 
 
-@pytest.mark.long
 def test_a_survivor_goes_on_and_the_others_come_back_to_it(cluster):
     create(cluster.members[1], "alice")
     cluster.await_same()

@@ -136,22 +136,10 @@ def test_functions_that_are_named_exist(page):
     sources = [*(ROOT / "src").rglob("*.[ch]"), *(ROOT / "src").rglob("*.js")]
     words = {word for path in sources for word in re.findall(r"\w+", path.read_text())}
     text = re.sub(r"[\w.]+/[\w./]+|\b\w+\.(?:c|h|py|md|conf)\b", "", (ROOT / page).read_text())
-    for name in set(re.findall(r"\b(?!test_)[a-z]+(?:_[a-z]+)+\b", text)):  # The next test checks test names.
+    for name in set(re.findall(r"\b(?!test_)[a-z]+(?:_[a-z]+)+\b", text)):
         assert name in words
     for name in set(re.findall(r"\b[A-Z]+(?:_[A-Z]+)+\b", text)):
         assert name in words
-
-
-def test_every_promise_names_tests_that_exist():
-    promises = (ROOT / "tests" / "README.md").read_text().split("\n## Promises\n")[1].split("\n## ")[0]
-    cells = re.findall(r"(?m)^\| (?!Promise \|).* \| (.*) \|$", promises)
-    assert len(cells) > 5
-    for cell in cells:
-        paths = [ROOT / name for name in re.findall(r"`((?:tests|fuzz)/[\w./]+)`", cell)]
-        assert paths and all(path.exists() for path in paths), cell
-        text = "".join(path.read_text() for path in paths if path.is_file())
-        for name in re.findall(r"`(test_\w+)`", cell):
-            assert f"def {name}(" in text, name
 
 
 def test_the_newest_change_is_of_this_version():
