@@ -23,12 +23,13 @@ import pytest
 from .clock import Deadline, patience
 from .server import ROOT, reserve_port
 
+BROWSER = "chromium-headless-shell"  # It starts with much less work than `chromium --headless`.
 ELEMENT = "element-6066-11e4-a52e-4f735466cecf"  # the standard's name of the member that has an element's id
 KEYS = {"Enter": "\ue007", "Tab": "\ue004", "Escape": "\ue00c", "Shift": "\ue008", "End": "\ue010", "Home": "\ue011",
         "PageUp": "\ue00e", "Down": "\ue015", "Up": "\ue013", "Alt": "\ue00a",
         "Backspace": "\ue003", "Space": " ", "Control": "\ue009"}
 # No sandbox: root has none, and all pages are ours. No GPU, no traffic of the browser's own.
-FLAGS = ["--headless=new", "--no-sandbox", "--disable-gpu", "--disable-dev-shm-usage", "--no-first-run",
+FLAGS = ["--no-sandbox", "--disable-gpu", "--disable-dev-shm-usage", "--no-first-run",
          "--disable-background-networking", "--disable-component-update", "--disable-sync", "--no-proxy-server", "--lang=en-GB",
          # plain.test is loopback under a name that browsers do not treat as a secure context.
          "--host-resolver-rules=MAP plain.test 127.0.0.1, MAP * ~NOTFOUND, EXCLUDE 127.0.0.1, EXCLUDE localhost"]
@@ -63,15 +64,15 @@ class Trouble(AssertionError):
 
 class Driver:
     def __init__(self):
-        program = shutil.which("chromedriver")
-        assert program, "chromedriver is missing: scripts/lint installs what tests need (tests/packages)"
+        for name in ("chromedriver", BROWSER):
+            assert shutil.which(name), f"{name} is missing: scripts/lint installs what tests need (tests/packages)"
         # With port 0 it takes one that is free for IPv6, and gives up when another test's connection has that for IPv4.
         self.port = reserve_port()
         # A browser of root's raises its priority, and the servers of all other tests starve beside it.
         modest = ["setpriv", "--bounding-set=-sys_nice"] if os.geteuid() == 0 else []
         # Chromium leaves its profiles in TMPDIR. A browser that is still exiting may write to one while it is deleted.
         self.profiles = tempfile.TemporaryDirectory(ignore_cleanup_errors=True)
-        self.process = subprocess.Popen([*modest, program, f"--port={self.port}"], stdout=subprocess.PIPE,
+        self.process = subprocess.Popen([*modest, "chromedriver", f"--port={self.port}"], stdout=subprocess.PIPE,
                                         stderr=subprocess.DEVNULL, text=True, env=os.environ | {"TMPDIR": self.profiles.name})
         self.windows = []
         said = ""
@@ -112,7 +113,7 @@ class Driver:
 
 class Window:
     def __init__(self, driver, address, width=1440, height=900, dark=False):
-        options = {"args": [*FLAGS, f"--window-size={width},{height}"], "binary": shutil.which("chromium")}
+        options = {"args": [*FLAGS, f"--window-size={width},{height}"], "binary": shutil.which(BROWSER)}
         wanted = {"browserName": "chrome", "goog:chromeOptions": options, "goog:loggingPrefs": {"browser": "ALL"},
                   "timeouts": {"script": int(patience() * 2000)}}
         self.driver = driver
