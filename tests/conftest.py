@@ -8,22 +8,39 @@
 
 The binary: $HERALDD, or build/heraldd. Deadlines: 10 s, 30 s with sanitizers, or $HERALD_DEADLINE."""
 
+import fcntl
 import resource
+import sys
+from pathlib import Path
 
 import pytest
 
+# pytest needs 9 s to rewrite the assertions of all system tests, so its workers share the result through this cache.
+sys.pycache_prefix, sys.dont_write_bytecode = str(Path(__file__).parents[1] / "build-test" / "pycache"), False
 pytest.register_assert_rewrite("herald_harness")
 
-from herald_harness import Parent, Peer, Server, built  # noqa: E402
+from herald_harness import Parent, Peer, Server, built, empty_database  # noqa: E402
 from herald_harness.clock import set_patience  # noqa: E402
-from herald_harness.server import ROOT, is_sanitized  # noqa: E402
+from herald_harness.server import MEMBER, ROOT, binary, is_sanitized  # noqa: E402
 
 
 def pytest_configure(config):
     set_patience(30.0 if is_sanitized() else 10.0)
+    if (library := binary().parent / "tests" / "cheap_hash.so").exists():
+        Server.cheap_hash = library
     soft, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
     if soft != hard:
         resource.setrlimit(resource.RLIMIT_NOFILE, (hard, hard))
+
+
+@pytest.hookimpl(wrapper=True)
+def pytest_make_collect_report(collector):
+    """Lets one worker at a time import a test file, so that the other workers find it in the cache."""
+    if not isinstance(collector, pytest.Module):
+        return (yield)
+    with open(collector.path, "rb") as file:
+        fcntl.flock(file, fcntl.LOCK_EX)
+        return (yield)
 
 
 # The timeouts in seconds of tests that need more than the default in setup.cfg, by marker or folder.
@@ -53,6 +70,10 @@ def pytest_runtest_teardown(item):
         item.config.hook.pytest_timeout_set_timer(item=item, settings=item.stash[TIMEOUT])
 
 
+# With these arguments of Server, it matters that the server creates its own database.
+FIRST_START_OPTIONS = {"plain", "under", "env", "cluster", "join", "join_file"}
+
+
 class Fleet:
     """The servers of one test."""
 
@@ -62,13 +83,16 @@ class Fleet:
         self.others = []
 
     def __call__(self, *words, parent=None, data=None, **options):
-        """Starts a server. parent: the server, or the servers in order of preference, to connect to."""
+        """Starts a server. parent: the server, or the servers in order of preference, to connect to.
+        data: its data directory. Without it, the server usually gets a copy of an empty database."""
         if parent is not None:
             parents = parent if isinstance(parent, (list, tuple)) else [parent]
             options.setdefault("connect", [one if isinstance(one, str) else one.address for one in parents])
             if "secret" not in options and not isinstance(parents[0], (str, Parent)):
                 options["secret"] = parents[0].secret
         directory = data or self.tmp_path / f"data{len(self.servers) + 1}"
+        if not (data or MEMBER or directory.exists() or options.keys() & FIRST_START_OPTIONS) and is_sanitized():
+            empty_database.prepare(directory)
         return self.add(Server(directory, *words, **options))
 
     def add(self, server):

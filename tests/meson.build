@@ -17,3 +17,7 @@ subdir('unit/client')
 subdir('unit/ask')
 subdir('unit/cli')
 subdir('sim')
+
+# The black-box tests preload this library. It has no sanitizer, because shells and other tools load it too.
+shared_module('cheap_hash', 'herald_harness/cheap_hash.c', name_prefix: '', override_options: ['b_sanitize=none'],
+  dependencies: [dependency('libsodium')])

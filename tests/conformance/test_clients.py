@@ -65,7 +65,7 @@ def test_unknown_user_and_wrong_secret_get_the_same_words(shared):
 
 def test_unknown_user_and_wrong_secret_cost_the_same_work(start):
     """client-protocol.md, Clients: LOGIN unknown user or wrong password: same work for both. Measured in CPU time."""
-    server = start(shards=1, hash_threads=1)
+    server = start(shards=1, hash_threads=1, real_hashing=True)
     name, _ = server.register()
 
     def work(user):

@@ -688,7 +688,7 @@ def test_a_denial_never_removes_an_account_and_is_logged(start, dial):
 def test_a_flood_of_locks_costs_no_hashing(start, dial):
     """server-protocol.md, Registration locks: a flood of lock messages costs no hashing: hundreds cost less CPU than a
     few tens of password hashes would."""
-    server = start(log_level="info")
+    server = start(log_level="info", real_hashing=True)
     peer = dial(server)
     peer.expect_announce()
     before = server.cpu()

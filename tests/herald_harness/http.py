@@ -205,7 +205,7 @@ class Http:
 # --- docs/openapi.yaml ------------------------------------------------------------------------------------------
 @functools.cache
 def openapi():
-    return closed(yaml.safe_load((ROOT / "docs/openapi.yaml").read_text(encoding="utf-8")))
+    return closed(yaml.load((ROOT / "docs/openapi.yaml").read_text(encoding="utf-8"), yaml.CSafeLoader))
 
 
 @functools.cache

@@ -6,6 +6,7 @@ A server that dies unasked, writes a sanitizer's report or logs a secret fails t
 
 import contextlib
 import fcntl
+import functools
 import json
 import os
 import random
@@ -61,8 +62,13 @@ MEMBER = bool(os.environ.get("HERALD_MEMBER"))
 
 
 def is_sanitized(path=None):
+    return _has_address_sanitizer(path or binary())
+
+
+@functools.cache
+def _has_address_sanitizer(program):
     try:
-        return b"__asan_init" in (path or binary()).read_bytes()
+        return b"__asan_init" in program.read_bytes()
     except OSError:
         return False
 
@@ -187,12 +193,15 @@ class LogLine:
 
 
 class Server:
-    def __init__(self, directory, *words, listen="127.0.0.1:0", secret="", plain=False, under=(), env=None, **options):
+    cheap_hash = None  # The library that makes password hashes cheap (cheap_hash.c). Only pytest sets it.
+
+    def __init__(self, directory, *words, listen="127.0.0.1:0", secret="", plain=False, under=(), env=None,
+                 real_hashing=False, **options):
         """Starts heraldd with its data in `directory` and waits until it listens.
 
         words: further arguments as they are. options: flags by name (arguments()). secret: "" makes one, None
         gives none. plain: only `words` and `options`, no defaults of ours. under: a command that execs what follows
-        it. env: variables more."""
+        it. env: variables more. real_hashing: the test depends on the real cost of a password hash."""
         self.directory = Path(directory)
         self.secret = new_secret() if secret == "" else secret
         merged = dict(options) if plain else \
@@ -208,8 +217,11 @@ class Server:
         self._expected_end = False
         self._clients = []
         assert binary().exists(), f"no heraldd at {binary()}: build it, or set HERALDD"
+        env = environment() | (env or {})
+        if self.cheap_hash and not real_hashing:
+            env["LD_PRELOAD"] = f"{self.cheap_hash} {env.get('LD_PRELOAD', '')}"
         self.process = subprocess.Popen(self.command, stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL,
-                                        stderr=subprocess.PIPE, env=environment() | (env or {}))
+                                        stderr=subprocess.PIPE, env=env)
         self._unended = b""  # the beginning of a line
         os.set_blocking(self.process.stderr.fileno(), False)
         with contextlib.suppress(OSError):  # a line that does not fit is dropped: room for when we get no processor

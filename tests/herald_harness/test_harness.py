@@ -1,6 +1,8 @@
 """The harness itself, tried on small sockets: a test that cannot fail proves nothing."""
 
+import contextlib
 import socket
+import sqlite3
 import threading
 import time
 from pathlib import Path
@@ -11,7 +13,7 @@ from . import clock
 from .connection import Client, Message, check_message
 from .names import SECRET_MARK, new_name, new_secret
 from .peer import Parent, Peer
-from .server import LogLine, arguments, reserve_port
+from .server import LogLine, arguments, is_sanitized, reserve_port
 from .swarm import Swarm, SwarmClient
 from .values import Members, Number, exact, plain, stamped, without_stamp
 
@@ -278,3 +280,29 @@ def test_reserved_ports_are_not_those_that_the_system_gives_away():
     least = int(Path("/proc/sys/net/ipv4/ip_local_port_range").read_text().split()[0])
     assert len(ports) == 100 and (least <= 12000 or max(ports) + 1 < least)
     assert not {port + 1 for port in ports} & ports, "the next is where a server answers HTTP"
+
+
+def test_a_prepared_database_equals_one_that_a_server_creates(start, tmp_path):
+    def contents(server):
+        server.stop()
+        with contextlib.closing(sqlite3.connect(server.directory / "state.db")) as database:
+            (epoch,) = database.execute("SELECT epoch FROM meta").fetchone()
+            return epoch, [line.replace(str(epoch), "EPOCH") for line in database.iterdump()]
+
+    servers = start(), start(data=tmp_path / "created"), start()
+    epochs, dumps = zip(*map(contents, servers))
+    assert dumps[0] == dumps[1] == dumps[2]
+    assert epochs[0] < epochs[1] < epochs[2]
+
+
+def test_a_real_hash_is_verified_by_a_server_with_cheap_hashing(start):
+    if not is_sanitized():
+        pytest.skip("only the sanitized build includes tests/cheap_hash.so")
+    real = start(real_hashing=True)
+    name, password = real.register()
+    real.stop()
+    cheap = start.restart(real)
+    assert cheap.lets_in(name, password) and not cheap.lets_in(name, new_secret())
+    name, password = cheap.register()
+    cheap.stop()
+    assert not start.restart(cheap, real_hashing=True).lets_in(name, password), "tests/cheap_hash.so is not in use"

@@ -39,6 +39,7 @@ LOGS = ROOT / "build-test" / "log"
 PROGRESS = progress.Progress(sys.stdout)
 WORKERS = 3 * max(2, os.cpu_count() or 2)  # of pytest: its tests wait most of their time
 FUZZ_SECONDS = 4
+SERVER = ["heraldd", "tests/cheap_hash.so"]  # The build targets for tests that need only a server.
 SLOWEST = 20  # are named
 PATIENCE = 2700  # seconds for a command: to end one that hangs, also on a machine that is slow or busy
 # These tests of whole servers run again under ThreadSanitizer. Together they use the workers and the threads for storage,
@@ -262,11 +263,11 @@ def pytest(what, binary, name=None, spread="worksteal", marks="", **environment)
 
 def harness():
     """Tests the harness of the black-box tests, this runner, and scripts/build."""
-    return build("build-asan", ["heraldd"]) or pytest(["tests/herald_harness", "tests/house"], "build-asan", "harness")
+    return build("build-asan", SERVER) or pytest(["tests/herald_harness", "tests/house"], "build-asan", "harness")
 
 
 def conformance():
-    return build("build-asan", ["heraldd"]) or pytest("tests/conformance", "build-asan", marks="not long")
+    return build("build-asan", SERVER) or pytest("tests/conformance", "build-asan", marks="not long")
 
 
 def system():
@@ -291,7 +292,7 @@ def member():
 
 def repeats():
     """Tests of other stages once more: over TLS, with the release build, and at a cluster node."""
-    return build("build-asan", ["heraldd"]) or build("build-release") or pytest(
+    return build("build-asan", SERVER) or build("build-release") or pytest(
         CLIENTS, "build-asan", "veiled", HERALD_VEILED="1").add(
         pytest(CLIENTS + OPTIMIZED, "build-release", "clients")).add(member())
 

@@ -203,7 +203,7 @@ def test_a_school_moves_house(start, home, tmp_path):
 
 def test_the_time_of_a_wrong_password_does_not_tell_whose_hash_came_from_elsewhere(start):
     """One that takes long is as slow as an account that is not there."""
-    server = start(http="127.0.0.1:0", login_failures=100)
+    server = start(http="127.0.0.1:0", login_failures=100, real_hashing=True)
     user, _ = move(server, admin(server), "bcrypt")
     slow = "$2y$12$abcdefghijklmnopqrstuuH1oDGdK6c3FmkmrhZo2iiWp5tTDePUe"  # of no password that is known
     with Http(server) as http:

@@ -361,7 +361,7 @@ def test_who_may_follow_no_more_is_told_no_more(start, tmp_path):
 @pytest.mark.long
 def test_a_revoked_token_changes_nothing_more(start):
     """Not even what it asked for before, and what waits for a password to be hashed."""
-    server = start(hash_threads=1, shards=1)
+    server = start(hash_threads=1, shards=1, real_hashing=True)
     token = control(server, command="token_add", label="one")
     with Http(server) as http:
         paths = [create(http)[0] for _ in range(60)]

@@ -429,7 +429,7 @@ def test_who_waits_in_line_is_answered_when_the_server_stops(start):
 
 def test_the_work_does_not_tell_which_accounts_exist(start):
     """A wrong password, a name that nobody has, an account without a password. Measured in CPU time."""
-    server = start(shards=1, hash_threads=1)
+    server = start(shards=1, hash_threads=1, real_hashing=True)
     with Http(server) as http:
         login, bare = new_name("user"), new_name("user")
         path = "/v1/identities/" + http.post("/v1/identities", {"login": login, "password": new_secret()}).json["uuid"]

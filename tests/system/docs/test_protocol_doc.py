@@ -337,7 +337,7 @@ def sources():
     for folder in ("src", "tests", "fuzz", "bench", "include"):
         for path in sorted((ROOT / folder).rglob("*")):
             if path.suffix in (".c", ".h", ".py") and path != Path(__file__).resolve():
-                yield path, re.sub(r"\s*\n\s*(?://|#)?\s*", " ", path.read_text())
+                yield path, " ".join(line.strip().lstrip("/#").strip() for line in path.read_text().splitlines())
 
 
 def test_sections_that_the_source_cites_exist():

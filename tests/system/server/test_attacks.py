@@ -112,7 +112,7 @@ def test_a_storm_of_connections(start, crowd):
 def test_a_storm_of_logins(start, crowd):
     """40 with secrets at one of three servers whose queue for hashing has 4 places: who does not fit is told so and
     comes again; all get in, none with a wrong secret, and who was there goes on."""
-    grove = Grove(start, [0, 0], STEADY, hash_queue=4, verified_ttl="0", login_failures=100000)
+    grove = Grove(start, [0, 0], STEADY, hash_queue=4, verified_ttl="0", login_failures=100000, real_hashing=True)
     server = grove.servers[0]
     accounts = [server.register() for _ in range(6)]
     by = crowd.add(Bystander(server.port, pause=PAUSE))

@@ -237,9 +237,9 @@ def test_a_data_directory_that_others_may_write_in_is_refused(tmp_path):
     assert done.returncode in (1, 2) and "chmod" in done.stderr, done.stderr
 
 
-def test_the_data_directory_is_made_for_the_owner_alone(start):
+def test_the_data_directory_is_made_for_the_owner_alone(start, tmp_path):
     """store.h: makes the directory (0700)."""
-    server = start()
+    server = start(data=tmp_path / "new")
     server.register()
     assert server.directory.stat().st_mode & 0o777 == 0o700
     for path in server.directory.rglob("*"):

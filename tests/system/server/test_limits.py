@@ -124,7 +124,7 @@ def test_a_delay_holds_up_nobody_else(start):
 
 def test_a_full_hash_queue_is_answered(start):
     """--hash-queue: logins beyond it are refused with a reason; every one is answered and the server goes on."""
-    server = start(hash_queue=2, hash_threads=1, verified_ttl="0")
+    server = start(hash_queue=2, hash_threads=1, verified_ttl="0", real_hashing=True)
     name, secret = server.register()
     clients = [server.client() for _ in range(40)]
     for client in clients:

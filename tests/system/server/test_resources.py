@@ -195,7 +195,7 @@ def test_a_database_that_is_damaged_while_it_runs(start, damage):
 
 def test_a_right_password_is_not_called_wrong_when_memory_is_short(start):
     """Nor does it count as a guess: the next one would have to wait."""
-    server = start(login_failures=1, login_delay="1m", login_delay_max="1m", hash_threads=1, shards=1)
+    server = start(login_failures=1, login_delay="1m", login_delay_max="1m", hash_threads=1, shards=1, real_hashing=True)
     name, secret = new_name(), new_secret()
     with Http(server) as http:
         identity = http.post("/v1/identities", {"login": name, "password": secret}).json

@@ -42,7 +42,7 @@ def in_memory(server, text):
 @pytest.mark.long
 def test_no_secret_stays_in_memory(start, tls):
     """Once others have been served, over whose words it was read, nothing of it is left."""
-    server = start(shards=1, tls="auto")
+    server = start(shards=1, tls="auto", real_hashing=True)
     user, token = (new_name(), new_secret()), admin(server)
     context, veil = (trusting(), {}) if tls else (None, None)
     with Http(server, tls=context) as http:

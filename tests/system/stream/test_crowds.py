@@ -56,7 +56,7 @@ class LoginStorm(Swarm):
 def test_activities_flow_while_two_hundred_logins_are_hashed(start):
     """No loop ever waits for a hash. All 200 are answered, and a sender goes on hearing
     itself meanwhile; counted, not timed."""
-    server = start(log_level="info", verified_ttl="0", shards=1, hash_threads=1)
+    server = start(log_level="info", verified_ttl="0", shards=1, hash_threads=1, real_hashing=True)
     name, secret = server.register()
     line = b'{"command":"LOGIN","username":"%s","secret":"%s"}\n' % (name.encode(), secret.encode())
     address = ("127.0.0.1", server.port)
