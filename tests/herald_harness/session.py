@@ -141,7 +141,8 @@ def keeps(was, now):
 
 
 def same(was, now):
-    """Whether a line is still what it was. A resource may learn a method."""
+    """Whether a line is still what it was. A resource may learn a method, and each release has its own version."""
+    was, now = (re.sub(r'^(herald_build_info\{version=")[\d.]+"', r'\1"', line) for line in (was, now))
     if was.startswith("Allow: ") and now.startswith("Allow: "):
         return set(was[7:].split(", ")) <= set(now[7:].split(", "))
     one, other = _object(was), _object(now)

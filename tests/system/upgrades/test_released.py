@@ -33,6 +33,8 @@ OBJECT = '{"a":1,"b":["x"],"info":"words"}'
 @pytest.mark.parametrize("was, now, stays", [
     ("x", "x", True), ("x", "y", False), ("x", "x\nx", False), ("x", "", False), ("+x\ny", "y\nz\nx", True),
     ("+x\nx", "x", False), ("Allow: GET, PUT", "Allow: PUT, POST, GET", True), ("Allow: GET, PUT", "Allow: GET", False),
+    ('herald_build_info{version="0.1.0"}', 'herald_build_info{version="0.2.0"}', True),
+    ('herald_build_info{version="0.1.0"}', 'herald_build_info{release="0.2.0"}', False),
     (OBJECT, '{"c":0,"b":["x"],"a":2,"info":"other words"}', True), (OBJECT, '{"a":1,"b":["x"]}', False),
     (OBJECT, '{"a":"1","b":["x"],"info":"words"}', False), (OBJECT, '{"a":1,"b":["y"],"info":"words"}', False),
     (OBJECT, '{"a":1,"b":["x"],"info":null}', False), (OBJECT, '{"a":true,"b":["x"],"info":"words"}', False),
