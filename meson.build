@@ -72,7 +72,10 @@ if not sanitized
 endif
 
 if get_option('tests')
-  cmocka = dependency('cmocka')
+  # Optimizing instrumented code doubles its compile time. Unit tests and benchmarks gain nothing from that in a sanitized
+  # build, because they spend their time in the code under test.
+  unoptimized = declare_dependency(compile_args: sanitized ? ['-O0'] : [])
+  cmocka = declare_dependency(dependencies: [dependency('cmocka'), unoptimized])
   subdir('examples')
   subdir('tests')
   subdir('bench')

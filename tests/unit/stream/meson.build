@@ -5,7 +5,9 @@ listen = reel + stream_lib.extract_objects('ring/cursor.c', 'ring/known.c', 'cli
 reader = listen + [stream_lib.extract_objects('ring/reader.c'), net_lib.extract_objects('send.c')]
 foreach name, objects : {'cursor': stream_lib.extract_objects('ring/cursor.c'), 'listen': listen, 'reel': reel, 'reel_keep': reel,
     'reader': reader, 'reel_threads': reader}
-  test('stream ' + name, executable('stream_' + name, name + '.c', objects: objects, dependencies: [tree, threads, cmocka]),
+  # These tests have busy loops of their own, so they stay optimized: the variable cmocka would add -O0.
+  test('stream ' + name,
+    executable('stream_' + name, name + '.c', objects: objects, dependencies: [tree, threads, dependency('cmocka')]),
     suite: 'unit', timeout: 120)
 endforeach
 foreach name : ['session', 'shut']
