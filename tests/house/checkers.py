@@ -2,6 +2,7 @@
 before.txt does not list (sources.is_new). Their settings are in .clang-tidy and setup.cfg, where editors also find them."""
 
 import concurrent.futures
+import functools
 import hashlib
 import os
 import pathlib
@@ -36,6 +37,14 @@ def _run(*command: str | pathlib.Path, **environment: str) -> subprocess.Complet
 # --- C --------------------------------------------------------------------------------------------------------
 
 
+@functools.cache
+def _included(path: pathlib.Path) -> list[pathlib.Path]:
+    """Returns the project headers that the file includes directly."""
+    places = (path.parent, ROOT / "src", ROOT / "include", ROOT / "bench", ROOT)
+    names = [name for _, system, name in includes(path) if not system]
+    return [place / name for name in names for place in places if (place / name).is_file()]
+
+
 def _closure(path: pathlib.Path) -> set[pathlib.Path]:
     """Returns the file and all project headers that it includes, directly or indirectly."""
     found, waiting = set(), [path]
@@ -43,9 +52,7 @@ def _closure(path: pathlib.Path) -> set[pathlib.Path]:
         one = waiting.pop()
         if one not in found:
             found.add(one)
-            places = (one.parent, ROOT / "src", ROOT / "include", ROOT / "bench", ROOT)
-            names = [name for _, system, name in includes(one) if not system]
-            waiting += [place / name for name in names for place in places if (place / name).is_file()]
+            waiting += _included(one)
     return found
 
 
@@ -82,7 +89,12 @@ def tidy() -> Iterator[Fault]:
         yield "meson", 0, (setup.stdout + setup.stderr).strip()
         return
     with concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as pool:
-        yield from dict.fromkeys(fault for found in pool.map(_tidy_one, waiting) for fault in found)  # no duplicates
+        faults: list[Fault] = []
+        for done, found in enumerate(pool.map(_tidy_one, waiting), 1):
+            faults += found
+            if "LINT_PROGRESS" in os.environ:  # scripts/test reads these lines (progress.py).
+                print(f"[{done}/{len(waiting)}] clang-tidy", flush=True)
+    yield from dict.fromkeys(faults)  # no duplicates
 
 
 # --- Python -----------------------------------------------------------------------------------------------------
@@ -136,4 +148,5 @@ def scripts() -> Iterator[Fault]:
         yield "tsc", 0, (run.stdout + run.stderr).strip()
 
 
-ALL = [tidy, flake8, mypy, shellcheck, scripts]
+# tidy comes last because only it can use every core, which matters once the other stages of scripts/test have finished.
+ALL = [flake8, mypy, shellcheck, scripts, tidy]
