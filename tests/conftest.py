@@ -16,7 +16,7 @@ from pathlib import Path
 import pytest
 
 # pytest needs 9 s to rewrite the assertions of all system tests, so its workers share the result through this cache.
-sys.pycache_prefix, sys.dont_write_bytecode = str(Path(__file__).parents[1] / "build-test" / "pycache"), False
+sys.pycache_prefix, sys.dont_write_bytecode = str(Path(__file__).resolve().parents[1] / "build-test" / "pycache"), False
 pytest.register_assert_rewrite("herald_harness")
 
 from herald_harness import Parent, Peer, Server, built, empty_database  # noqa: E402

@@ -38,6 +38,7 @@ ROOT = pathlib.Path(__file__).resolve().parents[2]
 LOGS = ROOT / "build-test" / "log"
 PROGRESS = progress.Progress(sys.stdout)
 WORKERS = 3 * max(2, os.cpu_count() or 2)  # of pytest: its tests wait most of their time
+NICE = 19  # the niceness of pytest and its servers
 FUZZ_SECONDS = 4
 SERVER = ["heraldd", "tests/cheap_hash.so"]  # The build targets for tests that need only a server.
 SLOWEST = 20  # are named
@@ -179,7 +180,8 @@ def meson_tests(folder, names=()):
 def lint():
     report = LOGS / "lint.xml"
     report.unlink(missing_ok=True)
-    status, output = run([sys.executable, "-B", "tests/house/lint.py", "--junit", str(report)], "lint", PATIENCE)
+    status, output = run([sys.executable, "-B", "tests/house/lint.py", "--junit", str(report)], "lint", PATIENCE,
+                         LINT_PROGRESS="1")
     return junit(report, status, output)
 
 
@@ -254,7 +256,7 @@ def pytest(what, binary, name=None, spread="worksteal", marks="", **environment)
             return Outcome(skipped=[f"{place}: no tests are there"])
     # A server hashes passwords on threads that are nicer than the rest: beside the servers of other tests they would starve.
     # Where all are as nice as can be, none is nicer.
-    command = ["nice", "-n", "19", sys.executable, "-B", "-m", "pytest", *whats, "-q", "-n", str(WORKERS), "--dist", spread,
+    command = ["nice", "-n", str(NICE), sys.executable, "-B", "-m", "pytest", *whats, "-q", "-n", str(WORKERS), "--dist", spread,
                "-ra", "-o", "console_output_style=count", "-m", marks, f"--junitxml={report}"]
     status, output = run(command, name, PATIENCE, HERALDD=str(ROOT / binary / "heraldd"),
                          TSAN_OPTIONS=SANITIZERS["TSAN_OPTIONS"], PYTHONDONTWRITEBYTECODE="1", **environment)

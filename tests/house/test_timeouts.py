@@ -24,6 +24,7 @@ def project(tmp_path, monkeypatch):
     monkeypatch.setattr(stages, "ROOT", tmp_path)
     monkeypatch.setattr(stages, "LOGS", tmp_path / "log")
     monkeypatch.setattr(stages, "WORKERS", 1)
+    monkeypatch.setattr(stages, "NICE", 0)  # A nicer pytest than this one would starve on a busy machine.
     return tmp_path
 
 
@@ -92,7 +93,7 @@ def test_runs_afterwards():
 
 def test_a_hung_pytest_test_fails_with_a_traceback_and_its_server_is_stopped(project):
     shutil.copy(ROOT / "setup.cfg", project)
-    shutil.copy(ROOT / "tests" / "conftest.py", project)
+    (project / "conftest.py").symlink_to(ROOT / "tests" / "conftest.py")  # A copy would have its own bytecode cache.
     (project / "test_sample.py").write_text(HANGING_TESTS)
     (project / "out").symlink_to(binary().parent)
     outcome = stages.pytest("test_sample.py", "out", PYTHONPATH=str(ROOT / "tests"))
