@@ -1,6 +1,6 @@
 // The detail panel beside a list, and the editing of a record that other admins may change concurrently.
 import "./admin_styles.js";
-import { box, button, closer, fill, form, inRow, make, when } from "./dom.js";
+import { box, closer, fill, form, inRow, make, when } from "./dom.js";
 import { Refused } from "./herald.js";
 
 /** @param {() => void} close @param {Content} title */
@@ -26,17 +26,6 @@ export function lockDialog(dialog) {
   dialog.addEventListener("cancel", prevent);
   addEventListener("beforeunload", prevent);
   dialog.addEventListener("close", () => removeEventListener("beforeunload", prevent));
-}
-
-// Shows a password or reset link that cannot be retrieved again.
-/** @param {string} title @param {Content} words @param {string} secret */
-export function once(title, words, secret) {
-  // The Clipboard API is available only in secure contexts.
-  const copy = navigator.clipboard ? [button("Copy", () => navigator.clipboard.writeText(secret))] : [];
-  const done = closer("Done");
-  done.className = "main";
-  lockDialog(box(title, make("p", {}, ...words), make("p", {}, make("code", { className: "secret", translate: false }, secret)),
-    make("p", "soft", "Copy it now. It will not be shown again."), inRow(done, ...copy)));
 }
 
 /**

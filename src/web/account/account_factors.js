@@ -2,9 +2,10 @@
 import { section } from "./account_section.js";
 import { box, button, closer, draw, form, inRow, make, name, siteName, toast } from "../dom.js";
 import { date } from "../list.js";
-import { lockDialog, once } from "../panel.js";
+import { lockDialog } from "../panel.js";
 import { createPasskey } from "./passkey.js";
 import { hasPasskeys, signInAgain } from "./signin.js";
+import { once } from "../admin/user.js";
 
 /** @typedef {import("./account_section.js").AccountState} AccountState */
 /** @typedef {import("./account_section.js").StoredCredential} StoredCredential */

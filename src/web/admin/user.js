@@ -2,7 +2,7 @@
 import { signedIn } from "../account/account.js";
 import { box, button, closer, form, inRow, make, name, toast, when } from "../dom.js";
 import { date } from "../list.js";
-import { Entry, once, panel } from "../panel.js";
+import { Entry, lockDialog, panel } from "../panel.js";
 import { called, shield } from "../avatar.js";
 
 // A password of 57 bits such as "4829-7352-9463-2857-3924". It has no letters, so it cannot spell a word.
@@ -11,6 +11,17 @@ export function newPassword() {
   let digit = 0;
   const digits = Array.from(crypto.getRandomValues(new Uint32Array(20)), (random, at) => 2 + (digit = (at % 4 ? digit + 1 + random % 7 : random) % 8));
   return digits.join("").replace(/....(?=.)/g, "$&-");
+}
+
+// Shows a password or reset link that cannot be retrieved again.
+/** @param {string} title @param {Content} words @param {string} secret */
+export function once(title, words, secret) {
+  // The Clipboard API is available only in secure contexts.
+  const copy = navigator.clipboard ? [button("Copy", () => navigator.clipboard.writeText(secret))] : [];
+  const done = closer("Done");
+  done.className = "main";
+  lockDialog(box(title, make("p", {}, ...words), make("p", {}, make("code", { className: "secret", translate: false }, secret)),
+    make("p", "soft", "Copy it now. It will not be shown again."), inRow(done, ...copy)));
 }
 
 // Asks for confirmation before granting admin rights. Rejects with an empty error if the dialog is cancelled.
