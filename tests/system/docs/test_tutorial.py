@@ -213,24 +213,15 @@ def test_every_command_is_run_or_marked_as_skipped():
     assert [step.name for step in steps if step.kind == "step"] == list(ACTIONS)
 
 
-def follow_the_tutorial(start, folder):
-    tutorial = Tutorial(start, folder)
+def test_the_tutorial_runs_as_written(start, tmp_path):
+    tutorial = Tutorial(start, tmp_path)
     for step in steps_of(TUTORIAL.read_text()):
         step.text = step.text.rstrip("\n")
         if step.kind == "step":
             ACTIONS[step.name](tutorial, step)
         elif step.kind == "seen in":
             tutorial.seen(step)
-    return tutorial
-
-
-def test_the_tutorial_runs_as_written(start, tmp_path):
-    follow_the_tutorial(start, tmp_path)
-
-
-@pytest.mark.long
-def test_the_servers_of_the_tutorial_link_again_with_a_secret_file(start, tmp_path):
-    follow_the_tutorial(start, tmp_path).restart_with_a_shared_secret()
+    tutorial.restart_with_a_shared_secret()
 
 
 def test_run_the_readme_and_the_tutorial_create_different_users():
