@@ -35,7 +35,7 @@ struct api_section {
     size_t count;
     const struct openapi_parameter *parameters;
     // Lines of YAML below `components.schemas`. Only request schemas have `additionalProperties: false`, because
-    // responses gain fields. A list of values that will grow is an `x-extensible-enum`. An integer has a
+    // new features add fields to responses. A list of values that will grow is an `x-extensible-enum`. An integer has a
     // `format` or a `maximum`.
     const char *const *schemas;
     const struct openapi_example *examples;
