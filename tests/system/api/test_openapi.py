@@ -140,8 +140,9 @@ export const signIn = () => herald.POST("/v1/sessions", { body: { login: "ida", 
 
 def test_a_generated_typescript_client_compiles_and_publishes_a_message(start, tmp_path):
     fetched = subprocess.run([ROOT / "tests/house/client-generator/fetch"], capture_output=True, text=True, check=False)
-    if fetched.returncode != 0:
+    if fetched.returncode == 1:
         pytest.skip(f"no client generator: {fetched.stderr.strip()[-500:]}")
+    assert fetched.returncode == 0, fetched.stderr
     (tmp_path / "node_modules").symlink_to(fetched.stdout.strip())
 
     def node(*words):
