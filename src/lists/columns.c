@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-// Herald 0.1.0 took logins only from the headings in FIRST_LOGINS, FIRST_IDS, "id" and EMAILS. These lists
+// Herald 0.1.0b took logins only from the headings in FIRST_LOGINS, FIRST_IDS, "id" and EMAILS. These lists
 // identify accounts that it imported, so they must not change.
 #define FIRST_LOGINS "login, username, user_login, login name, login id, userPrincipalName, sAMAccountName"
 #define FIRST_IDS    "uid, user id"
@@ -297,7 +297,7 @@ static bool is_number(const struct headings *all, size_t at) {
     return is_listed(all, at, "uid") && find_one("gid", all) != COLUMN_ABSENT;
 }
 
-// Records the columns from which Herald 0.1.0 may have taken the login.
+// Records the columns from which Herald 0.1.0b may have taken the login.
 static void find_former_logins(const struct headings *all, struct column_places *columns) {
     size_t *former = columns->former_logins;
     former[0] = find_one(FIRST_LOGINS ", " FIRST_IDS, all);

@@ -66,7 +66,7 @@ struct column_places {
     // The unused columns whose heading suggests an account status, such as "mailblocked".
     struct column_candidate suspects[COLUMN_MORE];
     size_t suspect_count;
-    size_t former_logins[2]; // The columns from which Herald 0.1.0 may have taken the login.
+    size_t former_logins[2]; // The columns from which Herald 0.1.0b may have taken the login.
     bool loose;              // the status column may instead hold a state or province
     bool mixed;              // the password column may also contain hashes
 };

@@ -28,6 +28,11 @@ def test_the_upgrade_page_lists_every_release():
     assert listed == re.findall(r"(?m)^## (\S+)", CHANGELOG)
 
 
+def test_the_upgrade_page_has_the_schema_of_this_version():
+    [schema] = re.findall(r"#define STORE_SCHEMA_VERSION (\d+)", (ROOT / "src/store/store.h").read_text())
+    assert re.search(r"(?m)^\| \d+\.\d+\.\w+ \|.* (\d+) \|$", (ROOT / "docs" / "upgrading.md").read_text())[1] == schema
+
+
 def test_pages_name_old_releases_and_only_the_upgrade_page_and_the_protocols_describe_them():
     for page in [ROOT / "README.md", *(ROOT / "docs").glob("*.md"), *(ROOT / "docs" / "man").iterdir()]:
         prose = " ".join(re.sub(r"(?ms)^```.*?^```$", "", page.read_text()).split())
