@@ -32,10 +32,11 @@ def ends():
 
 
 @pytest.fixture(autouse=True)
-def impatient():
-    """Failures here are expected, and need not take long."""
+def impatient(request):
+    """Failures here are expected, and need not take long. A real server needs the usual deadline to start."""
     before = clock.patience()
-    clock._seconds = 0.2
+    if "start" not in request.fixturenames:
+        clock._seconds = 0.2
     yield
     clock._seconds = before
 
