@@ -66,9 +66,10 @@ def main() -> int:
         libc = ctypes.CDLL(None)
         libc.prctl(PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0)
         libc.prctl(PR_SET_PDEATHSIG, signal.SIGTERM, 0, 0, 0)
-        signal.setitimer(signal.ITIMER_REAL, float(seconds))
         # Python ignores these two signals, and the command would inherit that.
-        return wait_for(os.posix_spawnp(command[0], command, os.environ, setsigdef=(signal.SIGPIPE, signal.SIGXFSZ)))
+        pid = os.posix_spawnp(command[0], command, os.environ, setsigdef=(signal.SIGPIPE, signal.SIGXFSZ))
+        signal.setitimer(signal.ITIMER_REAL, float(seconds))
+        return wait_for(pid)
     except OSError as error:
         print(f"cannot run {command[0]}: {error.strerror}", file=sys.stderr)
         return 127
