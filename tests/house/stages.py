@@ -356,7 +356,8 @@ def main():
         except KeyboardInterrupt:
             for waiting in beside.values():
                 waiting.cancel()
-            raise
+            print(f"interrupted in the stage {stage.__name__}")
+            return 130
         except Exception as fault:  # a fault of ours is a failure, not silence
             outcome = Outcome(failed=1, output=f"{stage.__name__}: {fault!r}")
         show(stage, outcome, time.monotonic() - started)
