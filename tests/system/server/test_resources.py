@@ -244,10 +244,10 @@ def test_links_wait_for_descriptors(start):
     port = reserve_port()
     server = start(connect=f"127.0.0.1:{port}", announce_interval="200ms", log_level="info", shards=1)
     server.wait_log(msg="connect failed")
+    mark = server.log_length()  # The server logs only the first failure with each cause.
     server.leave_descriptors(20)
     crowd = [server.client() for _ in range(60)]
     server.wait_log("(?i)descriptor|open files", msg="not accepting connections for now")
-    mark = server.log_length()
     parent = start(listen=f"127.0.0.1:{port}", secret=server.secret, announce_interval="200ms", log_level="info")
     child = start(connect=server.address, secret=server.secret, announce_interval="200ms", log_level="info")
     server.wait_log("(?i)open files", msg="connect failed", after=mark)
