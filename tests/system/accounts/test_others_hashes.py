@@ -10,6 +10,7 @@ from herald_harness import Http, admin, eventually, new_name, new_secret
 from herald_harness.cluster import Cluster
 from herald_harness.command import DONE, REFUSED, herald_run, url
 from herald_harness.foreign_hashes import HASHES, PASSWORD, let_in, move
+from herald_harness.rooms import Person, Pupil
 
 
 @pytest.fixture
@@ -232,13 +233,14 @@ def test_every_member_of_a_cluster_lets_them_in_and_one_hash_replaces_theirs(sta
     token = admin(first)
     users = [move(first, token, kind)[0] for kind in HASHES]
     cluster.await_same()
-    sessions = [server.client().login(*user) for user in users for server in (first, second)]  # at once, or nearly
+    # A node redirects a client while it has an outdated figure for the other node's load.
+    sessions = [start.keep(Pupil.staying(server, Person(*user, ""))) for user in users for server in (first, second)]
     for user in users:
         await_renewed(first, user[0])
         await_renewed(second, user[0])
     for number, session in enumerate(sessions):  # each hears itself, and some of the others
-        session.publish({"said": number})
-        while session.hear()["said"] != number:
+        session.says(number)
+        while session.next("ACTIVITY_BROADCAST")["activity"]["n"] != number:
             pass
     assert all(let_in(server, user) for user in users for server in (first, second))
     cluster.await_same()
