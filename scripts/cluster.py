@@ -90,11 +90,11 @@ class Member:
         """Waits until the node is ready or finds that it was removed. Exits if the node dies or times out."""
         end = time.monotonic() + PATIENCE
         while self.ask("/health/ready") is None and not self.is_out():
-            if not self.pid():
+            running = self.pid()
+            if not running or time.monotonic() > end:
+                problem = f"is not ready after {PATIENCE:.0f} s" if running else "exited"
                 words = (self.folder / "log").read_text(encoding="utf-8", errors="replace").splitlines()[-5:]
-                sys.exit(f"node {self.number} exited; the end of its log is:\n  " + "\n  ".join(words))
-            if time.monotonic() > end:
-                sys.exit(f"node {self.number} is not ready after {PATIENCE:.0f} s; see {self.folder / 'log'}")
+                sys.exit(f"node {self.number} {problem}; the end of its log is:\n  " + "\n  ".join(words))
             time.sleep(0.02)
 
 
@@ -296,4 +296,7 @@ def main() -> None:
 
 
 if __name__ == "__main__":
-    main()
+    try:
+        main()
+    except KeyboardInterrupt:
+        sys.exit(130)

@@ -84,8 +84,7 @@ def test_a_section_runs_after_another_was_abandoned_halfway(beside_a_server):
 
 @pytest.mark.parametrize("command, port, error", [
     ("tree", 3910, "scripts/demo: the server north did not start; its log is:\n…\n…3910…Address already in use…\n…"),
-    pytest.param("tree", 3921, "scripts/demo: the server south did not start; its log is:\n…\n…3921…Address already in use…\n…",
-                 marks=pytest.mark.long),
+    ("tree", 3921, "scripts/demo: the server south did not start; its log is:\n…\n…3921…Address already in use…\n…"),
     pytest.param("cluster", 3911, "node 1 cannot listen on port 3911: Address already in use", marks=pytest.mark.long),
 ], ids=["tree-tcp", "tree-http", "cluster-http"])
 def test_a_port_in_use_is_reported_and_no_client_runs(command, port, error, beside_a_server):
@@ -93,5 +92,14 @@ def test_a_port_in_use_is_reported_and_no_client_runs(command, port, error, besi
         with socket.create_server(("127.0.0.1", port)):
             reader.expect(f"./scripts/demo {command}; echo status $?", f"{error}\nstatus 1")
             reader.expect("./scripts/demo herald create alice", "scripts/demo: no demonstration is running…")
+    beside_a_server(body)  # It checks that the failed start left no server and no files.
+
+
+def test_wrong_arguments_leave_the_running_demonstration_alone(beside_a_server):
+    def body(reader):
+        reader.follow(SECTIONS[TREE][:1])
+        for words in ("cluster --help", "cluster --survive", "cluster 5", "tree north"):
+            reader.expect(f"./scripts/demo {words}; echo status $?", f"scripts/demo: invalid arguments: {words}\n…\nstatus 2")
+        reader.expect("./scripts/demo herald create alice", "created alice: …\n…")
         reader.expect(STOP)
     beside_a_server(body)
