@@ -23,7 +23,9 @@ import pytest
 from .clock import Deadline, patience
 from .server import ROOT, reserve_port
 
-BROWSER = "chromium-headless-shell"  # It starts with much less work than `chromium --headless`.
+# The headless shell starts with much less work than `chromium --headless`. Debian's command of that name is a script that does
+# not exec the program, so chromedriver would kill only the script. The program's own folder therefore comes first.
+BROWSER = shutil.which("chromium-headless-shell", path=f"/usr/lib/chromium:{os.environ['PATH']}")
 ELEMENT = "element-6066-11e4-a52e-4f735466cecf"  # the standard's name of the member that has an element's id
 KEYS = {"Enter": "\ue007", "Tab": "\ue004", "Escape": "\ue00c", "Shift": "\ue008", "End": "\ue010", "Home": "\ue011",
         "PageUp": "\ue00e", "Down": "\ue015", "Up": "\ue013", "Alt": "\ue00a",
@@ -64,8 +66,8 @@ class Trouble(AssertionError):
 
 class Driver:
     def __init__(self):
-        for name in ("chromedriver", BROWSER):
-            assert shutil.which(name), f"{name} is missing: scripts/lint installs what tests need (tests/packages)"
+        assert BROWSER and shutil.which("chromedriver"), \
+            "chromium-headless-shell or chromedriver is missing: scripts/lint installs what tests need (tests/packages)"
         # With port 0 it takes one that is free for IPv6, and gives up when another test's connection has that for IPv4.
         self.port = reserve_port()
         # A browser of root's raises its priority, and the servers of all other tests starve beside it.
@@ -113,7 +115,7 @@ class Driver:
 
 class Window:
     def __init__(self, driver, address, width=1440, height=900, dark=False):
-        options = {"args": [*FLAGS, f"--window-size={width},{height}"], "binary": shutil.which(BROWSER)}
+        options = {"args": [*FLAGS, f"--window-size={width},{height}"], "binary": BROWSER}
         wanted = {"browserName": "chrome", "goog:chromeOptions": options, "goog:loggingPrefs": {"browser": "ALL"},
                   "timeouts": {"script": int(patience() * 2000)}}
         self.driver = driver
