@@ -18,6 +18,8 @@ SCRIPTS = ("scripts", ".ci", "packaging")
 TIDY = ROOT / "build-test" / "tidy"  # configured but never built; provides the compile commands
 # max-nodes bounds the analyzer's time per function. The analyzer explores short paths first.
 TIDY_WORDS = ["-Wno-pragma-once-outside-header", "-Xclang", "-analyzer-config", "-Xclang", "max-nodes=10000"]
+# A file that no target builds, such as a release's program.c, gets the flags of some other file, which may lack these.
+TIDY_WORDS += [f"-I{ROOT / 'src'}", f"-I{ROOT / 'include'}"]
 SAID = re.compile(r"^(\S+?):(\d+):(?:\d+:)? (?:fatal )?(?:warning|error|note): (.*)$", re.M)
 
 
