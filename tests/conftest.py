@@ -8,6 +8,7 @@
 
 The binary: $HERALDD, or build/heraldd. Deadlines: 10 s, 30 s with sanitizers, or $HERALD_DEADLINE."""
 
+import contextlib
 import fcntl
 import resource
 import sys
@@ -26,7 +27,7 @@ from herald_harness.server import MEMBER, ROOT, binary, is_sanitized  # noqa: E4
 
 def pytest_configure(config):
     set_patience(30.0 if is_sanitized() else 10.0)
-    if (library := binary().parent / "tests" / "cheap_hash.so").exists():
+    if is_sanitized() and (library := binary().parent / "tests" / "cheap_hash.so").exists():
         Server.cheap_hash = library
     soft, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
     if soft != hard:
@@ -39,7 +40,8 @@ def pytest_make_collect_report(collector):
     if not isinstance(collector, pytest.Module):
         return (yield)
     with open(collector.path, "rb") as file:
-        fcntl.flock(file, fcntl.LOCK_EX)
+        with contextlib.suppress(OSError):  # NFS refuses this lock, which only saves time.
+            fcntl.flock(file, fcntl.LOCK_EX)
         return (yield)
 
 

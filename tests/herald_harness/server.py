@@ -219,7 +219,9 @@ class Server:
         assert binary().exists(), f"no heraldd at {binary()}: build it, or set HERALDD"
         env = environment() | (env or {})
         if self.cheap_hash and not real_hashing:
-            env["LD_PRELOAD"] = f"{self.cheap_hash} {env.get('LD_PRELOAD', '')}"
+            # LD_PRELOAD cannot hold a path with a space, but LD_LIBRARY_PATH can.
+            env["LD_PRELOAD"] = f"{self.cheap_hash.name} {env.get('LD_PRELOAD', '')}"
+            env["LD_LIBRARY_PATH"] = ":".join(filter(None, [str(self.cheap_hash.parent), env.get("LD_LIBRARY_PATH")]))
         self.process = subprocess.Popen(self.command, stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL,
                                         stderr=subprocess.PIPE, env=env)
         self._unended = b""  # the beginning of a line

@@ -251,9 +251,6 @@ def pytest(what, binary, name=None, spread="worksteal", marks="", **environment)
     name = f"{binary}-{name or pathlib.Path(what).stem}"
     report = LOGS / f"{name}.xml"
     report.unlink(missing_ok=True)
-    for place in (ROOT / one for one in whats):
-        if not (any(place.rglob("test_*.py")) if place.is_dir() else place.exists()):
-            return Outcome(skipped=[f"{place}: no tests are there"])
     # A server hashes passwords on threads that are nicer than the rest: beside the servers of other tests they would starve.
     # Where all are as nice as can be, none is nicer.
     command = ["nice", "-n", str(NICE), sys.executable, "-B", "-m", "pytest", *whats, "-q", "-n", str(WORKERS), "--dist", spread,
