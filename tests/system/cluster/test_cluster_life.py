@@ -75,7 +75,7 @@ def test_a_member_with_another_address_is_the_same_member(cluster):
 def clone(cluster, number):
     """The options of a machine with a copy of what that member has, at an address of its own."""
     data = cluster.folder / "clone"
-    shutil.copytree(cluster.options[number]["data"], data, ignore=shutil.ignore_patterns("lock", "*.sock"))
+    shutil.copytree(cluster.options[number]["data"], data, ignore=shutil.ignore_patterns("lock", "*.sock", "*.new"))
     return cluster._options() | {"data": data}
 
 

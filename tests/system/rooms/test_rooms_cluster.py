@@ -25,7 +25,8 @@ def test_nobody_hears_what_is_not_for_them_and_everybody_what_is(start, dial, tm
 
 
 @pytest.mark.parametrize("stem, old, new, found", [
-    ("stream/rooms/rooms_seats", r" \|\| logged->kind == CHANGE_MEMBER_REMOVE", "", "a leak"),  # who is put out hears on
+    # A user who was removed keeps receiving the room's messages.
+    ("stream/rooms/rooms_seats", "case FAMILY_MEMBERSHIP:", r"\g<0> if (logged->kind != CHANGE_MEMBER_REMOVE)", "a leak"),
     # Who has joined hears what was said before: for the second time, if they were in then and have been out since.
     ("store/messages/rooms", r"view->options.past_all \? 0", "true ? 0", "a leak|twice"),
 ], ids=["put out", "joined later"])
