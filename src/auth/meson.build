@@ -18,5 +18,6 @@ auth_lib = static_library('herald-auth',
     'webauthn.c',
   ),
   include_directories: src,
+  c_args: quick_compile,
   dependencies: [base_foreign, cluster, serve, tree])
 auth = declare_dependency(link_with: auth_lib, include_directories: src, dependencies: [base_foreign, cluster, serve, tree])

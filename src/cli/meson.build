@@ -71,5 +71,6 @@ cli_lib = static_library('herald-cli', references,
     'mirror/mirror_state.c',
   ),
   include_directories: src,
+  c_args: quick_compile,
   dependencies: [client, ask, lists, store, shout, dependency('libedit')])
 cli = declare_dependency(link_with: cli_lib, include_directories: src, dependencies: [client, ask, lists, store, shout, dependency('libedit')])

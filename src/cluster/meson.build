@@ -43,5 +43,6 @@ cluster_lib = static_library('herald-cluster',
     'merge/merge_signin.c',
   ),
   include_directories: src,
+  c_args: quick_compile,
   dependencies: [store, net, etcd, tree, threads])
 cluster = declare_dependency(link_with: cluster_lib, include_directories: src, dependencies: [store, net, etcd, tree, threads])

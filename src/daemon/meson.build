@@ -16,5 +16,6 @@ daemon_lib = static_library('herald-daemon',
     'value.c',
   ),
   include_directories: src,
+  c_args: quick_compile,
   dependencies: [http, ldap, dependency('inih')])
 daemon = declare_dependency(link_with: daemon_lib, include_directories: src, dependencies: [http, ldap, dependency('inih')])

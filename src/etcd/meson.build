@@ -16,5 +16,6 @@ etcd_lib = static_library('herald-etcd',
     'wal.c',
   ),
   include_directories: src,
+  c_args: quick_compile,
   dependencies: [base, wire, net_http, threads])
 etcd = declare_dependency(link_with: etcd_lib, include_directories: src, dependencies: [base, wire, net_http, threads])

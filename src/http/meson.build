@@ -74,5 +74,6 @@ http_lib = static_library('herald-http',
     'signin/sessions.c',
   ) + [web_packed],
   include_directories: src,
+  c_args: quick_compile,
   dependencies: [stream, lists, oauth, dependency('libllhttp'), qrencode, wslay])
 http = declare_dependency(link_with: http_lib, include_directories: src, dependencies: [stream, lists, oauth, dependency('libllhttp'), qrencode, wslay])

@@ -13,5 +13,6 @@ ldap_lib = static_library('herald-ldap',
     'server.c',
   ),
   include_directories: src,
+  c_args: quick_compile,
   dependencies: [auth, lber])
 ldap = declare_dependency(link_with: ldap_lib, include_directories: src, dependencies: [auth, lber])

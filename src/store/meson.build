@@ -39,5 +39,6 @@ store_lib = static_library('herald-store',
     'signin/user_credentials.c',
   ),
   include_directories: src,
+  c_args: quick_compile,
   dependencies: [wire, dependency('sqlite3')])
 store = declare_dependency(link_with: store_lib, include_directories: src, dependencies: [wire, dependency('sqlite3')])
