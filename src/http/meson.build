@@ -48,7 +48,6 @@ http_lib = static_library('herald-http',
     'mail/mail_limits.c',
     'mail/mail_routes.c',
     'mail/mailed_links.c',
-    'mail/mailer.c',
     'mail/notices.c',
     'mail/problem_mail.c',
     'mail/problem_memory.c',
@@ -106,5 +105,5 @@ http_lib = static_library('herald-http',
   ) + [web_packed],
   include_directories: src,
   c_args: quick_compile,
-  dependencies: [stream, lists, oauth, dependency('libllhttp'), qrencode, wslay])
-http = declare_dependency(link_with: http_lib, include_directories: src, dependencies: [stream, lists, oauth, dependency('libllhttp'), qrencode, wslay])
+  dependencies: [stream, notify, lists, oauth, dependency('libllhttp'), qrencode, wslay])
+http = declare_dependency(link_with: http_lib, include_directories: src, dependencies: [stream, notify, lists, oauth, dependency('libllhttp'), qrencode, wslay])

@@ -5,10 +5,10 @@
 #include "auth/serving.h"
 #include "http/factors/second_factor.h"
 #include "http/mail/mail_limits.h"
-#include "http/mail/mailer.h"
 #include "http/messaging/history_pool.h"
 #include "http/ops/backups.h"
 #include "http/proto/conn.h"
+#include "notify/mailer.h"
 
 struct control;
 struct invitations;

@@ -1,8 +1,8 @@
 // The texts of Herald's e-mails.
 #pragma once
 
-#include "http/mail/mailer.h"
 #include "http/worker.h"
+#include "notify/mailer.h"
 
 // The texts state these lifetimes, and that of SIGNED_IN_LINK_MS for invitations.
 #define RESET_LINK_MS        (3600u * 1000)

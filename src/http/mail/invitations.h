@@ -11,7 +11,7 @@
 // The first worker thread replaces and ends the links.
 #pragma once
 
-#include "http/mail/mailer.h"
+#include "notify/mailer.h"
 #include "store/store.h"
 
 struct http_worker;

@@ -12,7 +12,7 @@
 #pragma once
 
 #include "cluster/members/member.h"
-#include "http/mail/mailer.h"
+#include "notify/mailer.h"
 
 struct problem_sender { // the options `name` and `address`
     char name[256], address[ROSTER_URL];

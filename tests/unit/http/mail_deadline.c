@@ -1,5 +1,5 @@
 // The mailer gives up on an e-mail after its deadline, and reports why it could not be sent.
-#include "http/mail/mailer.h"
+#include "notify/mailer.h"
 
 #include "base/clock.h"
 

@@ -1,5 +1,5 @@
 // The mail queue and its thread. See mailer.h.
-#include "http/mail/mailer.h"
+#include "notify/mailer.h"
 
 #include "base/clock.h"
 #include "base/log.h"

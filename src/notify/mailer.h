@@ -4,7 +4,7 @@
 //
 // While the mail server is unavailable, the whole queue pauses for a growing time. An e-mail that fails after
 // RCPT also waits on its own, so that the others get their turn. E-mails that are still queued at shutdown are lost,
-// unless a tracker has a record of them (invitations.h).
+// unless a tracker has a record of them (http/mail/invitations.h).
 #pragma once
 
 #include "base/buf.h"
