@@ -167,6 +167,35 @@ export class Herald {
      */
     markRead(room: Room, id: number): Promise<any>;
     /**
+     * Adds the user's reaction to a stored message.
+     * @param {number | [string, number]} message @param {string} emoji
+     */
+    react(message: number | [string, number], emoji: string): Promise<any>;
+    /** @param {number | [string, number]} message @param {string} emoji */
+    unreact(message: number | [string, number], emoji: string): Promise<any>;
+    /**
+     * Pins a stored message. The query `pinned: true` finds a room's pinned messages.
+     * @param {number | [string, number]} message
+     */
+    pin(message: number | [string, number]): Promise<any>;
+    /** @param {number | [string, number]} message */
+    unpin(message: number | [string, number]): Promise<any>;
+    /**
+     * Tells a room that the user is typing. The server forwards this once in three seconds.
+     * @param {Room} room
+     */
+    typing(room: Room): Promise<any>;
+    /**
+     * Sets a room's topic, as a moderator or an admin. An empty string removes it.
+     * @param {Room} room @param {string} topic
+     */
+    setTopic(room: Room, topic: string): Promise<any>;
+    /**
+     * Chooses which messages of a room notify the user.
+     * @param {Room} room @param {"all" | "mentions" | "none"} notify
+     */
+    setNotify(room: Room, notify: "all" | "mentions" | "none"): Promise<any>;
+    /**
      * Lists a room's members: all, only those who are `online`, or only the moderators and muted members (`flagged`).
      * @param {string} group @param {{online?: true | "here", flagged?: true}} [filter] @returns {Promise<Record<string, any>[]>}
      */
@@ -182,6 +211,75 @@ export class Herald {
         muted?: boolean;
         moderator?: boolean;
     }): Promise<any>;
+    /**
+     * Lists the users whom the user has blocked.
+     * @returns {Promise<{uuid: string, login: string, name: string}[]>}
+     */
+    blocks(): Promise<{
+        uuid: string;
+        login: string;
+        name: string;
+    }[]>;
+    /**
+     * Stops another user's direct messages.
+     * @param {string} user A login or a UUID.
+     */
+    block(user: string): Promise<any>;
+    /** @param {string} user */
+    unblock(user: string): Promise<any>;
+    /**
+     * Creates a room, with the user as its moderator.
+     * @param {string} name @param {{private?: boolean, topic?: string}} [options] @returns {Promise<UserRoom>}
+     */
+    createRoom(name: string, options?: {
+        private?: boolean | undefined;
+        topic?: string | undefined;
+    } | undefined): Promise<UserRoom>;
+    /**
+     * Lists the open rooms and the user's private rooms. `q` searches the names, and `all` gives an admin every room.
+     * @param {{q?: string, all?: true}} [filter] @returns {Promise<UserRoom[]>}
+     */
+    listRooms(filter?: {
+        q?: string | undefined;
+        all?: true | undefined;
+    } | undefined): Promise<UserRoom[]>;
+    /** @param {string} room @returns {Promise<UserRoom>} */
+    getRoom(room: string): Promise<UserRoom>;
+    /**
+     * Renames or archives a room, or makes it private, as a moderator or an admin.
+     * @param {string} room @param {Partial<RoomSettings>} changes @returns {Promise<UserRoom>}
+     */
+    updateRoom(room: string, changes: Partial<RoomSettings>): Promise<UserRoom>;
+    /**
+     * Deletes a room with its messages. It needs an admin.
+     * @param {string} room
+     */
+    deleteRoom(room: string): Promise<any>;
+    /**
+     * Works like members(), for a user room.
+     * @param {string} room @param {{online?: true | "here", flagged?: true}} [filter] @returns {Promise<Record<string, any>[]>}
+     */
+    roomMembers(room: string, filter?: {
+        online?: true | "here" | undefined;
+        flagged?: true | undefined;
+    } | undefined): Promise<Record<string, any>[]>;
+    /**
+     * Adds a user to a room. A moderator can also set a member's flags.
+     * @param {string} room @param {string} user @param {{muted?: boolean, moderator?: boolean}} [flags]
+     */
+    addRoomMember(room: string, user: string, flags?: {
+        muted?: boolean | undefined;
+        moderator?: boolean | undefined;
+    } | undefined): Promise<any>;
+    /**
+     * Removes a member, who can then return only if a moderator adds them.
+     * @param {string} room @param {string} user
+     */
+    removeRoomMember(room: string, user: string): Promise<any>;
+    /** @param {string} room */
+    joinRoom(room: string): Promise<any>;
+    /** @param {string} room */
+    leaveRoom(room: string): Promise<any>;
     #private;
 }
 /**
@@ -196,7 +294,7 @@ export type Me = {
     needs_second_factor?: true;
 };
 /**
- * `to` is a group's name or UUID, or "@general". `with` is another user.
+ * `to` is a group, "@general", "@NAME" or a UUID. `with` is another user.
  */
 export type Room = {
     to?: string;
@@ -224,9 +322,32 @@ export type RoomMessage = Message & RoomOfEvent & {
     id?: number;
     author?: string;
 };
+/**
+ * `users` has up to 20 UUIDs.
+ */
+export type Reaction = {
+    emoji: string;
+    count: number;
+    users: string[];
+    me?: boolean;
+};
 export type StoredMessage = RoomMessage & {
     id: number;
     author: string;
+    reactions?: Reaction[];
+    pinned?: boolean;
+};
+export type RoomSettings = {
+    name: string;
+    private: boolean;
+    archived: boolean;
+};
+export type UserRoom = RoomSettings & {
+    uuid: string;
+    to: string;
+    topic: string;
+    members: number;
+    joined: boolean;
 };
 /**
  * An alias of Message.
@@ -241,6 +362,7 @@ export type Query = Room & {
     after?: number;
     limit?: number;
     q?: string;
+    pinned?: true;
 };
 export type Page = {
     messages: StoredMessage[];
@@ -302,7 +424,7 @@ export type Listener = {
      */
     room?: ((message: RoomMessage) => void) | undefined;
     /**
-     * Adds General and direct messages to the rooms of the user's groups.
+     * Adds General, user rooms and direct messages to the rooms of the user's groups.
      */
     rooms?: "all" | undefined;
     /**
@@ -356,6 +478,21 @@ export type Listener = {
     members?: ((event: RoomOfEvent & {
         user: string;
         joined: boolean;
+    }) => void) | undefined;
+    /**
+     * A message's reactions
+     * or its pin have changed.
+     */
+    updated?: ((event: RoomOfEvent & {
+        id: number;
+        reactions: Reaction[];
+        pinned: boolean;
+    }) => void) | undefined;
+    /**
+     * A user is typing.
+     */
+    typing?: ((event: RoomOfEvent & {
+        author: string;
     }) => void) | undefined;
     /**
      * Some room messages may be missing.

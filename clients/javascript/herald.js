@@ -13,14 +13,17 @@
 
 /** @typedef {Record<string, any>} Activity The content of a message: any JSON object. */
 /** @typedef {{login: string, uuid: string, admin: boolean, until: string, needs_second_factor?: true}} Me */
-/** @typedef {{to?: string, with?: string}} Room `to` is a group's name or UUID, or "@general". `with` is another user. */
+/** @typedef {{to?: string, with?: string}} Room `to` is a group, "@general", "@NAME" or a UUID. `with` is another user. */
 /** @typedef {Room & {group?: string, peer?: string}} RoomOfEvent A room with the UUID of its group or of the other user. */
 /** @typedef {{activity: Activity, at: number, name: [string, number]}} Message `at` is in ms since 1970, and `name` is the ID. */
 /** @typedef {Message & RoomOfEvent & {id?: number, author?: string}} RoomMessage Only a stored message has an `id`. */
-/** @typedef {RoomMessage & {id: number, author: string}} StoredMessage */
+/** @typedef {{emoji: string, count: number, users: string[], me?: boolean}} Reaction `users` has up to 20 UUIDs. */
+/** @typedef {RoomMessage & {id: number, author: string, reactions?: Reaction[], pinned?: boolean}} StoredMessage */
+/** @typedef {{name: string, private: boolean, archived: boolean}} RoomSettings */
+/** @typedef {RoomSettings & {uuid: string, to: string, topic: string, members: number, joined: boolean}} UserRoom */
 /** @typedef {Message} Heard An alias of Message. */
 /** @typedef {RoomMessage} Word An alias of RoomMessage. */
-/** @typedef {Room & {before?: number, after?: number, limit?: number, q?: string}} Query */
+/** @typedef {Room & {before?: number, after?: number, limit?: number, q?: string, pinned?: true}} Query */
 /** @typedef {{messages: StoredMessage[], authors: Record<string, {login: string, name: string}>, next: number | null}} Page */
 /** @typedef {{id?: number, name?: [string, number], stored?: false}} Receipt */
 /** @typedef {{activity: Activity, to?: string, posted: boolean, accepted?: boolean}} Waiting An unconfirmed message. */
@@ -40,7 +43,7 @@
  * @typedef {object} Listener The options and callbacks of a subscription.
  * @property {(message: Message) => void} [message] Receives public messages.
  * @property {(message: RoomMessage) => void} [room] Receives the user's room messages, which are requested only if this is set.
- * @property {"all"} [rooms] Adds General and direct messages to the rooms of the user's groups.
+ * @property {"all"} [rooms] Adds General, user rooms and direct messages to the rooms of the user's groups.
  * @property {string} [to] Subscribes only to this room, without public messages.
  * @property {string} [with] Subscribes only to the direct messages with this user.
  * @property {number} [last] The number of earlier messages to start with if there is no cursor. The default is 50.
@@ -52,6 +55,9 @@
  * @property {() => void} [changed] The user's rooms or permissions have changed.
  * @property {(event: RoomOfEvent & {user: string, online: boolean}) => void} [presence] A member has come online or gone offline.
  * @property {(event: RoomOfEvent & {user: string, joined: boolean}) => void} [members] A user has joined or left a room.
+ * @property {(event: RoomOfEvent & {id: number, reactions: Reaction[], pinned: boolean}) => void} [updated] A message's reactions
+ *   or its pin have changed.
+ * @property {(event: RoomOfEvent & {author: string}) => void} [typing] A user is typing.
  * @property {() => void} [missedRooms] Some room messages may be missing.
  * @property {(lost: {id: string, count?: number}[]) => void} [missed] Reports lost public messages, counted by server.
  * @property {(session?: Me) => void} [connected] Also called after each reconnect. A browser that subscribes to rooms with its
@@ -81,6 +87,9 @@ const SOCKET_ATTEMPTS = 3; // A subscription uses SSE after this many WebSockets
 const SIGN_IN_ATTEMPTS = 3; // A new session does not help if a proxy removes the cookie.
 const STORED_MAX_BYTES = 2 ** 20; // The server stores neither a larger message nor its key.
 const GENERAL = "ffffffff-ffff-ffff-ffff-ffffffffffff";
+const UUID = /^[\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{12}$/i;
+// The events that a subscription must request, and the feature that the server needs for each.
+const OPTIONAL_EVENTS = { presence: "presence", members: "presence", updated: "rooms", typing: "rooms" };
 
 // --- Errors ---
 
@@ -244,6 +253,9 @@ const queryOf = (parameters) =>
     .filter(([, value]) => value !== undefined)
     .map(([name, value]) => `${name}=${encodeURIComponent(String(value))}`)
     .join("&");
+
+/** @param {Room} room */
+const roomQuery = (room) => queryOf({ to: room.to, with: room.with });
 
 /** @param {number | [string, number]} message A stored message's ID, or any message's name. */
 const pathOf = (message) =>
@@ -442,7 +454,7 @@ function eventOf({ command, cursor: id = "", ...data }) {
   const { edited, message, ...rest } = data;
   if (edited) return { id, event: "edited", data: { ...rest, name: edited, id: message } };
   if ("read" in data) return { id, event: "read", data };
-  const event = ["gone", "missed", "changed", "presence", "members"].find((field) => field in data);
+  const event = ["gone", "missed", "changed", ...Object.keys(OPTIONAL_EVENTS)].find((field) => field in data);
   return event ? { id, event, data: data[event] } : { id, event: "reply", data };
 }
 
@@ -555,7 +567,7 @@ class Stream {
   covers(to) {
     const on = this.#on;
     if (this.#hasOneRoom) return false;
-    return to === undefined || Boolean(on.room && (on.rooms || !/^(@general|[f-]{36})$/i.test(to)));
+    return to === undefined || Boolean(on.room && (on.rooms || !/^(@.*|[f-]{36})$/i.test(to)));
   }
 
   get #hasOneRoom() {
@@ -713,17 +725,19 @@ class Stream {
    * @param {AbortSignal} signal @returns {Promise<{events?: string, warnings: string[]}>}
    */
   async #optionalEvents(signal) {
-    const wanted = /** @type {const} */ (["presence", "members"]).filter((name) => this.#on[name]);
+    const wanted = Object.entries(OPTIONAL_EVENTS).filter(([name]) => this.#on[/** @type {keyof Listener} */ (name)]);
     if ((wanted.length === 0 && !/^\d{16}$/.test(this.cursor)) || this.#guest) return { warnings: [] };
     const { features } = await this.#get("/v1/features", signal).then(readJson, (why) => {
       if (why instanceof Refused && why.status === 404) return { features: [] };
       throw why;
     });
-    if (features.includes("presence")) return { events: wanted.join() || undefined, warnings: [] };
+    const usable = wanted.filter(([, feature]) => features.includes(feature)).map(([name]) => name);
+    const lacks = !features.includes("presence")
+      ? "presence or members events, and cannot resume from a message's ID"
+      : usable.length < wanted.length && "updated or typing events";
     return {
-      warnings: [
-        "Upgrade every node of the server. It sends no presence or members events, and cannot resume from a message's ID.",
-      ],
+      events: usable.join() || undefined,
+      warnings: lacks ? [`Upgrade every node of the server. It sends no ${lacks}.`] : [],
     };
   }
 
@@ -775,6 +789,8 @@ class Stream {
       case "changed":
       case "presence":
       case "members":
+      case "updated":
+      case "typing":
         return this.#call(on[event], data);
     }
   }
@@ -1528,13 +1544,79 @@ export class Herald {
    * @param {Room} room @param {number} id
    */
   markRead(room, id) {
-    return this.request("PUT", `/v1/read?${queryOf({ to: room.to, with: room.with })}`, { id });
+    return this.request("PUT", `/v1/read?${roomQuery(room)}`, { id });
+  }
+
+  /**
+   * Adds the user's reaction to a stored message.
+   * @param {number | [string, number]} message @param {string} emoji
+   */
+  react(message, emoji) {
+    return this.request("PUT", `${pathOf(message)}/reactions/${encodeURIComponent(emoji)}`);
+  }
+
+  /** @param {number | [string, number]} message @param {string} emoji */
+  unreact(message, emoji) {
+    return this.request("DELETE", `${pathOf(message)}/reactions/${encodeURIComponent(emoji)}`);
+  }
+
+  /**
+   * Pins a stored message. The query `pinned: true` finds a room's pinned messages.
+   * @param {number | [string, number]} message
+   */
+  pin(message) {
+    return this.request("PUT", `${pathOf(message)}/pin`);
+  }
+
+  /** @param {number | [string, number]} message */
+  unpin(message) {
+    return this.request("DELETE", `${pathOf(message)}/pin`);
+  }
+
+  /**
+   * Tells a room that the user is typing. The server forwards this once in three seconds.
+   * @param {Room} room
+   */
+  typing(room) {
+    return this.request("POST", `/v1/typing?${roomQuery(room)}`);
+  }
+
+  /**
+   * Sets a room's topic, as a moderator or an admin. An empty string removes it.
+   * @param {Room} room @param {string} topic
+   */
+  setTopic(room, topic) {
+    return this.request("PUT", `/v1/topic?${roomQuery(room)}`, { topic });
+  }
+
+  /**
+   * Chooses which messages of a room notify the user.
+   * @param {Room} room @param {"all" | "mentions" | "none"} notify
+   */
+  setNotify(room, notify) {
+    return this.request("PUT", `/v1/notify?${roomQuery(room)}`, { notify });
+  }
+
+  // --- Members and blocked users ---
+
+  /**
+   * Returns the entries of all pages of a list.
+   * @param {string} path @param {string} field @param {object} [query] @returns {Promise<any[]>}
+   */
+  async #list(path, field, query) {
+    const entries = [];
+    for (let after; ;) {
+      /** @type {Record<string, any>} */
+      const page = await this.request("GET", `${path}?${queryOf({ ...query, limit: 1000, after })}`);
+      entries.push(...page[field]);
+      if (!(after = page.next)) return entries;
+    }
   }
 
   /** @param {"groups?name" | "identities?login"} lookup @param {string} name A name or a UUID. @returns {Promise<string>} */
   async #uuidOf(lookup, name) {
     if (lookup === "groups?name" && name === "@general") return GENERAL;
-    if (/^[\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{12}$/i.test(name)) return name;
+    if (UUID.test(name)) return name;
     return (await this.request("GET", `/v1/${lookup}=${encodeURIComponent(name)}`)).uuid;
   }
 
@@ -1543,14 +1625,7 @@ export class Herald {
    * @param {string} group @param {{online?: true | "here", flagged?: true}} [filter] @returns {Promise<Record<string, any>[]>}
    */
   async members(group, filter) {
-    const path = `/v1/groups/${await this.#uuidOf("groups?name", group)}/members`;
-    const members = [];
-    for (let after; ;) {
-      /** @type {{members: Record<string, any>[], next?: string | null}} */
-      const page = await this.request("GET", `${path}?${queryOf({ ...filter, limit: 1000, after })}`);
-      members.push(...page.members);
-      if (!(after = page.next)) return members;
-    }
+    return this.#list(`/v1/groups/${await this.#uuidOf("groups?name", group)}/members`, "members", filter);
   }
 
   /**
@@ -1560,5 +1635,121 @@ export class Herald {
   async setMember(group, user, flags) {
     const [room, member] = await Promise.all([this.#uuidOf("groups?name", group), this.#uuidOf("identities?login", user)]);
     return this.request("PUT", `/v1/groups/${room}/members/${member}`, flags);
+  }
+
+  /**
+   * Lists the users whom the user has blocked.
+   * @returns {Promise<{uuid: string, login: string, name: string}[]>}
+   */
+  async blocks() {
+    return (await this.request("GET", "/v1/blocks")).blocks;
+  }
+
+  /**
+   * Stops another user's direct messages.
+   * @param {string} user A login or a UUID.
+   */
+  async block(user) {
+    return this.request("PUT", `/v1/blocks/${await this.#uuidOf("identities?login", user)}`);
+  }
+
+  /** @param {string} user */
+  async unblock(user) {
+    return this.request("DELETE", `/v1/blocks/${await this.#uuidOf("identities?login", user)}`);
+  }
+
+  // --- User rooms. The argument `room` is a UUID, or a name with or without its "@". ---
+
+  /**
+   * Creates a room, with the user as its moderator.
+   * @param {string} name @param {{private?: boolean, topic?: string}} [options] @returns {Promise<UserRoom>}
+   */
+  createRoom(name, options) {
+    return this.request("POST", "/v1/rooms", { ...options, name: name.replace(/^@/, "") });
+  }
+
+  /**
+   * Lists the open rooms and the user's private rooms. `q` searches the names, and `all` gives an admin every room.
+   * @param {{q?: string, all?: true}} [filter] @returns {Promise<UserRoom[]>}
+   */
+  listRooms(filter) {
+    return this.#list("/v1/rooms", "rooms", filter);
+  }
+
+  /** @param {string} room */
+  async #roomPath(room) {
+    if (UUID.test(room)) return `/v1/rooms/${room}`;
+    const q = room.replace(/^@/, "");
+    const found = (await this.listRooms({ q })).find(({ name }) => name === q);
+    if (!found) throw new Refused(404, { code: "group_absent", detail: `There is no room @${q}, or it is private.` }, 0);
+    return `/v1/rooms/${found.uuid}`;
+  }
+
+  /** @param {string} room @returns {Promise<UserRoom>} */
+  async getRoom(room) {
+    return this.request("GET", await this.#roomPath(room));
+  }
+
+  /**
+   * Renames or archives a room, or makes it private, as a moderator or an admin.
+   * @param {string} room @param {Partial<RoomSettings>} changes @returns {Promise<UserRoom>}
+   */
+  async updateRoom(room, changes) {
+    return this.request("PATCH", await this.#roomPath(room), changes);
+  }
+
+  /**
+   * Deletes a room with its messages. It needs an admin.
+   * @param {string} room
+   */
+  async deleteRoom(room) {
+    return this.request("DELETE", await this.#roomPath(room));
+  }
+
+  /**
+   * Works like members(), for a user room.
+   * @param {string} room @param {{online?: true | "here", flagged?: true}} [filter] @returns {Promise<Record<string, any>[]>}
+   */
+  async roomMembers(room, filter) {
+    return this.#list(`${await this.#roomPath(room)}/members`, "members", filter);
+  }
+
+  /** @param {string} room @param {string} user */
+  async #memberPath(room, user) {
+    return `${await this.#roomPath(room)}/members/${await this.#uuidOf("identities?login", user)}`;
+  }
+
+  /**
+   * Adds a user to a room. A moderator can also set a member's flags.
+   * @param {string} room @param {string} user @param {{muted?: boolean, moderator?: boolean}} [flags]
+   */
+  async addRoomMember(room, user, flags) {
+    return this.request("PUT", await this.#memberPath(room, user), flags);
+  }
+
+  /**
+   * Removes a member, who can then return only if a moderator adds them.
+   * @param {string} room @param {string} user
+   */
+  async removeRoomMember(room, user) {
+    return this.request("DELETE", await this.#memberPath(room, user));
+  }
+
+  /** @param {"PUT" | "DELETE"} method @param {string} room */
+  async #changeOwnMembership(method, room) {
+    const { uuid } = await this.getRoom(room); // The response also names the user of an access token.
+    const { user } = this.#transport;
+    if (!user) throw new TypeError("Only a user can join or leave a room. Sign in, or use an access token.");
+    return this.request(method, await this.#memberPath(uuid, user));
+  }
+
+  /** @param {string} room */
+  joinRoom(room) {
+    return this.#changeOwnMembership("PUT", room);
+  }
+
+  /** @param {string} room */
+  leaveRoom(room) {
+    return this.#changeOwnMembership("DELETE", room);
   }
 }
