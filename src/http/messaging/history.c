@@ -7,8 +7,8 @@
 #include "http/directory/edit.h"
 #include "http/messaging/history_pool.h"
 #include "http/messaging/room_name.h"
+#include "store/messages/message_json.h"
 #include "store/messages/message_search.h"
-#include "store/messages/messages.h"
 
 #include <limits.h>
 #include <string.h>
@@ -113,16 +113,8 @@ static bool write_message(struct page *page, const struct stored_message *messag
             return fail(page);
     }
     json_begin_object(json, NULL);
-    json_put_int(json, "id", (int64_t)message->id);
-    json_begin_array(json, "name");
-    json_put_str(json, NULL, message->origin);
-    json_put_int(json, NULL, (int64_t)message->number);
-    json_end_array(json);
-    json_put_int(json, "at", message->at_ms);
-    if (message->edited_ms != 0) json_put_int(json, "edited_at", message->edited_ms);
-    json_put_uuid(json, "author", &message->author);
-    room_name_write(json, &page->view);
-    json_put_raw(json, "activity", message->body);
+    if (message_write_fields(page->store, json, message, &page->view, reader, &page->request->job.err) != 0)
+        return fail(page);
     json_end_object(json);
     page->last = message->id;
     page->count++;

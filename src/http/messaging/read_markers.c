@@ -56,7 +56,7 @@ static int write_room(struct room_list *list, const struct room_view *view) {
     if (view->ref.direct && unread.last == 0 && !name->given)
         return 0; // Nothing is left of the conversation.
     json_begin_object(json, NULL);
-    room_name_write(json, view);
+    room_write_fields(json, view);
     if (write_title(list, view) != 0) return -1;
     json_put_int(json, "read", (int64_t)unread.read);
     json_put_int(json, "last", (int64_t)unread.last);

@@ -49,12 +49,3 @@ void room_name_refuse(struct call *call, bool direct) {
                      "you are not a member of a group with that name; check the spelling, or ask an admin",
                      "to");
 }
-
-void room_name_write(struct json_writer *json, const struct room_view *view) {
-    const struct room_ref *room = &view->ref;
-    if (view->name[0] != '\0')
-        json_put_text(json, room->direct ? "with" : "to", view->name);
-    else
-        json_put_uuid(json, "with", &room->uuid); // The other account has been deleted.
-    json_put_uuid(json, room->direct ? "peer" : "group", &room->uuid);
-}

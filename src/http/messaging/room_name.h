@@ -1,10 +1,9 @@
-// How the routes for history and read markers name a room: by `to` or `with` in a request, and by fields in a
-// response.
+// How the routes for history and read markers name a room: by `to` or `with` in a request. room_write_fields
+// names it in a response.
 #pragma once
 
 #include "http/call.h"
-#include "store/messages/rooms.h"
-#include "wire/json_writer.h"
+#include "store/messages/message_json.h"
 
 // The authenticated user, and the room that the request names. Any thread may use a copy.
 struct room_name {
@@ -23,6 +22,3 @@ int room_name_find(const struct room_name *name, struct store *store, struct roo
                    struct err *err);
 // Responds with 404. The response does not reveal whether the group or user exists.
 void room_name_refuse(struct call *call, bool direct);
-
-// Writes the fields `to` and `group`, or `with` and `peer`.
-void room_name_write(struct json_writer *json, const struct room_view *view);
