@@ -22,6 +22,15 @@ def sign_in(window, login=ADMIN[0], there="#tabs a"):
     window.find(there)
 
 
+def open_account_menu(window):
+    """In the chat on a phone, the menu's button is in the drawer, which closes when the first room opens."""
+    window.wait("""document.querySelector('#page > div:not([hidden], .chat, #banner) > *')
+        || document.querySelector('.chat:not([hidden]) .chat-title h1 *')""")
+    if not window.run("return document.querySelector('#me').checkVisibility()"):
+        window.click(".chat-menu")
+    window.click("[popovertarget=account]")
+
+
 def with_admin(server):
     server.token = admin(server)
     ask(server, "POST", "/v1/identities", {"login": ADMIN[0], "password": ADMIN[1]})

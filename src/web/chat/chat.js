@@ -1,18 +1,19 @@
 // The Chat page. It lays out the parts, and connects them to the model:
 //
-//   chat_connection ──events──► chat_state ──changed──► chat.js ──render──► sidebar, timeline, composer, members
+//   chat_connection ──events──► chat_state ──changed──► chat.js ──render──► sidebar, header, timeline, composer, members
 //
 // The URL fragment selects the conversation: #stream?room=UUID, #stream?with=UUID or #stream?room=public. An added
 // &message=ID opens a room at that message.
 import { Notifier, showCountInIcon } from "./chat_alerts.js";
 import { Composer, hasTouchKeyboard } from "./chat_composer.js";
 import { excerpt } from "./chat_format.js";
+import { RoomHeader } from "./chat_header.js";
 import { MemberList } from "./chat_members.js";
 import { iconButton } from "./chat_message.js";
 import { displayName } from "./chat_people.js";
 import { GENERAL, NO_ROOM, PUBLIC } from "./chat_room.js";
 import { Search } from "./chat_search.js";
-import { countLabel, findConversation, roomSymbol, Sidebar } from "./chat_sidebar.js";
+import { countLabel, findConversation, Sidebar } from "./chat_sidebar.js";
 import { ChatState } from "./chat_state.js";
 import { Timeline } from "./chat_timeline.js";
 import { box, closer, fill, form, icon, isComposing, make, name, shortcutLetter, toast } from "../dom.js";
@@ -57,7 +58,7 @@ class ChatView {
   #requested;
   /** @type {"" | "members" | "search"} */
   #panel = "";
-  #headerLook = "";
+  #toolsLook = "";
   #renderDelay = RENDER_MIN_MS;
   /** @type {ReturnType<typeof setTimeout> | undefined} */
   #renderTimer;
@@ -69,13 +70,13 @@ class ChatView {
   /** @type {Notifier} */
   #notifier;
   #sidebar;
+  #header;
   #search;
 
   #menuCount = make("span", { className: "badge", hidden: true });
   #menu = iconButton("menu", "Conversations", () => this.#showDrawer(!this.#root.classList.contains("drawer-open")), {
     className: "icon-button chat-menu",
   });
-  #title = make("div", "chat-title");
   #searchField = make("input", {
     type: "search",
     placeholder: "Search",
@@ -94,16 +95,8 @@ class ChatView {
     { className: "chat-notice warning", role: "status", hidden: true },
     "Reconnecting… Your messages will be sent when the connection is back.",
   );
-  #notice = make("p", { className: "chat-notice", hidden: true });
   #body = make("div", "chat-body", make("p", "gate soft loading", "Cannot load your conversations yet. Retrying…"));
-  #main = make(
-    "main",
-    "chat-main",
-    make("header", "chat-header", this.#menu, this.#title, this.#searchForm, this.#pause, this.#membersButton),
-    this.#offline,
-    this.#notice,
-    this.#body,
-  );
+  #main = make("main", "chat-main");
   #aside = make("aside", { className: "chat-panel", hidden: true });
 
   /** @param {HTMLElement} root @param {AppPage} page */
@@ -143,6 +136,13 @@ class ChatView {
     page.herald.on("change", () => page.herald.state === "ended" && this.#notifier.close(), this.#closed.signal);
     this.#sidebar = new Sidebar(this.#state, this.#notifier.button);
     this.#search = new Search(this.#state);
+    this.#header = new RoomHeader(this.#state, this.#menu, this.#searchForm, this.#pause, this.#membersButton);
+    this.#header.add({
+      label: "View members",
+      offered: ({ info, isDirect }) => info && !isDirect,
+      run: () => (this.#panel === "members" ? this.#showPanel("members", true) : this.#toggleMembers()),
+    });
+    this.#main.append(this.#header.element, this.#offline, this.#header.notice, this.#body);
     this.#menu.append(this.#menuCount);
     root.className = page.herald.me ? "chat" : "chat guest";
     root.append(
@@ -331,7 +331,7 @@ class ChatView {
       !open ||
       event.defaultPrevented ||
       isComposing(event) ||
-      document.querySelector("dialog[open], #me :focus")
+      document.querySelector("dialog[open], #me :focus, #room-menu:popover-open")
     )
       return;
     if (shortcutLetter(event) === "k" && this.#state.herald.me) findConversation(this.#state, false);
@@ -428,7 +428,8 @@ class ChatView {
     }
     const open = this.#open;
     if (open && !this.#root.hidden) {
-      this.#renderHeader(open.room, open.members.presence(open.room.uuid), open.timeline.paused);
+      this.#header.render(open.room, open.members.presence(open.room.uuid));
+      this.#renderTools(open.room, open.timeline.paused);
       this.#main.classList.toggle("covered", this.#panel !== "" && !wide.matches);
       open.composer?.render();
       open.timeline.render();
@@ -439,40 +440,14 @@ class ChatView {
     this.#renderDelay = Math.min(RENDER_MAX_MS, Math.max(RENDER_MIN_MS, (performance.now() - began) / RENDER_SHARE));
   }
 
-  /** @param {Room} room @param {string} presence @param {boolean} paused */
-  #renderHeader(room, presence, paused) {
-    const { info, isDirect, title } = room,
-      isPublic = room.isPublic && this.#state.publicStream,
-      { about } = this.#page;
-    const details = isDirect
-      ? [info?.name && `@${info.with}`, presence]
-      : isPublic
-        ? [about.anonymous === "accept" ? "Visible to everyone, also without an account" : "Visible to all users"]
-        : [
-            info?.members && `${info.members.toLocaleString()} ${info.members === 1 ? "member" : "members"}`,
-            info?.speakers && "Read-only",
-            info && !info.history && "No history",
-            info?.history &&
-              info.max_age &&
-              `Messages are kept for ${info.max_age.replace(/^1d$/, "1 day").replace(/d$/, " days")}`,
-          ];
-    const notice = isPublic
-      ? this.#state.publicGap
-      : room.isGeneral && info && about.registration === "open"
-        ? "Registration is open, so anyone can create an account and read General."
-        : "";
-    const look = JSON.stringify([room.key, title, details, notice, paused]);
-    if (look === this.#headerLook) return;
-    this.#headerLook = look;
-    fill(
-      this.#title,
-      roomSymbol(room),
-      make("h1", "cut-short", name(title)),
-      make("p", "soft small cut-short", details.filter(Boolean).join(" · ")),
-    );
+  /** @param {Room} room @param {boolean} paused */
+  #renderTools(room, paused) {
+    const { info, isDirect } = room,
+      isPublic = room.isPublic && this.#state.publicStream;
+    const look = JSON.stringify([room.key, !info, isPublic, paused]);
+    if (look === this.#toolsLook) return;
+    this.#toolsLook = look;
     fill(this.#pause, icon(paused ? "down" : "pause"), make("span", "pause-label", paused ? "Resume" : "Pause"));
-    this.#notice.textContent = notice;
-    this.#notice.hidden = !notice;
     this.#pause.hidden = !isPublic;
     this.#membersButton.hidden = isDirect || !(info || isPublic);
     this.#searchForm.hidden = room.isPublic && !isPublic;

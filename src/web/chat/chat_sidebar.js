@@ -15,9 +15,13 @@ const byName = new Intl.Collator(undefined, { numeric: true }).compare;
 /** @param {number} count */
 export const countLabel = (count) => (count >= UNREAD_MAX ? "99+" : `${count}`);
 
+/** @param {boolean} [isPrivate] */
+export const privacySymbol = (isPrivate) =>
+  isPrivate ? make("span", { className: "lock", role: "img", "aria-label": "Private" }, icon("lock")) : icon("hash");
+
 /** @param {Room} room */
 export function roomSymbol({ isPublic, isDirect, info }) {
-  if (!isDirect) return icon(isPublic ? "globe" : "hash");
+  if (!isDirect) return isPublic ? icon("globe") : privacySymbol(info?.private);
   return shield(info?.name ? (info.with ?? "") : "anonymous", info?.name);
 }
 
@@ -125,7 +129,7 @@ export class Sidebar {
       this.#entries.set(room, (entry = { link, item: make("li", {}, link), look: "" }));
     }
     const { title, unread, unreadMentions: mentions, hasActivity } = room,
-      look = JSON.stringify([title, unread, mentions, hasActivity, current, unsent]);
+      look = JSON.stringify([title, room.info?.private, unread, mentions, hasActivity, current, unsent]);
     if (look === entry.look) return entry.item;
     entry.look = look;
     entry.link.ariaCurrent = current ? "page" : null;

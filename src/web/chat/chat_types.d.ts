@@ -39,6 +39,13 @@ interface RoomInfo extends RoomFields {
   history: boolean;
   past: string;
   max_age: string | null;
+  user_room?: true;
+  private?: boolean;
+  archived?: boolean;
+  topic?: string;
+  webhooks?: string[];
+  // The user blocks the other user of this direct conversation.
+  blocked?: true;
 }
 
 // A message as the API returns it. Only stored messages have an `id`, and only room messages have an `author`.

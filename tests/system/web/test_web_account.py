@@ -6,6 +6,7 @@ from pathlib import Path
 
 import pytest
 from herald_harness import eventually, new_secret
+from herald_harness.admin_page import open_account_menu
 from herald_harness.browser import Driver
 from herald_harness.factors import Authenticator, Site, credentials_of
 from herald_harness.mail_requests import add_user, reset
@@ -13,7 +14,7 @@ from herald_harness.mail_server import MailServer
 from herald_harness.openid import encode
 from herald_harness.server import reserve_port
 
-SIGNED_IN = "[popovertarget=account]"
+SIGNED_IN = "document.querySelector('[popovertarget=account]')"
 
 
 @pytest.fixture
@@ -52,7 +53,7 @@ def enter_password(window, user):
 
 
 def choose(window, entry):
-    window.click(SIGNED_IN)
+    open_account_menu(window)
     window.press(entry)
 
 
@@ -72,7 +73,7 @@ def set_up_app(window, picture):
 def test_a_user_sets_up_each_kind_of_credential_and_signs_in_with_it(site, window, tmp_path):
     user = site.add_user()
     enter_password(window, user)
-    window.find(SIGNED_IN)
+    window.wait(SIGNED_IN)
     assert not window.run("return performance.getEntriesByType('resource').some(({name}) => /account_|passkey/.test(name))")
     choose(window, "Account security")
     window.look(390, dark=True)
@@ -138,7 +139,7 @@ def test_a_user_sets_up_each_kind_of_credential_and_signs_in_with_it(site, windo
     window.press("Sign in")
     window.type("[name=code]", app.recovery_codes[0])
     window.press("Sign in")
-    window.find(SIGNED_IN)
+    window.wait(SIGNED_IN)
     assert site.kinds(user) == ["totp"]
 
 
@@ -176,7 +177,7 @@ def test_a_user_reactivates_a_passkey_after_a_reset_by_mail(site, smtp, window, 
         window.run("document.querySelector('dialog [name=password]').value = arguments[0]", password)
         window.press("Reactivate")
     eventually(lambda: "suspended" not in site.manage("GET", credentials_of(user))["credentials"][0], "the passkey is active")
-    window.find(SIGNED_IN)
+    window.wait(SIGNED_IN)
 
 
 @pytest.mark.long

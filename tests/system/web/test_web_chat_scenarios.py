@@ -5,6 +5,7 @@ import socket
 from contextlib import closing
 
 import pytest
+from herald_harness.admin_page import open_account_menu
 from herald_harness.browser import Driver
 from herald_harness.chat_page import FIELD, ROW, TEXTS, Chat, Team
 from herald_harness.clock import eventually, patience
@@ -285,7 +286,7 @@ def test_the_keyboard_alone_is_enough(start, browse):
     ann.find("[name=login]:focus")
     ann.keys("ann", "Tab", team["ann"].secret, "Enter")
     ann.ready().find(f"{FIELD}:focus")
-    reach(f".sidebar a[href$='{team.key('10a')}']", "Shift+Tab", 9)
+    reach(f".sidebar a[href$='{team.key('10a')}']", "Shift+Tab", 10)
     ann.keys("Enter")
     ann.shows("Who is there?")
     ann.keys("one", "Shift+Enter", "two", "Enter")
@@ -366,12 +367,12 @@ def test_every_screen_fits_and_passes_axe(start, browse, width, dark):
     team.server.anonymous().publish({"type": "Add", "object": {"type": "Image", "name": "W" * 300}})
     chat.find(".message-kind")
     check()
-    chat.click("#me button")
+    open_account_menu(chat)
     chat.press("Sessions…")
     chat.reads("This session")
     check()
     chat.keys("Escape")
-    chat.click("#me button")
+    open_account_menu(chat)
     chat.press("Sign out")
     chat.find("[name=login]")
     check()

@@ -4,7 +4,7 @@ from contextlib import closing
 
 import pytest
 from herald_harness import eventually, new_name, new_secret
-from herald_harness.admin_page import ADMIN, ask, fits, look, show, sign_in, signed_in, with_admin
+from herald_harness.admin_page import ADMIN, ask, fits, look, open_account_menu, show, sign_in, signed_in, with_admin
 from herald_harness.browser import Driver
 from herald_harness.factors import Authenticator, Site
 from herald_harness.mail_requests import add_user
@@ -89,7 +89,7 @@ def test_the_next_person_in_a_tab_finds_no_unused_link_and_no_waiting_applicatio
         come_back()
         eventually(lambda: "Forgot password?" in window.text(), "the sign-in form is shown")
     enter_password(window, user)
-    window.click(MENU)
+    open_account_menu(window)
     assert window.run(f"return {WAITING}")
     window.press("Sign out")
     window.reads("Forgot password?")
@@ -137,7 +137,7 @@ def test_only_admins_are_offered_changes_that_self_service_forbids(driver, start
         window = driver.open(f"http://127.0.0.1:{server.http_port}/#account")
         sign_in(window, login, there=MENU)
         window.reads("You have no e-mail address.")
-        window.click(MENU)
+        open_account_menu(window)
         window.reads("Change password…")
         assert ("Full name…" in window.text(), "Add address…" in window.text()) == (offered, offered)
         window.close()

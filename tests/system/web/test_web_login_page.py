@@ -5,7 +5,7 @@ from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
 import pytest
 from herald_harness import eventually
-from herald_harness.admin_page import look
+from herald_harness.admin_page import look, open_account_menu
 from herald_harness.browser import Driver
 from herald_harness.openid import Provider, encode
 
@@ -60,7 +60,7 @@ def test_each_step_names_the_application_as_text_and_the_host_to_return_to(start
               f"{title} asks you to sign out.", "You will return to bye.example.")
 
         window.go(provider.issuer)
-        window.click("#me [popovertarget]")
+        open_account_menu(window)
         window.press("Sessions…")
         window.reads(f"Application {title}")
         assert window.beyond() == []

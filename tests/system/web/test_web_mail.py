@@ -4,7 +4,8 @@ import contextlib
 
 import pytest
 from herald_harness import eventually, new_name
-from herald_harness.admin_page import ADMIN, ask, fits, look, show, sign_in, signed_in, signs_in, tick, user, with_admin
+from herald_harness.admin_page import (ADMIN, ask, fits, look, open_account_menu, show, sign_in, signed_in, signs_in, tick, user,
+                                       with_admin)
 from herald_harness.browser import Driver
 from herald_harness.mail_server import MailServer
 from herald_harness.server import Server
@@ -45,7 +46,7 @@ def test_a_user_verifies_an_address_and_later_resets_a_forgotten_password(driver
     window.reads("Not verified")
     look(window, "mail-account")
     link = smtp.wait(address).link
-    window.click("[popovertarget=account]")
+    open_account_menu(window)
     window.press("Sign out")
     window.find("[name=login]")
     window.run("window.stale = true; location.href = arguments[0]", link)
@@ -55,7 +56,7 @@ def test_a_user_verifies_an_address_and_later_resets_a_forgotten_password(driver
     assert user(server, login)["email_verified"] and "verify" not in window.ask("GET", "/url")
     window.press("Continue")
 
-    window.click("[popovertarget=account]")
+    open_account_menu(window)
     window.press("Sign out")
     window.type("[name=login]", login)
     look(window, "mail-sign-in")
@@ -67,7 +68,7 @@ def test_a_user_verifies_an_address_and_later_resets_a_forgotten_password(driver
     window.reads("Choose a password")
     window.type("[name=password]", "a new password")
     window.press("Sign in")
-    window.find("#me button")
+    window.find(".chat")
     assert signs_in(server, login, "a new password")
     window.close()
 

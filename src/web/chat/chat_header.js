@@ -1,0 +1,139 @@
+// The header of the open conversation: its name, its topic and other details, and the menu that opens from the name.
+import { iconButton } from "./chat_message.js";
+import { roomSymbol } from "./chat_sidebar.js";
+import { fill, icon, make, name, toast } from "../dom.js";
+
+/**
+ * @typedef {object} MenuItem
+ * @property {string} label
+ * @property {(room: Room) => unknown} offered Returns whether the item applies to a room.
+ * @property {(room: Room) => unknown} run If it returns a promise that rejects, the error is shown.
+ * @property {string} [symbol] With an icon, the item also has a button in the header, except on a phone.
+ */
+
+/** @param {number} count */
+export const memberCount = (count) => `${count.toLocaleString()} ${count === 1 ? "member" : "members"}`;
+
+// Returns the short facts that follow the name. Falsy values stand for facts that do not apply.
+/** @param {Room} room @param {About} about @param {string} presence */
+function detailsOf({ info, isDirect, isPublic }, about, presence) {
+  if (isPublic) return [about.anonymous === "accept" ? "Visible to everyone, also without an account" : "Visible to all users"];
+  if (!info) return [];
+  if (isDirect) return [info.name && `@${info.with}`, presence, info.blocked && "Blocked"];
+  return [
+    info.members && memberCount(info.members),
+    info.archived && "Archived",
+    info.speakers && "Read-only",
+    !info.history && "No history",
+    info.history && info.max_age && `Messages are kept for ${info.max_age.replace(/^1d$/, "1 day").replace(/d$/, " days")}`,
+  ];
+}
+
+// Returns the text that tells the members who else can read or write the room.
+/** @param {Room} room @param {About} about */
+const audienceOf = ({ info, isGeneral }, about) =>
+  [
+    isGeneral &&
+      info &&
+      about.registration === "open" &&
+      "Registration is open, so anyone can create an account and read General.",
+    info?.webhooks?.length && `Webhooks connect this room to other services: ${info.webhooks.join(", ")}`,
+  ]
+    .filter(Boolean)
+    .join(" ");
+
+export class RoomHeader {
+  /** @type {{item: MenuItem, button?: HTMLElement}[]} */
+  #items = [];
+  /** @type {Room | undefined} */
+  #room;
+  #look = "";
+  #state;
+  #heading = make("h1");
+  #symbol = make("span", "room-symbol");
+  #details = make("p", "soft small cut-short");
+  #opener = make("button", { className: "bare", title: "Room menu", popovertarget: "room-menu" });
+  #menu = make("div", { id: "room-menu", popover: "auto", role: "group", "aria-label": "Room menu" });
+  #buttons = make("div", "chat-tools");
+  notice = make("p", { className: "chat-notice names", hidden: true });
+
+  /** @param {ChatState} state @param {Node} first Stands before the name. @param {Node[]} tools Stand at the end of the bar. */
+  constructor(state, first, ...tools) {
+    this.#state = state;
+    const title = make("div", "chat-title", this.#symbol, this.#heading, this.#menu, this.#details);
+    this.element = make("header", "chat-header", first, title, this.#buttons, ...tools);
+    this.#opener.addEventListener("click", () => this.#fillMenu());
+    this.#opener.onkeydown = this.#menu.onkeydown = (event) => this.#pressed(event);
+  }
+
+  // Appends items to the menu.
+  /** @param {MenuItem[]} items */
+  add(...items) {
+    for (const item of items) {
+      const button = item.symbol ? iconButton(item.symbol, item.label, () => this.#run(item)) : undefined;
+      this.#items.push({ item, button });
+      if (button) this.#buttons.append(button);
+    }
+  }
+
+  /** @param {MenuItem} item */
+  async #run(item) {
+    // A dialog returns the focus to the element that had it, which must not be inside the closed menu.
+    if (this.#menu.matches(":popover-open")) this.#opener.focus();
+    this.#menu.togglePopover(false);
+    try {
+      if (this.#room) await item.run(this.#room);
+    } catch (why) {
+      toast(/** @type {Error} */ (why).message);
+    }
+  }
+
+  #offered() {
+    return this.#items.filter(({ item }) => this.#room && item.offered(this.#room));
+  }
+
+  #fillMenu() {
+    this.#menu.style.setProperty("--left", `${this.#opener.getBoundingClientRect().left}px`);
+    this.#menu.style.setProperty("--top", `${this.element.getBoundingClientRect().bottom}px`);
+    fill(
+      this.#menu,
+      ...this.#offered().map(({ item }) => make("button", { className: "bare", onclick: () => this.#run(item) }, item.label)),
+    );
+  }
+
+  /** @param {KeyboardEvent} event */
+  #pressed(event) {
+    const step = { ArrowUp: -1, ArrowDown: 1 }[event.key],
+      stops = [this.#opener, ...this.#menu.querySelectorAll("button")];
+    if (!step || !this.#menu.matches(":popover-open")) return;
+    event.preventDefault();
+    stops.at((stops.findIndex((stop) => stop === event.target) + step) % stops.length)?.focus();
+  }
+
+  /** @param {Room} room @param {string} presence The other user's presence, in a direct conversation. */
+  render(room, presence) {
+    const { herald, publicStream, publicGap } = this.#state,
+      { key, title, info } = room;
+    // An open menu must not act on another room than the one that it was opened for.
+    if (room !== this.#room) this.#menu.togglePopover(false);
+    this.#room = room;
+    const offered = this.#offered(),
+      isOff = room.isPublic && !publicStream;
+    const details = isOff ? "" : detailsOf(room, herald.about, presence).filter(Boolean).join(" · "),
+      notice = room.isPublic && !isOff ? publicGap : audienceOf(room, herald.about);
+    const look = JSON.stringify([key, title, info?.private, info?.topic, details, notice, offered.map(({ item }) => item.label)]);
+    if (look === this.#look) return;
+    this.#look = look;
+    for (const entry of this.#items) if (entry.button) entry.button.hidden = !offered.includes(entry);
+    const label = make("span", "cut-short", name(title));
+    fill(this.#opener, label, icon("expand"));
+    // Inserting the button again would take the focus from it.
+    if (offered.length === 0) fill(this.#heading, label);
+    else if (!this.#opener.isConnected) fill(this.#heading, this.#opener);
+    fill(this.#symbol, roomSymbol(room));
+    fill(this.#details, details, info?.topic && " · ", info?.topic && name(info.topic));
+    this.#details.title = info?.topic ?? "";
+    this.notice.textContent = notice;
+    this.notice.hidden = !notice;
+  }
+}
