@@ -1,7 +1,9 @@
-// An activity, whatever it is, becomes one line of valid UTF-8 that acts on no terminal.
+// An activity, whatever it is, becomes one line of valid UTF-8 that acts on no terminal. The same input is
+// also searched for mentions.
 #include "cli/live/display.h"
 #include "base/glyph.h"
-#include "cli/plain.h"
+#include "render/mention.h"
+#include "render/plain.h"
 
 #include <assert.h>
 #include <stdlib.h>
@@ -16,6 +18,12 @@ static void assert_safe(struct str line) {
         line.ptr += glyph.len;
         line.len -= glyph.len;
     }
+}
+
+static int visit(const struct login *login, void *context) {
+    (void)context;
+    assert(login->fold[0] != '\0' && text_is_utf8(str_of(login->fold)));
+    return login->fold[0] % 2 == 0;
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
@@ -35,6 +43,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
     }
     assert(display_activity(display, STR("{}"), json, 1772452800000, &shown) == 0);
     assert_safe(shown.who);
+    assert(mentions_find(&(struct mention_search){.visit = visit}, NULL, json) == 0);
     buf_free(&line);
     display_close(display);
     return 0;

@@ -95,6 +95,7 @@ static const utf8proc_option_t options_of[] = {
     [NORMAL_COMPOSED] = UTF8PROC_COMPOSE | UTF8PROC_STABLE,
     [NORMAL_DECOMPOSED] = UTF8PROC_DECOMPOSE | UTF8PROC_STABLE,
     [NORMAL_FOLDED] = UTF8PROC_COMPOSE | UTF8PROC_STABLE | UTF8PROC_CASEFOLD,
+    [NORMAL_COMPATIBLE] = UTF8PROC_COMPOSE | UTF8PROC_STABLE | UTF8PROC_COMPAT,
 };
 
 // Sorts marks by their combining class, and keeps the order within each class.

@@ -33,6 +33,7 @@ enum normal_form {
     NORMAL_COMPOSED,   // NFC, the one that is compared
     NORMAL_DECOMPOSED, // NFD
     NORMAL_FOLDED,     // NFC, without case
+    NORMAL_COMPATIBLE, // NFKC
 };
 
 // Returns true for a mark whose position among adjacent marks normalization may change.

@@ -8,8 +8,8 @@
 #include "base/nearest.h"
 #include "base/secret.h"
 #include "cli/habits.h"
-#include "cli/plain.h"
 #include "net/http_client.h"
+#include "render/plain.h"
 #include "wire/change.h"
 
 #include <assert.h>

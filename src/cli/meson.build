@@ -1,14 +1,10 @@
-references = custom_target('references.h',
-  input: 'references.py', output: 'references.h',
-  command: [import('python').find_installation(), '-B', '@INPUT@', '@OUTPUT@'])
-cli_lib = static_library('herald-cli', references,
+cli_lib = static_library('herald-cli',
   files(
     'args.c',
     'args_identity.c',
     'args_servers.c',
     'confirm.c',
     'help.c',
-    'plain.c',
     'say.c',
     'signals.c',
     'subcommands.c',
@@ -23,7 +19,6 @@ cli_lib = static_library('herald-cli', references,
     'import/report.c',
     'import/responses.c',
     'import/update.c',
-    'live/activity.c',
     'live/call.c',
     'live/chat.c',
     'live/chat_rooms.c',
@@ -87,5 +82,5 @@ cli_lib = static_library('herald-cli', references,
   ),
   include_directories: src,
   c_args: quick_compile,
-  dependencies: [client, ask, lists, store, shout, dependency('libedit')])
-cli = declare_dependency(link_with: cli_lib, include_directories: src, dependencies: [client, ask, lists, store, shout, dependency('libedit')])
+  dependencies: [client, ask, lists, render, store, shout, dependency('libedit')])
+cli = declare_dependency(link_with: cli_lib, include_directories: src, dependencies: [client, ask, lists, render, store, shout, dependency('libedit')])

@@ -2,7 +2,7 @@
 #include "cli/say.h"
 
 #include "base/buf.h"
-#include "cli/plain.h"
+#include "render/plain.h"
 
 #include <errno.h>
 #include <stdarg.h>

@@ -3,7 +3,7 @@
 #include "cli/import/work.h"
 
 #include "base/clock.h"
-#include "cli/plain.h"
+#include "render/plain.h"
 #include "wire/known_settings.h"
 
 #include <inttypes.h>

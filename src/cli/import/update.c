@@ -3,7 +3,7 @@
 #include "cli/import/work.h"
 
 #include "cli/manage/pages.h"
-#include "cli/plain.h"
+#include "render/plain.h"
 #include "wire/change.h"
 
 #include <stdio.h>

@@ -2,7 +2,7 @@
 #include "cli/live/chat.h"
 
 #include "base/clock.h"
-#include "cli/plain.h"
+#include "render/plain.h"
 
 #include <strings.h>
 

@@ -1,11 +1,11 @@
 // Activities as a person reads them: the rules of display.h, by their numbers.
 //
-//   JSON ──► value_read ──► activity_kind, activity_name, activity_content ──► who, what ──► display_line
+//   JSON ──► value_read ──► activity_name, activity_render ──► who, what ──► display_line
 #include "cli/live/display.h"
 
 #include "base/clock.h"
-#include "cli/live/activity.h"
-#include "cli/plain.h"
+#include "render/activity_text.h"
+#include "render/plain.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -92,125 +92,6 @@ static int put_who(struct display *display, const struct value *activity, struct
     return 0;
 }
 
-// --- rules 2 and 3: what --------------------------------------------------------------------------------
-
-static bool is_note(const struct value *object) {
-    return value_kind(object) == VALUE_OBJECT &&
-           (activity_is(object, "Note") || activity_is(object, "comment") ||
-            activity_is(object, "Question") || activity_kind(object).len == 0);
-}
-
-// What is said in it: the note itself, or the one that it creates or posts. NULL: it is not about a note.
-static const struct value *note_of(const struct value *activity) {
-    const struct value *object = value_member(activity, "object");
-    struct str kind = activity_kind(activity);
-    if (!object) return activity_is(activity, "Note") || activity_is(activity, "comment") ? activity : NULL;
-    bool makes = kind.len == 0 || activity_is(activity, "Create") || activity_is(activity, "post");
-    return makes && is_note(object) ? object : NULL;
-}
-
-// `before`, and behind it what `object` is; nothing where there is none.
-static int put_part(struct display *display, const char *before, const struct value *object) {
-    struct buf *what = &display->what;
-    size_t start = what->len;
-    if (buf_append_text(what, start > 0 ? before : "")) return -1;
-    size_t end = what->len;
-    if (activity_describe(&display->reader, object, what)) return -1;
-    if (what->len == end) buf_truncate(what, start);
-    return 0;
-}
-
-// Of a question: " (Red | Green)".
-static int put_choices(struct display *display, const struct value *question) {
-    static const char *const members[] = {"oneOf", "anyOf"};
-    struct buf *what = &display->what;
-    for (size_t i = 0; i < sizeof members / sizeof *members; i++) {
-        const struct value *choices = value_member(question, members[i]);
-        struct value_walk walk = value_walk(value_kind(choices) == VALUE_ARRAY ? choices : NULL);
-        const char *before = " (";
-        for (const struct value *each; (each = value_next(&walk)); before = " | ")
-            if (buf_append_text(what, before) || activity_name(&display->reader, each, what)) return -1;
-        if (strcmp(before, " (") != 0 && buf_append_text(what, ")")) return -1;
-    }
-    return 0;
-}
-
-static int put_note(struct display *display, const struct value *activity, const struct value *note) {
-    struct buf *what = &display->what;
-    if (activity_name(&display->reader, note, what)) return -1;
-    size_t start = what->len;
-    if (start > 0 && buf_append_text(what, ": ")) return -1;
-    size_t end = what->len;
-    if (activity_content(&display->reader, note, what)) return -1;
-    if (what->len == end) buf_truncate(what, start);
-    if (what->len == 0 && put_part(display, "", value_member(note, "attachment"))) return -1; // pictures, say
-    if (what->len == 0) return 0; // it says nothing: rule 3
-    if (put_choices(display, note)) return -1;
-    return put_part(display, " to ", value_member(activity, "target"));
-}
-
-static int put_text(struct display *display, const struct value *activity) {
-    struct buf *what = &display->what;
-    size_t start = what->len;
-    if (start == 0)
-        return activity_content(&display->reader, activity, what); // no kind: a name would not be all
-    if (buf_append_text(what, ": ")) return -1;
-    size_t end = what->len;
-    if (activity_name(&display->reader, activity, what)) return -1;
-    size_t named = what->len;
-    if (named > end && buf_append_text(what, ": ")) return -1;
-    size_t text = what->len;
-    if (activity_content(&display->reader, activity, what)) return -1;
-    if (what->len == text) buf_truncate(what, named > end ? named : start);
-    return 0;
-}
-
-static int put_activity(struct display *display, const struct value *activity) {
-    static const struct {
-        const char *member, *before;
-    } parts[] = {{"object", " "},
-                 {"origin", " from "},
-                 {"location", " at "},
-                 {"target", " to "},
-                 {"instrument", " with "}};
-    struct str kind = activity_kind(activity);
-    struct buf *what = &display->what;
-    if (kind.len > 0 &&
-        (buf_append_text(what, "[") || plain_append(what, kind) || buf_append_text(what, "]")))
-        return -1;
-    bool takes = activity_is(activity, "Remove") || activity_is(activity, "Delete");
-    for (size_t i = 0; i < sizeof parts / sizeof *parts; i++) {
-        const char *before = takes && strcmp(parts[i].member, "target") == 0 ? " from " : parts[i].before;
-        if (put_part(display, before, value_member(activity, parts[i].member))) return -1;
-    }
-    size_t named = what->len;
-    if (github_describe(&display->reader, activity, what) || put_text(display, activity) ||
-        put_choices(display, activity))
-        return -1;
-    // Of a link, say, there is nothing but where it leads.
-    struct str address =
-        kind.len > 0 && what->len == named ? value_member_text(activity, "href") : (struct str){0};
-    return address.len > 0 ? plain_append_after(what, " ", address) : 0;
-}
-
-// --- rule 4: JSON ---------------------------------------------------------------------------------------
-
-static int put_members(struct display *display, const struct value *activity) {
-    struct buf *json = &display->reader.scratch;
-    const char *before = "{";
-    struct value_walk walk = value_walk(activity);
-    json->len = 0;
-    for (const struct value *each; (each = value_next(&walk));) {
-        if (str_equal_text(walk.name, "authenticated_user")) continue;
-        if (buf_append_text(json, before) || value_write_text(json, walk.name) ||
-            buf_append_text(json, ":") || value_write(display->parser, each, json))
-            return -1;
-        before = ",";
-    }
-    if (buf_append_text(json, before[0] == '{' ? "{}" : "}")) return -1;
-    return plain_append(&display->what, buf_str(json));
-}
-
 // --- rule 5: when ---------------------------------------------------------------------------------------
 
 // "2016-02-10T15:04:55Z" or with an offset, "+01:00"; seconds may be left out. False when it is something else.
@@ -252,15 +133,11 @@ int display_activity(struct display *display, struct str json, struct str user, 
                      struct shown *shown) {
     struct err err = {0};
     const struct value *activity = value_read(display->parser, json, &err);
-    const struct value *note = note_of(activity);
     display->what.len = 0;
     if (!activity && err.code == ERR_MEMORY) return -1;
     if (put_who(display, activity, user)) return -1;
-    if (note && put_note(display, activity, note)) return -1;
-    if (display->what.len == 0 && put_activity(display, activity)) return -1;
-    if (display->what.len == 0 && (value_kind(activity) == VALUE_OBJECT ? put_members(display, activity)
-                                                                        : plain_append(&display->what, json)))
-        return -1;
+    if (activity_render(&display->reader, display->parser, activity, &display->what)) return -1;
+    if (display->what.len == 0 && plain_append(&display->what, json)) return -1;
     if (put_published(display, activity, said_ms)) return -1;
     *shown = (struct shown){buf_str(&display->who), buf_str(&display->what)};
     return 0;

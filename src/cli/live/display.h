@@ -9,10 +9,10 @@
 //   2. Of a Note or a Question, or when one is created or posted, the text is shown; of one that is sensitive
 //      its warning, and […]; of one without a text what is attached.
 //   3. Of all else its type or verb, in brackets, then what it is about: object, origin, location, target,
-//      instrument, text, choices. Of events of GitHub: cli/live/activity.h.
+//      instrument, text, choices. Of events of GitHub: render/activity.h.
 //   4. What says nothing of this is shown as its JSON.
 //   5. When it was published is told if that was not about when it was said.
-//   6. Whatever is not plain text is made so (cli/plain.h).
+//   6. Whatever is not plain text is made so (render/plain.h).
 #pragma once
 
 #include "base/buf.h"

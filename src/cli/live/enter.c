@@ -4,8 +4,8 @@
 #include "base/secret.h"
 #include "cli/live/call.h"
 #include "cli/local/saved.h"
-#include "cli/plain.h"
 #include "cli/signals.h"
+#include "render/plain.h"
 #include "wire/value.h"
 
 #include <unistd.h>

@@ -13,8 +13,8 @@
 #include "cli/live/feed.h"
 #include "cli/live/recent.h"
 #include "cli/live/room.h"
-#include "cli/plain.h"
 #include "cli/signals.h"
+#include "render/plain.h"
 #include "wire/value.h"
 
 #include <errno.h>

@@ -1,7 +1,7 @@
 // Recently displayed messages. See recent.h.
 #include "cli/live/recent.h"
 
-#include "cli/plain.h"
+#include "render/plain.h"
 
 #include <string.h>
 

@@ -5,7 +5,7 @@
 #include "base/clock.h"
 #include "cli/live/display.h"
 #include "cli/live/room_messages.h"
-#include "cli/plain.h"
+#include "render/plain.h"
 
 #include <errno.h>
 #include <inttypes.h>

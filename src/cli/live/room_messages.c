@@ -7,7 +7,7 @@
 #include "cli/live/note.h"
 #include "cli/local/saved.h"
 #include "cli/manage/pages.h"
-#include "cli/plain.h"
+#include "render/plain.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -3,7 +3,7 @@
 #include "cli/live/screen.h"
 
 #include "base/glyph.h"
-#include "cli/plain.h"
+#include "render/plain.h"
 
 #include <assert.h>
 #include <errno.h>

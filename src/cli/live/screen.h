@@ -8,7 +8,7 @@
 //                    └──────────────────────────┘
 //
 // A window of less than four rows has no status, and one of less than two only what is typed. Whatever is
-// shown is plain already (cli/plain.h) or made so here. Writing never waits: a terminal that does not take
+// shown is plain already (render/plain.h) or made so here. Writing never waits: a terminal that does not take
 // what it is to show gets the latest later.
 #pragma once
 

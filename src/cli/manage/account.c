@@ -10,7 +10,7 @@
 #include "cli/local/password.h"
 #include "cli/manage/mail.h"
 #include "cli/manage/pages.h"
-#include "cli/plain.h"
+#include "render/plain.h"
 #include "wire/email.h"
 #include "wire/user_attributes.h"
 

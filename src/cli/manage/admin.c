@@ -5,7 +5,7 @@
 #include "cli/manage/api.h"
 #include "cli/manage/control.h"
 #include "cli/manage/privacy.h"
-#include "cli/plain.h"
+#include "render/plain.h"
 #include "wire/token_scopes.h"
 
 #include <stdio.h>

@@ -11,9 +11,9 @@
 #include "cli/manage/control.h"
 #include "cli/manage/known_nodes.h"
 #include "cli/manage/sign_in.h"
-#include "cli/plain.h"
 #include "cli/signals.h"
 #include "net/tls.h"
+#include "render/plain.h"
 
 #include <signal.h>
 #include <stdio.h>

@@ -7,7 +7,7 @@
 #include "cli/manage/api.h"
 #include "cli/manage/app_claim.h"
 #include "cli/manage/control.h"
-#include "cli/plain.h"
+#include "render/plain.h"
 #include "wire/app.h"
 #include "wire/json_writer.h"
 

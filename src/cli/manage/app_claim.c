@@ -1,8 +1,8 @@
 // The arguments and the output of `herald app claim`. See app_claim.h.
 #include "cli/manage/app_claim.h"
 
-#include "cli/plain.h"
 #include "cli/say.h"
+#include "render/plain.h"
 #include "wire/app_claims.h"
 
 #include <limits.h>

@@ -11,7 +11,7 @@
 #include "cli/manage/cluster_events.h"
 #include "cli/manage/control.h"
 #include "cli/manage/transfer.h"
-#include "cli/plain.h"
+#include "render/plain.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -3,7 +3,7 @@
 
 #include "base/clock.h"
 #include "cli/manage/known_nodes.h"
-#include "cli/plain.h"
+#include "render/plain.h"
 
 #include <stdio.h>
 #include <string.h>

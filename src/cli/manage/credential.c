@@ -3,7 +3,7 @@
 
 #include "cli/manage/api.h"
 #include "cli/manage/sign_in.h"
-#include "cli/plain.h"
+#include "render/plain.h"
 #include "wire/json_writer.h"
 
 #include <stdio.h>

@@ -9,7 +9,7 @@
 #include "cli/confirm.h"
 #include "cli/manage/pages.h"
 #include "cli/manage/retention.h"
-#include "cli/plain.h"
+#include "render/plain.h"
 #include "wire/json_writer.h"
 #include "wire/message_change.h"
 

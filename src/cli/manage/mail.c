@@ -2,7 +2,7 @@
 #include "cli/manage/mail.h"
 
 #include "cli/manage/pages.h"
-#include "cli/plain.h"
+#include "render/plain.h"
 
 #include <stdio.h>
 #include <string.h>

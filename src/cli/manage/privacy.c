@@ -1,7 +1,7 @@
 // The report about a private server. See privacy.h.
 #include "cli/manage/privacy.h"
 
-#include "cli/plain.h"
+#include "render/plain.h"
 
 #include <inttypes.h>
 

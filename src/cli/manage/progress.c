@@ -1,8 +1,8 @@
 // How far something long has come.
 #include "cli/manage/progress.h"
 
-#include "cli/plain.h"
 #include "cli/say.h"
+#include "render/plain.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -7,8 +7,8 @@
 #include "cli/manage/pages.h"
 #include "cli/manage/privacy.h"
 #include "cli/manage/retention.h"
-#include "cli/plain.h"
 #include "cli/signals.h"
+#include "render/plain.h"
 
 #include <errno.h>
 #include <inttypes.h>

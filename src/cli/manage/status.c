@@ -3,7 +3,7 @@
 #include "cli/local/place.h"
 #include "cli/manage/api.h"
 #include "cli/manage/control.h"
-#include "cli/plain.h"
+#include "render/plain.h"
 
 #include <stdlib.h>
 #include <unistd.h>

@@ -11,7 +11,7 @@
 #include "cli/manage/api.h"
 #include "cli/manage/cluster.h"
 #include "cli/manage/gauges.h"
-#include "cli/plain.h"
+#include "render/plain.h"
 
 #include <string.h>
 #include <sys/ioctl.h>

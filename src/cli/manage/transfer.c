@@ -4,7 +4,7 @@
 #include "base/clock.h"
 #include "cli/manage/api.h"
 #include "cli/manage/setting.h"
-#include "cli/plain.h"
+#include "render/plain.h"
 
 #include <inttypes.h>
 #include <stdio.h>

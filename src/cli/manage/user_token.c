@@ -2,7 +2,7 @@
 #include "cli/args.h"
 
 #include "cli/manage/api.h"
-#include "cli/plain.h"
+#include "render/plain.h"
 
 #include <inttypes.h>
 #include <stdio.h>

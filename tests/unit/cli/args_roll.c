@@ -3,7 +3,7 @@
 #include "parsing.h"
 
 #include "cli/commands.h"
-#include "cli/plain.h"
+#include "render/plain.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,5 +1,5 @@
 // Text of strangers on one line, and the text of HTML.
-#include "cli/plain.h"
+#include "render/plain.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,5 +1,5 @@
 // Text of strangers, made fit for a terminal: character by character, by what base/glyph.h says of each.
-#include "cli/plain.h"
+#include "render/plain.h"
 
 #include "base/glyph.h"
 
@@ -150,7 +150,7 @@ static int take_tag(struct html *html) {
 static const struct reference {
     char name[REFERENCE_MAX + 1], text[8];
 } references[] = {
-#include "cli/references.h"
+#include "render/references.h"
 };
 
 static uint32_t digit_of(char c) {

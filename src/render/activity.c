@@ -4,9 +4,9 @@
 //   kind     type                         verb, objectType
 //   name     name, nameMap                displayName, title
 //   text     content, contentMap, summary content, summary
-#include "cli/live/activity.h"
+#include "render/activity.h"
 
-#include "cli/plain.h"
+#include "render/plain.h"
 
 #include <string.h>
 #include <strings.h>
@@ -95,6 +95,7 @@ static struct str in_language(const struct activity_reader *reader, const struct
 // --- names and texts ------------------------------------------------------------------------------------
 
 static int append_html(struct activity_reader *reader, struct str html, bool is_html, struct buf *out) {
+    if (reader->verbatim) return is_html ? plain_html(out, html) : buf_append_str(out, html);
     if (!is_html) return plain_append(out, html);
     reader->scratch.len = 0;
     return plain_html(&reader->scratch, html) || plain_append(out, buf_str(&reader->scratch)) ? -1 : 0;

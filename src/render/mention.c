@@ -1,0 +1,286 @@
+// Finds mentions. See mention.h.
+//
+//   text ──► code blocks are skipped ──► paragraphs and quotes ──► escapes, code and links are skipped ──► @word
+#include "render/mention.h"
+
+#include "base/glyph.h"
+#include "base/script.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#define EVERYONE        "all"
+#define CODE_MAX        1000 // characters between two backticks
+#define WORD_MAX        64   // characters of a word after an @ sign
+#define PATH_LOOK_BACK  120
+#define FULLWIDTH_AT    0xff20
+#define LONG_VOWEL_MARK 0x30fc // It continues a word of any Japanese script.
+
+// A run of decoded characters.
+struct span {
+    const uint32_t *characters;
+    size_t len;
+};
+
+static struct span span_part(struct span span, size_t from, size_t to) {
+    return (struct span){span.characters + from, to - from};
+}
+
+// Returns a line feed outside the span, which includes the position before 0.
+static uint32_t at(struct span span, size_t i) {
+    return i < span.len ? span.characters[i] : '\n';
+}
+
+static bool is_one_of(uint32_t character, const char *ascii) {
+    return character > 0 && character < 0x80 && strchr(ascii, (int)character) != NULL;
+}
+
+static bool has_prefix(struct span span, size_t i, const char *ascii, bool any_case) {
+    for (; *ascii != '\0'; ascii++, i++) {
+        uint32_t character = at(span, i);
+        if (any_case && character >= 'A' && character <= 'Z') character += 'a' - 'A';
+        if (character != (uint32_t)*ascii) return false;
+    }
+    return true;
+}
+
+static bool is_space(uint32_t character) {
+    return character_class(character) == CHARACTER_SPACE;
+}
+
+static bool is_alphanumeric(uint32_t character) {
+    return character_class(character) == CHARACTER_LETTER || character_class(character) == CHARACTER_NUMBER;
+}
+
+static bool is_latin_or_number(uint32_t character) {
+    return character_script(character) == SCRIPT_LATIN || character_class(character) == CHARACTER_NUMBER;
+}
+
+static bool is_at_sign(uint32_t character) {
+    return character == '@' || character == FULLWIDTH_AT;
+}
+
+// --- what hides an @ sign. Each function returns the position after it, or `i` if it does not start at `i` ------
+
+// A backslash in a Windows path or in ¯\_(ツ)_/¯ is text.
+static bool is_in_path(struct span text, size_t backslash) {
+    for (size_t i = backslash; backslash - i < PATH_LOOK_BACK && !is_space(at(text, i - 1)); i--) {
+        uint32_t before = at(text, i - 1), earlier = at(text, i - 2);
+        bool drive = before == ':' && at(text, i) == '\\' && earlier < 0x80 &&
+                     character_script(earlier) == SCRIPT_LATIN && !is_latin_or_number(at(text, i - 3));
+        if (drive || before == 0xaf || (earlier == '\\' && is_alphanumeric(before))) return true;
+    }
+    return false;
+}
+
+static size_t skip_escape(struct span text, size_t i) {
+    uint32_t next = at(text, i + 1);
+    bool escapes = at(text, i) == '\\' && (is_one_of(next, "*_~`") || is_at_sign(next));
+    return escapes && !is_in_path(text, i) ? i + 2 : i;
+}
+
+static size_t skip_code(struct span text, size_t i) {
+    if (at(text, i) != '`') return i;
+    size_t end = i + 1;
+    while (end - i <= CODE_MAX && !is_one_of(at(text, end), "`\n")) end++;
+    return at(text, end) == '`' && end > i + 1 ? end + 1 : i;
+}
+
+// A link ends at whitespace, at a control of the text's direction, and at most punctuation outside ASCII.
+static bool ends_link(uint32_t character) {
+    if (is_space(character) || is_one_of(character, "<>\"") || character == 0xff5e) return true;
+    if ((character >= 0x202a && character <= 0x202e) || (character >= 0x2066 && character <= 0x2069))
+        return true;
+    bool occurs_in_words = character == 0xb7 || character == 0x30fb || character == 0x2019;
+    return character >= 0x80 && !occurs_in_words && character_class(character) == CHARACTER_PUNCTUATION;
+}
+
+static bool ends_host(struct span text, size_t i) {
+    uint32_t character = at(text, i), before = at(text, i - 1);
+    return ends_link(character) || is_one_of(character, "/?#") ||
+           (character_script(character) >= SCRIPT_HAN && before < 0x80 && is_alphanumeric(before));
+}
+
+static size_t skip_link(struct span text, size_t i) {
+    size_t host = i;
+    if (has_prefix(text, i, "https://", true)) host += strlen("https://");
+    if (has_prefix(text, i, "http://", true)) host += strlen("http://");
+    if (has_prefix(text, i, "www.", false)) host += strlen("www.");
+    if (host == i || is_latin_or_number(at(text, i - 1)) || is_one_of(at(text, i - 1), "@.")) return i;
+    size_t end = host;
+    while (!ends_host(text, end)) end++;
+    if (end == host) return i;
+    if (is_one_of(at(text, end), "/?#"))
+        while (!ends_link(at(text, end))) end++;
+    return end;
+}
+
+// --- the word after an @ sign -------------------------------------------------------------------------------
+
+static size_t word_end(struct span text, size_t from) {
+    size_t end = from;
+    while (end - from < WORD_MAX && !is_space(at(text, end)) && !is_one_of(at(text, end), "*`") &&
+           !is_at_sign(at(text, end)))
+        end++;
+    return end;
+}
+
+// A login can be an e-mail address, so the word may contain one more @ sign.
+static struct span word_after(struct span text, size_t sign) {
+    size_t end = word_end(text, sign + 1);
+    if (end > sign + 1 && at(text, end) == '@' && word_end(text, end + 1) > end + 1)
+        end = word_end(text, end + 1);
+    return span_part(text, sign + 1, end);
+}
+
+// Returns whether the punctuation at `i` joins two words, as in ann.lee or all/core.
+static bool joins_words(struct span word, size_t i) {
+    size_t next = i;
+    while (is_one_of(at(word, next), "._@+-")) next++;
+    if (next == i && at(word, i) == '/') next++;
+    return next > i && is_alphanumeric(at(word, next));
+}
+
+// Returns whether the honorific さん, 様, 님 or 씨 starts at `i`.
+static bool is_honorific(struct span word, size_t i) {
+    uint32_t character = at(word, i);
+    return (character == 0x3055 && at(word, i + 1) == 0x3093) || character == 0x69d8 || character == 0xb2d8 ||
+           character == 0xc528;
+}
+
+// A login can end before punctuation, before an honorific, and where the script changes.
+static bool may_end_login(struct span word, size_t i) {
+    uint32_t character = at(word, i), before = at(word, i - 1);
+    enum script script = character_script(character);
+    if (!is_alphanumeric(character) && character_class(character) != CHARACTER_MARK)
+        return !joins_words(word, i);
+    if (is_honorific(word, i)) return true;
+    if (is_latin_or_number(before) && character_class(character) == CHARACTER_LETTER &&
+        script != SCRIPT_LATIN)
+        return true;
+    return script >= SCRIPT_HAN &&
+           script != character_script(before == LONG_VOWEL_MARK ? at(word, i - 2) : before);
+}
+
+// Returns 1 if `name` is a login or stands for everyone, 0 if not, and -1 on failure.
+static int try_name(struct mention_search *search, struct str name) {
+    struct login login;
+    if (login_parse(name, &login, NULL) != 0) return 0;
+    if (strcmp(login.fold, EVERYONE) != 0) return search->visit(&login, search->context);
+    search->everyone = true;
+    return 1;
+}
+
+// Also tries the name in NFKC, because East Asian keyboards type fullwidth letters.
+static int try_spellings(struct mention_search *search, struct span name) {
+    char bytes[(2 * WORD_MAX + 1) * GLYPH_MAX_BYTES];
+    struct str typed = {bytes, 0};
+    struct buf narrow = {0};
+    for (size_t i = 0; i < name.len; i++) typed.len += glyph_encode(name.characters[i], bytes + typed.len);
+    int found = try_name(search, typed);
+    if (found != 0 || normal_is_ascii(typed)) return found;
+    if (normal_write(typed, NORMAL_COMPATIBLE, &narrow) != 0) return -1;
+    if (!str_equal(buf_str(&narrow), typed)) found = try_name(search, buf_str(&narrow));
+    buf_free(&narrow);
+    return found;
+}
+
+// A login can contain any character, so each possible end is tried, starting with the longest name. Sets *len to
+// the length of the mentioned login, or to 0.
+static int try_word(struct mention_search *search, struct span word, size_t *len) {
+    for (*len = word.len; *len > 0; --*len) {
+        int found = may_end_login(word, *len) ? try_spellings(search, span_part(word, 0, *len)) : 0;
+        if (found != 0) return found < 0 ? -1 : 0;
+    }
+    return 0;
+}
+
+// --- paragraphs and blocks ----------------------------------------------------------------------------------
+
+static int search_paragraph(struct mention_search *search, struct span text) {
+    for (size_t i = 0, next; i < text.len; i = next) {
+        size_t login_len = 0;
+        next = skip_escape(text, i);
+        if (next == i) next = skip_code(text, i);
+        if (next == i) next = skip_link(text, i);
+        if (next > i) continue;
+        if (is_at_sign(at(text, i)) && !is_latin_or_number(at(text, i - 1)) &&
+            try_word(search, word_after(text, i), &login_len) != 0)
+            return -1;
+        next = i + 1 + login_len;
+    }
+    return 0;
+}
+
+static size_t skip_code_block(struct span text, size_t i) {
+    if (!has_prefix(text, i, "```", false) || at(text, i - 1) == '\\') return i;
+    for (size_t end = i + strlen("```x"); end < text.len; end++)
+        if (has_prefix(text, end, "```", false)) return end + strlen("```");
+    return i;
+}
+
+// A fence in a quoted line does not start a code block.
+static size_t skip_quoted_line(struct span text, size_t i) {
+    if (at(text, i - 1) != '\n' || !has_prefix(text, i, "> ", false)) return i;
+    while (at(text, i) != '\n') i++;
+    return i;
+}
+
+static int search_blocks(struct mention_search *search, struct span text) {
+    size_t paragraph = 0;
+    for (size_t i = 0; i < text.len;) {
+        size_t next = skip_code_block(text, i);
+        if (next > i) {
+            if (search_paragraph(search, span_part(text, paragraph, i)) != 0) return -1;
+            paragraph = next;
+        } else {
+            next = skip_quoted_line(text, i);
+        }
+        i = next > i ? next : i + 1;
+    }
+    return search_paragraph(search, span_part(text, paragraph, text.len));
+}
+
+static int search_text(struct mention_search *search, struct str text) {
+    if (text.len == 0 || text.len > 3 * (size_t)MENTION_TEXT_MAX) return 0;
+    uint32_t *characters = calloc(text.len, sizeof *characters);
+    if (characters == NULL) return -1;
+    size_t count = 0, units = 0;
+    bool has_sign = false;
+    for (size_t i = 0; i < text.len;) {
+        struct glyph glyph = glyph_next((struct str){text.ptr + i, text.len - i});
+        characters[count++] = glyph.character;
+        units += glyph.character > 0xffff ? 2 : 1;
+        has_sign |= is_at_sign(glyph.character);
+        i += glyph.len;
+    }
+    int rc =
+        has_sign && units <= MENTION_TEXT_MAX ? search_blocks(search, (struct span){characters, count}) : 0;
+    free(characters);
+    return rc;
+}
+
+// --- tags ---------------------------------------------------------------------------------------------------
+
+static int try_tag(struct mention_search *search, const struct value *tag) {
+    struct str name = value_member_text(tag, "name");
+    struct login login;
+    if (!str_equal_text(value_member_text(tag, "type"), "Mention") || name.len < 2 || name.ptr[0] != '@' ||
+        login_parse((struct str){name.ptr + 1, name.len - 1}, &login, NULL) != 0)
+        return 0;
+    return search->visit(&login, search->context) < 0 ? -1 : 0;
+}
+
+static int search_tags(struct mention_search *search, const struct value *activity) {
+    const struct value *object = value_member(activity, "object");
+    const struct value *tags = value_member(value_kind(object) > VALUE_NULL ? object : activity, "tag");
+    if (value_kind(tags) != VALUE_ARRAY) return try_tag(search, tags);
+    struct value_walk walk = value_walk(tags);
+    for (size_t i = 0; i < MENTION_TAGS_MAX && walk.left > 0; i++)
+        if (try_tag(search, value_next(&walk)) != 0) return -1;
+    return 0;
+}
+
+int mentions_find(struct mention_search *search, const struct value *activity, struct str text) {
+    return search_tags(search, activity) == 0 ? search_text(search, text) : -1;
+}

@@ -1,0 +1,22 @@
+// Finds the users that a message mentions: by `@login` or `@all` in its text, or by a tag of the type Mention,
+// which a reply has. Code, links and a backslash hide an @ sign.
+//
+// src/web/chat/chat_format.js has the same rules, and tests/data/mentions.json has the cases for both. Unlike the
+// web UI, this module does not parse bold, italic and strikethrough marks, which are punctuation to it.
+#pragma once
+
+#include "wire/value.h"
+
+#define MENTION_TEXT_MAX 20000 // UTF-16 code units. The web UI finds no mentions in a longer text either.
+#define MENTION_TAGS_MAX 100   // tags of one message that are examined
+
+struct mention_search {
+    // Receives each text that could be a mentioned login. Returns 1 if that user exists and is therefore
+    // mentioned, 0 if not, and -1 to end the search with a failure. It can receive a login more than once.
+    int (*visit)(const struct login *login, void *context);
+    void *context;
+    bool everyone; // The search sets this if the text has `@all`.
+};
+
+// `text` is the result of activity_render with a verbatim reader. Returns -1 if out of memory or if `visit` fails.
+int mentions_find(struct mention_search *search, const struct value *activity, struct str text);
