@@ -29,6 +29,7 @@ net_tls_lib = static_library('herald-net-tls',
     'tls_context.c',
     'tls_mutual.c',
     'tls_sign.c',
+    'web_push.c',
   ),
   include_directories: src,
   dependencies: [base, openssl, threads])

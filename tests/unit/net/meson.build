@@ -6,7 +6,7 @@ foreach name : ['dial', 'listener', 'loop', 'mailbox', 'pipe', 'pool', 'proxy', 
     suite: 'unit', timeout: 120)
 endforeach
 # Two sides in memory, certificates made by the tests: they use OpenSSL, too.
-foreach name : ['tls', 'tls_authority', 'tls_mutual', 'tls_trust']
+foreach name : ['tls', 'tls_authority', 'tls_mutual', 'tls_trust', 'web_push']
   test('net ' + name, executable('net_' + name, name + '.c', dependencies: [net_tls, cmocka, threads]),
     suite: name == 'tls' ? 'long' : 'unit', timeout: 120)
 endforeach
