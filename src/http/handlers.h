@@ -60,6 +60,7 @@ void activities_delete(struct call *call);
 void websocket_open(struct call *call);
 
 void web_get(struct call *call);
+void web_get_service_worker(struct call *call);
 void web_get_login_page(struct call *call);
 void openapi_get(struct call *call);
 void about_get(struct call *call);

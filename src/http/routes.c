@@ -37,6 +37,8 @@ static const struct route routes[] = {
      .about = "Serves the web UI.", .gives = "200,304,404"},
     {METHOD_GET, "/web/{file}", WHO_ANYONE, TAKES_NOTHING, JSON_MAX, .handle = web_get,
      .operation = "pageFile", .about = "Serves a static file of the web UI.", .gives = "200,304,404"},
+    {METHOD_GET, "/sw.js", WHO_ANYONE, TAKES_NOTHING, JSON_MAX, .handle = web_get_service_worker,
+     .operation = "serviceWorker", .about = "Serves the web UI's service worker.", .gives = "200,304,404"},
 
     {METHOD_POST, IDENTITIES, WHO_CREATOR, TAKES_JSON, JSON_MAX, .prepare = identities_create,
      .headers = "Idempotency-Key", .operation = "createIdentity", .tag = "identities",

@@ -24,8 +24,8 @@ TYPES = {".html": "text/html; charset=utf-8", ".css": "text/css; charset=utf-8",
          ".svg": "image/svg+xml", ".png": "image/png", ".webmanifest": "application/manifest+json"}
 
 LOGIN_PAGE = "authorize.html"
-# These files have no versioned address, because users or installed apps remember their address.
-UNVERSIONED = ("index.html", LOGIN_PAGE, "manifest.webmanifest")
+# These files have no versioned address, because users, installed apps or browsers remember their address.
+UNVERSIONED = ("index.html", LOGIN_PAGE, "manifest.webmanifest", "sw.js")
 # Each of these modules is joined with the modules that it imports, except for those that an earlier one already holds.
 APP_ENTRIES = ("app.js", "chat.js")
 LOGIN_ENTRY = "authorize.js"

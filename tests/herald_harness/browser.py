@@ -26,9 +26,11 @@ from .server import ROOT, reserve_port
 # The headless shell starts with much less work than `chromium --headless`. Debian's command of that name is a script that does
 # not exec the program, so chromedriver would kill only the script. The program's own folder therefore comes first.
 BROWSER = shutil.which("chromium-headless-shell", path=f"/usr/lib/chromium:{os.environ['PATH']}")
+# The headless shell denies all notifications. chromium-driver depends on the full browser.
+FULL_BROWSER = shutil.which("chromium", path=f"/usr/lib/chromium:{os.environ['PATH']}")
 ELEMENT = "element-6066-11e4-a52e-4f735466cecf"  # the standard's name of the member that has an element's id
 KEYS = {"Enter": "\ue007", "Tab": "\ue004", "Escape": "\ue00c", "Shift": "\ue008", "End": "\ue010", "Home": "\ue011",
-        "PageUp": "\ue00e", "Down": "\ue015", "Up": "\ue013", "Alt": "\ue00a",
+        "PageUp": "\ue00e", "Down": "\ue015", "Up": "\ue013", "Alt": "\ue00a", "Left": "\ue012", "Right": "\ue014",
         "Backspace": "\ue003", "Space": " ", "Control": "\ue009"}
 # No sandbox: root has none, and all pages are ours. No GPU, no traffic of the browser's own.
 FLAGS = ["--no-sandbox", "--disable-gpu", "--disable-dev-shm-usage", "--no-first-run",
@@ -116,8 +118,10 @@ class Driver:
 
 
 class Window:
-    def __init__(self, driver, address, width=1440, height=900, dark=False, any_certificate=False):
+    def __init__(self, driver, address, width=1440, height=900, dark=False, any_certificate=False, notifications=False):
         options = {"args": [*FLAGS, f"--window-size={width},{height}"], "binary": BROWSER}
+        if notifications:
+            options = {"args": [*options["args"], "--headless"], "binary": FULL_BROWSER}
         wanted = {"browserName": "chrome", "goog:chromeOptions": options, "goog:loggingPrefs": {"browser": "ALL"},
                   "timeouts": {"script": int(patience() * 2000)}, "acceptInsecureCerts": any_certificate}
         self.driver = driver

@@ -1,4 +1,5 @@
-// Serves the web UI: GET /, the login page for applications, and their static files, which come from src/web.
+// Serves the web UI: GET /, its service worker, the login page for applications, and their static files,
+// which come from src/web.
 #include "http/ops/web.h"
 
 #include "http/call_answer.h"
@@ -9,16 +10,18 @@
 #include <string.h>
 
 // Security headers: no resources or scripts from other origins, no inline scripts, and no conversion of
-// strings to HTML (Trusted Types). The icon with the unread count is a data: URL.
+// strings to HTML (Trusted Types). The one Trusted Types policy creates the address of the service worker.
+// The icon with the unread count is a data: URL.
 #define POLICY                                                                                               \
     "Content-Security-Policy: default-src 'none'; script-src 'self'; style-src 'self'; "                     \
-    "img-src 'self' data:; manifest-src 'self'; "                                                            \
+    "img-src 'self' data:; manifest-src 'self'; worker-src 'self'; "                                         \
     "connect-src 'self'; form-action 'self'; base-uri 'none'; frame-ancestors 'none'; "                      \
-    "require-trusted-types-for 'script'; trusted-types 'none'\r\n"                                           \
+    "require-trusted-types-for 'script'; trusted-types service-worker\r\n"                                   \
     "X-Content-Type-Options: nosniff\r\n"                                                                    \
     "Referrer-Policy: no-referrer\r\n"
 
-#define LOGIN_PAGE "authorize.html"
+#define LOGIN_PAGE     "authorize.html"
+#define SERVICE_WORKER "sw.js"
 
 static const struct web_file *find(struct str name) {
     if (name.len == 0) return web_files;
@@ -107,6 +110,10 @@ static void send_file(struct call *call, const struct web_file *file) {
 
 void web_get(struct call *call) {
     send_file(call, find(call->conn->params[0]));
+}
+
+void web_get_service_worker(struct call *call) {
+    send_file(call, find(STR(SERVICE_WORKER)));
 }
 
 void web_get_login_page(struct call *call) {

@@ -4,7 +4,8 @@
 //
 // The URL fragment selects the conversation: #stream?room=UUID, #stream?with=UUID or #stream?room=public. An added
 // &message=ID opens a room at that message.
-import { Notifier, showCountInIcon } from "./chat_alerts.js";
+import { loadNotificationDialogs, Notifier, showCountInIcon } from "./chat_alerts.js";
+import { watchAttention } from "./chat_attention.js";
 import { Composer, hasTouchKeyboard } from "./chat_composer.js";
 import { excerpt } from "./chat_format.js";
 import { RoomHeader } from "./chat_header.js";
@@ -16,7 +17,7 @@ import { Search } from "./chat_search.js";
 import { countLabel, findConversation, Sidebar } from "./chat_sidebar.js";
 import { ChatState } from "./chat_state.js";
 import { Timeline } from "./chat_timeline.js";
-import { box, closer, fill, form, icon, isComposing, make, name, shortcutLetter, toast } from "../dom.js";
+import { box, closer, explainImport, fill, form, icon, isComposing, make, name, shortcutLetter, toast } from "../dom.js";
 import { tabStorage } from "../session.js";
 
 // Rendering takes at most about this share of the time, so that a flood of messages cannot freeze the page.
@@ -24,6 +25,8 @@ const RENDER_SHARE = 0.2;
 const RENDER_MIN_MS = 16;
 const RENDER_MAX_MS = 1000;
 const UUID = /^[0-9a-f-]{36}$/;
+
+const PANEL_TITLES = { "": "", members: "Members", search: "Search results", pins: "Pinned messages" };
 
 // From this width on, the side panel stands beside the messages instead of covering them. chat.css has the same value.
 const wide = matchMedia("(min-width: 68rem)");
@@ -56,8 +59,10 @@ class ChatView {
   #open;
   /** @type {URLSearchParams | undefined} The address to open once the room list has loaded. */
   #requested;
-  /** @type {"" | "members" | "search"} */
+  /** @type {keyof typeof PANEL_TITLES} */
   #panel = "";
+  /** @type {import("./chat_pins.js").PinList | undefined} It exists while its panel is shown. */
+  #pins;
   #toolsLook = "";
   #renderDelay = RENDER_MIN_MS;
   /** @type {ReturnType<typeof setTimeout> | undefined} */
@@ -111,10 +116,14 @@ class ChatView {
         if (isNews && timeline) this.#open?.members.noticeActive(message.author);
         timeline?.add(message, isNews);
       },
-      edited: (message) => this.#open?.timeline.edit(message),
+      edited: (message) => {
+        this.#open?.timeline.edit(message);
+        this.#pins?.invalidate(message.key);
+      },
       deleted: (key) => {
         this.#open?.timeline.delete(key);
         this.#search.delete(key);
+        this.#pins?.invalidate(key);
         this.#notifier.withdraw(key);
       },
       seen: (key) => this.#notifier.withdraw(key),
@@ -132,7 +141,7 @@ class ChatView {
           toast(make("span", {}, "Your message to ", title, ` was not sent: ${error}`));
       },
     });
-    this.#notifier = new Notifier(this.#state);
+    this.#notifier = new Notifier(this.#state, this.#closed.signal);
     page.herald.on("change", () => page.herald.state === "ended" && this.#notifier.close(), this.#closed.signal);
     this.#sidebar = new Sidebar(this.#state, this.#notifier.button);
     this.#search = new Search(this.#state);
@@ -142,6 +151,19 @@ class ChatView {
       offered: ({ info, isDirect }) => info && !isDirect,
       run: () => (this.#panel === "members" ? this.#showPanel("members", true) : this.#toggleMembers()),
     });
+    this.#header.add(
+      {
+        label: "Pinned messages",
+        symbol: "pin",
+        offered: ({ info }) => info?.history && this.#state.features.has("rooms"),
+        run: (room) => this.#showPins(room),
+      },
+      {
+        label: "Notification preferences",
+        offered: ({ info }) => info && this.#state.features.has("rooms"),
+        run: async (room) => (await loadNotificationDialogs()).chooseLevel(this.#state, room),
+      },
+    );
     this.#main.append(this.#header.element, this.#offline, this.#header.notice, this.#body);
     this.#menu.append(this.#menuCount);
     root.className = page.herald.me ? "chat" : "chat guest";
@@ -159,6 +181,7 @@ class ChatView {
     addEventListener("keydown", (event) => this.#pressed(event), { signal });
     // The user can see the messages again.
     addEventListener("focus", this.#changed, { signal });
+    watchAttention(this.#changed, signal);
     addEventListener("close", this.#changed, { signal, capture: true });
     wide.addEventListener("change", () => this.#panel === "search" || this.#showPanel(this.#defaultPanel()), { signal });
     document.addEventListener("visibilitychange", this.#changed, { signal });
@@ -221,7 +244,7 @@ class ChatView {
     if (room.isDirect && !room.info) state.lookUp(room);
     if (this.#open?.available) this.#open.timeline.open(id);
     if (result) result.focus();
-    else if (!hasTouchKeyboard() && !(id && this.#panel === "search")) this.#open?.composer?.focus();
+    else if (!hasTouchKeyboard() && !(id && this.#showsLinks)) this.#open?.composer?.focus();
   }
 
   /** @param {Room} room */
@@ -294,19 +317,37 @@ class ChatView {
     this.#showPanel(show ? "members" : "", true);
   }
 
+  /** @param {Room} room */
+  async #showPins(room) {
+    const { PinList } = await import("./chat_pins.js").catch(explainImport);
+    if (room !== this.#open?.room) return;
+    this.#pins = new PinList(this.#state, room);
+    this.#showPanel("pins", true);
+  }
+
+  // Whether the panel lists links to messages.
+  get #showsLinks() {
+    return this.#panel === "search" || this.#panel === "pins";
+  }
+
   #closePanel() {
     if (this.#panel === "members") return this.#toggleMembers();
+    if (this.#panel === "pins") {
+      this.#showPanel(this.#defaultPanel());
+      return this.#header.focus();
+    }
     this.#searchField.value = "";
     this.#search.stop();
     this.#showPanel(this.#defaultPanel());
     this.#searchField.focus();
   }
 
-  /** @param {"" | "members" | "search"} panel @param {boolean} [moveFocus] */
+  /** @param {keyof typeof PANEL_TITLES} panel @param {boolean} [moveFocus] */
   #showPanel(panel, moveFocus = false) {
-    const title = panel === "search" ? "Search results" : this.#open?.room.isPublic ? "Senders" : "Members";
+    const title = panel === "members" && this.#open?.room.isPublic ? "Senders" : PANEL_TITLES[panel];
     const close = iconButton("close", `Close ${title.toLowerCase()}`, () => this.#closePanel());
     if (panel !== "search") this.#search.hide();
+    if (panel !== "pins") this.#pins = undefined;
     this.#panel = panel;
     this.#aside.hidden = !panel;
     this.#aside.ariaLabel = title;
@@ -315,7 +356,8 @@ class ChatView {
     fill(
       this.#aside,
       make("div", "chat-header", make("h2", "grow", title), close),
-      panel && make("div", "chat-panel-content", panel === "search" ? this.#search.element : this.#open?.members.element),
+      panel &&
+        make("div", "chat-panel-content", (panel === "search" ? this.#search : (this.#pins ?? this.#open?.members))?.element),
     );
     if (moveFocus) (panel ? close : this.#membersButton).focus();
     this.#changed();
@@ -340,7 +382,7 @@ class ChatView {
       location.hash = rooms.at((rooms.indexOf(open.room) + step) % rooms.length)?.href ?? "";
     } else if (key !== "Escape") return;
     else if (this.#root.classList.contains("drawer-open")) this.#showDrawer(false);
-    else if (this.#panel === "search" || (this.#panel && !wide.matches)) this.#closePanel();
+    else if (this.#showsLinks || (this.#panel && !wide.matches)) this.#closePanel();
     else if (event.target === this.#searchField) return;
     else if (open.available) {
       open.timeline.markAllRead();
@@ -434,6 +476,7 @@ class ChatView {
       open.composer?.render();
       open.timeline.render();
       if (this.#panel === "members") open.members.render();
+      this.#pins?.render();
       this.#sidebar.render(open.room);
     }
     this.#renderCounts();
@@ -456,9 +499,9 @@ class ChatView {
   }
 
   #renderCounts() {
-    const rooms = [...this.#state.rooms.values()].filter(({ unread }) => unread > 0),
+    const rooms = [...this.#state.rooms.values()].filter(({ unread, level }) => unread > 0 && level !== "none"),
       count = rooms.reduce((sum, { unread }) => sum + unread, 0);
-    const urgent = rooms.some((room) => room.isDirect || room.unreadMentions > 0),
+    const urgent = rooms.some((room) => (room.isDirect && room.level === "all") || room.unreadMentions > 0),
       label = count ? countLabel(count) : "";
     this.#page.setStatus(this.#open?.room.title ?? "", label, this.#state.use);
     showCountInIcon(count, urgent);

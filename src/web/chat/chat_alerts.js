@@ -1,11 +1,15 @@
-// Draws attention to unread messages with the page's icon and with desktop notifications.
+// Draws attention to unread messages with the page's icon and with notifications. The page shows its own notifications while a
+// tab is open. With push, the service worker shows them instead, and the page only steps in for a push that does not arrive.
 import { excerpt } from "./chat_format.js";
 import { displayName } from "./chat_people.js";
 import { countLabel } from "./chat_sidebar.js";
-import { fill, icon, make, toast } from "../dom.js";
+import { explainImport, fill, icon, make, toast } from "../dom.js";
+import { keptStorage } from "../session.js";
 
 // The leading tab waits this long for any tab to report that it shows the message.
 const SEEN_MS = 400;
+// The server pushes a message after five seconds, unless it has been read.
+const PUSH_MS = 15_000;
 const ICON_SIZE = 64;
 const ICON = new URL("./icon.svg", import.meta.url).href;
 const NOTIFICATION_ICON = new URL("./icon-192.png", import.meta.url).href;
@@ -37,35 +41,78 @@ export function showCountInIcon(count, urgent) {
 }
 
 // Browsers offer notifications only on HTTPS and on localhost.
-const permission = () => (isSecureContext && "Notification" in window ? Notification.permission : "unavailable");
-const isEnabled = () => permission() === "granted" && localStorage.getItem("notifications") !== "off";
+export const permission = () => (isSecureContext && "Notification" in window ? Notification.permission : "unavailable");
+export const isEnabled = () => permission() === "granted" && localStorage.getItem("notifications") !== "off";
+
+// Whether the user has turned on push notifications in this browser. Signing out erases the choice.
+/** @param {SessionClient} herald */
+export const pushChoice = (herald) => keptStorage(herald, "push");
+
+// Returns the registration of sw.js, if there is one. Another application on this origin may have a worker with a wider scope.
+/** @param {Herald} herald */
+export async function findWorker({ address }) {
+  const registration = await navigator.serviceWorker?.getRegistration().catch(() => {});
+  return registration && registration.scope === `${address}/` ? registration : undefined;
+}
+
+export const loadNotificationDialogs = () => import("./chat_notifications.js").catch(explainImport);
 
 export class Notifier {
   /** @type {Map<string, ReturnType<typeof setTimeout>>} The notifications that are about to be shown, by message key. */
   #due = new Map();
   /** @type {Map<Room, {notification: Notification, message: ChatMessage}>} */
   #shown = new Map();
+  /** @type {Map<string, number>} The newest message that a push has shown, by room key. */
+  #pushed = new Map();
+  #readMarkers = "";
+  /** @type {string | undefined} The end of the session for which push was last brought up to date. */
+  #session = "";
   #state;
-  button = make("button", { className: "bare sidebar-footer", onclick: () => this.#toggle() });
+  button = make("button", { className: "bare sidebar-footer", onclick: () => this.#openDialog() });
 
-  /** @param {ChatState} state */
-  constructor(state) {
+  /** @param {ChatState} state @param {AbortSignal} signal Aborts when the chat is closed. */
+  constructor(state, signal) {
     this.#state = state;
     this.button.hidden = !state.herald.me;
     this.#drawButton();
+    navigator.serviceWorker?.addEventListener("message", ({ data }) => this.#workerReported(data), { signal });
+    state.herald.on("change", () => this.#syncPush(), signal);
+    this.#syncPush();
+  }
+
+  // A subscription belongs to a session, so it needs attention at the start, at each new sign-in and at the sign-out.
+  async #syncPush() {
+    const { herald } = this.#state;
+    if (this.#session === herald.me?.until) return;
+    this.#session = herald.me?.until;
+    if (pushChoice(herald).get() || (await findWorker(herald)))
+      import("./chat_push.js").then(({ syncPush }) => syncPush(herald)).catch(() => {});
+  }
+
+  /** @param {WorkerNews} news */
+  #workerReported({ type, hash, room, id }) {
+    if (type === "clicked") return void (hash && (location.hash = hash));
+    this.#pushed.set(room, id);
+    this.closeRead();
+  }
+
+  // Returns whether a stored message has been read, or has been shown by a push.
+  /** @param {Room} room @param {{id: number}} message */
+  #isCovered(room, { id }) {
+    return id > 0 && id <= Math.max(room.read, this.#pushed.get(room.key) ?? 0);
   }
 
   /**
-   * Notifies the user of a mention or a direct message. Every tab calls this, and only the leading tab shows the notification.
+   * Notifies the user as the room's level says. Every tab calls this, and only the leading tab shows the notification.
    * A tab in which the user sees the message withdraws the notification before it is due.
    * @param {Room} room @param {ChatMessage} message
    */
   notify(room, message) {
     const state = this.#state;
-    if ((room.isDirect || state.mentionsMe(message)) && state.connection.leads && isEnabled())
+    if (state.notifies(room, message) && state.connection.leads && isEnabled())
       this.#due.set(
         message.key,
-        setTimeout(() => this.#show(room, message), SEEN_MS),
+        setTimeout(() => this.#show(room, message), message.id && pushChoice(state.herald).get() ? PUSH_MS : SEEN_MS),
       );
   }
 
@@ -75,16 +122,29 @@ export class Notifier {
     clearTimeout(this.#due.get(key));
     this.#due.delete(key);
     this.#closeIf((_, message) => message.key === key);
+    this.#closePushedIf(({ id }) => key === `log.rooms/${id}`);
   }
 
   // Closes the notifications of messages that the user has read on any device.
   closeRead() {
-    this.#closeIf((room, { id }) => id > 0 && id <= room.read);
+    const { rooms } = this.#state,
+      markers = Array.from(rooms.values(), ({ read }) => read).join();
+    this.#closeIf((room, message) => this.#isCovered(room, message));
+    if (markers !== this.#readMarkers) this.#closePushedIf(({ room, id }) => id > 0 && id <= (rooms.get(room)?.read ?? 0));
+    this.#readMarkers = markers;
   }
 
   close() {
     for (const timer of this.#due.values()) clearTimeout(timer);
     this.#closeIf(() => true);
+    this.#closePushedIf(() => true);
+  }
+
+  /** @param {(data: PushData) => boolean} test */
+  async #closePushedIf(test) {
+    const { herald } = this.#state,
+      registration = pushChoice(herald).get() && (await findWorker(herald));
+    for (const one of (await registration?.getNotifications()) ?? []) if (one.data && test(one.data)) one.close();
   }
 
   /** @param {(room: Room, message: ChatMessage) => boolean} test */
@@ -101,7 +161,7 @@ export class Notifier {
     const { people } = this.#state,
       author = displayName(people.authorOf(message));
     this.#due.delete(message.key);
-    if (message.id && message.id <= room.read) return;
+    if (this.#isCovered(room, message)) return;
     // A room has one notification at a time.
     this.#shown.get(room)?.notification.close();
     try {
@@ -121,22 +181,14 @@ export class Notifier {
     }
   }
 
-  async #toggle() {
-    localStorage.setItem("notifications", isEnabled() ? "off" : "on");
-    if (permission() === "default") await Notification.requestPermission();
-    if (permission() === "unavailable")
-      toast(
-        isSecureContext
-          ? "This browser does not offer notifications."
-          : "Browsers allow notifications only over HTTPS. Ask an admin to set it up.",
-      );
-    else if (permission() === "denied")
-      toast("Your browser blocks notifications from this site. Allow them in its site settings.");
-    else if (isEnabled()) toast("You will be notified of mentions and direct messages while a tab is open.");
-    this.#drawButton();
+  #openDialog() {
+    loadNotificationDialogs().then(
+      ({ chooseForDevice }) => chooseForDevice(this.#state, () => this.#drawButton()),
+      (why) => toast(why.message),
+    );
   }
 
   #drawButton() {
-    fill(this.button, icon("bell"), isEnabled() ? "Turn off notifications" : "Turn on notifications");
+    fill(this.button, icon("bell"), isEnabled() ? "Notifications are on" : "Turn on notifications");
   }
 }

@@ -125,11 +125,14 @@ export class Composer {
   #problem = make("p", { className: "wrong small", role: "alert" });
   #unreached = make("p", { className: "composer-unreached small", role: "status" });
   #restriction = make("p", { className: "composer-restriction", role: "status", hidden: true });
+  // This is not a live region, so that screen readers do not announce each change.
+  #typists = make("p", "typists cut-short");
   #submit = make("button", "main");
   #form = make("form", {}, this.#suggestions.element, this.#banner, make("div", "composer-field", this.#field, this.#submit));
   element = make(
     "div",
     "composer",
+    this.#typists,
     this.#restriction,
     this.#problem,
     this.#unreached,
@@ -148,7 +151,10 @@ export class Composer {
     this.#host = host;
     this.#storage = draftOf(state.herald, room);
     this.#draft = this.#storage.get() ?? { text: "" };
-    this.#field.oninput = () => this.#typed();
+    this.#field.oninput = () => {
+      this.#typed();
+      if (!this.#editing && this.#field.value.trim()) state.typing.announce(room);
+    };
     this.#field.onclick = () => this.#suggest();
     this.#field.onblur = () => this.#suggestions.show([]);
     this.#field.onkeydown = (event) => this.#pressed(event);
@@ -183,6 +189,7 @@ export class Composer {
             : "This room is read-only for you.";
     if (this.#restriction.textContent !== reason) this.#restriction.textContent = reason;
     this.#restriction.hidden = allowed;
+    this.#typists.textContent = this.#state.typing.describe(this.#room);
     this.#form.hidden = !allowed && !this.#field.value;
     this.#field.placeholder = this.#field.ariaLabel = isPublic ? "Message the public stream" : `Message ${title}`;
   }

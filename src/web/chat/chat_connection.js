@@ -75,12 +75,13 @@ export class SharedConnection {
   }
 
   #interrupted() {
-    this.#emit({ type: "disconnected" });
+    this.emit({ type: "disconnected" });
     this.#schedule(CONNECT_MS, () => this.renew());
   }
 
+  // Sends an event to all tabs, including this one.
   /** @param {ChatEvent} event */
-  #emit(event) {
+  emit(event) {
     this.share(event);
     this.#apply(event);
   }
@@ -162,12 +163,14 @@ export class SharedConnection {
     this.#highestRank = this.#rank = Math.floor(this.#highestRank) + 1 + Math.random();
     this.#announce(false);
     /** @param {ChatEvent} event */
-    const emit = (event) => this.#emit(event);
+    const emit = (event) => this.emit(event);
     let resumed = false;
     const rooms = this.#herald.me && {
       rooms: /** @type {const} */ ("all"),
       room: (/** @type {WireMessage} */ message) => emit({ type: "message", message }),
       edited: (/** @type {WireMessage} */ message) => emit({ type: "edited", message }),
+      updated: (/** @type {MarksEvent} */ marks) => emit({ type: "updated", marks }),
+      typing: (/** @type {RoomFields & {author: string}} */ notice) => emit({ type: "typing", notice }),
       read: (/** @type {RoomFields & {read: number}} */ marker) => emit({ type: "read", marker }),
       changed: () => emit({ type: "changed" }),
       members: (/** @type {MemberEvent} */ change) => emit({ type: "member", change }),

@@ -76,6 +76,10 @@ export class RoomHeader {
     }
   }
 
+  focus() {
+    this.#opener.focus();
+  }
+
   /** @param {MenuItem} item */
   async #run(item) {
     // A dialog returns the focus to the element that had it, which must not be inside the closed menu.

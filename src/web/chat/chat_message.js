@@ -2,6 +2,7 @@
 import { called, shield } from "../avatar.js";
 import { EVERYONE, excerpt, format } from "./chat_format.js";
 import { displayName } from "./chat_people.js";
+import { mayReact, openPicker, QUICK_EMOJI, setPinned, toggleReaction } from "./chat_reactions.js";
 import { fill, hour, icon, make, name, toast } from "../dom.js";
 
 // A longer message is collapsed, so that it cannot push the rest of the room out of sight.
@@ -129,9 +130,19 @@ function toolbar(message, { state, room, actions }) {
     stored = message.id > 0,
     open = Boolean(room.info?.can_post);
   const moderates = !room.isDirect && Boolean(me?.admin || room.info?.moderator);
+  const reacts = mayReact(state, room, message),
+    pinned = state.marks.isPinned(message.id);
+  /** @param {string} emoji */
+  const quick = (emoji) => {
+    const title = `React with ${emoji}`,
+      onclick = () => toggleReaction(state, message, emoji);
+    return make("button", { className: "icon-button quick", title, ariaLabel: title, tabIndex: -1, onclick }, emoji);
+  };
   const buttons = [
+    ...(reacts ? [...QUICK_EMOJI.map(quick), iconButton("smile", "Add reaction", () => openPicker(state, message))] : []),
     (room.isPublic ? me : open) && iconButton("reply", "Reply", () => actions.reply(message)),
     iconButton("copy", "Copy", () => copy(message.text)),
+    reacts && open && iconButton("pin", pinned ? "Unpin" : "Pin", () => setPinned(state, message, !pinned)),
     own && stored && open && !message.kind && iconButton("edit", "Edit", () => actions.edit(message)),
     (own || moderates) && (stored || room.isPublic) && iconButton("bin", "Delete", () => actions.remove(message)),
   ];
@@ -192,9 +203,11 @@ export function messageRow(message, context, { first, original, earlier }) {
     make(
       "div",
       "message-body",
+      state.marks.isPinned(message.id) && make("p", "pin-mark", icon("pin"), "Pinned"),
       repliedId(message) > 0 && quote(original, context),
       ...body(message, context),
       earlier.length > 0 && more,
+      make("div", "reactions"),
     ),
     toolbar(message, context),
   );

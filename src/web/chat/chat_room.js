@@ -76,6 +76,11 @@ export class Room {
     return !this.isDirect && !this.isGeneral && this.info?.past === "joined";
   }
 
+  // Which messages notify the user.
+  get level() {
+    return this.info?.notify ?? (this.isDirect ? "all" : "mentions");
+  }
+
   // The ID of the newest stored message.
   get last() {
     return this.recent.reduce((last, { id }) => Math.max(last, id), this.info?.last ?? 0);

@@ -25,6 +25,14 @@ export function roomSymbol({ isPublic, isDirect, info }) {
   return shield(info?.name ? (info.with ?? "") : "anonymous", info?.name);
 }
 
+// Marks a room whose notification level is not the default.
+/** @param {Room} room */
+function levelMark({ level, isDirect }) {
+  if (level === (isDirect ? "all" : "mentions")) return null;
+  const title = { all: "Notifies of all messages", mentions: "Notifies of mentions", none: "Notifications are off" }[level];
+  return make("span", { title }, icon(level === "none" ? "silent" : "bell"), make("span", "unseen", title));
+}
+
 export class Sidebar {
   /** @type {Map<Room, {item: HTMLElement, link: HTMLElement, look: string}>} */
   #entries = new Map();
@@ -128,21 +136,27 @@ export class Sidebar {
       const link = make("a", { href: room.href });
       this.#entries.set(room, (entry = { link, item: make("li", {}, link), look: "" }));
     }
-    const { title, unread, unreadMentions: mentions, hasActivity } = room,
-      look = JSON.stringify([title, room.info?.private, unread, mentions, hasActivity, current, unsent]);
+    const { title, unread, unreadMentions: mentions, hasActivity, level } = room,
+      look = JSON.stringify([title, room.info?.private, unread, mentions, hasActivity, level, current, unsent]);
     if (look === entry.look) return entry.item;
     entry.look = look;
     entry.link.ariaCurrent = current ? "page" : null;
-    entry.link.className = unread || hasActivity ? "unread" : "";
+    entry.link.className = level === "none" ? "silent" : unread || hasActivity ? "unread" : "";
     fill(
       entry.link,
       roomSymbol(room),
       make("span", "room-name grow cut-short", name(title)),
       unsent && make("span", { title: "Draft" }, icon("edit"), make("span", "unseen", "draft")),
+      levelMark(room),
       mentions > 0 &&
         make("span", "badge urgent", make("span", { "aria-hidden": "true" }, "@"), make("span", "unseen", "mentions you")),
       unread > 0 &&
-        make("span", room.isDirect ? "badge count urgent" : "badge count", countLabel(unread), make("span", "unseen", " unread")),
+        make(
+          "span",
+          room.isDirect && level === "all" ? "badge count urgent" : "badge count",
+          countLabel(unread),
+          make("span", "unseen", " unread"),
+        ),
       !unread && hasActivity && make("span", "activity-dot", make("span", "unseen", "new messages")),
     );
     return entry.item;

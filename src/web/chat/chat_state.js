@@ -2,9 +2,11 @@
 // subscription, and reports changes to the view.
 import { SharedConnection } from "./chat_connection.js";
 import { EVERYONE, mentions } from "./chat_format.js";
+import { Marks } from "./chat_marks.js";
 import { Outbox } from "./chat_outbox.js";
 import { People } from "./chat_people.js";
 import { merge, PUBLIC, Room, roomKey, roomQuery, toMessage, UNREAD_MAX } from "./chat_room.js";
+import { Typing } from "./chat_typing.js";
 import { pause } from "../dom.js";
 
 // The number of message keys that are remembered to drop duplicates and deleted messages.
@@ -46,6 +48,8 @@ export class ChatState {
   general = true;
   // The setting herald.public_stream.
   publicStream = true;
+  /** @type {Set<string>} The optional features that every node supports. */
+  features = new Set();
   // Describes the latest gap in the public stream, or is empty.
   publicGap = "";
   /** @type {Set<string>} */
@@ -78,6 +82,8 @@ export class ChatState {
     this.herald = herald;
     this.#observer = observer;
     this.people = new People(herald, observer.changed);
+    this.marks = new Marks(herald.me?.uuid ?? "");
+    this.typing = new Typing(this, observer.changed);
     const { signal } = this.#closed;
     this.connection = new SharedConnection(herald, (event) => this.#receive(event));
     this.outbox = new Outbox(
@@ -96,10 +102,12 @@ export class ChatState {
     );
     herald.on("change", observer.changed, signal);
     herald.on("wake", () => this.connection.renew(), signal);
+    herald.on("wake", () => this.features.has("rooms") || this.#loadFeatures(), signal);
     herald.on("recover", (gap) => this.#recover(gap), signal);
     this.room(PUBLIC);
     this.loaded = !herald.me;
     this.refresh();
+    this.#loadFeatures();
   }
 
   close() {
@@ -147,6 +155,28 @@ export class ChatState {
   mentionsMe(message) {
     const { me } = this.herald;
     return me !== null && !this.isOwn(message) && mentions(message, me.login, this.people);
+  }
+
+  // Returns whether the room's notification level asks for a notification of a message.
+  /** @param {Room} room @param {ChatMessage} message */
+  notifies({ level }, message) {
+    return level === "all" || (level === "mentions" && this.mentionsMe(message));
+  }
+
+  // The other tabs get the list too, because it grows during a rolling upgrade.
+  #loadFeatures() {
+    if (!this.herald.me) return;
+    this.#persist(async () => this.connection.emit({ type: "features", ...(await this.herald.attempt("GET", "/v1/features")) }));
+  }
+
+  /** @param {string[]} features */
+  #setFeatures(features) {
+    const hasGrown = this.features.size > 0 && features.length > this.features.size;
+    this.features = new Set(features);
+    if (!hasGrown) return;
+    // The subscription has not asked for the events of the new features.
+    if (this.connection.leads) this.connection.renew();
+    this.herald.recover(true);
   }
 
   // --- the room list ---
@@ -259,6 +289,7 @@ export class ChatState {
     /** @type {{messages: WireMessage[], authors: Record<string, {login: string, name: string}>, next: number | null}} */
     const { messages, authors, next } = await this.herald.attempt("GET", `/v1/messages?${query}`);
     for (const [uuid, author] of Object.entries(authors)) this.people.learn({ uuid, ...author });
+    for (const wire of messages) this.marks.learn(wire);
     const found = messages.map((wire) => ({ room: this.room(roomKey(wire)), message: toMessage(wire) }));
     return { messages: found.filter(({ message }) => !this.#deleted.has(message.key)), next };
   }
@@ -314,7 +345,7 @@ export class ChatState {
   // Notes that a message is on the screen. It then needs no notification.
   /** @param {Room} room @param {ChatMessage} message */
   see(room, message) {
-    if (!remember(this.#seen, message.key) || !(room.isDirect || this.mentionsMe(message))) return;
+    if (!remember(this.#seen, message.key) || !this.notifies(room, message)) return;
     this.#observer.seen(message.key);
     this.connection.share({ type: "seen", key: message.key });
   }
@@ -353,6 +384,7 @@ export class ChatState {
     const { herald } = this;
     if (event.type === "connected" || event.type === "disconnected") herald.setOffline(event.type === "disconnected");
     if (event.type === "connected" && !this.loaded) herald.recover();
+    if (event.type === "features") this.#setFeatures(event.features);
     if (event.type === "cancelled") this.outbox.cancel(event.id);
     this.#apply(event);
   }
@@ -373,6 +405,14 @@ export class ChatState {
       case "deleted":
         this.#delete(event.key);
         break;
+      case "updated":
+        this.marks.update(event.marks);
+        break;
+      case "reacted":
+        this.marks.setOwn(event);
+        break;
+      case "typing":
+        return this.typing.set(roomKey(event.notice), event.notice.author, true);
       case "read":
         this.#moveMarker(this.room(roomKey(event.marker)), event.marker.read);
         break;
@@ -418,6 +458,7 @@ export class ChatState {
         room.recent = room.recent.filter(({ id }) => !id);
         room.mentions.clear();
       }
+      this.marks.distrust();
       this.#searched = new Set();
       this.#prefetched = null;
       this.outbox.forgetSent();
@@ -442,6 +483,7 @@ export class ChatState {
       (this.publicStream || !room.isPublic) &&
       (message.id ? message.id > Math.max(room.read, this.#lastAtStart) : message.at >= this.#startedAt);
     room.add(message);
+    this.typing.set(room.key, message.author, false);
     if (isNews && !message.id) room.hasActivity = true;
     if (message.id && this.mentionsMe(message)) room.mentions.add(message.id);
     if (!room.info && !room.isPublic) this.refresh();

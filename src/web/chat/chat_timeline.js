@@ -5,8 +5,10 @@
 // Rendering reuses unchanged rows, and keeps the first visible message at the same place on the screen.
 //
 // The read marker never passes a message that has not been on the screen, unless the user asks for that.
+import { isAttended } from "./chat_attention.js";
 import { dayLabel, messageRow, pendingRow, repliedId, separator } from "./chat_message.js";
 import { fold } from "./chat_people.js";
+import { drawReactions, mayReact } from "./chat_reactions.js";
 import { merge, UNREAD_MAX } from "./chat_room.js";
 import { fill, icon, loadFailure, make, name } from "../dom.js";
 
@@ -26,13 +28,13 @@ const GLANCE_MS = 1000;
 const REPLAY_MS = 2000;
 // A message is on the screen if this many pixels of its text are.
 const LEGIBLE_HEIGHT = 16;
-const CONTROLS = "a, button";
+// The quick reactions are no tab stops, because the picker starts with the same emoji.
+const CONTROLS = "a, button:not(.quick)";
 
-// Returns whether the user is looking at an element: its tab is visible and focused, and no dialog, drawer or panel covers it.
+// Returns whether the user is looking at an element: its window is attended, and no dialog, drawer or panel covers it.
 /** @param {HTMLElement} element */
 const isWatched = (element) =>
-  !document.hidden &&
-  document.hasFocus() &&
+  isAttended() &&
   element.offsetParent !== null &&
   !element.closest("[inert], .covered, .concealed") &&
   !document.querySelector("dialog[open]");
@@ -431,6 +433,8 @@ export class Timeline {
           names,
           info?.can_post,
           info?.moderator,
+          mayReact(this.#state, this.#room, message),
+          this.#state.marks.isPinned(message.id),
         ],
         () => {
           const row = messageRow(message, context, { first, original, earlier });
@@ -439,6 +443,7 @@ export class Timeline {
           return row;
         },
       );
+      drawReactions(rows.get(message.key).element, message, context);
       before = message;
     }
     if (this.#filter && !before) put("none", [], () => separator("No recent message matches your search.", "day"));

@@ -39,6 +39,7 @@ interface RoomInfo extends RoomFields {
   history: boolean;
   past: string;
   max_age: string | null;
+  notify?: "all" | "mentions" | "none";
   user_room?: true;
   private?: boolean;
   archived?: boolean;
@@ -56,7 +57,26 @@ interface WireMessage extends RoomFields {
   id?: number;
   author?: string;
   edited_at?: number;
+  reactions?: Reaction[];
+  pinned?: boolean;
 }
+
+type Reaction = import("../herald.js").Reaction;
+// An `updated` event. Its reactions have no `me`.
+interface MarksEvent {
+  id: number;
+  reactions: Reaction[];
+  pinned: boolean;
+}
+
+// The data of a push notification: the URL fragment to open, the room's key and the message's ID. A test has no room.
+interface PushData {
+  hash: string;
+  room: string;
+  id: number;
+}
+// What the service worker reports to the open tabs about a notification.
+type WorkerNews = PushData & { type: "shown" | "clicked" };
 
 interface ChatMessage {
   // The message's name as a path, such as "log.rooms/1796000704364021".
@@ -81,6 +101,11 @@ type ChatEvent =
   | { type: "message" | "edited"; message: WireMessage }
   | { type: "deleted"; key: string }
   | { type: "read"; marker: RoomFields & { read: number } }
+  | { type: "updated"; marks: MarksEvent }
+  | { type: "typing"; notice: RoomFields & { author: string } }
+  // The server has accepted a change of the user's reaction.
+  | { type: "reacted"; id: number; emoji: string; added: boolean }
+  | { type: "features"; features: string[] }
   | { type: "member"; change: MemberEvent }
   | { type: "changed" | "missedRooms" | "disconnected" }
   | { type: "missedPublic"; count: number }

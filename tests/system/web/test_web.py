@@ -24,7 +24,7 @@ def http(shared):
 
 def files(http, *starts):
     """Returns the response for each file that the pages, or the given files, load directly or indirectly."""
-    found, waiting = {}, [*starts] or ["/", "/signin"]
+    found, waiting = {}, [*starts] or ["/", "/signin", "/sw.js"]
     while waiting:
         path = waiting.pop()
         if path in found:
@@ -42,7 +42,7 @@ def test_the_page_is_whole(http):
     found = files(http, *released)
     assert http.request("GET", "/web/herald.js", check=False).body == (ROOT / "examples" / "herald.js").read_bytes()
     served = {name for name in (path.name for path in (ROOT / "src" / "web").rglob("*")) if re.search(r"\.(js|css|svg)$", name)}
-    assert served <= {path.removeprefix("/web/") for path in found}, "files that nothing asks for"
+    assert served <= {path.rpartition("/")[2] for path in found}, "files that nothing asks for"
 
 
 @pytest.mark.parametrize("page", ["/", "/signin"])
@@ -82,7 +82,7 @@ def test_a_browser_is_told_to_run_nothing_but_the_page_s_own_scripts(http):
         assert "default-src 'none'" in policy and "script-src 'self';" in policy, path
         assert "frame-ancestors 'none'" in policy and "require-trusted-types-for 'script'" in policy, path
         assert answer.header("x-content-type-options") == "nosniff", path
-        assert "unsafe" not in policy
+        assert "unsafe" not in policy and policy.endswith("; trusted-types service-worker")
 
 
 def test_what_a_browser_has_is_not_sent_again(http):
@@ -97,7 +97,7 @@ def test_what_a_browser_has_is_not_sent_again(http):
 
 def test_only_addresses_with_a_version_are_immutable(http):
     for path, answer in files(http).items():
-        if path in ("/", "/signin", "/web/manifest.webmanifest"):
+        if path in ("/", "/signin", "/sw.js", "/web/manifest.webmanifest"):
             assert answer.header("cache-control") == "no-cache"
             continue
         assert answer.header("cache-control") == "max-age=31536000, immutable", path
@@ -186,6 +186,7 @@ def test_a_server_can_do_without_the_page(start):
     with Http(start(web="no")) as http:
         assert http.request("GET", "/", check=False).status == 404
         assert http.request("GET", "/web/herald.js", check=False).status == 404
+        assert http.request("GET", "/sw.js", check=False).status == 404
         assert http.request("GET", "/health/ready").status == 200
 
 

@@ -400,6 +400,21 @@ def test_a_hidden_tab_notifies_of_mentions_and_direct_messages(team, browse):
     ann.shows("psst")
 
 
+def test_a_window_without_input_for_three_minutes_marks_nothing_as_read(team, browse):
+    ann = browse(team).visit("ann", "7b")
+    ann.run("const now = Date.now; window.idle = 170_000; Date.now = () => now() + idle")
+    team.post("bob", "7b", "attended")
+    eventually(lambda: "attended" in ann.texts() and team.unread("ann")["7b"] == 0, "the message is read")
+    ann.run("idle = 190_000")
+    team.post("bob", "7b", "unattended")
+    ann.receives("unattended")
+    team.post("bob", "10a", "a later event")
+    ann.counts(_7b=1, _10a=1)
+    assert team.unread("ann")["7b"] == 1
+    ann.keys("Shift")
+    ann.counts(_10a=1)
+
+
 def test_the_manifest_makes_the_page_installable(team, browse):
     window = browse(team)
     window.go(team.address)

@@ -16,6 +16,11 @@ FORMAT = """const [texts, logins] = arguments;
         format(text, (login) => (logins.includes(login) ? new Text(`[${login}]`) : null))
             .map((one) => one.outerHTML).join("")));"""
 READ = """return import("/web/activity.js").then(({ read }) => arguments[0].map((note) => read(note, "anonymous", 0).text));"""
+# Returns the users whom each note mentions in a room.
+MENTIONED = """const [users, notes] = arguments, people = { named: (login) => users.includes(login) };
+    return Promise.all([import("/web/chat_format.js"), import("/web/chat_room.js")]).then(([{ mentions }, { toMessage }]) =>
+        notes.map((note) => toMessage({ activity: { type: "Create", object: { type: "Note", ...note } }, name: [], author: "x" }))
+            .map((message) => users.filter((login) => mentions(message, login, people))));"""
 KEYDOWN = """document.activeElement.dispatchEvent(
     new KeyboardEvent("keydown", { bubbles: true, cancelable: true, ...arguments[0] }))"""
 MENTIONED_ROOMS = "Array.from(document.querySelectorAll('.sidebar a:has(.urgent) .room-name'), (one) => one.innerText)"
@@ -39,6 +44,13 @@ def chat(window, team):
     yield Chat(window, team)
     window.go("about:blank")
     assert not [line for line in window.log() if "Uncaught" in line or "Content Security Policy" in line]
+
+
+def test_the_page_finds_the_same_mentions_as_the_server(window, shared):
+    data = json.loads((ROOT / "tests/data/mentions.json").read_text())
+    window.go(f"http://127.0.0.1:{shared.http_port}/")
+    found = window.run(MENTIONED, data["users"], [case["note"] for case in data["cases"]])
+    assert [{"note": case["note"], "mentioned": users} for case, users in zip(data["cases"], found)] == data["cases"]
 
 
 def test_the_chat_and_the_command_strip_only_real_html(window, shared, home, start):

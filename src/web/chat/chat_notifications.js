@@ -1,0 +1,115 @@
+// The dialogs in which users choose their notifications: for this device, and for one room on all devices.
+import { isEnabled, permission, pushChoice } from "./chat_alerts.js";
+import { notificationObstacle, pushObstacle, turnPushOff, turnPushOn } from "./chat_push.js";
+import { box, closer, form, inRow, make, name } from "../dom.js";
+
+const LEVELS = [
+  ["all", "All messages", "Every new message notifies you."],
+  ["mentions", "Mentions", "Only your name, @all and replies to you notify you."],
+  ["none", "Nothing", "Unread messages are counted only in the list of conversations."],
+];
+
+/** @param {ChatState} state @param {Room} room */
+export function chooseLevel(state, room) {
+  const inputs = LEVELS.map(([value]) => make("input", { type: "radio", name: "level", value, checked: value === room.level }));
+  const choices = make(
+    "div",
+    { className: "form levels", role: "radiogroup", "aria-label": "Notify me about" },
+    ...LEVELS.map(([, label, hint], index) =>
+      make("label", "tick", inputs[index], make("span", {}, label, make("small", "soft", hint))),
+    ),
+  );
+  const save = async () => {
+    await state.herald.attempt("PUT", `/v1/notify?${room.query}`, { notify: inputs.find(({ checked }) => checked)?.value });
+    dialog.close();
+    // The room list omits a direct conversation without messages.
+    state.lookUp(room);
+  };
+  const dialog = box(
+    "Notification preferences",
+    make("p", "soft names", make("b", {}, name(room.title)), " · This choice applies on all your devices."),
+    form([choices], "Save", save, closer("Cancel")),
+  );
+  inputs.find(({ checked }) => checked)?.focus();
+}
+
+class DeviceDialog {
+  #busy = false;
+  #state;
+  #changed;
+  #switch = make("input", { type: "checkbox", role: "switch", onchange: () => this.#run(() => this.#toggle()) });
+  #status = make("p", { className: "soft", role: "status" });
+  #problem = make("p", { className: "wrong", role: "alert" });
+  #retry = make("button", { onclick: () => this.#run(() => turnPushOn(this.#state.herald)) }, "Turn on push notifications");
+  #test = make("button", { onclick: () => this.#run(() => this.#sendTest()) }, "Send a test notification");
+  #sent = make("p", { role: "status" });
+
+  /** @param {ChatState} state @param {() => void} changed */
+  constructor(state, changed) {
+    this.#state = state;
+    this.#changed = changed;
+    this.#draw("");
+    box(
+      "Notifications",
+      make("label", "tick", this.#switch, "Notifications on this device"),
+      make("div", {}, this.#status, this.#sent),
+      this.#problem,
+      inRow(this.#retry, this.#test, closer("Close")),
+    );
+  }
+
+  // The controls are not disabled meanwhile, because they would lose the focus.
+  /** @param {() => Promise<string>} task Resolves to a problem, or to an empty string. */
+  async #run(task) {
+    if (this.#busy) return;
+    this.#busy = true;
+    this.#sent.textContent = this.#problem.textContent = "";
+    this.#status.textContent = "Please wait…";
+    const problem = await task().catch((why) => why.message);
+    this.#busy = false;
+    this.#draw(problem);
+    this.#changed();
+  }
+
+  async #toggle() {
+    const { herald, features } = this.#state,
+      on = this.#switch.checked;
+    localStorage.setItem("notifications", on ? "on" : "off");
+    if (on && permission() === "default") await Notification.requestPermission();
+    if (!on) await turnPushOff(herald);
+    else if (!isEnabled()) return notificationObstacle() || "The browser needs your permission. Try again, and choose Allow.";
+    return on && features.has("push") ? turnPushOn(herald) : "";
+  }
+
+  async #sendTest() {
+    const { herald } = this.#state,
+      { status, error } = await herald.request("POST", "/v1/push/test");
+    if (error || status >= 300)
+      return `The server could not deliver the test: ${error ?? `the push service responded with ${status}`}`;
+    this.#sent.textContent = "The test was sent. If it does not appear, check the notification settings of your device.";
+    return "";
+  }
+
+  /** @param {string} problem */
+  #draw(problem) {
+    const { herald, features } = this.#state,
+      on = isEnabled(),
+      offersPush = on && features.has("push"),
+      pushes = offersPush && Boolean(pushChoice(herald).get());
+    const obstacle = offersPush ? pushObstacle(herald) : notificationObstacle(),
+      focused = document.activeElement;
+    this.#switch.checked = on;
+    this.#status.textContent = pushes
+      ? "This device notifies you even while the page is closed."
+      : on
+        ? "This device notifies you only while a tab is open, and only if it is a computer."
+        : "Get notified of mentions and direct messages.";
+    this.#problem.textContent = problem || obstacle;
+    this.#test.hidden = !pushes;
+    this.#retry.hidden = !offersPush || pushes || obstacle !== "";
+    if (focused === this.#retry && this.#retry.hidden) this.#switch.focus();
+  }
+}
+
+/** @param {ChatState} state @param {() => void} changed Called when the choice may have changed. */
+export const chooseForDevice = (state, changed) => new DeviceDialog(state, changed);
