@@ -3885,6 +3885,257 @@ paths:
           $ref: '#/components/responses/Problem'
         "503":
           $ref: '#/components/responses/Problem'
+  /v1/topic:
+    put:
+      operationId: setTopic
+      tags: [activities]
+      summary: Set the topic of a room
+      description: >-
+        Needs a moderator of the room or an admin. An empty topic removes it.
+      security: [{account: []}, {session: []}, {admin: []}, {accessToken: []}]
+      parameters:
+        - name: to
+          in: query
+          schema: {type: string}
+          description: "A room: the name or UUID of a group, or `@general`."
+        - name: Herald-Clock
+          in: header
+          schema: {type: string}
+          description: "A database revision (EPOCH.CLOCK) from an earlier response. The server waits until it has reached this revision."
+        - name: Herald-Consistency
+          in: header
+          schema: {enum: [local, causal, linearizable]}
+          description: "The consistency level for reads."
+        - name: Herald-Write-Concern
+          in: header
+          schema: {type: string, default: majority}
+          description: "How many nodes must have the write on disk before the response: `majority`, `all` (every online node) or a number."
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: '#/components/schemas/Topic'}
+            example: {topic: Lunch is at noon}
+      responses:
+        "204":
+          description: No Content.
+          headers:
+            Idempotency-Replayed: {$ref: '#/components/headers/Replayed'}
+            Herald-Copies: {$ref: '#/components/headers/Copies'}
+            Herald-Away: {$ref: '#/components/headers/Away'}
+        "400":
+          $ref: '#/components/responses/Problem'
+        "401":
+          $ref: '#/components/responses/Problem'
+        "403":
+          $ref: '#/components/responses/Problem'
+        "404":
+          $ref: '#/components/responses/Problem'
+        "411":
+          $ref: '#/components/responses/Problem'
+        "413":
+          $ref: '#/components/responses/Problem'
+        "415":
+          $ref: '#/components/responses/Problem'
+        "422":
+          $ref: '#/components/responses/Problem'
+        "429":
+          $ref: '#/components/responses/Problem'
+        "503":
+          $ref: '#/components/responses/Problem'
+  /v1/notify:
+    put:
+      operationId: setNotificationLevel
+      tags: [activities]
+      summary: Choose the notification level of a room
+      description: >-
+        Selects which messages of the room notify the user. The default is `all` for a direct conversation, and otherwise `mentions`.
+      security: [{account: []}, {session: []}, {accessToken: []}]
+      parameters:
+        - name: to
+          in: query
+          schema: {type: string}
+          description: "A room: the name or UUID of a group, or `@general`."
+        - name: with
+          in: query
+          schema: {type: string}
+          description: "The login or UUID of the other user of a direct conversation."
+        - name: Herald-Clock
+          in: header
+          schema: {type: string}
+          description: "A database revision (EPOCH.CLOCK) from an earlier response. The server waits until it has reached this revision."
+        - name: Herald-Consistency
+          in: header
+          schema: {enum: [local, causal, linearizable]}
+          description: "The consistency level for reads."
+        - name: Herald-Write-Concern
+          in: header
+          schema: {type: string, default: majority}
+          description: "How many nodes must have the write on disk before the response: `majority`, `all` (every online node) or a number."
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: '#/components/schemas/NotificationLevel'}
+            example: {notify: all}
+      responses:
+        "204":
+          description: No Content.
+          headers:
+            Idempotency-Replayed: {$ref: '#/components/headers/Replayed'}
+            Herald-Copies: {$ref: '#/components/headers/Copies'}
+            Herald-Away: {$ref: '#/components/headers/Away'}
+        "400":
+          $ref: '#/components/responses/Problem'
+        "401":
+          $ref: '#/components/responses/Problem'
+        "403":
+          $ref: '#/components/responses/Problem'
+        "404":
+          $ref: '#/components/responses/Problem'
+        "409":
+          $ref: '#/components/responses/Problem'
+        "411":
+          $ref: '#/components/responses/Problem'
+        "413":
+          $ref: '#/components/responses/Problem'
+        "415":
+          $ref: '#/components/responses/Problem'
+        "422":
+          $ref: '#/components/responses/Problem'
+        "429":
+          $ref: '#/components/responses/Problem'
+        "503":
+          $ref: '#/components/responses/Problem'
+  /v1/blocks:
+    get:
+      operationId: listBlocks
+      tags: [activities]
+      summary: List blocked users
+      description: >-
+        Returns the users whom the calling user has blocked.
+      security: [{account: []}, {session: []}, {accessToken: []}]
+      parameters:
+        - name: Herald-Clock
+          in: header
+          schema: {type: string}
+          description: "A database revision (EPOCH.CLOCK) from an earlier response. The server waits until it has reached this revision."
+        - name: Herald-Consistency
+          in: header
+          schema: {enum: [local, causal, linearizable]}
+          description: "The consistency level for reads."
+      responses:
+        "200":
+          description: OK.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Blocks'}
+              example: {blocks: [{uuid: 6f1c2a94-0b7e-4d35-9a61-3c8e5d20f7b4, login: bob, name: ''}]}
+        "400":
+          $ref: '#/components/responses/Problem'
+        "401":
+          $ref: '#/components/responses/Problem'
+        "403":
+          $ref: '#/components/responses/Problem'
+        "429":
+          $ref: '#/components/responses/Problem'
+        "503":
+          $ref: '#/components/responses/Problem'
+  /v1/blocks/{uuid}:
+    put:
+      operationId: blockUser
+      tags: [activities]
+      summary: Block a user
+      description: >-
+        The blocked user can no longer send direct messages to the calling user, or add them to a room.
+      security: [{account: []}, {session: []}, {accessToken: []}]
+      parameters:
+        - name: uuid
+          in: path
+          required: true
+          schema: {$ref: '#/components/schemas/Uuid'}
+          description: "The UUID of the user or group."
+        - name: Herald-Clock
+          in: header
+          schema: {type: string}
+          description: "A database revision (EPOCH.CLOCK) from an earlier response. The server waits until it has reached this revision."
+        - name: Herald-Consistency
+          in: header
+          schema: {enum: [local, causal, linearizable]}
+          description: "The consistency level for reads."
+        - name: Herald-Write-Concern
+          in: header
+          schema: {type: string, default: majority}
+          description: "How many nodes must have the write on disk before the response: `majority`, `all` (every online node) or a number."
+      responses:
+        "204":
+          description: No Content.
+          headers:
+            Idempotency-Replayed: {$ref: '#/components/headers/Replayed'}
+            Herald-Copies: {$ref: '#/components/headers/Copies'}
+            Herald-Away: {$ref: '#/components/headers/Away'}
+        "400":
+          $ref: '#/components/responses/Problem'
+        "401":
+          $ref: '#/components/responses/Problem'
+        "403":
+          $ref: '#/components/responses/Problem'
+        "404":
+          $ref: '#/components/responses/Problem'
+        "409":
+          $ref: '#/components/responses/Problem'
+        "422":
+          $ref: '#/components/responses/Problem'
+        "429":
+          $ref: '#/components/responses/Problem'
+        "503":
+          $ref: '#/components/responses/Problem'
+    delete:
+      operationId: unblockUser
+      tags: [activities]
+      summary: Unblock a user
+      description: >-
+        Succeeds also if the user is not blocked.
+      security: [{account: []}, {session: []}, {accessToken: []}]
+      parameters:
+        - name: uuid
+          in: path
+          required: true
+          schema: {$ref: '#/components/schemas/Uuid'}
+          description: "The UUID of the user or group."
+        - name: Herald-Clock
+          in: header
+          schema: {type: string}
+          description: "A database revision (EPOCH.CLOCK) from an earlier response. The server waits until it has reached this revision."
+        - name: Herald-Consistency
+          in: header
+          schema: {enum: [local, causal, linearizable]}
+          description: "The consistency level for reads."
+        - name: Herald-Write-Concern
+          in: header
+          schema: {type: string, default: majority}
+          description: "How many nodes must have the write on disk before the response: `majority`, `all` (every online node) or a number."
+      responses:
+        "204":
+          description: No Content.
+          headers:
+            Idempotency-Replayed: {$ref: '#/components/headers/Replayed'}
+            Herald-Copies: {$ref: '#/components/headers/Copies'}
+            Herald-Away: {$ref: '#/components/headers/Away'}
+        "400":
+          $ref: '#/components/responses/Problem'
+        "401":
+          $ref: '#/components/responses/Problem'
+        "403":
+          $ref: '#/components/responses/Problem'
+        "404":
+          $ref: '#/components/responses/Problem'
+        "422":
+          $ref: '#/components/responses/Problem'
+        "429":
+          $ref: '#/components/responses/Problem'
+        "503":
+          $ref: '#/components/responses/Problem'
   /v1/features:
     get:
       operationId: listFeatures
@@ -4817,6 +5068,9 @@ components:
         history: {type: boolean}
         past: {enum: [joined, all]}
         max_age: {type: [string, 'null']}
+        topic: {type: string, description: Present only if the room has a topic.}
+        notify: {enum: [all, mentions, none], description: Present only if the user has chosen a level.}
+        blocked: {type: boolean, description: Present only if the user has blocked the other user.}
     Conversations:
       type: object
       required: [general, direct, rooms]
@@ -4825,6 +5079,32 @@ components:
         direct: {enum: [anyone, shared, 'off'], description: "The value of `herald.direct`."}
         public_stream: {type: boolean, description: Present only while `herald.public_stream` is off.}
         rooms: {type: array, items: {$ref: '#/components/schemas/Conversation'}}
+    Topic:
+      type: object
+      additionalProperties: false
+      required: [topic]
+      properties:
+        topic: {type: string, description: "One line of at most 255 bytes."}
+    NotificationLevel:
+      type: object
+      additionalProperties: false
+      required: [notify]
+      properties:
+        notify: {enum: [all, mentions, none]}
+    Blocks:
+      type: object
+      required: [blocks]
+      properties:
+        blocks:
+          type: array
+          items:
+            type: object
+            description: With `directory = admin`, only a user with a direct conversation has names.
+            required: [uuid]
+            properties:
+              uuid: {$ref: '#/components/schemas/Uuid'}
+              login: {type: string}
+              name: {type: string}
     Features:
       type: object
       required: [features]
@@ -4970,6 +5250,7 @@ components:
             - password_required
             - forbidden
             - not_a_speaker
+            - blocked
             - no_such_resource
             - identity_absent
             - group_absent

@@ -238,6 +238,10 @@ void audit_change(const struct change *change, const struct answer *answer, stru
     case CHANGE_CREDENTIAL_REMOVE: audit_credential(change, answer, what); break;
     case CHANGE_CREDENTIAL_RESET: audit_account(AUDIT_factors_reset, change, answer, what); break;
     case CHANGE_LOGIN_RELEASE: audit_account(AUDIT_login_released, change, answer, what); break;
+    case CHANGE_TOPIC_PUT:
+        if (!uuid_is_nil(&change->admin) || !uuid_is_nil(&change->person))
+            audit_group(AUDIT_topic_changed, change, answer, what);
+        break;
     // The code that proposes these kinds audits them, because the change does not say why it was made.
     case CHANGE_SESSION_END:
     case CHANGE_GRANT_ADD:
@@ -245,6 +249,9 @@ void audit_change(const struct change *change, const struct answer *answer, stru
     // These kinds are not audited. They are everyday actions of users, or the server's own housekeeping.
     case CHANGE_EDIT:
     case CHANGE_READ:
+    case CHANGE_NOTIFY_PUT:
+    case CHANGE_BLOCK_ADD:
+    case CHANGE_BLOCK_REMOVE:
     case CHANGE_GRANT_REFRESH:
     case CHANGE_RENEW:
     case CHANGE_RESERVE:

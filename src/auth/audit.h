@@ -43,6 +43,7 @@
     X(group_deleted, "group deleted")                                                                        \
     X(member_set, "group member added or changed")                                                           \
     X(member_removed, "group member removed")                                                                \
+    X(topic_changed, "topic changed by an admin")                                                            \
     X(setting_changed, "setting changed")                                                                    \
     X(setting_deleted, "setting deleted")                                                                    \
     X(message_deleted, "message deleted by an admin")                                                        \

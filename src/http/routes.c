@@ -279,8 +279,9 @@ static const struct api_section core_api = {routes, sizeof routes / sizeof *rout
                                             core_schemas, core_examples};
 
 static const struct api_section *const sections[] = {
-    &core_api,    &backup_api,       &oauth_api,    &apps_api,   &link_check_api, &credentials_api, &mail_api,
-    &history_api, &read_markers_api, &features_api, &status_api, &privacy_api,    &forward_api,
+    &core_api,        &backup_api, &oauth_api,   &apps_api,         &link_check_api,
+    &credentials_api, &mail_api,   &history_api, &read_markers_api, &preferences_api,
+    &features_api,    &status_api, &privacy_api, &forward_api,
 };
 #define SECTIONS (sizeof sections / sizeof sections[0])
 

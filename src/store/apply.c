@@ -52,6 +52,10 @@ static apply_function *function_of(enum change_kind kind) {
     case CHANGE_GRANT_ADD: return apply_grant_add;
     case CHANGE_GRANT_REFRESH: return apply_grant_refresh;
     case CHANGE_LOGIN_RELEASE: return apply_login_release;
+    case CHANGE_TOPIC_PUT: return apply_topic_put;
+    case CHANGE_NOTIFY_PUT: return apply_notify_put;
+    case CHANGE_BLOCK_ADD:
+    case CHANGE_BLOCK_REMOVE: return apply_block;
     }
     return NULL;
 }

@@ -331,6 +331,11 @@ static const struct {
          "  PRIMARY KEY (account, field)"
          ") STRICT, WITHOUT ROWID;"
          "ALTER TABLE requests ADD COLUMN attributes TEXT NOT NULL DEFAULT '';"},
+    // The tables behind batch level 11.
+    // clang-format off
+    {13, PREFERENCES_MIGRATION
+    },
+    // clang-format on
 };
 static_assert(sizeof migrations / sizeof *migrations == STORE_SCHEMA_VERSION,
               "a new migration needs the next STORE_SCHEMA_VERSION (store/store.h)");

@@ -5,6 +5,7 @@
 #include "store/directory/privacy_sql.h"
 #include "store/journal_sql.h"
 #include "store/messages/message_statements.h"
+#include "store/messages/room_preferences_sql.h"
 #include "store/signin/signin_sql.h"
 
 // The fields of struct account that are columns of `accounts`, and of the stored responses in `requests`.
@@ -58,6 +59,7 @@ enum {
     ATTRIBUTE_STATEMENTS(X)                                                                                  \
     JOURNAL_STATEMENTS(X)                                                                                    \
     MESSAGE_STATEMENTS(X)                                                                                    \
+    PREFERENCE_STATEMENTS(X)                                                                                 \
     PRIVACY_STATEMENTS(X)                                                                                    \
     SIGNIN_STATEMENTS(X)                                                                                     \
     X(FIND, true, "SELECT " ACCOUNT_ROW "WHERE fold = ?1")                                                   \

@@ -24,6 +24,7 @@ struct stream;
       "no user with that name accepts direct messages from you; check the spelling")                         \
     X(NO_SPEAKER, "not_a_speaker",                                                                           \
       "you cannot post here, because you are muted or only certain users may post; ask an admin")            \
+    X(BLOCKED, "blocked", "this user has blocked your direct messages")                                      \
     X(STREAM_OFF, "not_a_speaker",                                                                           \
       ROOM_STREAM_OFF " (herald.public_stream); post to a room, or ask an admin")                            \
     X(NO_MESSAGE, "activity_absent",                                                                         \

@@ -9,6 +9,7 @@
 #include "wire/change.h"
 
 #include "wire/coder.h"
+#include "wire/preference_change.h"
 
 #include <assert.h>
 #include <string.h>
@@ -361,6 +362,10 @@ static void code_kind(struct coder *coder, struct change *change, bool secret, b
     case CHANGE_GRANT_ADD:
     case CHANGE_GRANT_REFRESH: signin_code_grant(coder, change); break;
     case CHANGE_LOGIN_RELEASE: CODE_TEXT(coder, change->login.fold, 1); break;
+    case CHANGE_TOPIC_PUT:
+    case CHANGE_NOTIFY_PUT:
+    case CHANGE_BLOCK_ADD:
+    case CHANGE_BLOCK_REMOVE: preference_change_code(coder, change); break;
     }
 }
 

@@ -67,7 +67,12 @@
     X(CREDENTIAL_RESET,  38, "credential_reset",  CREDENTIAL,  6, ACCOUNTS, OWNER,    PLAIN)                 \
     X(GRANT_ADD,         39, "grant_add",         GRANT,       6, ACCOUNTS, NO_EVENT, PLAIN)                 \
     X(GRANT_REFRESH,     40, "grant_refresh",     GRANT,       6, ACCOUNTS, NO_EVENT, PLAIN)                 \
-    X(LOGIN_RELEASE,     41, "login_release",     LOGIN,       6, ACCOUNTS, ADMINS,   PLAIN)
+    X(LOGIN_RELEASE,     41, "login_release",     LOGIN,       6, ACCOUNTS, ADMINS,   PLAIN)                 \
+    /* preference_change.h describes the next four kinds. */                                                 \
+    X(TOPIC_PUT,         42, "topic_put",         PREFERENCE, 11, ACCOUNTS, NOBODY,   PLAIN)                 \
+    X(NOTIFY_PUT,        43, "notify_put",        PREFERENCE, 11, ACCOUNTS, NOBODY,   PLAIN)                 \
+    X(BLOCK_ADD,         44, "block_add",         PREFERENCE, 11, ACCOUNTS, NOBODY,   PLAIN)                 \
+    X(BLOCK_REMOVE,      45, "block_remove",      PREFERENCE, 11, ACCOUNTS, NOBODY,   PLAIN)
 // clang-format on
 
 enum change_kind {
@@ -87,7 +92,8 @@ enum change_family {
     FAMILY_APP,
     FAMILY_KEYS,
     FAMILY_CREDENTIAL,
-    FAMILY_LOGIN, // the former login of a renamed or deleted account
+    FAMILY_LOGIN,      // the former login of a renamed or deleted account
+    FAMILY_PREFERENCE, // a room's topic, or a user's notification level or block
     // The families from here on have no events.
     FAMILY_RESERVATION,
     FAMILY_SESSION,

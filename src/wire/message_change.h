@@ -14,7 +14,8 @@
 //              CREDENTIAL
 //              ABSENT      The room does not exist, the author is not a member, General is off, or the author
 //                          may not write to the other account.
-//              MUTED, LIVE_ONLY
+//              MUTED       The author is muted or not a speaker, or the other account has blocked the author.
+//              LIVE_ONLY
 //              FULL        The author has started DIRECT_ROOMS_MAX conversations.
 //            With `admin`, that token publishes on behalf of .author, who need not be a member. FORBIDDEN: the
 //            token may not act for the author, or the room is direct.

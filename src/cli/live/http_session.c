@@ -160,7 +160,7 @@ size_t http_session_unsent(const struct http_session *session) {
 static bool is_about_message(unsigned status, struct str code) {
     return status == 400 || status == 409 || status == 413 || status == 422 ||
            str_equal_text(code, "not_a_speaker") || str_equal_text(code, "group_absent") ||
-           str_equal_text(code, "identity_absent");
+           str_equal_text(code, "identity_absent") || str_equal_text(code, "blocked");
 }
 
 // Returns false if the response does not settle the message.

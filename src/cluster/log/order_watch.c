@@ -177,6 +177,10 @@ const struct uuid *event_ends_connections(const struct logged *logged) {
     case CHANGE_MEMBER_REMOVE:
     case CHANGE_SESSION_ADD:
     case CHANGE_SESSION_END:
+    case CHANGE_TOPIC_PUT:
+    case CHANGE_NOTIFY_PUT:
+    case CHANGE_BLOCK_ADD:
+    case CHANGE_BLOCK_REMOVE:
     case CHANGE_MESSAGE:
     case CHANGE_EDIT:
     case CHANGE_ERASE:

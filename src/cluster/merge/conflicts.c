@@ -121,6 +121,7 @@ static int change_is_there(struct look *look, const struct logged *logged) {
     case FAMILY_APP:
     case FAMILY_KEYS:
     case FAMILY_CREDENTIAL:
+    case FAMILY_PREFERENCE:
     case FAMILY_LOGIN: return entry_is_there(look, logged);
     case FAMILY_EPOCH: // It is not worth keeping.
     case FAMILY_RESERVATION:
@@ -427,7 +428,8 @@ static int look_up(struct store *store, const struct logged *logged, struct conf
     case FAMILY_APP:
     case FAMILY_CREDENTIAL:
     case FAMILY_LOGIN:
-    case FAMILY_EPOCH: // The list omits these two.
+    case FAMILY_EPOCH: // The list omits these families.
+    case FAMILY_PREFERENCE:
     case FAMILY_KEYS:
     case FAMILY_RESERVATION:
     case FAMILY_SESSION:

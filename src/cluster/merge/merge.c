@@ -4,6 +4,7 @@
 #include "cluster/merge/merge_signin.h"
 #include "store/directory/directory.h"
 #include "store/directory/privacy.h"
+#include "store/messages/room_preferences.h"
 
 #include <assert.h>
 #include <stdlib.h>
@@ -326,6 +327,36 @@ static int advise_member(const struct merge *merge, const struct logged *logged,
     return lifts ? MERGE_PARTLY : MERGE_PROPOSE;
 }
 
+// --- topics and blocks --------------------------------------------------------------------------------------
+
+// A topic that the cluster has changed since the split stays. The list of conflicts does not show topics.
+static int advise_topic(const struct merge *merge, const struct logged *logged, struct change *change,
+                        struct buf *value, struct err *err) {
+    struct room_topic had, has;
+    if (store_room_topic(merge->had, &logged->group, &had, err) != 0 ||
+        store_room_topic(merge->has, &logged->group, &has, err) != 0)
+        return -1;
+    if (had.version != logged->clock || strcmp(had.text, has.text) == 0) return MERGE_NOTHING;
+    if (has.version > merge->shared) return MERGE_NOTHING;
+    if (buf_append_text(value, had.text) != 0) return err_set(err, ERR_MEMORY, "out of memory");
+    *change = (struct change){
+        .kind = CHANGE_TOPIC_PUT, .at_ms = logged->at_ms, .machine = true, .uuid = logged->group};
+    change->value = buf_str(value);
+    return MERGE_PROPOSE;
+}
+
+static int advise_block(const struct merge *merge, const struct logged *logged, struct change *change,
+                        struct err *err) {
+    int blocked = store_blocks(merge->had, &logged->member, &logged->group, err);
+    if (blocked != 1) return blocked < 0 ? -1 : MERGE_NOTHING;
+    *change = (struct change){.kind = CHANGE_BLOCK_ADD,
+                              .at_ms = logged->at_ms,
+                              .machine = true,
+                              .uuid = logged->group,
+                              .member = logged->member};
+    return MERGE_PROPOSE;
+}
+
 // --- settings -----------------------------------------------------------------------------------------------
 
 // Rules 4 and 5 for herald.private. The first change of the setting already turns it on, even if a later change
@@ -410,6 +441,10 @@ int merge_advise(const struct merge *merge, const struct logged *logged, struct 
     case CHANGE_CREDENTIAL_ADD:
     case CHANGE_CREDENTIAL_REMOVE:
     case CHANGE_CREDENTIAL_RESET: return merge_advise_credential(merge, logged, change, value, err);
+    case CHANGE_TOPIC_PUT: return advise_topic(merge, logged, change, value, err);
+    case CHANGE_BLOCK_ADD: return advise_block(merge, logged, change, err);
+    case CHANGE_BLOCK_REMOVE: // See rule 5.
+    case CHANGE_NOTIFY_PUT:   // Levels are not merged.
     // These kinds are not merged. The next sign-in renews a hash again, and the cluster has its own epoch.
     case CHANGE_RENEW:
     case CHANGE_EPOCH:

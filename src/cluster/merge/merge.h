@@ -8,10 +8,10 @@
 //  3. An object that the cluster has changed or deleted since the split is left alone. Only rule 4 overwrites
 //     it.
 //  4. A restriction applies if either side made it: disabling an account, revoking admin rights, removing a
-//     user from a group, muting a user, dismissing a moderator, or turning on herald.private.
+//     user from a group, muting or blocking a user, dismissing a moderator, or turning on herald.private.
 //  5. Lifting a restriction is left to an operator. A merge never enables an account, grants admin rights,
-//     re-adds a removed group member, unmutes a user, appoints a moderator or turns off herald.private. The rest
-//     of the same change is applied.
+//     re-adds a removed group member, unmutes or unblocks a user, appoints a moderator or turns off herald.private.
+//     The rest of the same change is applied.
 //
 // merge_signin.h has the rules for applications, credentials and keys.
 //

@@ -86,6 +86,7 @@ int change_write(struct buf *out, uint64_t epoch, const struct logged *logged, b
         rc |= buf_append_text(out, ",\"login\":") | value_write_text(out, logged->login);
         break;
     case FAMILY_TOKEN: // The events of these families have no further fields.
+    case FAMILY_PREFERENCE:
     case FAMILY_EPOCH:
     case FAMILY_KEYS:
     case FAMILY_RESERVATION:

@@ -5,3 +5,4 @@
 
 extern const struct api_section history_api;
 extern const struct api_section read_markers_api;
+extern const struct api_section preferences_api;

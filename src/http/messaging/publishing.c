@@ -89,6 +89,7 @@ static void respond(const struct publication *publication) {
         [PUBLISH_NO_GROUP] = {PROBLEM_NO_GROUP, "to", NULL},
         [PUBLISH_NO_USER] = {PROBLEM_NO_IDENTITY, "with", NULL},
         [PUBLISH_NO_SPEAKER] = {PROBLEM_NO_SPEAKER, NULL, NULL},
+        [PUBLISH_BLOCKED] = {PROBLEM_BLOCKED, NULL, NULL},
         [PUBLISH_STREAM_OFF] = {PROBLEM_NO_SPEAKER, NULL, NULL},
         [PUBLISH_NO_MESSAGE] = {PROBLEM_NO_ACTIVITY, NULL, NULL},
         [PUBLISH_MISADDRESSED] = {PROBLEM_FIELD, "to", NULL},

@@ -7,6 +7,7 @@
 #include "http/messaging/history.h"
 #include "http/messaging/history_pool.h"
 #include "http/messaging/room_name.h"
+#include "store/messages/room_preferences.h"
 #include "wire/value.h"
 
 #include <stdlib.h>
@@ -48,6 +49,21 @@ static int write_permissions(struct room_list *list, const struct room_view *vie
     return may_post < 0 ? -1 : 0;
 }
 
+// Writes only the values that have been set.
+static int write_preferences(struct room_list *list, const struct room_ref *room) {
+    const struct uuid *reader = &list->request->name.reader;
+    struct err *err = &list->request->job.err;
+    struct room_topic topic = {0};
+    enum notify_level level;
+    int blocked = room->direct ? store_blocks(list->store, reader, &room->uuid, err) : 0;
+    if (blocked < 0 || store_notify_level(list->store, reader, room, &level, err) != 0) return -1;
+    if (!room->direct && store_room_topic(list->store, &room->uuid, &topic, err) != 0) return -1;
+    if (topic.text[0] != '\0') json_put_text(&list->json, "topic", topic.text);
+    if (level != NOTIFY_DEFAULT) json_put_text(&list->json, "notify", notify_level_name(level));
+    if (blocked == 1) json_put_bool(&list->json, "blocked", true);
+    return 0;
+}
+
 static int write_room(struct room_list *list, const struct room_view *view) {
     const struct room_name *name = &list->request->name;
     struct json_writer *json = &list->json;
@@ -64,7 +80,7 @@ static int write_room(struct room_list *list, const struct room_view *view) {
     // The size of General is the number of accounts, which belongs to the directory.
     if (view->number != ROOM_GENERAL || name->sees_directory)
         json_put_int(json, "members", (int64_t)view->members);
-    if (write_permissions(list, view) != 0) return -1;
+    if (write_permissions(list, view) != 0 || write_preferences(list, &view->ref) != 0) return -1;
     room_options_write(json, &view->options);
     json_end_object(json);
     return 0;
@@ -129,25 +145,6 @@ static bool read_id(struct call *call, uint64_t *id) {
     return false;
 }
 
-static bool find_room(struct call *call, struct room_ref *room) {
-    struct room_name name;
-    struct room_view view;
-    struct err err;
-    if (!room_name_read(call, &name)) return false;
-    if (!name.given) {
-        call_problem(call, PROBLEM_PARAMETER, "name the room with to=GROUP or with=USER", "to");
-        return false;
-    }
-    int found = room_name_find(&name, worker_store(call->worker), &view, &err);
-    if (found < 0)
-        call_broken(call, &err);
-    else if (found == 0)
-        room_name_refuse(call, name.direct);
-    else
-        *room = view.ref;
-    return found == 1;
-}
-
 static void free_value(void *value) {
     buf_free(value);
     free(value);
@@ -155,7 +152,8 @@ static void free_value(void *value) {
 
 static bool prepare_marker(struct call *call) {
     struct read_marker marker = {.account = call->account.uuid};
-    if (!find_room(call, &marker.room) || !read_id(call, &marker.id) || !edit_new(call, CHANGE_READ))
+    if (!room_name_resolve(call, false, &marker.room) || !read_id(call, &marker.id) ||
+        !edit_new(call, CHANGE_READ))
         return false;
     struct change *change = &call->edit->proposal.change;
     struct buf *value = calloc(1, sizeof *value);
@@ -220,6 +218,10 @@ static const char *const schemas[] = {
     "        history: {type: boolean}",
     "        past: {enum: [joined, all]}",
     "        max_age: {type: [string, 'null']}",
+    "        topic: {type: string, description: Present only if the room has a topic.}",
+    "        notify: {enum: [all, mentions, none], description: Present only if the user has chosen a "
+    "level.}",
+    "        blocked: {type: boolean, description: Present only if the user has blocked the other user.}",
     "    Conversations:",
     "      type: object",
     "      required: [general, direct, rooms]",

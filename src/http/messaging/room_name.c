@@ -29,7 +29,7 @@ bool room_name_read(struct call *call, struct room_name *name) {
         return false;
     }
     if (!name->direct || name->scope == ROOMS_ALL) return true;
-    call_problem(call, PROBLEM_FORBIDDEN, publish_reason(PUBLISH_NO_DIRECT), "Authorization");
+    room_name_refuse_credentials(call);
     return false;
 }
 
@@ -38,6 +38,34 @@ int room_name_find(const struct room_name *name, struct store *store, struct roo
     struct str text = str_of(name->text), none = {0};
     return room_lookup(store, &name->reader, name->direct ? none : text, text, !name->sees_directory, view,
                        err);
+}
+
+bool room_name_resolve(struct call *call, bool as_admin, struct room_ref *room) {
+    struct store *store = worker_store(call->worker);
+    struct room_name name;
+    struct room_view view;
+    struct err err;
+    if (!room_name_read(call, &name)) return false;
+    if (!name.given) {
+        call_problem(call, PROBLEM_PARAMETER,
+                     text_has(call->route->query, STR("with")) ? "name the room with to=ROOM or with=USER"
+                                                               : "name the room with to=ROOM",
+                     "to");
+        return false;
+    }
+    int found = as_admin && !name.direct ? store_room_named(store, str_of(name.text), &view.ref, &err)
+                                         : room_name_find(&name, store, &view, &err);
+    if (found < 0)
+        call_broken(call, &err);
+    else if (found == 0)
+        room_name_refuse(call, name.direct);
+    else
+        *room = view.ref;
+    return found == 1;
+}
+
+void room_name_refuse_credentials(struct call *call) {
+    call_problem(call, PROBLEM_FORBIDDEN, publish_reason(PUBLISH_NO_DIRECT), "Authorization");
 }
 
 void room_name_refuse(struct call *call, bool direct) {

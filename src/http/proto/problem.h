@@ -16,6 +16,7 @@
     X(PASSWORD_REQUIRED, "password_required", 401, "Password required")                                      \
     X(FORBIDDEN, "forbidden", 403, "Permission denied")                                                      \
     X(NO_SPEAKER, "not_a_speaker", 403, "No permission to post in this room")                                \
+    X(BLOCKED, "blocked", 403, "Blocked by the recipient")                                                   \
     X(NO_ROUTE, "no_such_resource", 404, "Resource not found")                                               \
     X(NO_IDENTITY, "identity_absent", 404, "User not found")                                                 \
     X(NO_GROUP, "group_absent", 404, "Group not found")                                                      \

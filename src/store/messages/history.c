@@ -113,6 +113,8 @@ int history_follow(struct store *store, const struct change *change, const struc
     if ((change->kind == CHANGE_SETTING_PUT && strcmp(change->setting, "herald.history.age") == 0) ||
         (change->kind == CHANGE_GROUP_MODIFY && change->room.sets & ROOM_SETS_MAX_AGE))
         return expiry_hide(store, true, err);
+    if (change->kind == CHANGE_GROUP_DELETE) return preferences_drop_room(store, &change->uuid, err);
+    if (change->kind == CHANGE_DELETE && preferences_drop_account(store, &change->uuid, err) != 0) return -1;
     if (change->kind == CHANGE_DELETE && store->history.last_id > 0)
         return run_with_number(store, STATEMENT_MARKERS_OF_ACCOUNT_DELETE, account, err);
     if (change->kind != CHANGE_MODIFY || answer->account.enabled != answer->clock || change->revised)

@@ -14,7 +14,7 @@ int history_commit(struct store *store, struct err *err);
 uint64_t history_next_id(struct store *store, const struct change *change);
 // Notes that a new epoch or replicated log begins.
 void history_new_generation(struct store *store);
-// Updates read markers, memberships and expiry after a change of an account, a group or a setting has been done.
+// Updates read markers, preferences, memberships and expiry after a change of an account, a group or a setting.
 int history_follow(struct store *store, const struct change *change, const struct answer *answer,
                    struct err *err);
 
@@ -59,6 +59,15 @@ enum outcome room_use(struct store *store, const struct uuid *author, struct roo
 // Stores the options that a GROUP_ADD or GROUP_MODIFY sets.
 int room_set_options(struct store *store, const struct group *group, const struct room_change *change,
                      struct err *err);
+
+// --- room_preferences.c --------------------------------------------------------------------------------------
+
+apply_function apply_topic_put, apply_notify_put, apply_block;
+// Stores a topic, for which topic_is_valid must hold, as of the revision that the current change will have.
+int room_set_topic(struct store *store, const struct uuid *room, struct str topic, struct err *err);
+// These remove the rows of a room or an account that is being deleted.
+int preferences_drop_room(struct store *store, const struct uuid *room, struct err *err);
+int preferences_drop_account(struct store *store, const struct uuid *account, struct err *err);
 
 // --- messages.c ----------------------------------------------------------------------------------------------
 

@@ -4,6 +4,7 @@
 // negative numbers. A room gets its row only with its first message or option. Nodes of a cluster therefore
 // hold the same rows, no matter when each of them migrated its database.
 #include "store/messages/messages_private.h"
+#include "store/messages/room_preferences.h"
 #include "store/signin/apps.h"
 
 #include <string.h>
@@ -236,9 +237,16 @@ static int token_may_act(struct store *store, const struct change *change, const
     return found == 1 ? store_token_acts_for(store, &change->admin, &author, err) : found;
 }
 
+static int is_not_blocked(struct store *store, const struct uuid *sender, const struct uuid *recipient,
+                          struct err *err) {
+    int blocked = store_blocks(store, recipient, sender, err);
+    return blocked < 0 ? -1 : !blocked;
+}
+
 static int is_speaker(struct store *store, const struct uuid *account, const struct room_view *view,
                       struct err *err) {
     struct membership membership;
+    if (view->ref.direct) return is_not_blocked(store, account, &view->ref.uuid, err);
     if (view->muted) return 0;
     if (view->moderator || uuid_is_nil(&view->speakers)) return 1;
     return store_membership(store, &view->speakers, account, &membership, err);
@@ -276,13 +284,19 @@ enum outcome store_may_post(struct store *store, const struct change *change, st
     return outcome;
 }
 
+int store_may_write_to(struct store *store, const struct uuid *sender, const struct uuid *recipient,
+                       struct err *err) {
+    struct room_user user;
+    struct account account;
+    int found = room_user_find(store, sender, 0, &user, err);
+    if (found == 1) found = find_recipient(store, &user, recipient, &account, err);
+    return found == 1 ? is_not_blocked(store, sender, recipient, err) : found;
+}
+
 int store_view_may_post(struct store *store, const struct uuid *account, const struct room_view *view,
                         struct err *err) {
-    struct room_user user;
-    struct account recipient;
-    if (!view->ref.direct) return is_speaker(store, account, view, err);
-    int found = room_user_find(store, account, 0, &user, err);
-    return found == 1 ? find_recipient(store, &user, &view->ref.uuid, &recipient, err) : found;
+    if (view->ref.direct) return store_may_write_to(store, account, &view->ref.uuid, err);
+    return is_speaker(store, account, view, err);
 }
 
 static enum outcome number_direct_room(struct store *store, const struct uuid *author, int64_t *number,

@@ -38,7 +38,7 @@ static enum publish_status status_of(const struct change *change, enum outcome o
     case OUTCOME_KEY_REUSED: return PUBLISH_KEY_REUSED;
     case OUTCOME_CREDENTIAL: return PUBLISH_REVOKED;
     case OUTCOME_FORBIDDEN: return PUBLISH_FORBIDDEN;
-    case OUTCOME_MUTED: return PUBLISH_NO_SPEAKER;
+    case OUTCOME_MUTED: return change->message.room.direct ? PUBLISH_BLOCKED : PUBLISH_NO_SPEAKER;
     case OUTCOME_FULL: return PUBLISH_TOO_MANY_ROOMS;
     case OUTCOME_ABSENT:
         return !posts ? PUBLISH_NO_MESSAGE : change->message.room.direct ? PUBLISH_NO_USER : PUBLISH_NO_GROUP;

@@ -168,6 +168,16 @@ static void note_room_changed(struct seats *seats, const struct logged *logged) 
         note_changed(seats, seat->person, logged->clock);
 }
 
+// A topic concerns all members of its room. A level or a block concerns only the user who chose it.
+static void note_preference(struct seats *seats, const struct logged *logged) {
+    if (logged->kind != CHANGE_TOPIC_PUT)
+        note_changed(seats, seats_find(seats, &logged->member), logged->clock);
+    else if (room_is_general(&logged->group))
+        seats->changed = seats->all_changed = logged->clock;
+    else
+        note_room_changed(seats, logged);
+}
+
 // Marks the cached memberships that an event may have changed. Missing one would leak a room's messages.
 static bool note_change(const struct logged *logged, void *context) {
     struct seats *seats = context;
@@ -186,6 +196,7 @@ static bool note_change(const struct logged *logged, void *context) {
         if (logged->kind != CHANGE_GROUP_ADD) note_room_changed(seats, logged);
         break;
     case FAMILY_MEMBERSHIP: note_changed(seats, seats_find(seats, &logged->member), logged->clock); break;
+    case FAMILY_PREFERENCE: note_preference(seats, logged); break;
     case FAMILY_TOKEN: // These families do not affect rooms.
     case FAMILY_EPOCH:
     case FAMILY_APP:

@@ -1,0 +1,213 @@
+// The routes for a room's topic, a user's notification levels and the users whom a user has blocked.
+#include "http/call_answer.h"
+#include "http/directory/edit.h"
+#include "http/fields.h"
+#include "http/messaging/history.h"
+#include "http/messaging/room_name.h"
+#include "http/signin/credentials.h"
+#include "store/messages/room_preferences.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+// Starts a change by the calling user, with a copy of `value`. These writes are idempotent, so they need no key.
+static bool begin_change(struct call *call, enum change_kind kind, const struct uuid *subject,
+                         struct str value) {
+    if (!edit_new(call, kind)) return false;
+    char *copy = malloc(value.len + 1);
+    call->kept = copy;
+    call->forget = free;
+    if (copy == NULL) {
+        call_problem(call, PROBLEM_BUSY, "the server is out of memory; try again later", NULL);
+        return false;
+    }
+    memcpy(copy, value.ptr, value.len);
+    call->edit->proposal.change = (struct change){.kind = kind,
+                                                  .uuid = *subject,
+                                                  .member = call->account.uuid,
+                                                  .credential = call->account.credential_version,
+                                                  .value = {copy, value.len}};
+    return true;
+}
+
+static enum step_result step_respond(struct call *call) {
+    const struct proposal *proposal = &call->edit->proposal;
+    struct notify_choice choice = {0};
+    if (proposal->change.kind == CHANGE_NOTIFY_PUT)
+        (void)notify_choice_decode(proposal->change.value, &choice);
+    if (proposal->answer.outcome == OUTCOME_DONE || proposal->answer.outcome == OUTCOME_REPEATED) {
+        struct answer done = proposal->answer;
+        done.outcome = OUTCOME_DONE; // A write without an effect is not the replay of an earlier request.
+        call_changed(call, &done);
+    } else if (proposal->answer.outcome == OUTCOME_ABSENT && proposal->change.kind != CHANGE_BLOCK_ADD) {
+        room_name_refuse(call, choice.direct);
+    } else {
+        call_changed(call, &proposal->answer);
+    }
+    return STEP_OVER;
+}
+
+static const struct step write_steps[] = {
+    STEP(step_request), STEP(step_started), STEP(step_clock),   STEP(step_session),
+    STEP(step_who),     STEP(step_may),     STEP(step_change),  STEP(step_propose),
+    STEP(step_copies),  STEP(step_audit),   STEP(step_respond),
+};
+
+// --- topics and levels ---------------------------------------------------------------------------------------
+
+static bool put_topic(struct call *call) {
+    struct field topic = {.name = "topic", .required = true};
+    struct room_ref room;
+    if (!room_name_resolve(call, call_is_admins(call), &room) || !fields_read(call, &topic, 1)) return false;
+    if (topic_is_valid(value_text(topic.value)))
+        return begin_change(call, CHANGE_TOPIC_PUT, &room.uuid, value_text(topic.value));
+    call_problem(call, PROBLEM_FIELD, TOPIC_RULE, "topic");
+    return false;
+}
+
+static bool put_level(struct call *call) {
+    struct field notify = {.name = "notify", .required = true};
+    struct room_ref room;
+    char bytes[NOTIFY_CHOICE_SIZE];
+    if (!room_name_resolve(call, false, &room) || !fields_read(call, &notify, 1)) return false;
+    struct notify_choice choice = {notify_level_named(value_text(notify.value)), room.direct};
+    if (choice.level != NOTIFY_DEFAULT)
+        return begin_change(call, CHANGE_NOTIFY_PUT, &room.uuid, notify_choice_encode(&choice, bytes));
+    call_problem(call, PROBLEM_FIELD, "notify must be \"all\", \"mentions\" or \"none\"", "notify");
+    return false;
+}
+
+// --- blocks --------------------------------------------------------------------------------------------------
+
+// A block names a direct conversation, so it needs credentials that cover those.
+static bool permit_blocks(struct call *call) {
+    if ((call->principal.limits & PRINCIPAL_NO_DIRECT) == 0) return true;
+    room_name_refuse_credentials(call);
+    return false;
+}
+
+static bool block(struct call *call) {
+    if (!permit_blocks(call)) return false;
+    if (!uuid_equal(&call->target, &call->account.uuid))
+        return begin_change(call, CHANGE_BLOCK_ADD, &call->target, STR(""));
+    call_problem(call, PROBLEM_FIELD, "you cannot block yourself; name another user", "uuid");
+    return false;
+}
+
+static bool unblock(struct call *call) {
+    return permit_blocks(call) && begin_change(call, CHANGE_BLOCK_REMOVE, &call->target, STR(""));
+}
+
+struct block_list {
+    struct store *store;
+    const struct uuid *reader;
+    struct json_writer json;
+    bool sees_directory;
+};
+
+// Without access to the directory, a user knows the names of only the users with whom they have a conversation.
+static bool may_see_name(const struct block_list *list, const struct account *account) {
+    struct room_view view;
+    const struct room_ref room = {.uuid = account->uuid, .direct = true};
+    return list->sees_directory || (store_room_view(list->store, list->reader, &room, &view, NULL) == 1 &&
+                                    view.number != ROOM_UNUSED);
+}
+
+static bool write_blocked(const struct account *blocked, void *context) {
+    struct block_list *list = context;
+    json_begin_object(&list->json, NULL);
+    json_put_uuid(&list->json, "uuid", &blocked->uuid);
+    if (may_see_name(list, blocked)) {
+        json_put_text(&list->json, "login", blocked->login);
+        json_put_text(&list->json, "name", blocked->name);
+    }
+    json_end_object(&list->json);
+    return true;
+}
+
+static void list_blocks(struct call *call) {
+    struct err err;
+    if (!permit_blocks(call) || !call_saw_all(call)) return;
+    call_fresh(call);
+    struct block_list list = {.store = worker_store(call->worker),
+                              .reader = &call->account.uuid,
+                              .json = json_begin(&call->worker->body),
+                              .sees_directory =
+                                  permit_readers(&call->worker->settings, call->asker, call_is_admins(call))};
+    json_begin_array(&list.json, "blocks");
+    if (store_blocked_accounts(list.store, list.reader, write_blocked, &list, &err) < 0) {
+        call_broken(call, &err);
+        return;
+    }
+    json_end_array(&list.json);
+    if (json_end(&list.json) != 0) call->conn->doomed = true;
+    call_json(call, 200);
+}
+
+// --- the routes ----------------------------------------------------------------------------------------------
+
+static const struct route routes[] = {
+    {METHOD_PUT, "/v1/topic", WHO_KNOWN, TAKES_JSON, JSON_MAX, .prepare = put_topic, .steps = write_steps,
+     .limited = true, .query = "to", .operation = "setTopic", .tag = "activities",
+     .summary = "Set the topic of a room",
+     .about = "Needs a moderator of the room or an admin. An empty topic removes it.", .body = "Topic",
+     .gives = "204,403,404"},
+    {METHOD_PUT, "/v1/notify", WHO_ACCOUNT, TAKES_JSON, JSON_MAX, .prepare = put_level, .steps = write_steps,
+     .limited = true, .query = "to with", .operation = "setNotificationLevel", .tag = "activities",
+     .summary = "Choose the notification level of a room",
+     .about = "Selects which messages of the room notify the user. The default is `all` for a direct "
+              "conversation, and otherwise `mentions`.",
+     .body = "NotificationLevel", .gives = "204,404,409"},
+    {METHOD_GET, "/v1/blocks", WHO_ACCOUNT, TAKES_NOTHING, JSON_MAX, .handle = list_blocks, .limited = true,
+     .operation = "listBlocks", .tag = "activities", .summary = "List blocked users",
+     .about = "Returns the users whom the calling user has blocked.", .gives = "200 Blocks"},
+    {METHOD_PUT, "/v1/blocks/{uuid}", WHO_ACCOUNT, TAKES_NOTHING, JSON_MAX, .prepare = block,
+     .steps = write_steps, .limited = true, .operation = "blockUser", .tag = "activities",
+     .summary = "Block a user",
+     .about =
+         "The blocked user can no longer send direct messages to the calling user, or add them to a room.",
+     .gives = "204,404,409,422"},
+    {METHOD_DELETE, "/v1/blocks/{uuid}", WHO_ACCOUNT, TAKES_NOTHING, JSON_MAX, .prepare = unblock,
+     .steps = write_steps, .limited = true, .operation = "unblockUser", .tag = "activities",
+     .summary = "Unblock a user", .about = "Succeeds also if the user is not blocked.", .gives = "204,404"},
+};
+
+static const char *const schemas[] = {
+    "    Topic:",
+    "      type: object",
+    "      additionalProperties: false",
+    "      required: [topic]",
+    "      properties:",
+    "        topic: {type: string, description: \"One line of at most 255 bytes.\"}",
+    "    NotificationLevel:",
+    "      type: object",
+    "      additionalProperties: false",
+    "      required: [notify]",
+    "      properties:",
+    "        notify: {enum: [all, mentions, none]}",
+    "    Blocks:",
+    "      type: object",
+    "      required: [blocks]",
+    "      properties:",
+    "        blocks:",
+    "          type: array",
+    "          items:",
+    "            type: object",
+    "            description: With `directory = admin`, only a user with a direct conversation has names.",
+    "            required: [uuid]",
+    "            properties:",
+    "              uuid: {$ref: '#/components/schemas/Uuid'}",
+    "              login: {type: string}",
+    "              name: {type: string}",
+    NULL,
+};
+
+static const struct openapi_example examples[] = {
+    {"Topic", NULL, "{topic: Lunch is at noon}"},
+    {"NotificationLevel", NULL, "{notify: all}"},
+    {"Blocks", NULL, "{blocks: [{uuid: 6f1c2a94-0b7e-4d35-9a61-3c8e5d20f7b4, login: bob, name: ''}]}"},
+    {0},
+};
+
+const struct api_section preferences_api = {routes, sizeof routes / sizeof routes[0], NULL, schemas,
+                                            examples};

@@ -1,0 +1,175 @@
+// Reads and changes topics, notification levels and blocks. See room_preferences.h.
+#include "store/messages/room_preferences.h"
+
+#include "store/messages/messages_private.h"
+
+// Begins a statement whose first values are one or two UUIDs. `second` may be NULL.
+static struct row begin_with(struct store *store, enum statement which, const struct uuid *first,
+                             const struct uuid *second) {
+    struct row row = row_begin(store, which);
+    row_put_bytes(&row, first->bytes, sizeof first->bytes);
+    if (second != NULL) row_put_bytes(&row, second->bytes, sizeof second->bytes);
+    return row;
+}
+
+static int run_with(struct store *store, enum statement which, const struct uuid *first,
+                    const struct uuid *second, struct err *err) {
+    struct row row = begin_with(store, which, first, second);
+    return row_run(&row, err);
+}
+
+// Returns DONE if the count that the statement makes for the account is below `limit`, and otherwise FULL or FAILED.
+static enum outcome check_limit(struct store *store, enum statement which, const struct uuid *account,
+                                int64_t limit, struct err *err) {
+    int64_t count = 0;
+    struct row row = begin_with(store, which, account, NULL);
+    if (row_take_number(&row, &count, err) < 0) return OUTCOME_FAILED;
+    return count < limit ? OUTCOME_DONE : OUTCOME_FULL;
+}
+
+static enum outcome find_actor(struct store *store, const struct change *change, struct room_user *user,
+                               struct err *err) {
+    int found = room_user_find(store, &change->member, change->credential, user, err);
+    return found < 0 ? OUTCOME_FAILED : found == 1 ? OUTCOME_DONE : OUTCOME_CREDENTIAL;
+}
+
+// Finds a room that the acting account can read, or any room for an admin.
+static enum outcome find_room(struct store *store, const struct change *change, const struct room_ref *room,
+                              bool as_admin, struct room_access *access, struct err *err) {
+    struct room_user user = {0};
+    enum outcome outcome = as_admin ? OUTCOME_DONE : find_actor(store, change, &user, err);
+    if (outcome != OUTCOME_DONE) return outcome;
+    int found = (as_admin ? room_find : room_find_readable)(store, &user, room, access, err);
+    return found < 0 ? OUTCOME_FAILED : found == 1 ? OUTCOME_DONE : OUTCOME_ABSENT;
+}
+
+// --- topics --------------------------------------------------------------------------------------------------
+
+int store_room_topic(struct store *store, const struct uuid *room, struct room_topic *topic,
+                     struct err *err) {
+    *topic = (struct room_topic){0};
+    struct row row = begin_with(store, STATEMENT_TOPIC, room, NULL);
+    int found = row_next(&row, err);
+    if (found == 1) topic->version = row_natural(&row, 1);
+    if (found == 1 && !row_text(&row, 0, topic->text, sizeof topic->text)) found = row_damaged(&row, err);
+    row_end(&row);
+    return found < 0 ? -1 : 0;
+}
+
+int room_set_topic(struct store *store, const struct uuid *room, struct str topic, struct err *err) {
+    struct row row = begin_with(store, STATEMENT_TOPIC_PUT, room, NULL);
+    row_put_str(&row, topic.len > 0 ? topic : STR(""));
+    row_put_natural(&row, store->meta.clock + 1);
+    return row_run(&row, err);
+}
+
+enum outcome apply_topic_put(struct store *store, const struct change *change, struct answer *answer,
+                             struct err *err) {
+    struct room_access access;
+    struct room_topic before;
+    bool admin = admin_allows(change);
+    enum outcome outcome =
+        find_room(store, change, &(struct room_ref){.uuid = change->uuid}, admin, &access, err);
+    if (outcome != OUTCOME_DONE) return outcome;
+    if (!admin && (!access.view.moderator || access.view.muted)) {
+        answer->refusal = "only a moderator of the room or an admin can change its topic";
+        return OUTCOME_FORBIDDEN;
+    }
+    if (store_room_topic(store, &change->uuid, &before, err) != 0) return OUTCOME_FAILED;
+    if (str_equal_text(change->value, before.text)) return OUTCOME_REPEATED;
+    (void)str_copy(str_of(access.view.name), answer->account.name, sizeof answer->account.name);
+    return room_set_topic(store, &change->uuid, change->value, err) == 0 ? OUTCOME_DONE : OUTCOME_FAILED;
+}
+
+// --- notification levels -------------------------------------------------------------------------------------
+
+int store_notify_level(struct store *store, const struct uuid *account, const struct room_ref *room,
+                       enum notify_level *level, struct err *err) {
+    int64_t number = NOTIFY_DEFAULT;
+    struct row row = begin_with(store, STATEMENT_NOTIFY_LEVEL, account, &room->uuid);
+    row_put_number(&row, room->direct);
+    int found = row_take_number(&row, &number, err);
+    *level = number >= NOTIFY_ALL && number <= NOTIFY_NONE ? (enum notify_level)number : NOTIFY_DEFAULT;
+    return found < 0 ? -1 : 0;
+}
+
+enum outcome apply_notify_put(struct store *store, const struct change *change, struct answer *answer,
+                              struct err *err) {
+    struct notify_choice choice = {0};
+    struct room_access access;
+    enum notify_level before;
+    (void)notify_choice_decode(change->value, &choice); // The encoding of the change guarantees it.
+    const struct room_ref room = {.uuid = change->uuid, .direct = choice.direct};
+    enum outcome outcome = find_room(store, change, &room, false, &access, err);
+    if (outcome != OUTCOME_DONE) return outcome;
+    if (store_notify_level(store, &change->member, &room, &before, err) != 0) return OUTCOME_FAILED;
+    if (before == choice.level) return OUTCOME_REPEATED;
+    if (before == NOTIFY_DEFAULT)
+        outcome = check_limit(store, STATEMENT_NOTIFY_LEVEL_COUNT, &change->member, NOTIFY_LEVELS_MAX, err);
+    if (outcome == OUTCOME_FULL)
+        answer->refusal = "an account can choose a notification level for at most 10000 rooms";
+    if (outcome != OUTCOME_DONE) return outcome;
+    struct row row = begin_with(store, STATEMENT_NOTIFY_LEVEL_PUT, &change->member, &room.uuid);
+    row_put_number(&row, room.direct);
+    row_put_number(&row, choice.level);
+    return row_run(&row, err) == 0 ? OUTCOME_DONE : OUTCOME_FAILED;
+}
+
+// --- blocks --------------------------------------------------------------------------------------------------
+
+int store_blocks(struct store *store, const struct uuid *account, const struct uuid *other, struct err *err) {
+    struct row row = begin_with(store, STATEMENT_BLOCK, account, other);
+    return row_take_number(&row, &(int64_t){0}, err);
+}
+
+int store_blocked_accounts(struct store *store, const struct uuid *account,
+                           bool (*each)(const struct account *blocked, void *context), void *context,
+                           struct err *err) {
+    struct row row = begin_with(store, STATEMENT_BLOCKS, account, NULL);
+    return give_accounts(&row, each, context, err);
+}
+
+static enum outcome may_block(struct store *store, const struct change *change, struct answer *answer,
+                              struct err *err) {
+    struct account other;
+    int found = store_find_uuid(store, &change->uuid, &other, NULL, err);
+    if (found != 1) return found < 0 ? OUTCOME_FAILED : OUTCOME_ABSENT;
+    enum outcome outcome = check_limit(store, STATEMENT_BLOCK_COUNT, &change->member, BLOCKS_MAX, err);
+    if (outcome == OUTCOME_FULL)
+        answer->refusal = "an account can block at most 1000 users; unblock another user first";
+    return outcome;
+}
+
+enum outcome apply_block(struct store *store, const struct change *change, struct answer *answer,
+                         struct err *err) {
+    struct room_user user;
+    bool adds = change->kind == CHANGE_BLOCK_ADD;
+    // A merge also keeps the blocks of an account that is disabled.
+    enum outcome outcome = OUTCOME_DONE;
+    if (change->machine) {
+        int found = uuid_owner(store, STATEMENT_ACCOUNT_OWNER, &change->member, &user.created, err);
+        if (found != 1) outcome = found < 0 ? OUTCOME_FAILED : OUTCOME_ABSENT;
+    } else {
+        outcome = find_actor(store, change, &user, err);
+    }
+    if (outcome != OUTCOME_DONE) return outcome;
+    int blocked = store_blocks(store, &change->member, &change->uuid, err);
+    if (blocked < 0) return OUTCOME_FAILED;
+    if ((blocked == 1) == adds) return OUTCOME_REPEATED;
+    if (adds) outcome = may_block(store, change, answer, err);
+    if (outcome != OUTCOME_DONE) return outcome;
+    enum statement which = adds ? STATEMENT_BLOCK_ADD : STATEMENT_BLOCK_REMOVE;
+    return run_with(store, which, &change->member, &change->uuid, err) == 0 ? OUTCOME_DONE : OUTCOME_FAILED;
+}
+
+// --- deleted rooms and accounts ------------------------------------------------------------------------------
+
+int preferences_drop_room(struct store *store, const struct uuid *room, struct err *err) {
+    if (run_with(store, STATEMENT_TOPIC_DELETE, room, NULL, err) != 0) return -1;
+    return run_with(store, STATEMENT_NOTIFY_LEVELS_OF_ROOM_DELETE, room, NULL, err);
+}
+
+int preferences_drop_account(struct store *store, const struct uuid *account, struct err *err) {
+    if (run_with(store, STATEMENT_NOTIFY_LEVELS_OF_ACCOUNT_DELETE, account, NULL, err) != 0) return -1;
+    return run_with(store, STATEMENT_BLOCKS_OF_ACCOUNT_DELETE, account, NULL, err);
+}

@@ -1,0 +1,55 @@
+// Validates and encodes topics, notification levels and blocks. See preference_change.h.
+#include "wire/preference_change.h"
+
+#include "wire/change.h"
+#include "wire/coder.h"
+
+static const char *const level_names[] = {
+    [NOTIFY_ALL] = "all", [NOTIFY_MENTIONS] = "mentions", [NOTIFY_NONE] = "none"};
+
+// The C1 controls, U+0080 to U+009F, are 0xc2 followed by a byte below 0xa0.
+bool topic_is_valid(struct str topic) {
+    const unsigned char *bytes = (const unsigned char *)topic.ptr;
+    if (topic.len > TOPIC_MAX || !text_is_utf8(topic)) return false;
+    for (size_t i = 0; i < topic.len; i++)
+        if (bytes[i] < ' ' || bytes[i] == 0x7f || (bytes[i] == 0xc2 && bytes[i + 1] < 0xa0)) return false;
+    return true;
+}
+
+const char *notify_level_name(enum notify_level level) {
+    return level_names[level];
+}
+
+enum notify_level notify_level_named(struct str name) {
+    for (enum notify_level level = NOTIFY_ALL; level <= NOTIFY_NONE; level++)
+        if (str_equal_text(name, level_names[level])) return level;
+    return NOTIFY_DEFAULT;
+}
+
+struct str notify_choice_encode(const struct notify_choice *choice, char bytes[NOTIFY_CHOICE_SIZE]) {
+    bytes[0] = (char)choice->level;
+    bytes[1] = (char)choice->direct;
+    return (struct str){bytes, NOTIFY_CHOICE_SIZE};
+}
+
+bool notify_choice_decode(struct str value, struct notify_choice *choice) {
+    if (value.len != NOTIFY_CHOICE_SIZE) return false;
+    unsigned level = (unsigned char)value.ptr[0], direct = (unsigned char)value.ptr[1];
+    if (level < NOTIFY_ALL || level > NOTIFY_NONE || direct > 1) return false;
+    *choice = (struct notify_choice){.level = (enum notify_level)level, .direct = direct == 1};
+    return true;
+}
+
+void preference_change_code(struct coder *coder, struct change *change) {
+    code_uuid(coder, &change->uuid);
+    code_bytes(coder, change->member.bytes, sizeof change->member.bytes);
+    change->credential = code_natural(coder, change->credential, 8);
+    if (change->kind == CHANGE_TOPIC_PUT) {
+        code_value(coder, &change->value, TOPIC_MAX);
+        coder_require(coder, coder->status != 0 || topic_is_valid(change->value));
+    } else if (change->kind == CHANGE_NOTIFY_PUT) {
+        code_value(coder, &change->value, NOTIFY_CHOICE_SIZE);
+        coder_require(coder,
+                      coder->status != 0 || notify_choice_decode(change->value, &(struct notify_choice){0}));
+    }
+}
