@@ -252,6 +252,7 @@ void audit_change(const struct change *change, const struct answer *answer, stru
     case CHANGE_NOTIFY_PUT:
     case CHANGE_BLOCK_ADD:
     case CHANGE_BLOCK_REMOVE:
+    case CHANGE_SEND_PROGRESS:
     case CHANGE_GRANT_REFRESH:
     case CHANGE_RENEW:
     case CHANGE_RESERVE:

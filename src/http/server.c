@@ -13,6 +13,7 @@
 #include "http/proto/conn.h"
 #include "http/routes.h"
 #include "http/server_private.h"
+#include "notify/sender.h"
 #include "serve/workers.h"
 
 #include <stdio.h>
@@ -71,6 +72,12 @@ static void on_member(void *context, int fd, const struct address *from) {
 
 // --- startup ----------------------------------------------------------------------------------------------
 
+static int start_sender(struct http_server *server, struct err *err) {
+    server->sender = sender_open(server->on.directory, server->on.proposer, server->member, err);
+    if (server->sender == NULL) return -1;
+    return sender_start(server->sender, err);
+}
+
 static int start(struct http_server *server, struct err *err) {
     const struct serving *on = &server->on;
     server->mailbox = mailbox_open(on->loop, server, err);
@@ -85,7 +92,7 @@ static int start(struct http_server *server, struct err *err) {
         http_server_openapi(&server->document) != 0)
         return err_set(err, ERR_MEMORY, "out of memory");
     server->mailer = mailer_open(err);
-    if (server->mailer == NULL) return -1;
+    if (server->mailer == NULL || start_sender(server, err) != 0) return -1;
     if (backups_init(&server->backups, on->directory, err) != 0) return -1;
     if (history_pool_open(&server->history, on->directory, err) != 0) return -1;
     for (unsigned i = 0; i < METRICS_ROUTES && route_at(i) != NULL; i++)
@@ -227,6 +234,7 @@ void http_server_stop(struct http_server *server) {
     for (unsigned i = 0; i < server->workers_open; i++) worker_stop(&server->workers[i]);
     backups_fini(&server->backups);
     mailer_stop(server->mailer);
+    sender_stop(server->sender);
     problem_monitor_close(server->monitor);
     server->monitor = NULL;
     invitations_stop(server->invitations);
@@ -244,6 +252,7 @@ void http_server_close(struct http_server *server) {
     if (server->mailbox != NULL) mailbox_close(server->mailbox);
     invitations_close(server->invitations);
     mailer_close(server->mailer);
+    sender_close(server->sender);
     mail_limits_close(server->mail_limits);
     buf_free(&server->document);
     free(server->drain_mails);

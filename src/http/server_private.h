@@ -35,6 +35,7 @@ struct http_server {
     struct backups backups;
     struct history_pool history;
     struct mailer *mailer;
+    struct sender *sender;
     struct invitations *invitations;
     struct mail_limits *mail_limits;
     _Atomic unsigned resets_pending; // "forgot password" requests whose link is not stored yet

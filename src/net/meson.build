@@ -49,3 +49,7 @@ shout_lib = static_library('herald-net-shout', files('multicast.c'), include_dir
 shout = declare_dependency(link_with: shout_lib, include_directories: src, dependencies: [base])
 
 net = declare_dependency(link_with: net_lib, include_directories: src, dependencies: [base, net_tls, shout, libuv, threads])
+
+# POST requests to other services need both libcurl and an event loop.
+net_post_lib = static_library('herald-net-post', files('http_post.c'), include_directories: src, dependencies: [net, libcurl])
+net_post = declare_dependency(link_with: net_post_lib, include_directories: src, dependencies: [net])

@@ -1,7 +1,9 @@
 notify_lib = static_library('herald-notify',
   files(
+    'cursor_saver.c',
     'mailer.c',
+    'sender.c',
   ),
   include_directories: src,
-  dependencies: [stream, net_http])
-notify = declare_dependency(link_with: notify_lib, include_directories: src, dependencies: [stream, net_http])
+  dependencies: [stream, net_http, net_post])
+notify = declare_dependency(link_with: notify_lib, include_directories: src, dependencies: [stream, net_http, net_post])

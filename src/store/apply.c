@@ -8,6 +8,7 @@
 //                   ▼                  ▼                ▼
 //               REPEATED          CREDENTIAL     TAKEN, ABSENT, VERSION, ...: nothing has happened
 #include "store/messages/messages_private.h"
+#include "store/send_cursors.h"
 #include "store/signin/signin_private.h"
 
 #include <assert.h>
@@ -49,6 +50,7 @@ static apply_function *function_of(enum change_kind kind) {
     case CHANGE_CREDENTIAL_ADD: return apply_credential_add;
     case CHANGE_CREDENTIAL_REMOVE: return apply_credential_remove;
     case CHANGE_CREDENTIAL_RESET: return apply_credential_reset;
+    case CHANGE_SEND_PROGRESS: return apply_send_progress;
     case CHANGE_GRANT_ADD: return apply_grant_add;
     case CHANGE_GRANT_REFRESH: return apply_grant_refresh;
     case CHANGE_LOGIN_RELEASE: return apply_login_release;

@@ -27,6 +27,7 @@ static const char *const tables[] = {
     "SELECT * FROM usage ORDER BY author",
     "SELECT * FROM purges ORDER BY number",
     "SELECT * FROM reads ORDER BY account, room",
+    "SELECT * FROM send_cursors ORDER BY id",
     // By these people are found: the rows alone do not tell that somebody is.
     "SELECT fold, created FROM accounts INDEXED BY accounts_fold ORDER BY fold",
     "SELECT uuid, created FROM accounts INDEXED BY accounts_uuid ORDER BY uuid",

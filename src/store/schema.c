@@ -334,6 +334,7 @@ static const struct {
     // The tables behind batch level 11.
     // clang-format off
     {13, PREFERENCES_MIGRATION
+         SEND_CURSORS_MIGRATION
     },
     // clang-format on
 };

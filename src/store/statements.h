@@ -6,6 +6,7 @@
 #include "store/journal_sql.h"
 #include "store/messages/message_statements.h"
 #include "store/messages/room_preferences_sql.h"
+#include "store/send_cursors_sql.h"
 #include "store/signin/signin_sql.h"
 
 // The fields of struct account that are columns of `accounts`, and of the stored responses in `requests`.
@@ -61,6 +62,7 @@ enum {
     MESSAGE_STATEMENTS(X)                                                                                    \
     PREFERENCE_STATEMENTS(X)                                                                                 \
     PRIVACY_STATEMENTS(X)                                                                                    \
+    SEND_CURSOR_STATEMENTS(X)                                                                                \
     SIGNIN_STATEMENTS(X)                                                                                     \
     X(FIND, true, "SELECT " ACCOUNT_ROW "WHERE fold = ?1")                                                   \
     X(FIND_UUID, true, "SELECT " ACCOUNT_ROW "WHERE uuid = ?1")                                              \

@@ -10,6 +10,7 @@
 
 #include "wire/coder.h"
 #include "wire/preference_change.h"
+#include "wire/send_cursor.h"
 
 #include <assert.h>
 #include <string.h>
@@ -359,6 +360,7 @@ static void code_kind(struct coder *coder, struct change *change, bool secret, b
     case CHANGE_CREDENTIAL_ADD:
     case CHANGE_CREDENTIAL_REMOVE:
     case CHANGE_CREDENTIAL_RESET: signin_code_credential(coder, change); break;
+    case CHANGE_SEND_PROGRESS: send_progress_code(coder, &change->value); break;
     case CHANGE_GRANT_ADD:
     case CHANGE_GRANT_REFRESH: signin_code_grant(coder, change); break;
     case CHANGE_LOGIN_RELEASE: CODE_TEXT(coder, change->login.fold, 1); break;

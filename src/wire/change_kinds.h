@@ -68,6 +68,8 @@
     X(GRANT_ADD,         39, "grant_add",         GRANT,       6, ACCOUNTS, NO_EVENT, PLAIN)                 \
     X(GRANT_REFRESH,     40, "grant_refresh",     GRANT,       6, ACCOUNTS, NO_EVENT, PLAIN)                 \
     X(LOGIN_RELEASE,     41, "login_release",     LOGIN,       6, ACCOUNTS, ADMINS,   PLAIN)                 \
+    /* Saves the cursors of webhooks and push notifications (send_cursor.h). */                              \
+    X(SEND_PROGRESS,     65, "send_progress",     CURSOR,     11, ACCOUNTS, NO_EVENT, INTERNAL)              \
     /* preference_change.h describes the next four kinds. */                                                 \
     X(TOPIC_PUT,         42, "topic_put",         PREFERENCE, 11, ACCOUNTS, NOBODY,   PLAIN)                 \
     X(NOTIFY_PUT,        43, "notify_put",        PREFERENCE, 11, ACCOUNTS, NOBODY,   PLAIN)                 \
@@ -96,6 +98,7 @@ enum change_family {
     FAMILY_PREFERENCE, // a room's topic, or a user's notification level or block
     // The families from here on have no events.
     FAMILY_RESERVATION,
+    FAMILY_CURSOR, // a position of the sender, on which no permission depends
     FAMILY_SESSION,
     FAMILY_MESSAGE,
     FAMILY_GRANT,

@@ -194,6 +194,7 @@ const struct uuid *event_ends_connections(const struct logged *logged) {
     case CHANGE_KEYS_WITHDRAW:
     case CHANGE_CREDENTIAL_RESET:
     case CHANGE_GRANT_ADD:
+    case CHANGE_SEND_PROGRESS:
     case CHANGE_GRANT_REFRESH:
     case CHANGE_LOGIN_RELEASE: break;
     }

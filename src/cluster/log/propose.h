@@ -109,10 +109,10 @@ void proposer_note_time(struct proposer *proposer, uint64_t wall_ms);
 // it. Messages do not advance the clock, so readers renew their snapshots by this number. Any thread may call
 // this.
 uint64_t proposer_commits(struct proposer *proposer);
-// Returns a number that identifies the state of everything except room messages and read markers. It is 0 from
-// before any reader can see a change of that state until proposer_commits has counted the change. A result that is
-// read from the database after this call therefore holds while the number is the same and not 0. Any thread may
-// call this.
+// Returns a number that identifies the state of everything except room messages, read markers and the sender's
+// cursors. It is 0 from before any reader can see a change of that state until proposer_commits has counted the
+// change. A result that is read from the database after this call therefore holds while the number is the same and
+// not 0. Any thread may call this.
 uint64_t proposer_access_version(struct proposer *proposer);
 
 // The event clock of what is durable, and its epoch; any thread.

@@ -42,6 +42,13 @@ bool member_is_stale(struct member *member) {
     return since_ms != 0 && clock_monotonic_ms() - since_ms >= LAG_STALE_MS;
 }
 
+// The cluster thread writes the term before its time, so a new time never confirms an old term.
+uint64_t member_coordinator_term(struct member *member, bool *confirmed) {
+    uint64_t read_ms = atomic_load(&member->term_ms);
+    *confirmed = clock_monotonic_ms() - read_ms < MEMBER_LEASE_S * UINT64_C(1000);
+    return atomic_load(&member->term);
+}
+
 struct member_papers member_papers(const struct member *member) {
     return (struct member_papers){
         .certificate = member->papers[1], .key = member->papers[2], .authority = member->papers[0]};

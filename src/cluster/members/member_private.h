@@ -57,10 +57,11 @@ struct member {
         int rc;
         struct err err;
     } start;
-    atomic_bool started;        // member_is_starting has returned false; it is read without the mutex
-    _Atomic uint64_t behind_ms; // a copy of lag.own.behind_ms; it is read without the mutex
-    bool stopping, left;        // left: this node makes no more changes to the cluster
-    struct proposer *proposer;  // NULL before member_serve and after member_leave_off
+    atomic_bool started;            // member_is_starting has returned false; it is read without the mutex
+    _Atomic uint64_t term, term_ms; // for member_coordinator_term, which reads them without the mutex
+    _Atomic uint64_t behind_ms;     // a copy of lag.own.behind_ms; it is read without the mutex
+    bool stopping, left;            // left: this node makes no more changes to the cluster
+    struct proposer *proposer;      // NULL before member_serve and after member_leave_off
     struct member_served served;
     char url[ROSTER_URL];    // see member_note_url
     struct roster_mail mail; // see member_note_mail

@@ -382,6 +382,8 @@ static void coordinate(struct member *member, struct proposer *proposer, uint64_
     }
     member->leads.now = ours;
     proposer_keep_time(proposer, ours);
+    atomic_store(&member->term, ours ? roster->coordinator_since : 0);
+    atomic_store(&member->term_ms, now_ms);
     if ((ours || decision.change == MEMBERSHIP_COORDINATE) && !keep_lease(member, &err)) return;
     if (carry_out(member, &decision, now_ms, &err) != 0)
         log_warn(L_MSG("a cluster membership change failed and will be retried"), L_STR("why", err.text));

@@ -125,6 +125,7 @@ static int change_is_there(struct look *look, const struct logged *logged) {
     case FAMILY_LOGIN: return entry_is_there(look, logged);
     case FAMILY_EPOCH: // It is not worth keeping.
     case FAMILY_RESERVATION:
+    case FAMILY_CURSOR:
     case FAMILY_SESSION:
     case FAMILY_MESSAGE:
     case FAMILY_GRANT: break; // These have no events.
@@ -432,6 +433,7 @@ static int look_up(struct store *store, const struct logged *logged, struct conf
     case FAMILY_PREFERENCE:
     case FAMILY_KEYS:
     case FAMILY_RESERVATION:
+    case FAMILY_CURSOR:
     case FAMILY_SESSION:
     case FAMILY_MESSAGE:
     case FAMILY_GRANT: break; // These have no events.

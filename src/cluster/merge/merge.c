@@ -461,6 +461,7 @@ int merge_advise(const struct merge *merge, const struct logged *logged, struct 
     case CHANGE_SESSION_ADD:
     case CHANGE_SESSION_END:
     case CHANGE_GRANT_ADD:
+    case CHANGE_SEND_PROGRESS:
     case CHANGE_GRANT_REFRESH: break;
     }
     return MERGE_NOTHING;

@@ -90,6 +90,7 @@ int change_write(struct buf *out, uint64_t epoch, const struct logged *logged, b
     case FAMILY_EPOCH:
     case FAMILY_KEYS:
     case FAMILY_RESERVATION:
+    case FAMILY_CURSOR:
     case FAMILY_SESSION:
     case FAMILY_MESSAGE:
     case FAMILY_GRANT: break; // These have no events.

@@ -12,3 +12,4 @@ foreach name : ['tls', 'tls_authority', 'tls_mutual', 'tls_trust', 'web_push']
 endforeach
 # It stands in for a function of OpenSSL, to see what libcurl asks of it.
 test('net http_client', executable('net_http_client', 'http_client.c', dependencies: [net_http, cmocka]), suite: 'unit', timeout: 120)
+test('net http_post', executable('net_http_post', 'http_post.c', dependencies: [net_post, cmocka]), suite: 'unit', timeout: 120)

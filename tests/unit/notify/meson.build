@@ -1,0 +1,3 @@
+foreach name : ['cursors']
+  test('notify ' + name, executable('notify_' + name, name + '.c', dependencies: [notify, cmocka]), suite: 'unit', timeout: 120)
+endforeach
