@@ -1383,7 +1383,7 @@ paths:
         - name: events
           in: query
           schema: {type: string}
-          description: "Further events for a subscription to rooms, separated by commas: `presence` and `members`. Use it only if `GET /v1/features` lists `presence`."
+          description: "Further events for a subscription to rooms, separated by commas. `presence` and `members` need the feature `presence` in `GET /v1/features`. `updated` and `typing` need the feature `rooms`."
         - name: heartbeat
           in: query
           schema: {type: integer, minimum: 1, maximum: 60}
@@ -1555,7 +1555,7 @@ paths:
         - name: events
           in: query
           schema: {type: string}
-          description: "Further events for a subscription to rooms, separated by commas: `presence` and `members`. Use it only if `GET /v1/features` lists `presence`."
+          description: "Further events for a subscription to rooms, separated by commas. `presence` and `members` need the feature `presence` in `GET /v1/features`. `updated` and `typing` need the feature `rooms`."
         - name: heartbeat
           in: query
           schema: {type: integer, minimum: 1, maximum: 60}
@@ -3704,6 +3704,10 @@ paths:
           in: query
           schema: {type: string, maxLength: 256}
           description: "Return only messages that contain all of these words or parts of words, ignoring case and accents. Words in double quotes must occur as a phrase."
+        - name: pinned
+          in: query
+          schema: {type: boolean, default: false}
+          description: "Return only pinned messages. It needs the feature `rooms` in `GET /v1/features`."
         - name: Herald-Clock
           in: header
           schema: {type: string}
@@ -4142,7 +4146,7 @@ paths:
       tags: [activities]
       summary: List optional features
       description: >-
-        Lists the optional features that every node of the cluster supports. `presence` stands for the values `presence` and `members` of the parameter `events`, for `online=here`, and for a message ID or `start` in `since`.
+        Lists the optional features that every node of the cluster supports. `presence` stands for the values `presence` and `members` of the parameter `events`, for `online=here`, and for a message ID or `start` in `since`. `rooms` stands for user rooms, topics, notification levels, blocks, reactions, pins and typing.
       security: []
       responses:
         "200":
@@ -4150,7 +4154,267 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Features'}
-              example: {features: [presence]}
+              example: {features: [presence, rooms]}
+  /v1/activities/{origin}/{number}/reactions/{emoji}:
+    put:
+      operationId: addReaction
+      tags: [activities]
+      summary: React to a message
+      description: >-
+        Adds the user's reaction to a stored room message. Every reader of the message who is not muted can react. Repeating the request changes nothing.
+      security: [{account: []}, {session: []}, {accessToken: []}]
+      parameters:
+        - name: origin
+          in: path
+          required: true
+          schema: {type: string}
+          description: "The first part of the message ID (`name`), which identifies the server."
+        - name: number
+          in: path
+          required: true
+          schema: {type: integer, format: int64, minimum: 1}
+          description: "The second part of the message ID (`name`), a sequence number."
+        - name: emoji
+          in: path
+          required: true
+          schema: {type: string}
+          description: "One emoji of at most 64 bytes, with or without U+FE0F."
+        - name: Herald-Clock
+          in: header
+          schema: {type: string}
+          description: "A database revision (EPOCH.CLOCK) from an earlier response. The server waits until it has reached this revision."
+        - name: Herald-Consistency
+          in: header
+          schema: {enum: [local, causal, linearizable]}
+          description: "The consistency level for reads."
+        - name: Herald-Write-Concern
+          in: header
+          schema: {type: string, default: majority}
+          description: "How many nodes must have the write on disk before the response: `majority`, `all` (every online node) or a number."
+      responses:
+        "204":
+          description: No Content.
+          headers:
+            Idempotency-Replayed: {$ref: '#/components/headers/Replayed'}
+            Herald-Copies: {$ref: '#/components/headers/Copies'}
+            Herald-Away: {$ref: '#/components/headers/Away'}
+        "400":
+          $ref: '#/components/responses/Problem'
+        "401":
+          $ref: '#/components/responses/Problem'
+        "403":
+          $ref: '#/components/responses/Problem'
+        "404":
+          $ref: '#/components/responses/Problem'
+        "409":
+          $ref: '#/components/responses/Problem'
+        "422":
+          $ref: '#/components/responses/Problem'
+        "429":
+          $ref: '#/components/responses/Problem'
+        "503":
+          $ref: '#/components/responses/Problem'
+    delete:
+      operationId: removeReaction
+      tags: [activities]
+      summary: Remove a reaction
+      description: >-
+        Removes the user's own reaction, if there is one.
+      security: [{account: []}, {session: []}, {accessToken: []}]
+      parameters:
+        - name: origin
+          in: path
+          required: true
+          schema: {type: string}
+          description: "The first part of the message ID (`name`), which identifies the server."
+        - name: number
+          in: path
+          required: true
+          schema: {type: integer, format: int64, minimum: 1}
+          description: "The second part of the message ID (`name`), a sequence number."
+        - name: emoji
+          in: path
+          required: true
+          schema: {type: string}
+          description: "One emoji of at most 64 bytes, with or without U+FE0F."
+        - name: Herald-Clock
+          in: header
+          schema: {type: string}
+          description: "A database revision (EPOCH.CLOCK) from an earlier response. The server waits until it has reached this revision."
+        - name: Herald-Consistency
+          in: header
+          schema: {enum: [local, causal, linearizable]}
+          description: "The consistency level for reads."
+        - name: Herald-Write-Concern
+          in: header
+          schema: {type: string, default: majority}
+          description: "How many nodes must have the write on disk before the response: `majority`, `all` (every online node) or a number."
+      responses:
+        "204":
+          description: No Content.
+          headers:
+            Idempotency-Replayed: {$ref: '#/components/headers/Replayed'}
+            Herald-Copies: {$ref: '#/components/headers/Copies'}
+            Herald-Away: {$ref: '#/components/headers/Away'}
+        "400":
+          $ref: '#/components/responses/Problem'
+        "401":
+          $ref: '#/components/responses/Problem'
+        "403":
+          $ref: '#/components/responses/Problem'
+        "404":
+          $ref: '#/components/responses/Problem'
+        "422":
+          $ref: '#/components/responses/Problem'
+        "429":
+          $ref: '#/components/responses/Problem'
+        "503":
+          $ref: '#/components/responses/Problem'
+  /v1/activities/{origin}/{number}/pin:
+    put:
+      operationId: pinMessage
+      tags: [activities]
+      summary: Pin a message
+      description: >-
+        Pins a stored room message for all its readers. The user needs the right to post in the room. Repeating the request changes nothing.
+      security: [{account: []}, {session: []}, {accessToken: []}]
+      parameters:
+        - name: origin
+          in: path
+          required: true
+          schema: {type: string}
+          description: "The first part of the message ID (`name`), which identifies the server."
+        - name: number
+          in: path
+          required: true
+          schema: {type: integer, format: int64, minimum: 1}
+          description: "The second part of the message ID (`name`), a sequence number."
+        - name: Herald-Clock
+          in: header
+          schema: {type: string}
+          description: "A database revision (EPOCH.CLOCK) from an earlier response. The server waits until it has reached this revision."
+        - name: Herald-Consistency
+          in: header
+          schema: {enum: [local, causal, linearizable]}
+          description: "The consistency level for reads."
+        - name: Herald-Write-Concern
+          in: header
+          schema: {type: string, default: majority}
+          description: "How many nodes must have the write on disk before the response: `majority`, `all` (every online node) or a number."
+      responses:
+        "204":
+          description: No Content.
+          headers:
+            Idempotency-Replayed: {$ref: '#/components/headers/Replayed'}
+            Herald-Copies: {$ref: '#/components/headers/Copies'}
+            Herald-Away: {$ref: '#/components/headers/Away'}
+        "400":
+          $ref: '#/components/responses/Problem'
+        "401":
+          $ref: '#/components/responses/Problem'
+        "403":
+          $ref: '#/components/responses/Problem'
+        "404":
+          $ref: '#/components/responses/Problem'
+        "409":
+          $ref: '#/components/responses/Problem'
+        "422":
+          $ref: '#/components/responses/Problem'
+        "429":
+          $ref: '#/components/responses/Problem'
+        "503":
+          $ref: '#/components/responses/Problem'
+    delete:
+      operationId: unpinMessage
+      tags: [activities]
+      summary: Unpin a message
+      description: >-
+        Removes a message's pin, whoever set it. The user needs the right to post in the room.
+      security: [{account: []}, {session: []}, {accessToken: []}]
+      parameters:
+        - name: origin
+          in: path
+          required: true
+          schema: {type: string}
+          description: "The first part of the message ID (`name`), which identifies the server."
+        - name: number
+          in: path
+          required: true
+          schema: {type: integer, format: int64, minimum: 1}
+          description: "The second part of the message ID (`name`), a sequence number."
+        - name: Herald-Clock
+          in: header
+          schema: {type: string}
+          description: "A database revision (EPOCH.CLOCK) from an earlier response. The server waits until it has reached this revision."
+        - name: Herald-Consistency
+          in: header
+          schema: {enum: [local, causal, linearizable]}
+          description: "The consistency level for reads."
+        - name: Herald-Write-Concern
+          in: header
+          schema: {type: string, default: majority}
+          description: "How many nodes must have the write on disk before the response: `majority`, `all` (every online node) or a number."
+      responses:
+        "204":
+          description: No Content.
+          headers:
+            Idempotency-Replayed: {$ref: '#/components/headers/Replayed'}
+            Herald-Copies: {$ref: '#/components/headers/Copies'}
+            Herald-Away: {$ref: '#/components/headers/Away'}
+        "400":
+          $ref: '#/components/responses/Problem'
+        "401":
+          $ref: '#/components/responses/Problem'
+        "403":
+          $ref: '#/components/responses/Problem'
+        "404":
+          $ref: '#/components/responses/Problem'
+        "422":
+          $ref: '#/components/responses/Problem'
+        "429":
+          $ref: '#/components/responses/Problem'
+        "503":
+          $ref: '#/components/responses/Problem'
+  /v1/typing:
+    post:
+      operationId: announceTyping
+      tags: [activities]
+      summary: Announce typing
+      description: >-
+        Sends the event `typing` to the other members of a room in which the user may post. The server forwards it once in 3 seconds for each user and room, and never stores it.
+      security: [{account: []}, {session: []}, {accessToken: []}]
+      parameters:
+        - name: to
+          in: query
+          schema: {type: string}
+          description: "A room: the name or UUID of a group, or `@general`."
+        - name: with
+          in: query
+          schema: {type: string}
+          description: "The login or UUID of the other user of a direct conversation."
+        - name: Herald-Clock
+          in: header
+          schema: {type: string}
+          description: "A database revision (EPOCH.CLOCK) from an earlier response. The server waits until it has reached this revision."
+        - name: Herald-Consistency
+          in: header
+          schema: {enum: [local, causal, linearizable]}
+          description: "The consistency level for reads."
+      responses:
+        "204":
+          description: No Content.
+        "400":
+          $ref: '#/components/responses/Problem'
+        "401":
+          $ref: '#/components/responses/Problem'
+        "403":
+          $ref: '#/components/responses/Problem'
+        "404":
+          $ref: '#/components/responses/Problem'
+        "429":
+          $ref: '#/components/responses/Problem'
+        "503":
+          $ref: '#/components/responses/Problem'
   /v1/status:
     get:
       operationId: getStatus
@@ -4665,6 +4929,8 @@ components:
         changed: {const: rooms, description: Reload the user's rooms and their member lists.}
         presence: {$ref: '#/components/schemas/PresenceEvent'}
         members: {$ref: '#/components/schemas/MembersEvent'}
+        updated: {$ref: '#/components/schemas/UpdatedEvent'}
+        typing: {$ref: '#/components/schemas/TypingEvent'}
         heartbeat: {const: true, description: Sent only with the parameter `heartbeat`.}
     PublicMessage:
       description: A message of the public stream. Its event has no `event` line.
@@ -4689,6 +4955,8 @@ components:
         at: {type: integer, format: int64, description: Milliseconds since 1970.}
         name: {$ref: '#/components/schemas/MessageName'}
         activity: {$ref: '#/components/schemas/Activity'}
+        reactions: {type: array, maxItems: 20, items: {$ref: '#/components/schemas/Reaction'}}
+        pinned: {type: boolean}
     MissedMessages:
       oneOf:
         - description: Public messages that are no longer available. Empty if their number is unknown.
@@ -5026,6 +5294,8 @@ components:
         with: {type: string, description: "The other user's login, or the UUID if deleted."}
         peer: {$ref: '#/components/schemas/Uuid'}
         activity: {$ref: '#/components/schemas/Activity'}
+        reactions: {type: array, maxItems: 20, items: {$ref: '#/components/schemas/Reaction'}}
+        pinned: {type: boolean}
     MessagePage:
       type: object
       required: [messages, authors, next]
@@ -5109,7 +5379,7 @@ components:
       type: object
       required: [features]
       properties:
-        features: {type: array, items: {type: string, x-extensible-enum: [presence]}}
+        features: {type: array, items: {type: string, x-extensible-enum: [presence, rooms]}}
     PresenceEvent:
       description: A member has come online or gone offline. Sent only with `events=presence`.
       type: object
@@ -5132,6 +5402,40 @@ components:
         peer: {$ref: '#/components/schemas/Uuid'}
         user: {$ref: '#/components/schemas/Uuid'}
         joined: {type: boolean}
+    Reaction:
+      type: object
+      required: [emoji, count, users]
+      properties:
+        emoji: {type: string, description: The emoji in its fully qualified form.}
+        count: {type: integer, format: int32, minimum: 1}
+        users:
+          description: The first 20 users who reacted with this emoji.
+          type: array
+          maxItems: 20
+          items: {$ref: '#/components/schemas/Uuid'}
+        me: {type: boolean, description: Whether the user has this reaction. Events lack the field.}
+    UpdatedEvent:
+      description: A message's reactions or pin have changed. Sent only with `events=updated`.
+      type: object
+      required: [id, reactions, pinned]
+      properties:
+        to: {type: string, description: "The name of the group, or `@general`."}
+        group: {$ref: '#/components/schemas/Uuid'}
+        with: {type: string, description: "The other user's login, or the UUID if deleted."}
+        peer: {$ref: '#/components/schemas/Uuid'}
+        id: {type: integer, format: int64, description: The ID of the message.}
+        reactions: {type: array, maxItems: 20, items: {$ref: '#/components/schemas/Reaction'}}
+        pinned: {type: boolean}
+    TypingEvent:
+      description: Another user is typing. Sent only with `events=typing`.
+      type: object
+      required: [author]
+      properties:
+        to: {type: string, description: "The name of the group, or `@general`."}
+        group: {$ref: '#/components/schemas/Uuid'}
+        with: {type: string, description: "The other user's login, or the UUID if deleted."}
+        peer: {$ref: '#/components/schemas/Uuid'}
+        author: {$ref: '#/components/schemas/Uuid'}
     Status:
       type: object
       required: [name, version, private, history, database, disk, saved_databases, problems]

@@ -249,6 +249,10 @@ void audit_change(const struct change *change, const struct answer *answer, stru
     // These kinds are not audited. They are everyday actions of users, or the server's own housekeeping.
     case CHANGE_EDIT:
     case CHANGE_READ:
+    case CHANGE_REACT:
+    case CHANGE_UNREACT:
+    case CHANGE_PIN:
+    case CHANGE_UNPIN:
     case CHANGE_NOTIFY_PUT:
     case CHANGE_BLOCK_ADD:
     case CHANGE_BLOCK_REMOVE:

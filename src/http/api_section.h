@@ -28,6 +28,11 @@ struct openapi_example {
         "        with: {type: string, description: \"The other user's login, or the UUID if deleted.\"}",    \
         "        peer: {$ref: '#/components/schemas/Uuid'}"
 
+// The lines below `properties` for the reactions and the pin of a message.
+#define ANNOTATION_PROPERTIES                                                                                \
+    "        reactions: {type: array, maxItems: 20, items: {$ref: '#/components/schemas/Reaction'}}",        \
+        "        pinned: {type: boolean}"
+
 // Each array other than `routes` may be NULL, and otherwise ends with an entry that starts with NULL. A route can
 // use the parameters and examples of any section, but those of its own section take precedence.
 struct api_section {

@@ -6,7 +6,7 @@
 
 #include <stdbool.h>
 
-#define ROUTE_PARAMS 2u // maximum number of parameters in a path
+#define ROUTE_PARAMS 3u // maximum number of parameters in a path
 
 struct call;
 struct step;

@@ -10,6 +10,7 @@
 #include "http/mail/mail_routes.h"
 #include "http/messaging/features.h"
 #include "http/messaging/history.h"
+#include "http/messaging/reactions.h"
 #include "http/oauth/oauth_routes.h"
 #include "http/ops/privacy.h"
 #include "http/ops/status.h"
@@ -279,9 +280,9 @@ static const struct api_section core_api = {routes, sizeof routes / sizeof *rout
                                             core_schemas, core_examples};
 
 static const struct api_section *const sections[] = {
-    &core_api,        &backup_api, &oauth_api,   &apps_api,         &link_check_api,
-    &credentials_api, &mail_api,   &history_api, &read_markers_api, &preferences_api,
-    &features_api,    &status_api, &privacy_api, &forward_api,
+    &core_api,   &backup_api,  &oauth_api,        &apps_api,        &link_check_api, &credentials_api,
+    &mail_api,   &history_api, &read_markers_api, &preferences_api, &features_api,   &reactions_api,
+    &typing_api, &status_api,  &privacy_api,      &forward_api,
 };
 #define SECTIONS (sizeof sections / sizeof sections[0])
 

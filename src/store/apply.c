@@ -41,6 +41,10 @@ static apply_function *function_of(enum change_kind kind) {
     case CHANGE_ERASE: return apply_erase;
     case CHANGE_READ: return apply_read;
     case CHANGE_IMPORT: return apply_import;
+    case CHANGE_REACT:
+    case CHANGE_UNREACT:
+    case CHANGE_PIN:
+    case CHANGE_UNPIN: return apply_annotation;
     case CHANGE_APP_ADD: return apply_app_add;
     case CHANGE_APP_MODIFY:
     case CHANGE_APP_SECRET:

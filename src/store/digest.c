@@ -19,6 +19,7 @@ static const char *const tables[] = {
     "SELECT * FROM membership ORDER BY account, grp",
     "SELECT * FROM sessions ORDER BY number",
     SIGNIN_DIGEST_QUERIES,
+    ANNOTATIONS_DIGEST_QUERIES,
     PREFERENCES_DIGEST_QUERIES,
     // `generation_began` belongs to a node's position in the log, which is not replicated.
     "SELECT last_id, row_count, bytes, stored, evicted, markers, upgraded FROM history",

@@ -335,6 +335,7 @@ static const struct {
     // clang-format off
     {13, PREFERENCES_MIGRATION
          SEND_CURSORS_MIGRATION
+         ANNOTATIONS_MIGRATION
     },
     // clang-format on
 };

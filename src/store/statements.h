@@ -4,6 +4,7 @@
 #include "store/directory/attributes_sql.h"
 #include "store/directory/privacy_sql.h"
 #include "store/journal_sql.h"
+#include "store/messages/annotations_sql.h"
 #include "store/messages/message_statements.h"
 #include "store/messages/room_preferences_sql.h"
 #include "store/send_cursors_sql.h"
@@ -60,6 +61,7 @@ enum {
     ATTRIBUTE_STATEMENTS(X)                                                                                  \
     JOURNAL_STATEMENTS(X)                                                                                    \
     MESSAGE_STATEMENTS(X)                                                                                    \
+    ANNOTATION_STATEMENTS(X)                                                                                 \
     PREFERENCE_STATEMENTS(X)                                                                                 \
     PRIVACY_STATEMENTS(X)                                                                                    \
     SEND_CURSOR_STATEMENTS(X)                                                                                \

@@ -271,6 +271,13 @@ void stream_save(struct stream *stream, unsigned worker) {
     (void)reel_head(stream->shards[worker].hub->reel);
 }
 
+uint64_t stream_charge(struct stream *stream, unsigned worker, uint64_t *paid_us, size_t bytes) {
+    const struct shard *shard = &stream->shards[worker];
+    uint64_t wait_ms = shard_rest_ms(shard, *paid_us);
+    if (wait_ms == 0) publish_charge(shard, &(struct sender){.paid_us = paid_us}, bytes, UINT64_MAX);
+    return wait_ms;
+}
+
 // As on TCP, a line may name the authenticated user, in any spelling, or `anonymous`.
 static bool take_username(const struct shard *shard, struct str username, struct sender *sender) {
     struct login named, own;

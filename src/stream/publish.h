@@ -124,11 +124,16 @@ const char *publish_reason(enum publish_status status);
 // These also check for revoked credentials and apply publish_limit. After PUBLISH_RETRY, *wait_ms is the time
 // to wait, which is more than 1 only because of publish_limit.
 
+#define PUBLISH_LIMIT_EXCEEDED "rate limit exceeded (publish_limit); wait for the time in Retry-After"
+
 // `activity` is the JSON text for request->activity, or has a NULL pointer if the command takes none.
 enum publish_progress stream_publish(struct stream *stream, unsigned worker, const struct sender *sender,
                                      struct message *request, struct str activity, uint64_t *wait_ms);
 // Writes the new public messages to the ring buffer's file. Call it before acknowledging stream_publish to a client.
 void stream_save(struct stream *stream, unsigned worker);
+// Applies publish_limit to an event of that size which does not pass through publish(). Returns 0 if it has charged
+// the event to *paid_us, and otherwise the milliseconds to wait.
+uint64_t stream_charge(struct stream *stream, unsigned worker, uint64_t *paid_us, size_t bytes);
 // Takes a line of the client protocol, and ignores its `secret`.
 enum publish_progress stream_publish_line(struct stream *stream, unsigned worker, const struct sender *sender,
                                           struct str line, uint64_t *wait_ms);

@@ -351,6 +351,10 @@ static void code_kind(struct coder *coder, struct change *change, bool secret, b
     case CHANGE_ERASE:
     case CHANGE_READ:
     case CHANGE_IMPORT: message_change_code(coder, change); break;
+    case CHANGE_REACT:
+    case CHANGE_UNREACT:
+    case CHANGE_PIN:
+    case CHANGE_UNPIN: annotation_change_code(coder, change); break;
     case CHANGE_APP_ADD:
     case CHANGE_APP_MODIFY:
     case CHANGE_APP_SECRET:

@@ -55,6 +55,11 @@
     X(ERASE,             21, "erase",             MESSAGE,     6, MESSAGES, NO_EVENT, PLAIN)                 \
     X(READ,              22, "read",              MESSAGE,     6, MESSAGES, NO_EVENT, PLAIN)                 \
     X(IMPORT,            23, "import",            MESSAGE,     6, MESSAGES, NO_EVENT, BULKY)                 \
+    /* message_change.h also describes the next four kinds. */                                               \
+    X(REACT,             25, "react",             MESSAGE,    11, MESSAGES, NO_EVENT, BULKY)                 \
+    X(UNREACT,           26, "unreact",           MESSAGE,    11, MESSAGES, NO_EVENT, PLAIN)                 \
+    X(PIN,               27, "pin",               MESSAGE,    11, MESSAGES, NO_EVENT, PLAIN)                 \
+    X(UNPIN,             28, "unpin",             MESSAGE,    11, MESSAGES, NO_EVENT, PLAIN)                 \
     /* signin_change.h describes the next twelve kinds. */                                                   \
     X(APP_ADD,           30, "app_add",           APP,         6, ACCOUNTS, ADMINS,   PLAIN)                 \
     X(APP_MODIFY,        31, "app_modify",        APP,         6, ACCOUNTS, ADMINS,   VERSIONED)             \

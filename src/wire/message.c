@@ -322,6 +322,7 @@ static const struct field {
                                 {"peer", AT(room_uuid), ORIGIN, OPTIONAL},
                                 {"generation", AT(generation), SEQUENCE, OPTIONAL},
                                 {"activity", AT(activity), OBJECT, REQUIRED},
+                                {"typing", AT(typing), FLAG, OPTIONAL},
                                 {"clock", AT(clock), SEQUENCE, OPTIONAL},
                                 {"run", AT(by), SEQUENCE, OPTIONAL},
                                 {"sequence", AT(sequence), SEQUENCE, OPTIONAL},

@@ -139,7 +139,7 @@ struct message {
     struct str author;         // the UUID of a room message's author
     uint64_t message_id;       // the ID of a stored room message, or 0
     uint64_t stored;           // the ID that acknowledges the message with `key`, or 0
-    bool not_stored;           // The message was only delivered live.
+    bool not_stored, typing;   // The message was only delivered live. For `typing`, see struct live_header.
     struct message_run edited; // the name of the message whose new content is `activity`
     uint64_t generation;       // between nodes: the database generation of a live-only message
     struct message_hint hints[MESSAGE_MAX_HINTS];

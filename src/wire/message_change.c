@@ -1,6 +1,7 @@
 // Builds, encodes and decodes the changes of stored room messages. See message_change.h.
 #include "wire/change.h"
 
+#include "base/emoji.h"
 #include "wire/coder.h"
 
 #include <string.h>
@@ -131,6 +132,21 @@ void message_change_code(struct coder *coder, struct change *change) {
     code_value(coder, &change->value, change->kind == CHANGE_ERASE ? LOGIN_MAX_BYTES : STORED_MESSAGE_MAX);
     coder_require(coder,
                   change->value.len > 0 || change->kind == CHANGE_ERASE || change->kind == CHANGE_IMPORT);
+}
+
+// The decoder does not check that the text is an emoji, because nodes can have different Unicode tables.
+void annotation_change_code(struct coder *coder, struct change *change) {
+    struct message_change *message = &change->message;
+    const struct str *emoji = &change->value;
+    message->now_us = code_natural(coder, message->now_us, 8);
+    code_uuid(coder, &message->author);
+    change->credential = code_natural(coder, change->credential, 8);
+    message->restricted = code_flag(coder, message->restricted);
+    code_name(coder, message);
+    if (change->kind == CHANGE_PIN || change->kind == CHANGE_UNPIN) return;
+    code_value(coder, &change->value, EMOJI_MAX);
+    if (coder->status != 0) return;
+    coder_require(coder, emoji->len > 0 && text_is_utf8(*emoji) && !memchr(emoji->ptr, '\0', emoji->len));
 }
 
 void room_change_code(struct coder *coder, struct change *change) {

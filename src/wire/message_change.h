@@ -1,6 +1,6 @@
-// The replicated changes behind stored room messages. change.h includes this file. All of these changes need
-// batch level 6. The five kinds are silent: they do not advance the database revision, appear in the change
-// feed or use change.request.
+// The replicated changes behind stored room messages. change.h includes this file. The first five kinds need
+// batch level 6, and the other four level 11. All are silent: they do not advance the database revision, appear in
+// the change feed or use change.request.
 //
 // Each kind lists the fields of struct change that it reads, and its outcomes other than DONE. Fields that
 // start with a dot are in `change.message`. `credential` is the credential version that authenticated .author,
@@ -34,6 +34,14 @@
 //            optionally .key, and value. An empty value imports the deletion of that name, and the other fields
 //            may then be zero. The author's account need not exist. answer.message is the row's ID. REPEATED:
 //            the message is known or was deleted. ABSENT: the group does not exist.
+//   REACT, UNREACT, PIN, UNPIN
+//            .id or .origin, .author (the account that asks), credential, .restricted. REACT and UNREACT also read
+//            value (an emoji from emoji_parse). A change that would alter nothing is DONE.
+//              CREDENTIAL
+//              ABSENT      The message does not exist, or the account cannot read it.
+//              MUTED       The room is archived, or the account is muted (REACT) or may not post (PIN, UNPIN).
+//              FORBIDDEN   The other account of a direct room has blocked the account. UNREACT is exempt.
+//              FULL        A limit of store/messages/annotations.h is reached. answer.refusal names it.
 #pragma once
 
 #include "base/buf.h"
@@ -121,6 +129,7 @@ struct message_change {
     char origin[MESSAGE_ORIGIN_MAX + 1];
     uint64_t id;
     enum erase_scope scope;
+    bool restricted;   // The credentials cover neither direct rooms nor private user rooms.
     uint64_t sent_us;  // IMPORT: The time at which the message was first accepted.
     uint64_t clock;    // IMPORT: The database revision that decides which members can read the message.
     int64_t edited_ms; // IMPORT: The time of the last edit, or 0.
@@ -151,6 +160,7 @@ bool read_marker_next(struct str *value, struct read_marker *marker);
 // Returns whether a group or membership change needs batch level 6.
 bool change_has_room_fields(const struct change *change);
 
-// For change.c: these encode or decode the fields of the five kinds, and those of change.room.
+// For change.c: these encode or decode the fields of the first five kinds, the other four, and change.room.
 void message_change_code(struct coder *coder, struct change *change);
+void annotation_change_code(struct coder *coder, struct change *change);
 void room_change_code(struct coder *coder, struct change *change);

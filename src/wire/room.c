@@ -30,6 +30,12 @@ static void put_id(struct json_line *line, const char *field, uint64_t id) {
         put_json(line, "stored", STR("false"));
 }
 
+static void put_annotations(struct json_line *line, const struct room_event *event) {
+    if (event->annotations.len == 0) return;
+    json_line_raw(line, ",");
+    if (line->status == 0) line->status = buf_append_str(line->out, event->annotations);
+}
+
 static void put_message(struct json_line *line, const struct room_event *event, const char *id_field,
                         const char *name_field) {
     put_room(line, event);
@@ -38,18 +44,31 @@ static void put_message(struct json_line *line, const struct room_event *event, 
     json_line_number(line, "at", event->at_ms);
     json_line_run(line, name_field, &event->name);
     put_json(line, "activity", event->activity);
+    put_annotations(line, event);
 }
 
-static const char *member_event_name(const struct room_event *event) {
-    return event->kind == ROOM_EVENT_PRESENCE ? "presence" : "members";
+// The events that a client must ask for have the same name and the same data over SSE and WebSocket.
+static const char *optional_event_name(const struct room_event *event) {
+    static const char *const names[] = {[ROOM_EVENT_PRESENCE] = "presence",
+                                        [ROOM_EVENT_MEMBERS] = "members",
+                                        [ROOM_EVENT_UPDATED] = "updated",
+                                        [ROOM_EVENT_TYPING] = "typing"};
+    return names[event->kind];
 }
 
-static void put_member_event(struct json_line *line, const struct room_event *event) {
+static void put_optional_event(struct json_line *line, const struct room_event *event) {
     json_line_raw(line, "{");
     put_room(line, event);
-    put_uuid(line, "user", &event->author);
-    put_json(line, event->kind == ROOM_EVENT_PRESENCE ? "online" : "joined",
-             event->state ? STR("true") : STR("false"));
+    if (event->kind == ROOM_EVENT_UPDATED) {
+        json_line_number(line, "id", event->id);
+        put_annotations(line, event);
+    } else if (event->kind == ROOM_EVENT_TYPING) {
+        put_uuid(line, "author", &event->author);
+    } else {
+        put_uuid(line, "user", &event->author);
+        put_json(line, event->kind == ROOM_EVENT_PRESENCE ? "online" : "joined",
+                 event->state ? STR("true") : STR("false"));
+    }
     json_line_raw(line, "}");
 }
 
@@ -78,8 +97,10 @@ int room_write_line(struct buf *out, const struct room_event *event, struct str 
     case ROOM_EVENT_HEARTBEAT: put_json(&line, "heartbeat", STR("true")); break;
     case ROOM_EVENT_PRESENCE:
     case ROOM_EVENT_MEMBERS:
-        json_line_name(&line, member_event_name(event));
-        put_member_event(&line, event);
+    case ROOM_EVENT_UPDATED:
+    case ROOM_EVENT_TYPING:
+        json_line_name(&line, optional_event_name(event));
+        put_optional_event(&line, event);
         break;
     }
     json_line_text(&line, "cursor", cursor);
@@ -111,10 +132,12 @@ int room_format_sse(struct buf *out, const struct room_event *event) {
     case ROOM_EVENT_CHANGED: json_line_raw(&line, "event: changed\ndata: \"rooms\"\n"); break;
     case ROOM_EVENT_PRESENCE:
     case ROOM_EVENT_MEMBERS:
+    case ROOM_EVENT_UPDATED:
+    case ROOM_EVENT_TYPING:
         json_line_raw(&line, "event: ");
-        json_line_raw(&line, member_event_name(event));
+        json_line_raw(&line, optional_event_name(event));
         json_line_raw(&line, "\ndata: ");
-        put_member_event(&line, event);
+        put_optional_event(&line, event);
         json_line_raw(&line, "\n");
         break;
     case ROOM_EVENT_STORED:
@@ -146,6 +169,7 @@ int room_write_live(struct buf *out, const struct live_header *header, uint64_t 
     json_line_number(&line, "run", header->run);
     json_line_number(&line, "sequence", sequence);
     json_line_number(&line, "at", at_ms);
+    if (header->typing) put_json(&line, "typing", STR("true"));
     put_json(&line, "activity", activity);
     return json_line_end(&line);
 }
@@ -154,7 +178,8 @@ bool room_read_live(const struct message *message, struct live_header *header) {
     *header = (struct live_header){.generation = message->generation,
                                    .clock = message->clock,
                                    .run = message->by,
-                                   .direct = message->with.ptr != NULL};
+                                   .direct = message->with.ptr != NULL,
+                                   .typing = message->typing};
     return message->sequence != 0 && uuid_parse(message->author, &header->author) &&
            uuid_parse(header->direct ? message->with : message->to, &header->room);
 }

@@ -25,6 +25,8 @@ enum room_event_kind {
     ROOM_EVENT_HEARTBEAT, // The event carries only a cursor.
     ROOM_EVENT_PRESENCE, // The user in `author` came online in the room, or went offline if `state` is false.
     ROOM_EVENT_MEMBERS,  // The user in `author` joined the room, or left it if `state` is false.
+    ROOM_EVENT_UPDATED,  // The reactions or the pin of the message with `id` changed.
+    ROOM_EVENT_TYPING,   // The user in `author` is typing in the room.
 };
 
 struct room_event {
@@ -37,7 +39,8 @@ struct room_event {
     struct message_run name;
     struct uuid author;
     uint64_t at_ms;
-    struct str activity; // a JSON object
+    struct str activity;    // a JSON object
+    struct str annotations; // The JSON fields `reactions` and `pinned` without braces. It may be empty.
     struct str key;
 };
 
@@ -65,6 +68,7 @@ struct live_header {
     uint64_t generation, clock;
     uint64_t run; // a random number that identifies the publishing server process
     bool direct;
+    bool typing; // The author is typing in the room, and the activity means nothing. It needs batch level 11.
 };
 
 int room_write_live(struct buf *out, const struct live_header *header, uint64_t sequence, uint64_t at_ms,

@@ -186,6 +186,10 @@ const struct uuid *event_ends_connections(const struct logged *logged) {
     case CHANGE_ERASE:
     case CHANGE_READ:
     case CHANGE_IMPORT:
+    case CHANGE_REACT:
+    case CHANGE_UNREACT:
+    case CHANGE_PIN:
+    case CHANGE_UNPIN:
     case CHANGE_APP_ADD:
     case CHANGE_APP_MODIFY:
     case CHANGE_APP_SECRET:

@@ -456,6 +456,10 @@ int merge_advise(const struct merge *merge, const struct logged *logged, struct 
     case CHANGE_IMPORT:
     // These kinds have no events either, and what they stored in the abandoned database is lost.
     case CHANGE_READ:
+    case CHANGE_REACT:
+    case CHANGE_UNREACT:
+    case CHANGE_PIN:
+    case CHANGE_UNPIN:
     case CHANGE_RESERVE:
     case CHANGE_RELEASE:
     case CHANGE_SESSION_ADD:

@@ -191,6 +191,20 @@ static bool take_rooms(struct call *call, struct buf *text, struct room_selectio
     return false;
 }
 
+// Returns the ROOM_WANTS_... bit of an event, or 0 for an unknown name.
+static unsigned event_named(struct str name) {
+    static const struct {
+        const char *name;
+        unsigned bit;
+    } events[] = {{"presence", ROOM_WANTS_PRESENCE},
+                  {"members", ROOM_WANTS_MEMBERS},
+                  {"updated", ROOM_WANTS_UPDATED},
+                  {"typing", ROOM_WANTS_TYPING}};
+    for (size_t i = 0; i < sizeof events / sizeof *events; i++)
+        if (str_equal_text(name, events[i].name)) return events[i].bit;
+    return 0;
+}
+
 // Reads the parameter `events`. Returns false after it has responded.
 static bool take_events(struct call *call, struct room_selection *selection, bool rooms) {
     struct str list;
@@ -200,11 +214,10 @@ static bool take_events(struct call *call, struct room_selection *selection, boo
     for (size_t start = 0, end = 0; end <= list.len; end++) {
         if (end < list.len && list.ptr[end] != ',') continue;
         struct str name = {list.ptr + start, end - start};
-        unsigned event = str_equal_text(name, "presence")  ? ROOM_WANTS_PRESENCE
-                         : str_equal_text(name, "members") ? ROOM_WANTS_MEMBERS
-                                                           : 0;
+        unsigned event = event_named(name);
         if (event == 0) {
-            call_problem(call, PROBLEM_PARAMETER, "the value must be presence, members or presence,members",
+            call_problem(call, PROBLEM_PARAMETER,
+                         "the events are presence, members, updated and typing; separate them with commas",
                          "events");
             return false;
         }

@@ -1,6 +1,7 @@
 // Lists the optional features that every node supports. See features.h.
 #include "http/messaging/features.h"
 
+#include "cluster/log/order_batch.h"
 #include "http/call_answer.h"
 #include "wire/json_writer.h"
 
@@ -8,7 +9,7 @@
 static const struct {
     const char *name;
     uint8_t level;
-} features[] = {{"presence", 7}};
+} features[] = {{"presence", 7}, {"rooms", BATCH_COLLABORATION}};
 
 static void list_features(struct call *call) {
     struct http_worker *worker = call->worker;
@@ -33,15 +34,15 @@ static const struct route routes[] = {
      .operation = "listFeatures", .tag = "activities", .summary = "List optional features",
      .about = "Lists the optional features that every node of the cluster supports. `presence` stands for "
               "the values `presence` and `members` of the parameter `events`, for `online=here`, and for a "
-              "message "
-              "ID or `start` in `since`.",
+              "message ID or `start` in `since`. `rooms` stands for user rooms, topics, notification levels, "
+              "blocks, reactions, pins and typing.",
      .gives = "200 Features"},
 };
 
 static const struct openapi_parameter parameters[] = {
     {"events", "query", "{type: string}",
-     "Further events for a subscription to rooms, separated by commas: `presence` and `members`. Use it only "
-     "if `GET /v1/features` lists `presence`."},
+     "Further events for a subscription to rooms, separated by commas. `presence` and `members` need the "
+     "feature `presence` in `GET /v1/features`. `updated` and `typing` need the feature `rooms`."},
     {0},
 };
 
@@ -50,7 +51,7 @@ static const char *const schemas[] = {
     "      type: object",
     "      required: [features]",
     "      properties:",
-    "        features: {type: array, items: {type: string, x-extensible-enum: [presence]}}",
+    "        features: {type: array, items: {type: string, x-extensible-enum: [presence, rooms]}}",
     "    PresenceEvent:",
     "      description: A member has come online or gone offline. Sent only with `events=presence`.",
     "      type: object",
@@ -71,7 +72,7 @@ static const char *const schemas[] = {
 };
 
 static const struct openapi_example examples[] = {
-    {"Features", NULL, "{features: [presence]}"},
+    {"Features", NULL, "{features: [presence, rooms]}"},
     {0},
 };
 

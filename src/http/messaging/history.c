@@ -14,8 +14,8 @@
 #include <string.h>
 
 #define PAGE_BYTES     ((size_t)1024 * 1024) // of the messages in a page, unless it has only one
-#define MESSAGE_FIELDS 1024                  // an upper bound on the bytes of a message besides its activity
-#define PAGE_TIME_MS   100                   // A page ends after this time, even if it is empty.
+#define MESSAGE_FIELDS 1024 // an upper bound on a message's bytes besides activity and reactions
+#define PAGE_TIME_MS   100  // A page ends after this time, even if it is empty.
 #define INDEX_TIME_MS  400  // the same for a search that can use the index, which then needs only one page
 #define SCAN_ROWS      1000 // rows between two checks of the time, if none of them is returned
 
@@ -23,7 +23,7 @@ struct page_request {
     struct history_job job;
     struct room_name name;
     uint64_t before, after;
-    bool forward, searches;
+    bool forward, searches, pinned;
     unsigned limit;
     char query[MESSAGE_SEARCH_MAX + 1];
 };
@@ -151,6 +151,7 @@ static int write_messages(struct page *page, uint64_t *next) {
     struct err *err = &page->request->job.err;
     struct message_query query = {.position = request->forward ? request->after : request->before,
                                   .backward = !request->forward,
+                                  .pinned = request->pinned,
                                   .kinds = MESSAGES_HISTORY,
                                   .scan_max = SCAN_ROWS};
     if (request->searches) {
@@ -232,7 +233,7 @@ static enum step_result step_page_request(struct call *call) {
     request->before = MESSAGE_ID_MAX;
     if (!room_name_read(call, &request->name) || !read_id(call, "before", &bounded, &request->before) ||
         !read_id(call, "after", &request->forward, &request->after) || !call_limit(call, &request->limit) ||
-        !read_query(call, request))
+        !call_switch(call, "pinned", &request->pinned) || !read_query(call, request))
         return STEP_OVER;
     request->job.query = query_page;
     request->job.lane = request->searches ? HISTORY_SEARCHES : HISTORY_PAGES;
@@ -289,7 +290,7 @@ static bool prepare_deletion(struct call *call) {
 
 static const struct route routes[] = {
     {METHOD_GET, "/v1/messages", WHO_ACCOUNT, TAKES_NOTHING, JSON_MAX, .steps = page_steps, .limited = true,
-     .query = "to with before after limit q", .operation = "listMessages", .tag = "activities",
+     .query = "to with before after limit q pinned", .operation = "listMessages", .tag = "activities",
      .summary = "Read or search message history",
      .about = "Returns a page of the stored messages of one room, or of all the user's rooms. The newest "
               "message comes "
@@ -318,6 +319,8 @@ static const struct openapi_parameter parameters[] = {
      "Return only messages with a lower ID."},
     {"after", "query", "{type: integer, format: int64, minimum: 0}",
      "Return only messages with a higher ID, oldest first."},
+    {"pinned", "query", "{type: boolean, default: false}",
+     "Return only pinned messages. It needs the feature `rooms` in `GET /v1/features`."},
     {"q", "query", "{type: string, maxLength: 256}",
      "Return only messages that contain all of these words or parts of words, ignoring case and accents. "
      "Words in double quotes must occur as a phrase."},
@@ -337,6 +340,7 @@ static const char *const schemas[] = {
     "        author: {$ref: '#/components/schemas/Uuid'}",
     ROOM_PROPERTIES,
     "        activity: {$ref: '#/components/schemas/Activity'}",
+    ANNOTATION_PROPERTIES,
     "    MessagePage:",
     "      type: object",
     "      required: [messages, authors, next]",

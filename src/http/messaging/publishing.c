@@ -173,8 +173,7 @@ static struct publication *publication_of(struct call *call) {
 
 static void retry(struct call *call, uint64_t wait_ms) {
     if (wait_ms > 1)
-        call_problem_wait(call, PROBLEM_WAIT,
-                          "rate limit exceeded (publish_limit); wait for the time in Retry-After", wait_ms);
+        call_problem_wait(call, PROBLEM_WAIT, PUBLISH_LIMIT_EXCEEDED, wait_ms);
     else if (call->tries++ < TRIES_MAX && !call->worker->draining)
         call_again(call);
     else

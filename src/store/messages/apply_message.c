@@ -102,7 +102,9 @@ int message_replace(struct store *store, const struct change *change, uint64_t i
 
 int message_erase(struct store *store, const struct change *change, uint64_t id, size_t size,
                   struct err *err) {
-    if (run_with_number(store, STATEMENT_MESSAGE_ERASE, (int64_t)id, err) != 0) return -1;
+    if (run_with_number(store, STATEMENT_MESSAGE_ERASE, (int64_t)id, err) != 0 ||
+        annotations_remove(store, id, &(struct annotation_gap){0}, err) < 0)
+        return -1;
     return append_notice(store, change, id, size, MESSAGE_DELETE_NOTICE, err);
 }
 

@@ -1,6 +1,8 @@
 // Writes stored messages as JSON. See message_json.h.
 #include "store/messages/message_json.h"
 
+#include "store/messages/annotations.h"
+
 void room_write_fields(struct json_writer *json, const struct room_view *view) {
     const struct room_ref *room = &view->ref;
     if (view->name[0] != '\0')
@@ -12,7 +14,6 @@ void room_write_fields(struct json_writer *json, const struct room_view *view) {
 
 int message_write_fields(struct store *store, struct json_writer *json, const struct stored_message *message,
                          const struct room_view *room, const struct uuid *reader, struct err *err) {
-    (void)store, (void)reader, (void)err;
     json_put_int(json, "id", (int64_t)message->message);
     json_begin_array(json, "name");
     json_put_str(json, NULL, message->origin);
@@ -22,7 +23,7 @@ int message_write_fields(struct store *store, struct json_writer *json, const st
     if (message->edited_ms != 0) json_put_int(json, "edited_at", message->edited_ms);
     json_put_uuid(json, "author", &message->author);
     room_write_fields(json, room);
-    if (message->kind == MESSAGE_POSTED || message->kind == MESSAGE_EDIT_NOTICE)
-        json_put_raw(json, "activity", message->body);
-    return 0;
+    if (message->kind != MESSAGE_POSTED && message->kind != MESSAGE_EDIT_NOTICE) return 0;
+    json_put_raw(json, "activity", message->body);
+    return annotations_write(store, json, message->message, ANNOTATIONS_IN_USE, reader, err);
 }

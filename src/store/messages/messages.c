@@ -81,6 +81,37 @@ int message_read(struct store *store, uint64_t id, bool *hidden, message_callbac
     return found;
 }
 
+struct update_notice {
+    uint64_t id;
+    int64_t at_ms;
+    message_callback *each;
+    void *context;
+};
+
+static bool pass_as_notice(const struct stored_message *message, void *context) {
+    const struct update_notice *notice = context;
+    struct stored_message row = *message;
+    row.id = notice->id;
+    row.kind = MESSAGE_UPDATE_NOTICE;
+    row.imported = false;
+    row.at_ms = notice->at_ms;
+    row.edited_ms = 0;
+    row.body = (struct str){0};
+    return notice->each(&row, notice->context);
+}
+
+// Like message_read, for an update notice. The notice is hidden together with its message.
+static int update_notice_read(struct store *store, uint64_t id, bool *hidden, message_callback *each,
+                              void *context, struct err *err) {
+    struct row row = row_begin(store, STATEMENT_UPDATE_NOTICE);
+    row_put_natural(&row, id);
+    int found = row_next(&row, err);
+    uint64_t message = found == 1 ? row_natural(&row, 0) : 0;
+    struct update_notice notice = {id, found == 1 ? row_number(&row, 1) : 0, each, context};
+    row_end(&row);
+    return found == 1 ? message_read(store, message, hidden, pass_as_notice, &notice, err) : found;
+}
+
 int message_id_of(struct store *store, struct str origin, uint64_t number, uint64_t *id, struct err *err) {
     int64_t named = 0;
     *id = number;
@@ -130,35 +161,62 @@ static void finish(struct message_query *query, uint64_t last_id) {
 
 // --- all rooms -----------------------------------------------------------------------------------------------
 
+// Examines the rows of the table `messages` up to the ID `until`, while *budget lasts. Returns 0 if it has reached
+// that ID, 1 if it has stopped earlier, or -1.
+static int scan_rows(struct store *store, struct message_query *query, uint64_t until, unsigned *budget,
+                     struct filter *filter, struct err *err) {
+    struct stored_message message;
+    int more = 1;
+    struct row row = row_begin(store, STATEMENT_MESSAGES);
+    row_put_natural(&row, query->position);
+    row_put_natural(&row, until);
+    for (; *budget > 0 && !filter->ended; --*budget) {
+        more = row_next(&row, err);
+        if (more == 1 && !copy_message(&row, &message, &filter->hidden)) more = row_damaged(&row, err);
+        if (more != 1) break;
+        query->position = message.id;
+        (void)pass(&message, filter);
+    }
+    row_end(&row);
+    return more;
+}
+
+// Sets *id to the first update notice after the query's position, provided that the query asks for those.
+static int find_update_notice(struct store *store, const struct message_query *query, int64_t *id,
+                              struct err *err) {
+    if ((query->kinds & MESSAGE_UPDATE_NOTICE) == 0) return 0;
+    struct row row = row_begin(store, STATEMENT_UPDATE_NOTICE_NEXT);
+    row_put_natural(&row, query->position);
+    return row_take_number(&row, id, err);
+}
+
 int store_messages_all(struct store *store, struct message_query *query, message_callback *each,
                        void *context, struct err *err) {
     struct filter filter = {.kinds = query->kinds, .each = each, .context = context};
     struct history_state state;
-    struct stored_message message;
-    int more = 1;
     assert(!query->backward);
     query->finished = false;
     if (store_history_state(store, &state, err) != 0) return -1;
-    struct row row = row_begin(store, STATEMENT_MESSAGES);
-    row_put_natural(&row, query->position);
-    row_put_natural(&row, state.last_id);
-    for (unsigned scanned = 0; scanned < query->scan_max && !filter.ended; scanned++) {
-        more = row_next(&row, err);
-        if (more == 1 && !copy_message(&row, &message, &filter.hidden)) more = row_damaged(&row, err);
-        if (more != 1) break;
-        query->position = message.id;
-        (void)pass(&message, &filter);
+    for (unsigned budget = query->scan_max;; budget--) {
+        int64_t notice = 0;
+        if (find_update_notice(store, query, &notice, err) < 0) return -1;
+        int more =
+            scan_rows(store, query, notice > 0 ? (uint64_t)notice : state.last_id, &budget, &filter, err);
+        if (more == 0 && notice == 0) finish(query, state.last_id);
+        if (more != 0 || notice == 0) return more < 0 ? -1 : filter.count;
+        query->position = (uint64_t)notice;
+        if (update_notice_read(store, query->position, &filter.hidden, pass, &filter, err) < 0) return -1;
     }
-    row_end(&row);
-    if (more == 0) finish(query, state.last_id);
-    return more < 0 ? -1 : filter.count;
 }
 
 // --- one account's rooms -------------------------------------------------------------------------------------
 // Each room has a cursor on the index of its rows, and the query takes the nearest of them in turn. In the range of
-// IDs that the search index covers, a cursor stops only at candidates.
+// IDs that the search index covers, a cursor stops only at candidates. Update notices need a second cursor.
+
+enum cursor_source { SOURCE_ROWS, SOURCE_PINS, SOURCE_UPDATE_NOTICES };
 
 struct room_cursor {
+    enum cursor_source source;
     int64_t room;
     uint64_t floor, since; // See struct room_view.
     uint64_t next;         // The room's next stop in the direction of the query, or 0 if there is none.
@@ -172,10 +230,14 @@ struct id_range {
 
 static int find_row(struct store *store, struct room_cursor *cursor, struct index_scan scan, uint64_t indexed,
                     struct err *err) {
+    static const enum statement statements[][2] = {
+        [SOURCE_ROWS] = {STATEMENT_MESSAGE_AFTER, STATEMENT_MESSAGE_BEFORE},
+        [SOURCE_PINS] = {STATEMENT_PIN_AFTER, STATEMENT_PIN_BEFORE},
+        [SOURCE_UPDATE_NOTICES] = {STATEMENT_UPDATE_NOTICE_AFTER}};
     int64_t next = 0;
     if (scan.above < indexed) scan.above = indexed;
     if (scan.above + 1 >= scan.below) return 0;
-    struct row row = row_begin(store, scan.backward ? STATEMENT_MESSAGE_BEFORE : STATEMENT_MESSAGE_AFTER);
+    struct row row = row_begin(store, statements[cursor->source][scan.backward]);
     row_put_number(&row, scan.room);
     row_put_natural(&row, scan.above);
     row_put_natural(&row, scan.below);
@@ -197,6 +259,7 @@ static int advance(struct store *store, struct room_cursor *cursor, const struct
     struct index_scan scan = {query->probe, cursor->room, cursor->floor, ids.last + 1, query->backward};
     if (query->backward && query->position < scan.below) scan.below = query->position;
     if (!query->backward && query->position > scan.above) scan.above = query->position;
+    if (cursor->source != SOURCE_ROWS) ids.indexed = 0;
     cursor->next = 0;
     if ((query->backward ? find_row : find_candidate)(store, cursor, scan, ids.indexed, err) != 0) return -1;
     if (cursor->next != 0) return 0;
@@ -215,6 +278,13 @@ static struct room_cursor *nearest(struct room_cursor *cursors, size_t count, bo
     return best;
 }
 
+static int read_stop(struct store *store, const struct room_cursor *cursor, struct filter *filter,
+                     struct err *err) {
+    if (cursor->source == SOURCE_UPDATE_NOTICES)
+        return update_notice_read(store, cursor->next, &filter->hidden, pass, filter, err);
+    return cursor->is_row ? message_read(store, cursor->next, &filter->hidden, pass, filter, err) : 0;
+}
+
 static int merge_rooms(struct store *store, struct room_cursor *cursors, size_t count,
                        struct message_query *query, struct filter *filter, struct err *err) {
     struct history_state state;
@@ -230,8 +300,7 @@ static int merge_rooms(struct store *store, struct room_cursor *cursors, size_t 
         if (filter->ended || scanned == query->scan_max) return filter->count;
         filter->since = cursor->since;
         query->position = cursor->next;
-        if ((cursor->is_row && message_read(store, cursor->next, &filter->hidden, pass, filter, err) < 0) ||
-            advance(store, cursor, query, ids, err) != 0)
+        if (read_stop(store, cursor, filter, err) < 0 || advance(store, cursor, query, ids, err) != 0)
             return -1;
         filter->ended |= query->is_late && query->is_late(filter->context);
     }
@@ -239,17 +308,24 @@ static int merge_rooms(struct store *store, struct room_cursor *cursors, size_t 
     return filter->count;
 }
 
-static struct room_cursor cursor_of(const struct room_view *view) {
-    return (struct room_cursor){.room = view->number, .floor = view->floor, .since = view->since};
+static struct room_cursor cursor_of(const struct room_view *view, enum cursor_source source) {
+    return (struct room_cursor){
+        .source = source, .room = view->number, .floor = view->floor, .since = view->since};
 }
 
 int store_messages_in(struct store *store, const struct room_view *views, size_t count,
                       struct message_query *query, message_callback *each, void *context, struct err *err) {
     struct filter filter = {.kinds = query->kinds, .each = each, .context = context};
-    struct room_cursor *cursors = calloc(count + 1, sizeof *cursors);
+    bool notices = (query->kinds & MESSAGE_UPDATE_NOTICE) != 0;
+    size_t total = notices ? 2 * count : count;
+    assert(!notices || !query->backward);
+    struct room_cursor *cursors = calloc(total + 1, sizeof *cursors);
     if (cursors == NULL) return err_set(err, ERR_MEMORY, "out of memory");
-    for (size_t i = 0; i < count; i++) cursors[i] = cursor_of(&views[i]);
-    int rc = merge_rooms(store, cursors, count, query, &filter, err);
+    for (size_t i = 0; i < count; i++) {
+        cursors[i] = cursor_of(&views[i], query->pinned ? SOURCE_PINS : SOURCE_ROWS);
+        if (notices) cursors[count + i] = cursor_of(&views[i], SOURCE_UPDATE_NOTICES);
+    }
+    int rc = merge_rooms(store, cursors, total, query, &filter, err);
     free(cursors);
     return rc;
 }

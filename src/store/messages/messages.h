@@ -62,6 +62,8 @@ enum message_kind {
     MESSAGE_EDIT_NOTICE = 4, // Queries skip it once its message is deleted or edited again.
     MESSAGE_DELETE_NOTICE = 8,
     MESSAGE_IMPORTED = 16, // This bit is not a kind. Without it, a query skips imported rows.
+    // The message's reactions or pin have changed (annotations.h). Only forward queries can ask for this kind.
+    MESSAGE_UPDATE_NOTICE = 32,
 };
 #define MESSAGES_LIVE    (MESSAGE_POSTED | MESSAGE_EDIT_NOTICE | MESSAGE_DELETE_NOTICE)
 #define MESSAGES_HISTORY (MESSAGE_POSTED | MESSAGE_IMPORTED)
@@ -104,6 +106,7 @@ struct message_query {
     // at MESSAGE_ID_MAX for the newest rows.
     uint64_t position;
     bool backward;
+    bool pinned;       // The query returns only pinned messages. store_messages_all ignores this.
     unsigned kinds;    // The MESSAGE_... bits of the rows to return.
     unsigned scan_max; // The most rows to examine, including those that are skipped.
     bool finished;     // Set by the query: no rows remain in its direction.

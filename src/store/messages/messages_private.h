@@ -103,6 +103,24 @@ int message_replace(struct store *store, const struct change *change, uint64_t i
 int message_erase(struct store *store, const struct change *change, uint64_t id, size_t size,
                   struct err *err);
 
+// --- annotations.c, apply_annotation.c -----------------------------------------------------------------------
+
+apply_function apply_annotation;
+// Returns 1 if the message has or has had a reaction or a pin, 0 if not, or -1.
+int annotations_find(struct store *store, uint64_t message, bool *pinned, struct err *err);
+
+// No message with an ID between these two has annotations. It saves a series of removals one query for each row.
+struct annotation_gap {
+    uint64_t above, below;
+};
+// Removes the reactions, the pin and the update notice of a message. Zero `gap` before the first call of a series.
+// Returns the number of reactions and notices that it has removed, or -1.
+int64_t annotations_remove(struct store *store, uint64_t message, struct annotation_gap *gap,
+                           struct err *err);
+// Removes the reactions of an account, and renews the update notices of their messages. Pins belong to the room.
+int annotations_remove_account(struct store *store, const struct change *deletion, int64_t account,
+                               struct err *err);
+
 // --- message_index.c -----------------------------------------------------------------------------------------
 
 // These create and free the writer's state. Call message_index_close also after a failure.

@@ -39,6 +39,7 @@ struct sweep {
         uint64_t id;
     } losses[SWEEP_ROOMS];
     size_t loss_count;
+    struct annotation_gap gap;
 };
 
 // --- removing rows -------------------------------------------------------------------------------------------
@@ -117,8 +118,15 @@ static int note_removal(struct sweep *sweep, const struct candidate *row, uint64
     return message_index_remove(store, row->room, row->id, sweep->err);
 }
 
+// Removes the reactions and the pin of a row. Each reaction uses up the budget of one row. Returns that cost, or -1.
+static int64_t remove_annotations(struct sweep *sweep, uint64_t id) {
+    int64_t cost = annotations_remove(sweep->store, id, &sweep->gap, sweep->err);
+    if (cost > 0) sweep->budget -= cost;
+    return cost;
+}
+
 static int remove_row(struct sweep *sweep, const struct candidate *row, uint64_t lost) {
-    if (note_removal(sweep, row, lost) != 0) return -1;
+    if (note_removal(sweep, row, lost) != 0 || remove_annotations(sweep, row->id) < 0) return -1;
     return run_with_number(sweep->store, STATEMENT_MESSAGE_REMOVE, (int64_t)row->id, sweep->err);
 }
 
@@ -168,8 +176,13 @@ static int delete_run(struct sweep *sweep, struct expired_rows *rows) {
     row_put_natural(&row, ids[first]);
     while (rows->count < rows->list.count && rows->budget > 0 && (more = row_next(&row, sweep->err)) == 1 &&
            row_natural(&row, 0) == ids[rows->count]) {
+        int64_t annotations = remove_annotations(sweep, ids[rows->count]);
+        if (annotations < 0) {
+            more = -1;
+            break;
+        }
         rows->removed[rows->count] = candidate_of(&row);
-        rows->budget -= 1 + rows->removed[rows->count++].bytes / sweep->bytes_per_row;
+        rows->budget -= 1 + annotations + rows->removed[rows->count++].bytes / sweep->bytes_per_row;
     }
     row_end(&row);
     if (more < 0) return -1;

@@ -3,6 +3,7 @@
 
 #include "base/log.h"
 #include "stream/rooms/generation.h"
+#include "stream/rooms/subscription.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -86,8 +87,11 @@ static bool add_row(const struct stored_message *row, void *context) {
     event.room = view->ref.uuid;
     if (view->name[0] == '\0') uuid_format(&view->ref.uuid, uuid); // The other user was deleted.
     event.room_name = str_of(view->name[0] != '\0' ? view->name : uuid);
-    struct catch_up_row added = {row->id, delivery_new(&event)};
-    if (added.delivery == NULL || buf_append(&page->rows, &added, sizeof added) != 0) {
+    bool annotated = page->filter.events & ROOM_WANTS_UPDATED;
+    struct catch_up_row added = {row->id, delivery_create(&event, annotated, scan->store, scan->err)};
+    scan->failed = added.delivery == NULL;
+    if (scan->failed) return false;
+    if (buf_append(&page->rows, &added, sizeof added) != 0) {
         delivery_unref(added.delivery);
         return out_of_memory(scan);
     }
@@ -105,6 +109,7 @@ static int read_rows(struct scan *scan) {
     page->start.last = 0;
     query = (struct message_query){
         .position = page->start.id, .kinds = MESSAGES_LIVE | MESSAGE_IMPORTED, .scan_max = PAGE_ROWS};
+    if (page->filter.events & ROOM_WANTS_UPDATED) query.kinds |= MESSAGE_UPDATE_NOTICE;
     if (list_rows(scan, &query, add_row) != 0) return -1;
     page->reached = scan->too_new != 0 ? scan->too_new - 1 : query.position;
     page->finished = scan->too_new == 0 && query.finished;

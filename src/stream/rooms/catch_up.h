@@ -25,6 +25,7 @@ struct room_filter {
     bool single; // Only `room` is selected.
     bool no_direct;
     struct room_ref room;
+    unsigned events; // See struct room_selection.
 };
 bool room_filter_selects(const struct room_filter *filter, const struct room_ref *room);
 

@@ -2,6 +2,7 @@
 #include "stream/rooms/delivery.h"
 
 #include "store/directory/directory.h"
+#include "store/messages/annotations.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -14,14 +15,36 @@ static char *copy_text(char *to, struct str *text) {
 
 struct delivery *delivery_new(const struct room_event *event) {
     size_t size = sizeof(struct delivery) + event->room_name.len + event->name.id.len + event->activity.len +
-                  event->key.len;
+                  event->annotations.len + event->key.len;
     struct delivery *delivery = malloc(size);
     if (delivery == NULL) return NULL;
     *delivery = (struct delivery){.event = *event, .references = 1, .size = size};
     char *next = copy_text(delivery->text, &delivery->event.room_name);
     next = copy_text(next, &delivery->event.name.id);
     next = copy_text(next, &delivery->event.activity);
+    next = copy_text(next, &delivery->event.annotations);
     (void)copy_text(next, &delivery->event.key);
+    return delivery;
+}
+
+struct delivery *delivery_create(const struct room_event *event, bool annotated, struct store *store,
+                                 struct err *err) {
+    struct room_event copy = *event;
+    struct buf object = {0};
+    struct delivery *delivery = NULL;
+    bool complete = true;
+    if (annotated && event->kind != ROOM_EVENT_DELETED) {
+        enum annotation_fields fields =
+            event->kind == ROOM_EVENT_UPDATED ? ANNOTATIONS_ALL : ANNOTATIONS_IN_USE;
+        struct json_writer json = json_begin(&object);
+        if (annotations_write(store, &json, event->id, fields, NULL, err) != 0) goto out;
+        complete = json_end(&json) == 0;
+        if (complete) copy.annotations = (struct str){object.data + 1, object.len - 2}; // without the braces
+    }
+    delivery = complete ? delivery_new(&copy) : NULL;
+    if (delivery == NULL) (void)err_set(err, ERR_MEMORY, "out of memory");
+out:
+    buf_free(&object);
     return delivery;
 }
 
@@ -32,10 +55,20 @@ void delivery_unref(struct delivery *delivery) {
     free(delivery);
 }
 
+static enum room_event_kind event_kind_of(enum message_kind kind) {
+    switch (kind) {
+    case MESSAGE_EDIT_NOTICE: return ROOM_EVENT_EDITED;
+    case MESSAGE_UPDATE_NOTICE: return ROOM_EVENT_UPDATED;
+    case MESSAGE_TOMBSTONE:
+    case MESSAGE_DELETE_NOTICE: return ROOM_EVENT_DELETED;
+    case MESSAGE_POSTED:
+    case MESSAGE_IMPORTED: break;
+    }
+    return ROOM_EVENT_MESSAGE;
+}
+
 struct room_event room_event_of_row(const struct stored_message *row) {
-    return (struct room_event){.kind = row->kind == MESSAGE_DELETE_NOTICE ? ROOM_EVENT_DELETED
-                                       : row->kind == MESSAGE_EDIT_NOTICE ? ROOM_EVENT_EDITED
-                                                                          : ROOM_EVENT_MESSAGE,
+    return (struct room_event){.kind = event_kind_of(row->kind),
                                .id = row->message,
                                .name = {row->origin, row->number},
                                .author = row->author,

@@ -3,6 +3,7 @@
 
 #include "auth/principal.h"
 #include "base/log.h"
+#include "store/messages/room_preferences.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -20,23 +21,29 @@ struct audience {
     uint64_t clock;      // Members who joined the group after this database revision are left out.
 };
 
-// An event for one room, as one side sees it. Its delivery is created for the first subscriber.
+// An event for one room, as one side sees it. A delivery is created for the first subscriber that needs it.
 struct broadcast {
     struct room_feed *feed;
     struct room_event event;
     struct room_ref room;
-    uint64_t row; // the ID of the event's row, or 0
-    struct delivery *delivery;
+    uint64_t row;                       // the ID of the event's row, or 0
+    struct delivery *plain, *annotated; // See delivery_create.
 };
 
-static struct delivery *create_delivery(struct broadcast *broadcast) {
+static void release_deliveries(struct broadcast *broadcast) {
+    delivery_unref(broadcast->plain);
+    delivery_unref(broadcast->annotated);
+    broadcast->plain = broadcast->annotated = NULL;
+}
+
+static struct delivery *create_delivery(struct broadcast *broadcast, bool annotated) {
     struct room_feed *feed = broadcast->feed;
     struct room_event event = broadcast->event;
     char name[LOGIN_MAX_BYTES + 1];
     if (event.room_name.len == 0 &&
         room_event_set_room(&event, feed->seats.store, &broadcast->room, name, NULL) != 0)
         return NULL;
-    struct delivery *delivery = delivery_new(&event);
+    struct delivery *delivery = delivery_create(&event, annotated, feed->seats.store, NULL);
     if (delivery == NULL) return NULL;
     delivery->public_first = feed->public_head;
     delivery->total = &feed->queued;
@@ -44,10 +51,26 @@ static struct delivery *create_delivery(struct broadcast *broadcast) {
     return delivery;
 }
 
+// A subscriber that has fallen behind gets no `typing`, which would be stale and is not worth a `missed`.
+static bool wants_typing(const struct room_subscription *subscription, const struct uuid *typist) {
+    const struct room_filter *filter = &subscription->filter;
+    return filter->events & ROOM_WANTS_TYPING && !subscription_is_full(subscription) &&
+           !uuid_equal(&filter->account, typist) &&
+           store_blocks(subscription->feed->seats.store, &filter->account, typist, NULL) == 0;
+}
+
 static void offer(struct broadcast *broadcast, struct room_subscription *subscription) {
-    if (!room_filter_selects(&subscription->filter, &broadcast->room)) return;
-    if (broadcast->delivery == NULL) broadcast->delivery = create_delivery(broadcast);
-    subscription_offer(subscription, broadcast->delivery, broadcast->row);
+    enum room_event_kind kind = broadcast->event.kind;
+    bool wants_updates = subscription->filter.events & ROOM_WANTS_UPDATED;
+    if (!room_filter_selects(&subscription->filter, &broadcast->room) ||
+        (kind == ROOM_EVENT_UPDATED && !wants_updates) ||
+        (kind == ROOM_EVENT_TYPING && !wants_typing(subscription, &broadcast->event.author)))
+        return;
+    // A new message needs no lookup. If it has a reaction already, its update notice follows.
+    bool annotated = wants_updates && (kind == ROOM_EVENT_UPDATED || kind == ROOM_EVENT_EDITED);
+    struct delivery **delivery = annotated ? &broadcast->annotated : &broadcast->plain;
+    if (*delivery == NULL) *delivery = create_delivery(broadcast, annotated);
+    subscription_offer(subscription, *delivery, broadcast->row);
 }
 
 static void offer_to_user(struct broadcast *broadcast, const struct person *person) {
@@ -76,13 +99,12 @@ static void fan_out(struct room_feed *feed, const struct room_event *event, cons
     } else {
         bool to_self = uuid_equal(&audience->pair[0], &audience->pair[1]);
         for (unsigned side = to_self ? 1 : 0; side < 2; side++) {
-            delivery_unref(broadcast.delivery);
-            broadcast.delivery = NULL;
+            release_deliveries(&broadcast);
             broadcast.room = (struct room_ref){.uuid = audience->pair[1 - side], .direct = true};
             offer_to_user(&broadcast, seats_find(&feed->seats, &audience->pair[side]));
         }
     }
-    delivery_unref(broadcast.delivery);
+    release_deliveries(&broadcast);
 }
 
 // --- the database ------------------------------------------------------------------------------------------
@@ -142,7 +164,7 @@ static bool take_marker(const struct read_marker *marker, uint64_t serial, void 
     for (struct room_subscription *each = person != NULL ? person->subscriptions : NULL; each != NULL;
          each = each->same_next)
         if (wants_state(each)) offer(&broadcast, each);
-    delivery_unref(broadcast.delivery);
+    release_deliveries(&broadcast);
     feed->markers = serial;
     return true;
 }
@@ -198,7 +220,8 @@ static int read_snapshot(struct room_feed *feed, struct err *err) {
     if (report_changes(feed, err) != 0) return -1;
     if (history.last_id > feed->id) {
         struct row_reader reader = {.feed = feed};
-        struct message_query query = {.position = feed->id, .kinds = MESSAGES_LIVE, .scan_max = READ_ROWS};
+        struct message_query query = {
+            .position = feed->id, .kinds = MESSAGES_LIVE | MESSAGE_UPDATE_NOTICE, .scan_max = READ_ROWS};
         if (store_rooms_lost(store, feed->id, take_loss, feed, err) < 0 ||
             store_messages_all(store, &query, take_row, &reader, err) < 0)
             return -1;
@@ -242,7 +265,7 @@ static bool take_live(struct room_feed *feed, const struct reel_frame *frame) {
         return true;
     }
     (void)snprintf(origin, sizeof origin, "live-%" PRIx64 ROOM_ORIGIN, header.run);
-    struct room_event event = {.kind = ROOM_EVENT_MESSAGE,
+    struct room_event event = {.kind = header.typing ? ROOM_EVENT_TYPING : ROOM_EVENT_MESSAGE,
                                .name = {str_of(origin), frame->sequence},
                                .author = header.author,
                                .at_ms = frame->at_ms,

@@ -1,6 +1,7 @@
 // The ring buffer for room messages that are not stored. See live_ring.h.
 #include "stream/rooms/live_ring.h"
 
+#include "base/clock.h"
 #include "base/secret.h"
 #include "wire/activity.h"
 
@@ -13,6 +14,7 @@ int live_ring_open(struct live_ring *ring, unsigned segments, size_t segment_siz
                    struct err *err) {
     *ring = (struct live_ring){.frame_max = segment_size + sizeof(struct live_header),
                                .run = secret_random_u64() >> (64 - RUN_BITS)};
+    typing_throttle_init(&ring->typing);
     ring->reel = reel_open(segments, ring->frame_max, participants, err);
     return ring->reel != NULL ? 0 : -1;
 }
@@ -61,6 +63,9 @@ enum live_result live_ring_receive(struct live_ring *ring, uint32_t link, struct
                                .at_ms = message->at_ms};
     if (reel_append(ring->reel, &frame) == REEL_BUSY) return LIVE_BUSY;
     *latest = message->sequence;
+    // The user's next request may reach this node, and falls into the same interval.
+    if (header.typing)
+        (void)typing_throttle_admit(&ring->typing, &header.author, &header.room, clock_monotonic_ms());
     return LIVE_APPENDED;
 }
 

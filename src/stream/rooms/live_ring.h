@@ -1,4 +1,5 @@
 // The in-memory ring buffer for room messages that are not stored: those of live-only rooms, and oversized ones.
+// It also carries the event `typing`.
 // Every worker reads it for its subscribers, and the main thread copies it to the links between cluster nodes.
 // Nothing is replayed, so a message arrives at most once.
 //
@@ -6,6 +7,7 @@
 #pragma once
 
 #include "stream/links/link_output.h"
+#include "stream/rooms/typing.h"
 #include "wire/room.h"
 
 #define LIVE_RUNS_MAX 64u // other server processes whose latest sequence number is remembered
@@ -14,6 +16,7 @@ struct live_ring {
     struct reel *reel;
     size_t frame_max; // bytes
     uint64_t run;     // identifies this process in struct live_header
+    struct typing_throttle typing;
     // Only the main thread uses the remaining fields, to drop duplicates while links are being rearranged.
     struct {
         uint64_t run, sequence;

@@ -549,8 +549,9 @@ enum subscribe_result room_subscription_open(struct room_feed *feed, struct subs
                                                .filter = {.account = *account,
                                                           .scope = selection->scope,
                                                           .single = single,
+                                                          .events = selection->events,
                                                           .no_direct = selection->no_direct},
-                                               .events = selection->events,
+                                               .events = selection->events & ROOM_WANTS_MEMBER_EVENTS,
                                                .admin = selection->admin,
                                                .as_of = as_of};
     enum subscribe_result result = !uuid_is_nil(account) ? attach(subscription, selection, &history)

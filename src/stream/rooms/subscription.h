@@ -17,8 +17,9 @@
 struct room_feed;
 struct room_subscription;
 
-// The events that a client gets only on request (member_events.h).
-enum { ROOM_WANTS_PRESENCE = 1, ROOM_WANTS_MEMBERS = 2 };
+// The events that a client gets only on request. member_events.h produces the first two.
+enum { ROOM_WANTS_PRESENCE = 1, ROOM_WANTS_MEMBERS = 2, ROOM_WANTS_UPDATED = 4, ROOM_WANTS_TYPING = 8 };
+#define ROOM_WANTS_MEMBER_EVENTS (ROOM_WANTS_PRESENCE | ROOM_WANTS_MEMBERS)
 
 struct room_selection {
     enum room_scope scope;

@@ -35,7 +35,7 @@ struct room_subscription {
     struct room_subscription *prev, *next_all, *due_prev, *due_next, *same_prev, *same_next;
 
     // For member_events.c:
-    unsigned events; // See struct room_selection.
+    unsigned events; // the part of filter.events in ROOM_WANTS_MEMBER_EVENTS
     bool admin;
     bool events_left_out;   // The subscription gets no such events until it has got `changed`.
     unsigned events_queued; // by the current read

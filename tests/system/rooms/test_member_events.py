@@ -49,8 +49,8 @@ def test_anyone_can_list_the_features_and_unknown_events_are_refused(start):
     backend = control(school.server, command="token_add", label="app", act_for="7b")["token"]
     token = request(school, None, "POST", f"/v1/identities/{school['x'].uuid}/tokens", {}, token=backend).json["access_token"]
     for login, credentials in ((None, {}), ("x", {}), (None, {"token": token})):
-        assert request(school, login, "GET", "/v1/features", **credentials).json == {"features": ["presence"]}
-    for query in ("rooms=all&events=typing", "rooms=all&events=presence,", "rooms=all&events=members,x", "events=presence"):
+        assert "presence" in request(school, login, "GET", "/v1/features", **credentials).json["features"]
+    for query in ("rooms=all&events=sleeping", "rooms=all&events=presence,", "rooms=all&events=members,x", "events=presence"):
         assert request(school, "x", "GET", f"/v1/activities?{query}").code == "parameter_invalid", query
         assert start.keep(WebSocket(school.server, f"?{query}", Authorization=basic(school["x"].user))).status == 400
 
@@ -182,7 +182,7 @@ def test_events_cross_the_nodes_of_a_cluster(start, cluster):
     first, second, third = cluster.members
     school = School(second, {"7b": ["x", "y"], "choir": ["x", "y"]}, "z")
     cluster.await_all_on()
-    assert request(school, None, "GET", "/v1/features", server=first).json == {"features": ["presence"]}
+    assert "presence" in request(school, None, "GET", "/v1/features", server=first).json["features"]
     watcher = subscribe(start, school, "x", "?rooms=true&events=presence,members", first)
     one = subscribe(start, school, "y", "?to=7b", second)
     assert next_about(watcher, school, "y") == ("presence", "7b", True)

@@ -224,6 +224,26 @@ const struct kind_sample kind_samples[] = {
     {6, CHANGE_QUEUE_ACCOUNTS, AUDIENCE_ADMINS,
      {.kind = CHANGE_LOGIN_RELEASE, .at_ms = 1, .login.fold = "a"},
      "032900010000000000000000010061"},
+    {11, CHANGE_QUEUE_MESSAGES, AUDIENCE_NO_EVENT,
+     {.kind = CHANGE_REACT, .at_ms = 1, .credential = 0x13, .value = BYTES("E"), .message = {.now_us = 0x41,
+      .author = {{0x42}}, .origin = "o", .id = 0x46, .restricted = true}},
+     "03190001000000000000000041000000000000004200000000000000000000000000000013000000000000000101006f4600"
+     "0000000000000100000045"},
+    {11, CHANGE_QUEUE_MESSAGES, AUDIENCE_NO_EVENT,
+     {.kind = CHANGE_UNREACT, .at_ms = 1, .credential = 0x13, .value = BYTES("E"), .message = {.now_us = 0x41,
+      .author = {{0x42}}, .origin = "o", .id = 0x46}},
+     "031a0001000000000000000041000000000000004200000000000000000000000000000013000000000000000001006f4600"
+     "0000000000000100000045"},
+    {11, CHANGE_QUEUE_MESSAGES, AUDIENCE_NO_EVENT,
+     {.kind = CHANGE_PIN, .at_ms = 1, .credential = 0x13, .message = {.now_us = 0x41,
+      .author = {{0x42}}, .origin = "o", .id = 0x46, .restricted = true}},
+     "031b0001000000000000000041000000000000004200000000000000000000000000000013000000000000000101006f4600"
+     "000000000000"},
+    {11, CHANGE_QUEUE_MESSAGES, AUDIENCE_NO_EVENT,
+     {.kind = CHANGE_UNPIN, .at_ms = 1, .credential = 0x13, .message = {.now_us = 0x41,
+      .author = {{0x42}}, .origin = "o", .id = 0x46}},
+     "031c0001000000000000000041000000000000004200000000000000000000000000000013000000000000000001006f4600"
+     "000000000000"},
     {11, CHANGE_QUEUE_ACCOUNTS, AUDIENCE_NOBODY,
      {.kind = CHANGE_TOPIC_PUT, .at_ms = 1, .uuid = {{0x21}}, .member = {{0x28}}, .credential = 0x13,
       .value = BYTES("T")},

@@ -1,0 +1,210 @@
+// Applies REACT, UNREACT, PIN and UNPIN, and removes annotations together with their message or account.
+#include "store/messages/annotations.h"
+
+#include "base/emoji.h"
+#include "store/messages/messages_private.h"
+#include "store/messages/room_preferences.h"
+
+// --- the message and the permissions -------------------------------------------------------------------------
+
+// The message that a change names, and the account that asks.
+struct target {
+    struct room_user user;
+    struct room_view view;
+    bool exists;
+    uint64_t id, clock;
+    int64_t room_number;
+    struct room_ref room;
+};
+
+static bool note_target(const struct stored_message *message, void *context) {
+    struct target *target = context;
+    target->exists = message->kind == MESSAGE_POSTED;
+    target->id = message->id;
+    target->clock = message->clock;
+    target->room_number = message->room;
+    target->room = stored_message_room(message, &target->user.uuid);
+    return true;
+}
+
+// Finds the message if the account would find it in the history.
+static enum outcome find_target(struct store *store, const struct change *change, struct target *target,
+                                struct err *err) {
+    const struct message_change *named = &change->message;
+    const struct room_view *view = &target->view;
+    struct room_access access;
+    int found = room_user_find(store, &named->author, change->credential, &target->user, err);
+    if (found != 1) return found < 0 ? OUTCOME_FAILED : OUTCOME_CREDENTIAL;
+    found = store_message(store, str_of(named->origin), named->id, note_target, target, err);
+    if (found == 1)
+        found = target->exists ? room_find_readable(store, &target->user, &target->room, &access, err) : 0;
+    if (found != 1) return found < 0 ? OUTCOME_FAILED : OUTCOME_ABSENT;
+    target->view = access.view;
+    // For a message between two other users, the view is the account's own conversation with one of them.
+    if (view->number != target->room_number) return OUTCOME_ABSENT;
+    if (named->restricted && view->ref.direct) return OUTCOME_ABSENT;
+    return target->id > view->floor && target->clock >= view->since ? OUTCOME_DONE : OUTCOME_ABSENT;
+}
+
+// A user can always take back a reaction, except in an archived room.
+static enum outcome permit(struct store *store, enum change_kind kind, const struct target *target,
+                           struct err *err) {
+    const struct room_view *view = &target->view;
+    const struct uuid *account = &target->user.uuid;
+    if (kind == CHANGE_UNREACT) return OUTCOME_DONE;
+    int blocked = view->ref.direct ? store_blocks(store, &view->ref.uuid, account, err) : 0;
+    if (blocked != 0) return blocked < 0 ? OUTCOME_FAILED : OUTCOME_FORBIDDEN;
+    int allowed = kind == CHANGE_REACT ? !view->muted : store_view_may_post(store, account, view, err);
+    return allowed < 0 ? OUTCOME_FAILED : allowed == 1 ? OUTCOME_DONE : OUTCOME_MUTED;
+}
+
+static enum outcome refuse_as_full(struct answer *answer, const char *refusal) {
+    answer->refusal = refusal;
+    return OUTCOME_FULL;
+}
+
+// Replaces the message's update notice with one whose ID is store->history.last_id afterwards.
+static int renew_notice(struct store *store, const struct change *change, uint64_t message, struct err *err) {
+    struct row row = row_begin(store, STATEMENT_UPDATE_NOTICE_PUT);
+    row_put_natural(&row, message);
+    row_put_natural(&row, history_next_id(store, change));
+    row_put_number(&row, change->at_ms);
+    return row_run(&row, err);
+}
+
+// --- reactions -----------------------------------------------------------------------------------------------
+
+struct reaction {
+    uint64_t message;
+    struct str emoji;
+    int64_t account; // its `created`
+};
+
+static struct row begin_with_emoji(struct store *store, enum statement which,
+                                   const struct reaction *reaction) {
+    struct row row = row_begin(store, which);
+    row_put_natural(&row, reaction->message);
+    row_put_str(&row, reaction->emoji);
+    return row;
+}
+
+static int insert_reaction(struct store *store, const struct reaction *reaction, struct err *err) {
+    struct row row = begin_with_emoji(store, STATEMENT_REACTION_ADD, reaction);
+    row_put_number(&row, reaction->account);
+    row_put_natural(&row, store->history.last_id);
+    if (row_run(&row, err) != 0) return -1;
+    row = begin_with_emoji(store, STATEMENT_REACTION_COUNT_RAISE, reaction);
+    row_put_natural(&row, store->history.last_id);
+    if (row_run(&row, err) != 0) return -1;
+    return run_with_numbers(store, STATEMENT_REACTION_TOTAL_CHANGE, reaction->account, 1, err);
+}
+
+static enum outcome add_reaction(struct store *store, const struct change *change,
+                                 const struct reaction *reaction, struct answer *answer, struct err *err) {
+    struct row row = begin_with_emoji(store, STATEMENT_REACTION_STATE, reaction);
+    row_put_number(&row, reaction->account);
+    if (row_next(&row, err) != 1) {
+        row_end(&row);
+        return OUTCOME_FAILED;
+    }
+    bool exists = row_number(&row, 0) != 0;
+    int64_t other_emoji = row_number(&row, 1), total = row_number(&row, 2);
+    row_end(&row);
+    if (exists) return OUTCOME_DONE;
+    if (other_emoji >= MESSAGE_EMOJI_MAX)
+        return refuse_as_full(answer, "a message can have at most 20 different emoji; choose one of those");
+    if (total >= ACCOUNT_REACTIONS_MAX)
+        return refuse_as_full(answer, "an account can have at most 100,000 reactions; remove some of yours");
+    if (renew_notice(store, change, reaction->message, err) != 0) return OUTCOME_FAILED;
+    return insert_reaction(store, reaction, err) == 0 ? OUTCOME_DONE : OUTCOME_FAILED;
+}
+
+// Does nothing if there is no such reaction. Returns 0 or -1.
+static int remove_reaction(struct store *store, const struct change *change, const struct reaction *reaction,
+                           struct err *err) {
+    struct row row = begin_with_emoji(store, STATEMENT_REACTION_DELETE, reaction);
+    row_put_number(&row, reaction->account);
+    if (row_run(&row, err) != 0) return -1;
+    if (sqlite3_changes(store->db) == 0) return 0;
+    row = begin_with_emoji(store, STATEMENT_REACTION_COUNT_LOWER, reaction);
+    if (row_run(&row, err) != 0) return -1;
+    row = begin_with_emoji(store, STATEMENT_REACTION_COUNT_DROP, reaction);
+    if (row_run(&row, err) != 0 ||
+        run_with_numbers(store, STATEMENT_REACTION_TOTAL_CHANGE, reaction->account, -1, err) != 0)
+        return -1;
+    return renew_notice(store, change, reaction->message, err);
+}
+
+// --- pins ----------------------------------------------------------------------------------------------------
+
+static enum outcome set_pin(struct store *store, const struct change *change, const struct target *target,
+                            struct answer *answer, struct err *err) {
+    bool pins = change->kind == CHANGE_PIN, pinned;
+    int64_t count = 0;
+    if (annotations_find(store, target->id, &pinned, err) < 0) return OUTCOME_FAILED;
+    if (pinned == pins) return OUTCOME_DONE;
+    struct row row = row_begin(store, STATEMENT_PIN_COUNT);
+    row_put_number(&row, target->room_number);
+    if (row_take_number(&row, &count, err) < 0) return OUTCOME_FAILED;
+    if (pins && count >= ROOM_PINS_MAX)
+        return refuse_as_full(answer, "a room can have at most 100 pinned messages; unpin another one first");
+    if (renew_notice(store, change, target->id, err) != 0 ||
+        run_with_numbers(store, STATEMENT_PIN_SET, (int64_t)target->id, pins, err) != 0)
+        return OUTCOME_FAILED;
+    return OUTCOME_DONE;
+}
+
+enum outcome apply_annotation(struct store *store, const struct change *change, struct answer *answer,
+                              struct err *err) {
+    struct target target = {0};
+    enum outcome outcome = find_target(store, change, &target, err);
+    if (outcome == OUTCOME_DONE) outcome = permit(store, change->kind, &target, err);
+    if (outcome != OUTCOME_DONE) return outcome;
+    const struct reaction reaction = {target.id, change->value, (int64_t)target.user.created};
+    if (change->kind == CHANGE_REACT) return add_reaction(store, change, &reaction, answer, err);
+    if (change->kind != CHANGE_UNREACT) return set_pin(store, change, &target, answer, err);
+    return remove_reaction(store, change, &reaction, err) == 0 ? OUTCOME_DONE : OUTCOME_FAILED;
+}
+
+// --- deleted messages and accounts ---------------------------------------------------------------------------
+
+static int find_gap(struct store *store, uint64_t message, struct annotation_gap *gap, struct err *err) {
+    struct row row = row_begin(store, STATEMENT_ANNOTATION_GAP);
+    row_put_natural(&row, message);
+    int found = row_next(&row, err);
+    if (found == 1) *gap = (struct annotation_gap){row_natural(&row, 0), row_natural(&row, 1)};
+    if (gap->below == 0) gap->below = MESSAGE_ID_MAX;
+    row_end(&row);
+    return found == 1 ? 0 : -1;
+}
+
+int64_t annotations_remove(struct store *store, uint64_t message, struct annotation_gap *gap,
+                           struct err *err) {
+    int64_t id = (int64_t)message;
+    if ((message <= gap->above || message > gap->below) && find_gap(store, message, gap, err) != 0) return -1;
+    if (message != gap->below) return 0;
+    if (run_with_number(store, STATEMENT_ANNOTATION_DELETE, id, err) != 0 ||
+        run_with_number(store, STATEMENT_REACTION_COUNTS_DELETE, id, err) != 0 ||
+        run_with_number(store, STATEMENT_REACTIONS_OF_MESSAGE_UNCOUNT, id, err) != 0 ||
+        run_with_number(store, STATEMENT_REACTIONS_OF_MESSAGE_DELETE, id, err) != 0)
+        return -1;
+    return 1 + sqlite3_changes(store->db);
+}
+
+int annotations_remove_account(struct store *store, const struct change *deletion, int64_t account,
+                               struct err *err) {
+    char emoji[EMOJI_MAX + 1];
+    struct reaction reaction = {.account = account};
+    for (;;) {
+        struct row row = row_begin(store, STATEMENT_REACTION_OF_ACCOUNT);
+        row_put_number(&row, account);
+        int found = row_next(&row, err);
+        if (found == 1 && !row_text(&row, 1, emoji, sizeof emoji)) found = row_damaged(&row, err);
+        if (found == 1) reaction.message = row_natural(&row, 0);
+        row_end(&row);
+        if (found != 1)
+            return found < 0 ? -1 : run_with_number(store, STATEMENT_REACTION_TOTAL_DELETE, account, err);
+        reaction.emoji = str_of(emoji);
+        if (remove_reaction(store, deletion, &reaction, err) != 0) return -1;
+    }
+}
