@@ -3683,7 +3683,7 @@ paths:
         - name: to
           in: query
           schema: {type: string}
-          description: "The name or UUID of a group, or `@general`."
+          description: "The name or UUID of a group or a user room, or `@general`."
         - name: with
           in: query
           schema: {type: string}
@@ -3750,7 +3750,560 @@ paths:
         - name: to
           in: query
           schema: {type: string}
-          description: "The name or UUID of a group, or `@general`."
+          description: "The name or UUID of a group or a user room, or `@general`."
+        - name: Herald-Clock
+          in: header
+          schema: {type: string}
+          description: "A database revision (EPOCH.CLOCK) from an earlier response. The server waits until it has reached this revision."
+        - name: Herald-Consistency
+          in: header
+          schema: {enum: [local, causal, linearizable]}
+          description: "The consistency level for reads."
+        - name: Herald-Write-Concern
+          in: header
+          schema: {type: string, default: majority}
+          description: "How many nodes must have the write on disk before the response: `majority`, `all` (every online node) or a number."
+      responses:
+        "204":
+          description: No Content.
+          headers:
+            Idempotency-Replayed: {$ref: '#/components/headers/Replayed'}
+            Herald-Copies: {$ref: '#/components/headers/Copies'}
+            Herald-Away: {$ref: '#/components/headers/Away'}
+        "400":
+          $ref: '#/components/responses/Problem'
+        "401":
+          $ref: '#/components/responses/Problem'
+        "403":
+          $ref: '#/components/responses/Problem'
+        "404":
+          $ref: '#/components/responses/Problem'
+        "422":
+          $ref: '#/components/responses/Problem'
+        "429":
+          $ref: '#/components/responses/Problem'
+        "503":
+          $ref: '#/components/responses/Problem'
+  /v1/rooms:
+    get:
+      operationId: listRooms
+      tags: [rooms]
+      summary: List user rooms
+      description: >-
+        Returns a page of the open rooms and the user's private rooms, in order of creation.
+      security: [{account: []}, {session: []}, {admin: []}, {accessToken: []}]
+      parameters:
+        - name: q
+          in: query
+          schema: {type: string}
+          description: "Return only rooms whose name contains this text, ignoring case."
+        - name: all
+          in: query
+          schema: {type: boolean, default: false}
+          description: "Also return all private rooms. Only admins can."
+        - name: limit
+          in: query
+          schema: {type: integer, minimum: 1, maximum: 1000, default: 100}
+          description: "The maximum number of items in a page."
+        - name: after
+          in: query
+          schema: {type: string}
+          description: "The `next` value of the previous response."
+        - name: Herald-Clock
+          in: header
+          schema: {type: string}
+          description: "A database revision (EPOCH.CLOCK) from an earlier response. The server waits until it has reached this revision."
+        - name: Herald-Consistency
+          in: header
+          schema: {enum: [local, causal, linearizable]}
+          description: "The consistency level for reads."
+      responses:
+        "200":
+          description: OK.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/RoomPage'}
+              example: {rooms: [{uuid: 019b7a31-08d2-7c55-a1e4-6f03b92c7d18, name: lunch, to: '@lunch', private: false, topic: '', archived: false, members: 1, joined: true}], next: null, can_create: true}
+        "400":
+          $ref: '#/components/responses/Problem'
+        "401":
+          $ref: '#/components/responses/Problem'
+        "403":
+          $ref: '#/components/responses/Problem'
+        "429":
+          $ref: '#/components/responses/Problem'
+        "503":
+          $ref: '#/components/responses/Problem'
+    post:
+      operationId: createRoom
+      tags: [rooms]
+      summary: Create a user room
+      description: >-
+        Creates a room with the user as its moderator. The setting `herald.rooms` decides who may.
+      security: [{account: []}, {session: []}, {admin: []}, {accessToken: []}]
+      parameters:
+        - name: Idempotency-Key
+          in: header
+          schema: {type: string, minLength: 1, maxLength: 255}
+          description: "Makes retries safe. For one day, repeating the request with the same key returns the original response and does not apply the change again."
+        - name: Herald-Clock
+          in: header
+          schema: {type: string}
+          description: "A database revision (EPOCH.CLOCK) from an earlier response. The server waits until it has reached this revision."
+        - name: Herald-Consistency
+          in: header
+          schema: {enum: [local, causal, linearizable]}
+          description: "The consistency level for reads."
+        - name: Herald-Write-Concern
+          in: header
+          schema: {type: string, default: majority}
+          description: "How many nodes must have the write on disk before the response: `majority`, `all` (every online node) or a number."
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: '#/components/schemas/NewRoom'}
+            example: {name: lunch}
+      responses:
+        "201":
+          description: Created.
+          headers:
+            Idempotency-Replayed: {$ref: '#/components/headers/Replayed'}
+            Herald-Copies: {$ref: '#/components/headers/Copies'}
+            Herald-Away: {$ref: '#/components/headers/Away'}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Room'}
+              example: {uuid: 019b7a31-08d2-7c55-a1e4-6f03b92c7d18, name: lunch, to: '@lunch', private: false, topic: '', archived: false, members: 1, joined: true}
+        "400":
+          $ref: '#/components/responses/Problem'
+        "401":
+          $ref: '#/components/responses/Problem'
+        "403":
+          $ref: '#/components/responses/Problem'
+        "404":
+          $ref: '#/components/responses/Problem'
+        "409":
+          $ref: '#/components/responses/Problem'
+        "411":
+          $ref: '#/components/responses/Problem'
+        "413":
+          $ref: '#/components/responses/Problem'
+        "415":
+          $ref: '#/components/responses/Problem'
+        "422":
+          $ref: '#/components/responses/Problem'
+        "429":
+          $ref: '#/components/responses/Problem'
+        "503":
+          $ref: '#/components/responses/Problem'
+  /v1/rooms/{uuid}:
+    get:
+      operationId: getRoom
+      tags: [rooms]
+      summary: Get a user room
+      description: >-
+        Returns a room. Only its members and admins can see a private room.
+      security: [{account: []}, {session: []}, {admin: []}, {accessToken: []}]
+      parameters:
+        - name: uuid
+          in: path
+          required: true
+          schema: {$ref: '#/components/schemas/Uuid'}
+          description: "The UUID of the room."
+        - name: Herald-Clock
+          in: header
+          schema: {type: string}
+          description: "A database revision (EPOCH.CLOCK) from an earlier response. The server waits until it has reached this revision."
+        - name: Herald-Consistency
+          in: header
+          schema: {enum: [local, causal, linearizable]}
+          description: "The consistency level for reads."
+      responses:
+        "200":
+          description: OK.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Room'}
+              example: {uuid: 019b7a31-08d2-7c55-a1e4-6f03b92c7d18, name: lunch, to: '@lunch', private: false, topic: '', archived: false, members: 1, joined: true}
+        "400":
+          $ref: '#/components/responses/Problem'
+        "401":
+          $ref: '#/components/responses/Problem'
+        "403":
+          $ref: '#/components/responses/Problem'
+        "404":
+          $ref: '#/components/responses/Problem'
+        "429":
+          $ref: '#/components/responses/Problem'
+        "503":
+          $ref: '#/components/responses/Problem'
+    patch:
+      operationId: modifyRoom
+      tags: [rooms]
+      summary: Update a user room
+      description: >-
+        Renames or archives a room, or makes it private. Only its moderators and admins can.
+      security: [{account: []}, {session: []}, {admin: []}, {accessToken: []}]
+      parameters:
+        - name: uuid
+          in: path
+          required: true
+          schema: {$ref: '#/components/schemas/Uuid'}
+          description: "The UUID of the room."
+        - name: Idempotency-Key
+          in: header
+          schema: {type: string, minLength: 1, maxLength: 255}
+          description: "Makes retries safe. For one day, repeating the request with the same key returns the original response and does not apply the change again."
+        - name: Herald-Clock
+          in: header
+          schema: {type: string}
+          description: "A database revision (EPOCH.CLOCK) from an earlier response. The server waits until it has reached this revision."
+        - name: Herald-Consistency
+          in: header
+          schema: {enum: [local, causal, linearizable]}
+          description: "The consistency level for reads."
+        - name: Herald-Write-Concern
+          in: header
+          schema: {type: string, default: majority}
+          description: "How many nodes must have the write on disk before the response: `majority`, `all` (every online node) or a number."
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: '#/components/schemas/RoomChange'}
+            example: {archived: true}
+          application/merge-patch+json:
+            schema: {$ref: '#/components/schemas/RoomChange'}
+      responses:
+        "200":
+          description: OK.
+          headers:
+            Idempotency-Replayed: {$ref: '#/components/headers/Replayed'}
+            Herald-Copies: {$ref: '#/components/headers/Copies'}
+            Herald-Away: {$ref: '#/components/headers/Away'}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Room'}
+              example: {uuid: 019b7a31-08d2-7c55-a1e4-6f03b92c7d18, name: lunch, to: '@lunch', private: false, topic: '', archived: false, members: 1, joined: true}
+        "400":
+          $ref: '#/components/responses/Problem'
+        "401":
+          $ref: '#/components/responses/Problem'
+        "403":
+          $ref: '#/components/responses/Problem'
+        "404":
+          $ref: '#/components/responses/Problem'
+        "409":
+          $ref: '#/components/responses/Problem'
+        "411":
+          $ref: '#/components/responses/Problem'
+        "413":
+          $ref: '#/components/responses/Problem'
+        "415":
+          $ref: '#/components/responses/Problem'
+        "422":
+          $ref: '#/components/responses/Problem'
+        "429":
+          $ref: '#/components/responses/Problem'
+        "503":
+          $ref: '#/components/responses/Problem'
+    delete:
+      operationId: deleteRoom
+      tags: [rooms]
+      summary: Delete a user room
+      description: >-
+        Deletes a room and its messages. Only admins can. The name stays reserved.
+      security: [{account: []}, {session: []}, {admin: []}, {accessToken: []}]
+      parameters:
+        - name: uuid
+          in: path
+          required: true
+          schema: {$ref: '#/components/schemas/Uuid'}
+          description: "The UUID of the room."
+        - name: Idempotency-Key
+          in: header
+          schema: {type: string, minLength: 1, maxLength: 255}
+          description: "Makes retries safe. For one day, repeating the request with the same key returns the original response and does not apply the change again."
+        - name: Herald-Clock
+          in: header
+          schema: {type: string}
+          description: "A database revision (EPOCH.CLOCK) from an earlier response. The server waits until it has reached this revision."
+        - name: Herald-Consistency
+          in: header
+          schema: {enum: [local, causal, linearizable]}
+          description: "The consistency level for reads."
+        - name: Herald-Write-Concern
+          in: header
+          schema: {type: string, default: majority}
+          description: "How many nodes must have the write on disk before the response: `majority`, `all` (every online node) or a number."
+      responses:
+        "204":
+          description: No Content.
+          headers:
+            Idempotency-Replayed: {$ref: '#/components/headers/Replayed'}
+            Herald-Copies: {$ref: '#/components/headers/Copies'}
+            Herald-Away: {$ref: '#/components/headers/Away'}
+        "400":
+          $ref: '#/components/responses/Problem'
+        "401":
+          $ref: '#/components/responses/Problem'
+        "403":
+          $ref: '#/components/responses/Problem'
+        "404":
+          $ref: '#/components/responses/Problem'
+        "422":
+          $ref: '#/components/responses/Problem'
+        "429":
+          $ref: '#/components/responses/Problem'
+        "503":
+          $ref: '#/components/responses/Problem'
+  /v1/rooms/{uuid}/members:
+    get:
+      operationId: listRoomMembers
+      tags: [rooms]
+      summary: List the members of a user room
+      description: >-
+        Returns a page of members in the order in which they joined. Only members and admins can read the list, and with `directory = admin` only admins.
+      security: [{account: []}, {session: []}, {admin: []}, {accessToken: []}]
+      parameters:
+        - name: uuid
+          in: path
+          required: true
+          schema: {$ref: '#/components/schemas/Uuid'}
+          description: "The UUID of the room."
+        - name: limit
+          in: query
+          schema: {type: integer, minimum: 1, maximum: 1000, default: 100}
+          description: "The maximum number of items in a page."
+        - name: after
+          in: query
+          schema: {type: string}
+          description: "The `next` value of the previous response."
+        - name: flagged
+          in: query
+          schema: {type: boolean, default: false}
+          description: "Return only moderators and muted members."
+        - name: online
+          in: query
+          schema: {oneOf: [{type: boolean}, {type: string, enum: [here]}], default: false}
+          description: "`true` returns only members who subscribe to any room right now, and `here` only those who subscribe to this room. Use `here` only if `GET /v1/features` lists `presence`. A page may be short while `next` is set."
+        - name: status
+          in: query
+          schema: {type: boolean, default: false}
+          description: "Add the field `disabled` to each disabled member."
+        - name: Herald-Clock
+          in: header
+          schema: {type: string}
+          description: "A database revision (EPOCH.CLOCK) from an earlier response. The server waits until it has reached this revision."
+        - name: Herald-Consistency
+          in: header
+          schema: {enum: [local, causal, linearizable]}
+          description: "The consistency level for reads."
+      responses:
+        "200":
+          description: OK.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/MemberPage'}
+              example: {members: [{uuid: 3f2b8c1e-7a54-4d09-9b6e-2c81d5f0a437, login: alice, name: Alice Smith}], next: null}
+        "400":
+          $ref: '#/components/responses/Problem'
+        "401":
+          $ref: '#/components/responses/Problem'
+        "403":
+          $ref: '#/components/responses/Problem'
+        "404":
+          $ref: '#/components/responses/Problem'
+        "429":
+          $ref: '#/components/responses/Problem'
+        "503":
+          $ref: '#/components/responses/Problem'
+  /v1/rooms/{uuid}/members/{member}:
+    put:
+      operationId: putRoomMember
+      tags: [rooms]
+      summary: Join a user room, or add or change a member
+      description: >-
+        Users can join an open room, and members can add the users to whom they may send direct messages. Only moderators and admins can send a body, or add a user who was removed.
+      security: [{account: []}, {session: []}, {admin: []}, {accessToken: []}]
+      parameters:
+        - name: uuid
+          in: path
+          required: true
+          schema: {$ref: '#/components/schemas/Uuid'}
+          description: "The UUID of the room."
+        - name: member
+          in: path
+          required: true
+          schema: {$ref: '#/components/schemas/Uuid'}
+          description: "The UUID of the user."
+        - name: Idempotency-Key
+          in: header
+          schema: {type: string, minLength: 1, maxLength: 255}
+          description: "Makes retries safe. For one day, repeating the request with the same key returns the original response and does not apply the change again."
+        - name: Herald-Clock
+          in: header
+          schema: {type: string}
+          description: "A database revision (EPOCH.CLOCK) from an earlier response. The server waits until it has reached this revision."
+        - name: Herald-Consistency
+          in: header
+          schema: {enum: [local, causal, linearizable]}
+          description: "The consistency level for reads."
+        - name: Herald-Write-Concern
+          in: header
+          schema: {type: string, default: majority}
+          description: "How many nodes must have the write on disk before the response: `majority`, `all` (every online node) or a number."
+      requestBody:
+        required: false
+        content:
+          application/json:
+            schema: {$ref: '#/components/schemas/Membership'}
+            example: {muted: false}
+      responses:
+        "204":
+          description: No Content.
+          headers:
+            Idempotency-Replayed: {$ref: '#/components/headers/Replayed'}
+            Herald-Copies: {$ref: '#/components/headers/Copies'}
+            Herald-Away: {$ref: '#/components/headers/Away'}
+        "400":
+          $ref: '#/components/responses/Problem'
+        "401":
+          $ref: '#/components/responses/Problem'
+        "403":
+          $ref: '#/components/responses/Problem'
+        "404":
+          $ref: '#/components/responses/Problem'
+        "409":
+          $ref: '#/components/responses/Problem'
+        "411":
+          $ref: '#/components/responses/Problem'
+        "413":
+          $ref: '#/components/responses/Problem'
+        "415":
+          $ref: '#/components/responses/Problem'
+        "422":
+          $ref: '#/components/responses/Problem'
+        "429":
+          $ref: '#/components/responses/Problem'
+        "503":
+          $ref: '#/components/responses/Problem'
+    delete:
+      operationId: deleteRoomMember
+      tags: [rooms]
+      summary: Leave a user room, or remove a member
+      description: >-
+        Users can leave any room. Moderators and admins can remove another user, who cannot join again.
+      security: [{account: []}, {session: []}, {admin: []}, {accessToken: []}]
+      parameters:
+        - name: uuid
+          in: path
+          required: true
+          schema: {$ref: '#/components/schemas/Uuid'}
+          description: "The UUID of the room."
+        - name: member
+          in: path
+          required: true
+          schema: {$ref: '#/components/schemas/Uuid'}
+          description: "The UUID of the user."
+        - name: Idempotency-Key
+          in: header
+          schema: {type: string, minLength: 1, maxLength: 255}
+          description: "Makes retries safe. For one day, repeating the request with the same key returns the original response and does not apply the change again."
+        - name: Herald-Clock
+          in: header
+          schema: {type: string}
+          description: "A database revision (EPOCH.CLOCK) from an earlier response. The server waits until it has reached this revision."
+        - name: Herald-Consistency
+          in: header
+          schema: {enum: [local, causal, linearizable]}
+          description: "The consistency level for reads."
+        - name: Herald-Write-Concern
+          in: header
+          schema: {type: string, default: majority}
+          description: "How many nodes must have the write on disk before the response: `majority`, `all` (every online node) or a number."
+      responses:
+        "204":
+          description: No Content.
+          headers:
+            Idempotency-Replayed: {$ref: '#/components/headers/Replayed'}
+            Herald-Copies: {$ref: '#/components/headers/Copies'}
+            Herald-Away: {$ref: '#/components/headers/Away'}
+        "400":
+          $ref: '#/components/responses/Problem'
+        "401":
+          $ref: '#/components/responses/Problem'
+        "403":
+          $ref: '#/components/responses/Problem'
+        "404":
+          $ref: '#/components/responses/Problem'
+        "422":
+          $ref: '#/components/responses/Problem'
+        "429":
+          $ref: '#/components/responses/Problem'
+        "503":
+          $ref: '#/components/responses/Problem'
+  /v1/room-names:
+    get:
+      operationId: listRoomNames
+      tags: [rooms]
+      summary: List reserved room names
+      description: >-
+        Returns a page of the former names of renamed and deleted rooms, oldest first.
+      security: [{account: []}, {session: []}, {admin: []}]
+      parameters:
+        - name: limit
+          in: query
+          schema: {type: integer, minimum: 1, maximum: 1000, default: 100}
+          description: "The maximum number of items in a page."
+        - name: after
+          in: query
+          schema: {type: string}
+          description: "The `next` value of the previous response."
+        - name: Herald-Clock
+          in: header
+          schema: {type: string}
+          description: "A database revision (EPOCH.CLOCK) from an earlier response. The server waits until it has reached this revision."
+        - name: Herald-Consistency
+          in: header
+          schema: {enum: [local, causal, linearizable]}
+          description: "The consistency level for reads."
+      responses:
+        "200":
+          description: OK.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/RoomNamePage'}
+              example: {names: [{name: breakfast}], next: null}
+        "400":
+          $ref: '#/components/responses/Problem'
+        "401":
+          $ref: '#/components/responses/Problem'
+        "403":
+          $ref: '#/components/responses/Problem'
+        "429":
+          $ref: '#/components/responses/Problem'
+        "503":
+          $ref: '#/components/responses/Problem'
+  /v1/room-names/{name}:
+    delete:
+      operationId: releaseRoomName
+      tags: [rooms]
+      summary: Release a reserved room name
+      description: >-
+        Makes a former name available to other rooms.
+      security: [{account: []}, {session: []}, {admin: []}]
+      parameters:
+        - name: name
+          in: path
+          required: true
+          schema: {type: string}
+          description: "The reserved name, percent-encoded."
+        - name: Idempotency-Key
+          in: header
+          schema: {type: string, minLength: 1, maxLength: 255}
+          description: "Makes retries safe. For one day, repeating the request with the same key returns the original response and does not apply the change again."
         - name: Herald-Clock
           in: header
           schema: {type: string}
@@ -3790,13 +4343,13 @@ paths:
       tags: [activities]
       summary: List rooms with unread counts
       description: >-
-        Returns General, the user's groups and the user's direct conversations, or only the named room.
+        Returns General and the user's groups, user rooms and direct conversations, or only the named room.
       security: [{account: []}, {session: []}, {accessToken: []}]
       parameters:
         - name: to
           in: query
           schema: {type: string}
-          description: "The name or UUID of a group, or `@general`."
+          description: "The name or UUID of a group or a user room, or `@general`."
         - name: with
           in: query
           schema: {type: string}
@@ -3839,7 +4392,7 @@ paths:
         - name: to
           in: query
           schema: {type: string}
-          description: "The name or UUID of a group, or `@general`."
+          description: "The name or UUID of a group or a user room, or `@general`."
         - name: with
           in: query
           schema: {type: string}
@@ -4945,7 +5498,7 @@ components:
       type: object
       required: [author, at, name, activity]
       properties:
-        to: {type: string, description: "The name of the group, or `@general`."}
+        to: {type: string, description: "The name of the group or user room, or `@general`."}
         group: {$ref: '#/components/schemas/Uuid'}
         with: {type: string, description: "The other user's login, or the UUID if deleted."}
         peer: {$ref: '#/components/schemas/Uuid'}
@@ -4972,7 +5525,7 @@ components:
       type: object
       required: [read]
       properties:
-        to: {type: string, description: "The name of the group, or `@general`."}
+        to: {type: string, description: "The name of the group or user room, or `@general`."}
         group: {$ref: '#/components/schemas/Uuid'}
         with: {type: string, description: "The other user's login, or the UUID if deleted."}
         peer: {$ref: '#/components/schemas/Uuid'}
@@ -5289,7 +5842,7 @@ components:
         at: {type: integer, format: int64, description: "Milliseconds since 1970."}
         edited_at: {type: integer, format: int64, description: "The time of the last edit, if there was one."}
         author: {$ref: '#/components/schemas/Uuid'}
-        to: {type: string, description: "The name of the group, or `@general`."}
+        to: {type: string, description: "The name of the group or user room, or `@general`."}
         group: {$ref: '#/components/schemas/Uuid'}
         with: {type: string, description: "The other user's login, or the UUID if deleted."}
         peer: {$ref: '#/components/schemas/Uuid'}
@@ -5312,6 +5865,47 @@ components:
           type: [integer, 'null']
           format: int64
           description: The value of `before` for the next page, or of `after` when paging forwards.
+    NewRoom:
+      type: object
+      additionalProperties: false
+      required: [name]
+      properties:
+        name: {type: string, description: "Up to 63 characters. A leading `@` is ignored."}
+        private: {type: boolean, default: false}
+        topic: {type: string, description: One line of at most 255 bytes.}
+    RoomChange:
+      type: object
+      additionalProperties: false
+      description: An omitted field stays unchanged.
+      properties:
+        name: {type: string, description: "Up to 63 characters. A leading `@` is ignored."}
+        private: {type: boolean, description: A private room cannot become open.}
+        archived: {type: boolean, description: An archived room is read-only.}
+    Room:
+      type: object
+      required: [uuid, name, to, private, topic, archived, members, joined]
+      properties:
+        uuid: {$ref: '#/components/schemas/Uuid'}
+        name: {type: string}
+        to: {type: string, description: "The name with its `@`, for the parameter `to`."}
+        private: {type: boolean}
+        topic: {type: string}
+        archived: {type: boolean}
+        members: {type: integer, format: int32}
+        joined: {type: boolean, description: Whether the user who asks is a member.}
+    RoomPage:
+      type: object
+      required: [rooms, next, can_create]
+      properties:
+        rooms: {type: array, items: {$ref: '#/components/schemas/Room'}}
+        next: {type: [string, 'null']}
+        can_create: {type: boolean, description: Whether the client may create rooms.}
+    RoomNamePage:
+      type: object
+      required: [names, next]
+      properties:
+        names: {type: array, items: {type: object, required: [name], properties: {name: {type: string}}}}
+        next: {type: [string, 'null']}
     ReadMarker:
       type: object
       additionalProperties: false
@@ -5322,7 +5916,7 @@ components:
       type: object
       required: [name, read, last, unread, can_post, muted, moderator, history, past, max_age]
       properties:
-        to: {type: string, description: "The name of the group, or `@general`."}
+        to: {type: string, description: "The name of the group or user room, or `@general`."}
         group: {$ref: '#/components/schemas/Uuid'}
         with: {type: string, description: "The other user's login, or the UUID if deleted."}
         peer: {$ref: '#/components/schemas/Uuid'}
@@ -5338,6 +5932,9 @@ components:
         history: {type: boolean}
         past: {enum: [joined, all]}
         max_age: {type: [string, 'null']}
+        user_room: {type: boolean, description: "Present only for a user room, like the next two."}
+        private: {type: boolean}
+        archived: {type: boolean}
         topic: {type: string, description: Present only if the room has a topic.}
         notify: {enum: [all, mentions, none], description: Present only if the user has chosen a level.}
         blocked: {type: boolean, description: Present only if the user has blocked the other user.}
@@ -5385,7 +5982,7 @@ components:
       type: object
       required: [user, online]
       properties:
-        to: {type: string, description: "The name of the group, or `@general`."}
+        to: {type: string, description: "The name of the group or user room, or `@general`."}
         group: {$ref: '#/components/schemas/Uuid'}
         with: {type: string, description: "The other user's login, or the UUID if deleted."}
         peer: {$ref: '#/components/schemas/Uuid'}
@@ -5396,7 +5993,7 @@ components:
       type: object
       required: [user, joined]
       properties:
-        to: {type: string, description: "The name of the group, or `@general`."}
+        to: {type: string, description: "The name of the group or user room, or `@general`."}
         group: {$ref: '#/components/schemas/Uuid'}
         with: {type: string, description: "The other user's login, or the UUID if deleted."}
         peer: {$ref: '#/components/schemas/Uuid'}
@@ -5565,6 +6162,7 @@ components:
             - claim_absent
             - credential_absent
             - reservation_absent
+            - room_name_absent
             - not_in_a_cluster
             - member_absent
             - method_not_allowed
@@ -5572,6 +6170,7 @@ components:
             - login_taken
             - email_taken
             - group_taken
+            - room_taken
             - app_taken
             - credential_taken
             - passkeys_unavailable

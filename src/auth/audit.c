@@ -3,6 +3,7 @@
 
 #include "wire/app.h"
 #include "wire/known_settings.h"
+#include "wire/user_room_change.h"
 
 #include <assert.h>
 #include <stdio.h>
@@ -124,6 +125,27 @@ static void audit_group(enum audit_event event, const struct change *change, con
     audit(event, &what);
 }
 
+// What users do with their own rooms is not audited. answer->account holds the room's name and the member's login.
+static void audit_user_room(enum audit_event event, const struct change *change, const struct answer *answer,
+                            struct audit what) {
+    struct user_room_change fields;
+    char room[UUID_TEXT_SIZE];
+    bool by_admin = !uuid_is_nil(&change->admin) || !uuid_is_nil(&change->person);
+    if (!by_admin || user_room_change_decode(change->value, &fields) != 0) return;
+    add_detail(&what, L_STR("room", answer->account.name));
+    if (!uuid_is_nil(&change->uuid)) add_detail(&what, uuid_field("room_uuid", &change->uuid, room));
+    if (fields.sets & USER_ROOM_SETS_PRIVATE) add_detail(&what, flag_field("private", fields.is_private));
+    if (fields.sets & USER_ROOM_SETS_ARCHIVED) add_detail(&what, flag_field("archived", fields.archived));
+    if (change_family(change->kind) == FAMILY_ROOM_MEMBER) {
+        what.login = str_of(answer->account.login);
+        what.uuid = &change->member;
+        if (fields.sets & USER_ROOM_SETS_MUTED) add_detail(&what, flag_field("muted", fields.muted));
+        if (fields.sets & USER_ROOM_SETS_MODERATOR)
+            add_detail(&what, flag_field("moderator", fields.moderator));
+    }
+    audit(event, &what);
+}
+
 // Adds a list unless it is empty, after replacing its newlines with spaces.
 static void add_lines(struct audit *what, const char *key, char *lines) {
     if (lines[0] == '\0') return;
@@ -238,6 +260,13 @@ void audit_change(const struct change *change, const struct answer *answer, stru
     case CHANGE_CREDENTIAL_REMOVE: audit_credential(change, answer, what); break;
     case CHANGE_CREDENTIAL_RESET: audit_account(AUDIT_factors_reset, change, answer, what); break;
     case CHANGE_LOGIN_RELEASE: audit_account(AUDIT_login_released, change, answer, what); break;
+    case CHANGE_USER_ROOM_ADD: audit_user_room(AUDIT_room_made, change, answer, what); break;
+    case CHANGE_USER_ROOM_MODIFY: audit_user_room(AUDIT_room_changed, change, answer, what); break;
+    case CHANGE_USER_ROOM_DELETE: audit_user_room(AUDIT_room_deleted, change, answer, what); break;
+    case CHANGE_ROOM_NAME_RELEASE: audit_user_room(AUDIT_room_name_released, change, answer, what); break;
+    case CHANGE_ROOM_MEMBER_SET: audit_user_room(AUDIT_room_member_set, change, answer, what); break;
+    case CHANGE_ROOM_MEMBER_LEAVE:
+    case CHANGE_ROOM_MEMBER_REMOVE: audit_user_room(AUDIT_room_member_removed, change, answer, what); break;
     case CHANGE_TOPIC_PUT:
         if (!uuid_is_nil(&change->admin) || !uuid_is_nil(&change->person))
             audit_group(AUDIT_topic_changed, change, answer, what);

@@ -43,6 +43,13 @@
     X(group_deleted, "group deleted")                                                                        \
     X(member_set, "group member added or changed")                                                           \
     X(member_removed, "group member removed")                                                                \
+    X(room_made, "user room created by an admin")                                                            \
+    X(room_changed, "user room changed by an admin")                                                         \
+    X(room_deleted, "user room deleted")                                                                     \
+    X(room_member_set, "user room member added or changed by an admin")                                      \
+    X(room_member_removed, "user room member removed by an admin")                                           \
+    X(room_name_released, "reserved room name released")                                                     \
+    X(rooms_viewed, "private user rooms viewed by an admin")                                                 \
     X(topic_changed, "topic changed by an admin")                                                            \
     X(setting_changed, "setting changed")                                                                    \
     X(setting_deleted, "setting deleted")                                                                    \

@@ -35,7 +35,7 @@ enum principal_method {
 enum principal_limit {
     // The principal may use only messaging and lookups (route.limited), and never has an admin's rights.
     PRINCIPAL_MESSAGING_ONLY = 1,
-    PRINCIPAL_NO_DIRECT = 2, // The principal can neither send nor read direct messages.
+    PRINCIPAL_NO_DIRECT = 2, // The principal has no access to direct messages and private user rooms.
 };
 
 // All zero is the anonymous principal, which is never revoked.

@@ -23,7 +23,7 @@ struct openapi_example {
 
 // The lines below `properties` that identify a room: a group, or the other user of a direct conversation.
 #define ROOM_PROPERTIES                                                                                      \
-    "        to: {type: string, description: \"The name of the group, or `@general`.\"}",                    \
+    "        to: {type: string, description: \"The name of the group or user room, or `@general`.\"}",       \
         "        group: {$ref: '#/components/schemas/Uuid'}",                                                \
         "        with: {type: string, description: \"The other user's login, or the UUID if deleted.\"}",    \
         "        peer: {$ref: '#/components/schemas/Uuid'}"

@@ -203,7 +203,7 @@ void call_begin_answer(struct call *call, const struct answer *answer) {
     put_copies(call);
 }
 
-static void put_location(struct call *call, const char *collection, const struct uuid *uuid) {
+void call_put_location(struct call *call, const char *collection, const struct uuid *uuid) {
     struct buf *header = &call->worker->header;
     char text[UUID_TEXT_SIZE];
     uuid_format(uuid, text);
@@ -218,7 +218,7 @@ static void answer_account(struct call *call, const struct answer *answer) {
     struct http_worker *worker = call->worker;
     call_begin_answer(call, answer);
     call_put_tag(call, answer->version);
-    if (answer->kind == CHANGE_CREATE) put_location(call, "/v1/identities/", &answer->account.uuid);
+    if (answer->kind == CHANGE_CREATE) call_put_location(call, "/v1/identities/", &answer->account.uuid);
     // Include the private fields, because only the user or an admin can create or change an account.
     if (identity_write(&worker->body, &answer->account,
                        &(struct identity_more){.address = true, .own = true}) != 0)
@@ -253,7 +253,7 @@ static void answer_group(struct call *call, const struct answer *answer) {
     }
     call_begin_answer(call, answer);
     call_put_tag(call, group.version);
-    if (answer->kind == CHANGE_GROUP_ADD) put_location(call, "/v1/groups/", &group.uuid);
+    if (answer->kind == CHANGE_GROUP_ADD) call_put_location(call, "/v1/groups/", &group.uuid);
     if (group_write(&call->worker->body, &group) != 0) call->conn->doomed = true;
     call_json(call, answer->kind == CHANGE_GROUP_ADD ? 201 : 200);
 }
@@ -318,6 +318,10 @@ static void answer_taken(struct call *call, const struct answer *answer) {
     if (answer->email) {
         call_problem(call, PROBLEM_EMAIL, "another account has already verified this e-mail address",
                      "email");
+        return;
+    }
+    if (change_is_of_group(change->kind) && answer->refusal != NULL) {
+        call_problem(call, PROBLEM_ROOM_TAKEN, answer->refusal, "name");
         return;
     }
     if (change_is_of_group(change->kind)) {

@@ -23,6 +23,8 @@ void call_begin_answer(struct call *call, const struct answer *answer);
 // Appends the Herald-Clock header (database revision), and Herald-Account for a request with an access token.
 void call_put_clock(struct call *call);
 void call_put_tag(struct call *call, uint64_t version); // Appends the ETag header.
+// Appends the Location header of a new object. `collection` is a path that ends with a slash.
+void call_put_location(struct call *call, const char *collection, const struct uuid *uuid);
 // A read handler calls one of these two functions before it responds, so that Herald-Clock is the revision of
 // the data that it read through worker_store. call_saw is for a single object of the given version, and
 // call_saw_all is for anything else. A client that follows the change feed from that revision misses nothing,

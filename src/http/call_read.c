@@ -48,6 +48,16 @@ bool call_parameter(struct call *call, const char *name, bool *found, struct str
     return true;
 }
 
+bool call_search_parameter(struct call *call, const char *name, bool *found, struct str *value) {
+    struct str query = call->request->query, at, encoded;
+    if (!call_parameter(call, name, found, value)) return false;
+    if (!*found) return true;
+    while (http_parameter(&query, &at, &encoded) && !str_equal_text(at, name)) continue;
+    for (size_t from = 0, to = 0; from < encoded.len; from += encoded.ptr[from] == '%' ? 3 : 1, to++)
+        if (encoded.ptr[from] == '+') call->worker->text.data[to] = ' ';
+    return true;
+}
+
 bool call_switch(struct call *call, const char *name, bool *on) {
     struct str value;
     bool found;
@@ -155,7 +165,7 @@ bool call_not_modified(struct call *call, uint64_t version, bool *same) {
 static bool check_target(struct call *call) {
     const char *path = call->route->path;
     const struct str *params = call->conn->params;
-    bool group = strncmp(path, "/v1/groups", 10) == 0;
+    bool group = strncmp(path, "/v1/groups", 10) == 0 || strncmp(path, "/v1/rooms", 9) == 0;
     enum problem problem = group ? PROBLEM_NO_GROUP : PROBLEM_NO_IDENTITY;
     if (strstr(path, "{uuid}") == NULL) return true;
     if (uuid_parse(params[0], &call->target)) {

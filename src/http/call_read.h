@@ -15,6 +15,8 @@ bool call_read_clock(struct call *call);
 // Decodes the query parameter `name` into worker->text, which the next call overwrites. Sets *found to
 // whether the parameter is present.
 bool call_parameter(struct call *call, const char *name, bool *found, struct str *value);
+// Like call_parameter, but reads a plus sign as a space, which is how forms and URLSearchParams encode it.
+bool call_search_parameter(struct call *call, const char *name, bool *found, struct str *value);
 // Parses a true/false query parameter.
 bool call_switch(struct call *call, const char *name, bool *on);
 bool call_header(struct call *call, const char *name, bool *found, struct str *value);

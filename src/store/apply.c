@@ -58,6 +58,13 @@ static apply_function *function_of(enum change_kind kind) {
     case CHANGE_GRANT_ADD: return apply_grant_add;
     case CHANGE_GRANT_REFRESH: return apply_grant_refresh;
     case CHANGE_LOGIN_RELEASE: return apply_login_release;
+    case CHANGE_USER_ROOM_ADD:
+    case CHANGE_USER_ROOM_MODIFY:
+    case CHANGE_USER_ROOM_DELETE:
+    case CHANGE_ROOM_NAME_RELEASE:
+    case CHANGE_ROOM_MEMBER_SET:
+    case CHANGE_ROOM_MEMBER_LEAVE:
+    case CHANGE_ROOM_MEMBER_REMOVE: return apply_user_room;
     case CHANGE_TOPIC_PUT: return apply_topic_put;
     case CHANGE_NOTIFY_PUT: return apply_notify_put;
     case CHANGE_BLOCK_ADD:

@@ -1,6 +1,6 @@
 // The change log: what was done, for those who follow. One row for each tick of the clock, without secrets.
-#include "store/internal.h"
 #include "store/journal.h"
+#include "store/messages/messages_private.h"
 
 // What the row of an event holds besides its kind and time. Without any of these, it holds change.uuid and
 // change.label.
@@ -8,7 +8,7 @@ enum {
     HOLDS_NAMES = 1,  // the login and the name in answer.account, instead of the label
     HOLDS_KEY = 2,    // change.setting, instead of the UUID and the label
     HOLDS_GROUP = 4,  // Its UUID is that of a group, and is read into logged.group.
-    HOLDS_MEMBER = 8, // change.member
+    HOLDS_MEMBER = 8, // change.member, which may be nil
 };
 
 static unsigned contents_of(enum change_kind kind) {
@@ -18,6 +18,8 @@ static unsigned contents_of(enum change_kind kind) {
     case FAMILY_KEYS:
     case FAMILY_LOGIN: return HOLDS_NAMES;
     case FAMILY_GROUP: return HOLDS_NAMES | HOLDS_GROUP;
+    case FAMILY_USER_ROOM:
+    case FAMILY_ROOM_MEMBER:
     case FAMILY_MEMBERSHIP: return HOLDS_NAMES | HOLDS_GROUP | HOLDS_MEMBER;
     case FAMILY_PREFERENCE: return HOLDS_GROUP | HOLDS_MEMBER;
     case FAMILY_CREDENTIAL: return HOLDS_NAMES | HOLDS_MEMBER;
@@ -78,9 +80,7 @@ static bool copy_logged(struct row *row, struct logged *logged) {
     unsigned contents = contents_of(logged->kind);
     if (contents & HOLDS_KEY) return true;
     struct uuid *uuid = contents & HOLDS_GROUP ? &logged->group : &logged->uuid;
-    return row_bytes(row, 3, uuid->bytes, sizeof uuid->bytes) &&
-           (!(contents & HOLDS_MEMBER) ||
-            row_bytes(row, 7, logged->member.bytes, sizeof logged->member.bytes));
+    return row_bytes(row, 3, uuid->bytes, sizeof uuid->bytes) && row_uuid(row, 7, &logged->member);
 }
 
 // `whole`: none may be missing; else STORE_CHANGES_GONE.

@@ -161,6 +161,8 @@ int search_fill(struct store *store, struct err *err); // by all accounts: a mig
 
 // --- groups.c, sessions.c: what an account takes along -------------------------------------------------------
 int groups_leave(struct store *store, uint64_t account, struct err *err);
+// Lists the rows of a query that has the columns of STATEMENT_MEMBERS, and ends it.
+int give_members(struct row row, member_callback *each, void *context, struct err *err);
 int sessions_end(struct store *store, uint64_t account, struct err *err);
 int sessions_age(struct store *store, struct err *err); // time has passed
 int sessions_forget(struct store *store, struct err *err);

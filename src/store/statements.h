@@ -7,6 +7,7 @@
 #include "store/messages/annotations_sql.h"
 #include "store/messages/message_statements.h"
 #include "store/messages/room_preferences_sql.h"
+#include "store/messages/user_rooms_sql.h"
 #include "store/send_cursors_sql.h"
 #include "store/signin/signin_sql.h"
 
@@ -66,6 +67,7 @@ enum {
     PRIVACY_STATEMENTS(X)                                                                                    \
     SEND_CURSOR_STATEMENTS(X)                                                                                \
     SIGNIN_STATEMENTS(X)                                                                                     \
+    USER_ROOM_STATEMENTS(X)                                                                                  \
     X(FIND, true, "SELECT " ACCOUNT_ROW "WHERE fold = ?1")                                                   \
     X(FIND_UUID, true, "SELECT " ACCOUNT_ROW "WHERE uuid = ?1")                                              \
     X(ACCOUNTS, true, "SELECT " ACCOUNT_ROW "WHERE created > ?1 ORDER BY created LIMIT ?2")                  \

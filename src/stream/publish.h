@@ -19,7 +19,7 @@ struct stream;
 // name, error code, reason. The codes are those of the HTTP API. No reason reveals whether a group or user exists.
 #define PUBLISH_REFUSALS(X)                                                                                  \
     X(NO_GROUP, "group_absent",                                                                              \
-      "you are not a member of a group with that name; check the spelling, or ask an admin")                 \
+      "you are not a member of a room with that name; check the spelling, join the room, or ask an admin")   \
     X(NO_USER, "identity_absent",                                                                            \
       "no user with that name accepts direct messages from you; check the spelling")                         \
     X(NO_SPEAKER, "not_a_speaker",                                                                           \
@@ -96,7 +96,7 @@ struct sender {
     struct uuid
         token;      // The admin token that makes the request, or nil. With `account`, it acts for that user.
     bool admin;     // The sender may delete anybody's message.
-    bool no_direct; // The credentials do not cover direct messages.
+    bool no_direct; // The credentials cover neither direct messages nor private user rooms.
     uint64_t *paid_us;                   // the connection's state for publish_limit; 0 at first
     const struct subscriber *subscriber; // the connection's subscription, or NULL
 };

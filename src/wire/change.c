@@ -11,6 +11,7 @@
 #include "wire/coder.h"
 #include "wire/preference_change.h"
 #include "wire/send_cursor.h"
+#include "wire/user_room_change.h"
 
 #include <assert.h>
 #include <string.h>
@@ -368,6 +369,13 @@ static void code_kind(struct coder *coder, struct change *change, bool secret, b
     case CHANGE_GRANT_ADD:
     case CHANGE_GRANT_REFRESH: signin_code_grant(coder, change); break;
     case CHANGE_LOGIN_RELEASE: CODE_TEXT(coder, change->login.fold, 1); break;
+    case CHANGE_USER_ROOM_ADD:
+    case CHANGE_USER_ROOM_MODIFY:
+    case CHANGE_USER_ROOM_DELETE:
+    case CHANGE_ROOM_NAME_RELEASE:
+    case CHANGE_ROOM_MEMBER_SET:
+    case CHANGE_ROOM_MEMBER_LEAVE:
+    case CHANGE_ROOM_MEMBER_REMOVE: user_room_change_code(coder, change); break;
     case CHANGE_TOPIC_PUT:
     case CHANGE_NOTIFY_PUT:
     case CHANGE_BLOCK_ADD:

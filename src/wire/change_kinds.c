@@ -60,6 +60,10 @@ bool change_is_of_group(enum change_kind kind) {
     return change_family(kind) == FAMILY_GROUP || change_family(kind) == FAMILY_MEMBERSHIP;
 }
 
+bool change_is_of_user_room(enum change_kind kind) {
+    return change_family(kind) == FAMILY_USER_ROOM || change_family(kind) == FAMILY_ROOM_MEMBER;
+}
+
 bool change_is_silent(enum change_kind kind) {
     return change_audience(kind) == AUDIENCE_NO_EVENT;
 }

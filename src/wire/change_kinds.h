@@ -75,6 +75,14 @@
     X(LOGIN_RELEASE,     41, "login_release",     LOGIN,       6, ACCOUNTS, ADMINS,   PLAIN)                 \
     /* Saves the cursors of webhooks and push notifications (send_cursor.h). */                              \
     X(SEND_PROGRESS,     65, "send_progress",     CURSOR,     11, ACCOUNTS, NO_EVENT, INTERNAL)              \
+    /* user_room_change.h describes the next seven kinds. */                                                 \
+    X(USER_ROOM_ADD,      50, "user_room_add",      USER_ROOM,   11, ACCOUNTS, NOBODY, PLAIN)                \
+    X(USER_ROOM_MODIFY,   51, "user_room_modify",   USER_ROOM,   11, ACCOUNTS, NOBODY, PLAIN)                \
+    X(USER_ROOM_DELETE,   52, "user_room_delete",   USER_ROOM,   11, ACCOUNTS, NOBODY, DELETES)              \
+    X(ROOM_NAME_RELEASE,  53, "room_name_release",  USER_ROOM,   11, ACCOUNTS, NOBODY, PLAIN)                \
+    X(ROOM_MEMBER_SET,    54, "room_member_set",    ROOM_MEMBER, 11, ACCOUNTS, NOBODY, PLAIN)                \
+    X(ROOM_MEMBER_LEAVE,  55, "room_member_leave",  ROOM_MEMBER, 11, ACCOUNTS, NOBODY, PLAIN)                \
+    X(ROOM_MEMBER_REMOVE, 56, "room_member_remove", ROOM_MEMBER, 11, ACCOUNTS, NOBODY, PLAIN)                \
     /* preference_change.h describes the next four kinds. */                                                 \
     X(TOPIC_PUT,         42, "topic_put",         PREFERENCE, 11, ACCOUNTS, NOBODY,   PLAIN)                 \
     X(NOTIFY_PUT,        43, "notify_put",        PREFERENCE, 11, ACCOUNTS, NOBODY,   PLAIN)                 \
@@ -99,8 +107,10 @@ enum change_family {
     FAMILY_APP,
     FAMILY_KEYS,
     FAMILY_CREDENTIAL,
-    FAMILY_LOGIN,      // the former login of a renamed or deleted account
-    FAMILY_PREFERENCE, // a room's topic, or a user's notification level or block
+    FAMILY_LOGIN,       // the former login of a renamed or deleted account
+    FAMILY_USER_ROOM,   // a user room, or a name that was reserved for one
+    FAMILY_ROOM_MEMBER, // the membership of a user room
+    FAMILY_PREFERENCE,  // a room's topic, or a user's notification level or block
     // The families from here on have no events.
     FAMILY_RESERVATION,
     FAMILY_CURSOR, // a position of the sender, on which no permission depends
@@ -119,7 +129,7 @@ enum change_queue {
 // (store/changes.c) decides whether the event has the `member` and the `group` that two of the audiences need.
 enum change_audience {
     AUDIENCE_NO_EVENT, // Such a change cannot use change.request, and merge_advise never sees it.
-    AUDIENCE_NOBODY,   // The change has an event, but neither the feed nor the list of conflicts shows it.
+    AUDIENCE_NOBODY,   // The feed omits its event. So does the list of conflicts, except for user rooms.
     AUDIENCE_ADMINS,
     AUDIENCE_OWNER,    // Admins, and the account in the event's `member`.
     AUDIENCE_MEMBERS,  // The same, and the current members of the event's `group`.
@@ -132,10 +142,11 @@ enum change_family change_family(enum change_kind kind);
 uint8_t change_level(enum change_kind kind);
 enum change_audience change_audience(enum change_kind kind);
 
-bool change_is_of_messages(enum change_kind kind); // Its queue is MESSAGES.
-bool change_is_of_group(enum change_kind kind);    // Its family is GROUP or MEMBERSHIP.
-bool change_is_silent(enum change_kind kind);      // Its audience is NO_EVENT.
-bool change_is_quiet(enum change_kind kind);       // Its audience is NOBODY.
+bool change_is_of_messages(enum change_kind kind);  // Its queue is MESSAGES.
+bool change_is_of_group(enum change_kind kind);     // Its family is GROUP or MEMBERSHIP.
+bool change_is_of_user_room(enum change_kind kind); // Its family is USER_ROOM or ROOM_MEMBER.
+bool change_is_silent(enum change_kind kind);       // Its audience is NO_EVENT.
+bool change_is_quiet(enum change_kind kind);        // Its audience is NOBODY.
 
 bool change_deletes(enum change_kind kind);
 bool change_is_versioned(enum change_kind kind);

@@ -21,6 +21,7 @@ static const struct known_setting table[] = {
     {"herald.setup", KNOWN_LINE, false, 0, 256, "a line of UTF-8 text of up to 256 bytes", ""},
     {"herald.general", KNOWN_SWITCH, false, 0, 0, "on or off", "on"},
     {"herald.direct", KNOWN_DIRECT, false, 0, 0, "anyone, shared or off", "anyone"},
+    {ROOM_CREATORS_SETTING, KNOWN_CREATORS, false, 0, 0, "anyone or admins", "anyone"},
     {"herald.public_stream", KNOWN_SWITCH, false, 0, 0, "on or off", "on"},
     {"herald.history.size", KNOWN_SIZE, true, 64 * KIB, INT64_MAX,
      "a size of at least 64KiB and below 8388608TiB, such as 500MB or 4.5GiB", "1GiB"},
@@ -108,6 +109,7 @@ bool known_setting_is_valid(const struct known_setting *setting, struct str stor
     case KNOWN_DIRECT:
         return str_equal_text(text, "anyone") || str_equal_text(text, "shared") ||
                str_equal_text(text, "off");
+    case KNOWN_CREATORS: return str_equal_text(text, "anyone") || str_equal_text(text, "admins");
     case KNOWN_SIZE:
     case KNOWN_AGE: return read_number(setting, stored, &number) && in_range(setting, number);
     case KNOWN_PROBLEMS: return known_setting_problems(stored, &problems);
@@ -204,6 +206,8 @@ static const char *translate(enum known_type type, struct str text, char spellin
     case KNOWN_DIRECT:
         if (is_one_of("shared", text)) return "shared";
         return on || is_one_of("anyone", text) ? "anyone" : off ? "off" : NULL;
+    case KNOWN_CREATORS:
+        return is_one_of("anyone", text) ? "anyone" : is_one_of("admins admin", text) ? "admins" : NULL;
     case KNOWN_SIZE:
         if (!text_parse_u64(text, &number) && !parse_quantity(text, size_units, &number)) return NULL;
         return spell(type, number, spelling);

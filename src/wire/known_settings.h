@@ -13,6 +13,7 @@ enum known_type {
     KNOWN_SWITCH,
     KNOWN_LINE_SWITCH, // The stored value's first line must be exactly "on" or "off".
     KNOWN_DIRECT,
+    KNOWN_CREATORS,
     KNOWN_SIZE,
     KNOWN_AGE,
     KNOWN_LINE,

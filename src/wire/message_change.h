@@ -14,11 +14,12 @@
 //              CREDENTIAL
 //              ABSENT      The room does not exist, the author is not a member, General is off, or the author
 //                          may not write to the other account.
-//              MUTED       The author is muted or not a speaker, or the other account has blocked the author.
+//              MUTED       The author is muted or not a speaker, the room is archived (with answer.refusal), or the
+//                          other account has blocked the author.
 //              LIVE_ONLY
 //              FULL        The author has started DIRECT_ROOMS_MAX conversations.
 //            With `admin`, that token publishes on behalf of .author, who need not be a member. FORBIDDEN: the
-//            token may not act for the author, or the room is direct.
+//            token may not act for the author, or the room is direct. A private user room is ABSENT.
 //   EDIT     .id or .origin, .author, credential, value (the new activity). ABSENT: the message does not
 //            exist, is deleted or has another author, or the author has left the room. MUTED.
 //   ERASE    With .scope ERASE_ONE: .id or .origin, value (the login to show as the deleter), and either an
@@ -68,14 +69,15 @@
 
 // General is the room of all enabled accounts. Clients address it by its UUID or its alias. The API refuses
 // the alias as the name of a group.
-#define GENERAL_ALIAS "@general"
-#define GENERAL_NAME  "General"
-extern const struct uuid room_general; // ffffffff-ffff-ffff-ffff-ffffffffffff
+#define GENERAL_ALIAS         "@general"
+#define GENERAL_NAME          "General"
+#define ROOM_CREATORS_SETTING "herald.rooms" // It decides who may create user rooms.
+extern const struct uuid room_general;       // ffffffff-ffff-ffff-ffff-ffffffffffff
 bool room_is_general(const struct uuid *uuid);
 
 // Names a room from the point of view of one account.
 struct room_ref {
-    struct uuid uuid; // A group, room_general, or the other account of a direct room.
+    struct uuid uuid; // A group, a user room, room_general, or the other account of a direct room.
     bool direct;
 };
 

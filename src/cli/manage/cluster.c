@@ -228,11 +228,13 @@ static int put_change(struct buf *line, const struct value *change) {
     const struct value *here = value_member(change, "here"), *there = value_member(change, "cluster");
     bool account = login.len > 0;
     struct str value = account ? name : value_member_text(here, "value");
+    struct str room = value_member_text(change, "room");
+    struct str subject =
+        account ? login : value_member_text(change, value_member(change, "app") ? "app" : "key");
     int rc = plain_append(line, value_member_text(change, "at")) |
-             plain_append_after(line, "  ", value_member_text(change, "kind")) |
-             plain_append_after(
-                 line, "  ",
-                 account ? login : value_member_text(change, value_member(change, "app") ? "app" : "key"));
+             plain_append_after(line, "  ", value_member_text(change, "kind"));
+    if (room.len > 0) rc |= plain_append_after(line, "  ", room);
+    if (room.len == 0 || account) rc |= plain_append_after(line, "  ", subject);
     if (value.len > 0) rc |= plain_append_after(line, "  ", value);
     if (value_kind(there) != VALUE_OBJECT) return rc;
     rc |= plain_append_after(line,

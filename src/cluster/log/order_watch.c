@@ -177,6 +177,13 @@ const struct uuid *event_ends_connections(const struct logged *logged) {
     case CHANGE_MEMBER_REMOVE:
     case CHANGE_SESSION_ADD:
     case CHANGE_SESSION_END:
+    case CHANGE_USER_ROOM_ADD:
+    case CHANGE_USER_ROOM_MODIFY:
+    case CHANGE_USER_ROOM_DELETE:
+    case CHANGE_ROOM_NAME_RELEASE:
+    case CHANGE_ROOM_MEMBER_SET:
+    case CHANGE_ROOM_MEMBER_LEAVE:
+    case CHANGE_ROOM_MEMBER_REMOVE:
     case CHANGE_TOPIC_PUT:
     case CHANGE_NOTIFY_PUT:
     case CHANGE_BLOCK_ADD:

@@ -122,6 +122,8 @@ static int change_is_there(struct look *look, const struct logged *logged) {
     case FAMILY_KEYS:
     case FAMILY_CREDENTIAL:
     case FAMILY_PREFERENCE:
+    case FAMILY_USER_ROOM:
+    case FAMILY_ROOM_MEMBER:
     case FAMILY_LOGIN: return entry_is_there(look, logged);
     case FAMILY_EPOCH: // It is not worth keeping.
     case FAMILY_RESERVATION:
@@ -426,6 +428,8 @@ static int look_up(struct store *store, const struct logged *logged, struct conf
         found = store_membership(store, &logged->group, &logged->member, &(struct membership){0}, err);
         break;
     case FAMILY_TOKEN: // The list shows only the events of these families, and not their objects.
+    case FAMILY_USER_ROOM:
+    case FAMILY_ROOM_MEMBER:
     case FAMILY_APP:
     case FAMILY_CREDENTIAL:
     case FAMILY_LOGIN:
@@ -446,7 +450,8 @@ static int look_up(struct store *store, const struct logged *logged, struct conf
 static bool list_one(const struct logged *logged, void *context) {
     struct listing *listing = context;
     struct conflict conflict = {.logged = logged};
-    if (change_is_quiet(logged->kind)) return true;
+    // Only the control socket lists conflicts, and it has the rights of an admin, who may see every user room.
+    if (change_is_quiet(logged->kind) && !change_is_of_user_room(logged->kind)) return true;
     if (look_up(listing->had, logged, &conflict.had, &listing->values[0], listing->err) != 0 ||
         look_up(listing->has, logged, &conflict.has, &listing->values[1], listing->err) != 0)
         listing->rc = -1;

@@ -2,6 +2,7 @@
 #include "cluster/merge/merge.h"
 
 #include "cluster/merge/merge_signin.h"
+#include "cluster/merge/merge_user_rooms.h"
 #include "store/directory/directory.h"
 #include "store/directory/privacy.h"
 #include "store/messages/room_preferences.h"
@@ -53,7 +54,8 @@ static bool note_thing(struct ends_reading *reading, struct uuid thing) {
 
 static bool note_end(const struct logged *logged, void *context) {
     enum change_kind kind = logged->kind;
-    if (change_deletes(kind) || kind == CHANGE_MEMBER_REMOVE) return note_thing(context, name_thing(logged));
+    if (change_deletes(kind) || kind == CHANGE_MEMBER_REMOVE || kind == CHANGE_ROOM_MEMBER_LEAVE)
+        return note_thing(context, name_thing(logged));
     if (kind == CHANGE_CREDENTIAL_ADD && !note_thing(context, name_event(kind, logged->member))) return false;
     bool notable = kind == CHANGE_CREDENTIAL_ADD || kind == CHANGE_APP_MODIFY ||
                    (kind == CHANGE_MODIFY && logged->sets & CHANGE_SETS_SECRET);
@@ -441,6 +443,13 @@ int merge_advise(const struct merge *merge, const struct logged *logged, struct 
     case CHANGE_CREDENTIAL_ADD:
     case CHANGE_CREDENTIAL_REMOVE:
     case CHANGE_CREDENTIAL_RESET: return merge_advise_credential(merge, logged, change, value, err);
+    case CHANGE_USER_ROOM_ADD:
+    case CHANGE_USER_ROOM_MODIFY:
+    case CHANGE_USER_ROOM_DELETE:
+    case CHANGE_ROOM_NAME_RELEASE:
+    case CHANGE_ROOM_MEMBER_SET:
+    case CHANGE_ROOM_MEMBER_LEAVE:
+    case CHANGE_ROOM_MEMBER_REMOVE: return merge_advise_user_room(merge, logged, change, value, err);
     case CHANGE_TOPIC_PUT: return advise_topic(merge, logged, change, value, err);
     case CHANGE_BLOCK_ADD: return advise_block(merge, logged, change, err);
     case CHANGE_BLOCK_REMOVE: // See rule 5.

@@ -13,7 +13,7 @@
 //     re-adds a removed group member, unmutes or unblocks a user, appoints a moderator or turns off herald.private.
 //     The rest of the same change is applied.
 //
-// merge_signin.h has the rules for applications, credentials and keys.
+// merge_signin.h has the rules for applications, credentials and keys, and merge_user_rooms.h those for user rooms.
 //
 // Sessions are not in the change log, so the cluster's sessions stay as they are. An e-mail address is merged
 // together with its verified flag.

@@ -71,6 +71,12 @@ static int write_credential(struct buf *out, const struct logged *logged) {
     return buf_printf(out, ",\"member\":\"%s\",\"login\":", uuid) | value_write_text(out, logged->login);
 }
 
+// Only the list of conflicts shows these events.
+static int write_user_room(struct buf *out, const struct logged *logged) {
+    int rc = buf_append_text(out, ",\"room\":") | value_write_text(out, logged->name);
+    return change_family(logged->kind) == FAMILY_ROOM_MEMBER ? rc | write_credential(out, logged) : rc;
+}
+
 int change_write(struct buf *out, uint64_t epoch, const struct logged *logged, bool own) {
     int rc = buf_printf(out, "{\"clock\":\"%" PRIu64 ".%" PRIu64 "\",\"kind\":\"%s\"", epoch, logged->clock,
                         change_kind_name(logged->kind)) |
@@ -80,6 +86,8 @@ int change_write(struct buf *out, uint64_t epoch, const struct logged *logged, b
     case FAMILY_SETTING: rc |= buf_append_text(out, ",\"key\":") | value_write_text(out, logged->name); break;
     case FAMILY_GROUP:
     case FAMILY_MEMBERSHIP: rc |= write_group(out, logged); break;
+    case FAMILY_USER_ROOM:
+    case FAMILY_ROOM_MEMBER: rc |= write_user_room(out, logged); break;
     case FAMILY_APP: rc |= buf_append_text(out, ",\"app\":") | value_write_text(out, logged->name); break;
     case FAMILY_CREDENTIAL: rc |= write_credential(out, logged); break;
     case FAMILY_LOGIN:

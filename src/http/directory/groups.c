@@ -3,12 +3,12 @@
 #include "base/clock.h"
 #include "http/call_answer.h"
 #include "http/call_read.h"
-#include "http/cursor.h"
 #include "http/directory/edit.h"
 #include "http/fields.h"
 #include "http/handlers.h"
 #include "http/json_entries.h"
-#include "http/messaging/online.h"
+#include "http/list_page.h"
+#include "http/messaging/member_list.h"
 #include "http/signin/credentials.h"
 #include "store/directory/directory.h"
 #include "store/messages/rooms.h"
@@ -39,26 +39,20 @@ void room_options_write(struct json_writer *json, const struct room_options *opt
     put_duration(json, "max_age", options->max_age_ms);
 }
 
-static void put_flags(struct json_writer *json, const struct membership *membership) {
-    if (membership->muted) json_put_bool(json, "muted", true);
-    if (membership->moderator) json_put_bool(json, "moderator", true);
-}
-
-static int write_group(struct buf *out, const struct group *group, const struct membership *membership) {
-    struct json_writer json = json_begin(out);
-    json_put_uuid(&json, "uuid", &group->uuid);
-    json_put_text(&json, "name", group->name);
-    json_put_int(&json, "members", (int64_t)group->members);
-    if (!uuid_is_nil(&group->speakers)) json_put_uuid(&json, "speakers", &group->speakers);
-    room_options_write(&json, &group->room);
-    json_put_time(&json, "created_at", group->created_ms);
-    json_put_time(&json, "modified_at", group->modified_ms);
-    put_flags(&json, membership);
-    return json_end(&json);
+static void put_group(struct json_writer *json, const struct group *group) {
+    json_put_uuid(json, "uuid", &group->uuid);
+    json_put_text(json, "name", group->name);
+    json_put_int(json, "members", (int64_t)group->members);
+    if (!uuid_is_nil(&group->speakers)) json_put_uuid(json, "speakers", &group->speakers);
+    room_options_write(json, &group->room);
+    json_put_time(json, "created_at", group->created_ms);
+    json_put_time(json, "modified_at", group->modified_ms);
 }
 
 int group_write(struct buf *out, const struct group *group) {
-    return write_group(out, group, &(struct membership){0});
+    struct json_writer json = json_begin(out);
+    put_group(&json, group);
+    return json_end(&json);
 }
 
 // --- reading --------------------------------------------------------------------------------------------
@@ -112,52 +106,14 @@ static void give_named(struct call *call, struct str text) {
 
 // --- pagination -------------------------------------------------------------------------------------------
 
-struct page {
-    struct buf *out;
-    uint64_t last;
-    bool begun;
-    bool with_status; // A list of members marks the disabled accounts.
-    int rc;
-};
-
-// Parses `limit` and `after` and starts one page of a paginated response. Returns false after it has sent an
-// error response.
-static bool begin_page(struct call *call, const char *name, struct page *page, unsigned *limit) {
-    struct str after;
-    bool resumes;
-    if (!call_limit(call, limit) || !call_parameter(call, "after", &resumes, &after)) return false;
-    if (resumes && !cursor_parse(after, &page->last)) {
-        call_problem(call, PROBLEM_PARAMETER, "after must be the \"next\" value of the previous page",
-                     "after");
-        return false;
-    }
-    (void)worker_store(call->worker);
-    if (!call_saw_all(call)) return false;
-    call_fresh(call);
-    page->out = &call->worker->body;
-    page->rc = buf_printf(page->out, "{\"%s\":[", name);
-    return true;
-}
-
-static void end_page(struct call *call, struct page *page, int count, unsigned limit, const struct err *err) {
-    if (count < 0) {
-        call_broken(call, err);
-        return;
-    }
-    page->rc |= buf_append_text(page->out, "],\"next\":");
-    page->rc |=
-        (unsigned)count == limit ? cursor_write(page->out, page->last) : buf_append_text(page->out, "null");
-    if ((page->rc | buf_append_text(page->out, "}")) != 0) call->conn->doomed = true;
-    call_json(call, 200);
-}
-
 static bool add_group_of(const struct group *group, const struct membership *membership, void *context) {
-    struct page *page = context;
-    page->rc |= page->begun ? buf_append_text(page->out, ",") : 0;
-    page->rc |= write_group(page->out, group, membership);
-    page->begun = true;
+    struct list_page *page = context;
+    json_begin_object(&page->json, NULL);
+    put_group(&page->json, group);
+    member_write_flags(&page->json, membership);
+    json_end_object(&page->json);
     page->last = group->created;
-    return page->rc == 0;
+    return true;
 }
 
 static bool add_group(const struct group *group, void *context) {
@@ -165,12 +121,12 @@ static bool add_group(const struct group *group, void *context) {
 }
 
 static void give_groups_of(struct call *call, const struct uuid *account) {
-    struct page page = {0};
-    unsigned limit;
+    struct list_page page;
     struct err err;
-    if (!begin_page(call, "groups", &page, &limit)) return;
-    int count = store_groups_of(call->worker->store, account, page.last, limit, add_group_of, &page, &err);
-    end_page(call, &page, count, limit, &err);
+    if (!list_page_begin(call, "groups", &page)) return;
+    int count =
+        store_groups_of(call->worker->store, account, page.last, page.limit, add_group_of, &page, &err);
+    list_page_finish(call, &page, count, &err);
 }
 
 void groups_of(struct call *call) {
@@ -186,10 +142,9 @@ void groups_of(struct call *call) {
 }
 
 void groups_list(struct call *call) {
-    struct page page = {0};
+    struct list_page page;
     struct str name;
     bool named;
-    unsigned limit;
     struct err err;
     if (!call_parameter(call, "name", &named, &name)) return;
     if (named) {
@@ -200,24 +155,9 @@ void groups_list(struct call *call) {
         give_groups_of(call, &call->account.uuid);
         return;
     }
-    if (!begin_page(call, "groups", &page, &limit)) return;
-    int count = store_groups(call->worker->store, page.last, limit, add_group, &page, &err);
-    end_page(call, &page, count, limit, &err);
-}
-
-static bool add_member(const struct account *account, const struct membership *membership, void *context) {
-    struct page *page = context;
-    page->rc |= page->begun ? buf_append_text(page->out, ",") : 0;
-    struct json_writer json = json_begin(page->out);
-    json_put_uuid(&json, "uuid", &account->uuid);
-    json_put_text(&json, "login", account->login);
-    json_put_text(&json, "name", account->name);
-    put_flags(&json, membership);
-    if (page->with_status && account->disabled) json_put_bool(&json, "disabled", true);
-    page->rc |= json_end(&json);
-    page->begun = true;
-    page->last = membership->joined;
-    return page->rc == 0;
+    if (!list_page_begin(call, "groups", &page)) return;
+    int count = store_groups(call->worker->store, page.last, page.limit, add_group, &page, &err);
+    list_page_finish(call, &page, count, &err);
 }
 
 // The members of General are all users, so its list is as private as the directory.
@@ -245,36 +185,9 @@ static bool see_members(struct call *call) {
     return see(call, found, &group, &err);
 }
 
-struct online_page {
-    struct page *page;
-    struct stream *stream;
-    const struct uuid *room; // NULL if a subscription to any room counts
-    unsigned left;           // the number of members that still fit
-};
-
-static bool add_if_online(const struct account *account, const struct membership *membership, void *context) {
-    struct online_page *online = context;
-    online->page->last = membership->joined;
-    if (!stream_is_online(online->stream, &account->uuid, online->room)) return true;
-    return add_member(account, membership, online->page) && --online->left > 0;
-}
-
 void groups_members(struct call *call) {
-    struct page page = {0};
-    unsigned limit;
-    struct err err;
-    bool flagged, online, here;
-    if (!call_switch(call, "flagged", &flagged) || !online_parse(call, &online, &here) ||
-        !call_switch(call, "status", &page.with_status) || !see_members(call) ||
-        (online && !online_prepare(call)) || !begin_page(call, "members", &page, &limit))
-        return;
-    struct online_page filtered = {
-        .page = &page, .stream = call->worker->stream, .room = here ? &call->target : NULL, .left = limit};
-    if (online) limit = ONLINE_SCAN_MAX;
-    int count = (flagged ? store_flagged_members : store_members)(
-        call->worker->store, &call->target, page.last, limit, online ? add_if_online : add_member,
-        online ? (void *)&filtered : &page, &err);
-    end_page(call, &page, count >= 0 && filtered.left == 0 ? (int)limit : count, limit, &err);
+    static const struct member_source source = {see_members, store_members, store_flagged_members};
+    member_list_respond(call, &source);
 }
 
 // --- writing ----------------------------------------------------------------------------------------------

@@ -396,6 +396,7 @@ void edit_fingerprint(struct call *call, unsigned has) {
     if (change->moved) rc |= buf_append(&text, change->uuid.bytes, sizeof change->uuid.bytes);
     if (change_is_later(change)) rc |= put_later(&text, change);
     rc |= buf_append_str(&text, change->attributes);
+    if (change_is_of_user_room(change->kind)) rc |= buf_append_str(&text, change->value);
     if (change->room.sets != 0) rc |= buf_append_u64(&text, change->room.options.max_age_ms);
     if (rc != 0) change->request.key[0] = '\0'; // no memory: it is done, but a repeat will not be known
     secret_digest(&key, buf_str(&text), &change->request.fingerprint);

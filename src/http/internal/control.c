@@ -424,7 +424,7 @@ static bool add_change(const struct conflict *conflict, void *context) {
     enum change_family family = change_family(conflict->logged->kind);
     if (out->len > 0) listing->rc |= buf_append_text(out, ",");
     listing->rc |= change_write(out, listing->epoch, conflict->logged, true);
-    if (family != FAMILY_TOKEN && listing->rc == 0) {
+    if (family != FAMILY_TOKEN && !change_is_of_user_room(conflict->logged->kind) && listing->rc == 0) {
         buf_truncate(out, out->len - 1);
         listing->rc |= write_side(out, "here", &conflict->had, family) |
                        write_side(out, "cluster", &conflict->has, family) | buf_append_text(out, "}");

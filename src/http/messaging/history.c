@@ -211,19 +211,12 @@ static bool read_id(struct call *call, const char *parameter, bool *found, uint6
     return false;
 }
 
-// Forms and URLSearchParams encode a space as a plus sign, which call_parameter would keep.
 static bool read_query(struct call *call, struct page_request *request) {
-    struct str query = call->request->query, name, encoded, value;
-    if (!call_parameter(call, "q", &request->searches, &value)) return false;
-    if (!request->searches) return true;
-    if (!str_copy(value, request->query, sizeof request->query)) {
-        call_problem(call, PROBLEM_PARAMETER, "a search can have at most 256 bytes; use fewer words", "q");
-        return false;
-    }
-    while (http_parameter(&query, &name, &encoded) && !str_equal_text(name, "q")) continue;
-    for (size_t from = 0, to = 0; from < encoded.len; from += encoded.ptr[from] == '%' ? 3 : 1, to++)
-        if (encoded.ptr[from] == '+') request->query[to] = ' ';
-    return true;
+    struct str value;
+    if (!call_search_parameter(call, "q", &request->searches, &value)) return false;
+    if (!request->searches || str_copy(value, request->query, sizeof request->query)) return true;
+    call_problem(call, PROBLEM_PARAMETER, "a search can have at most 256 bytes; use fewer words", "q");
+    return false;
 }
 
 static enum step_result step_page_request(struct call *call) {
@@ -264,7 +257,7 @@ static bool read_target(struct call *call, const char *parameter, bool *given, s
         call_problem(call, PROBLEM_NO_IDENTITY,
                      "no user has this login; for a deleted account, send its UUID", parameter);
     else if (found == 0)
-        call_problem(call, PROBLEM_NO_GROUP, "no group has this name or UUID; check the spelling", parameter);
+        call_problem(call, PROBLEM_NO_GROUP, "no room has this name or UUID; check the spelling", parameter);
     return found == 1;
 }
 
@@ -306,7 +299,7 @@ static const struct route routes[] = {
 };
 
 static const struct openapi_parameter parameters[] = {
-    {"to", "query", "{type: string}", "The name or UUID of a group, or `@general`."},
+    {"to", "query", "{type: string}", "The name or UUID of a group or a user room, or `@general`."},
     {"with", "query", "{type: string}", "The login or UUID of the other user of a direct conversation."},
     {"by", "query", "{type: string}", "The login or UUID of the author. A deleted account needs its UUID."},
     {"flagged", "query", "{type: boolean, default: false}", "Return only moderators and muted members."},

@@ -1,4 +1,4 @@
-// The parameter `online` of a group's member list, which shows presence (stream/rooms/user_presence.h).
+// The parameter `online` of a room's member list, which shows presence (stream/rooms/user_presence.h).
 #pragma once
 
 #include "http/call.h"

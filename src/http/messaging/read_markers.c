@@ -34,7 +34,9 @@ static int write_title(struct room_list *list, const struct room_view *view) {
     int found = view->ref.direct
                     ? store_find_uuid(list->store, &view->ref.uuid, &peer, NULL, &list->request->job.err)
                     : 0;
-    const char *title = view->number == ROOM_GENERAL ? GENERAL_NAME : view->name;
+    const char *title = view->number == ROOM_GENERAL ? GENERAL_NAME
+                        : view->user_room            ? view->name + 1
+                                                     : view->name;
     json_put_text(&list->json, "name", found == 1 && peer.name[0] != '\0' ? peer.name : title);
     return found < 0 ? -1 : 0;
 }
@@ -81,6 +83,11 @@ static int write_room(struct room_list *list, const struct room_view *view) {
     if (view->number != ROOM_GENERAL || name->sees_directory)
         json_put_int(json, "members", (int64_t)view->members);
     if (write_permissions(list, view) != 0 || write_preferences(list, &view->ref) != 0) return -1;
+    if (view->user_room) {
+        json_put_bool(json, "user_room", true);
+        json_put_bool(json, "private", view->is_private);
+        json_put_bool(json, "archived", view->archived);
+    }
     room_options_write(json, &view->options);
     json_end_object(json);
     return 0;
@@ -174,8 +181,8 @@ static const struct route routes[] = {
     {METHOD_GET, "/v1/read", WHO_ACCOUNT, TAKES_NOTHING, JSON_MAX, .steps = list_steps, .limited = true,
      .query = "to with", .operation = "listConversations", .tag = "activities",
      .summary = "List rooms with unread counts",
-     .about =
-         "Returns General, the user's groups and the user's direct conversations, or only the named room.",
+     .about = "Returns General and the user's groups, user rooms and direct conversations, or only the named "
+              "room.",
      .gives = "200 Conversations,404"},
     {METHOD_PUT, "/v1/read", WHO_ACCOUNT, TAKES_JSON, JSON_MAX, .prepare = prepare_marker,
      .steps = authenticated_write_steps, .limited = true, .query = "to with", .operation = "markRead",
@@ -187,7 +194,7 @@ static const struct route routes[] = {
 };
 
 static const struct openapi_parameter parameters[] = {
-    {"to", "query", "{type: string}", "The name or UUID of a group, or `@general`."},
+    {"to", "query", "{type: string}", "The name or UUID of a group or a user room, or `@general`."},
     {"with", "query", "{type: string}", "The login or UUID of the other user of a direct conversation."},
     {0},
 };
@@ -218,6 +225,9 @@ static const char *const schemas[] = {
     "        history: {type: boolean}",
     "        past: {enum: [joined, all]}",
     "        max_age: {type: [string, 'null']}",
+    "        user_room: {type: boolean, description: \"Present only for a user room, like the next two.\"}",
+    "        private: {type: boolean}",
+    "        archived: {type: boolean}",
     "        topic: {type: string, description: Present only if the room has a topic.}",
     "        notify: {enum: [all, mentions, none], description: Present only if the user has chosen a "
     "level.}",

@@ -36,8 +36,9 @@ bool room_name_read(struct call *call, struct room_name *name) {
 int room_name_find(const struct room_name *name, struct store *store, struct room_view *view,
                    struct err *err) {
     struct str text = str_of(name->text), none = {0};
-    return room_lookup(store, &name->reader, name->direct ? none : text, text, !name->sees_directory, view,
-                       err);
+    int found =
+        room_lookup(store, &name->reader, name->direct ? none : text, text, !name->sees_directory, view, err);
+    return found == 1 ? room_view_scope(view) <= name->scope : found;
 }
 
 bool room_name_resolve(struct call *call, bool as_admin, struct room_ref *room) {
@@ -73,7 +74,5 @@ void room_name_refuse(struct call *call, bool direct) {
         call_problem(call, PROBLEM_NO_IDENTITY,
                      "no user with that name accepts direct messages from you; check the spelling", "with");
     else
-        call_problem(call, PROBLEM_NO_GROUP,
-                     "you are not a member of a group with that name; check the spelling, or ask an admin",
-                     "to");
+        call_problem(call, PROBLEM_NO_GROUP, publish_reason(PUBLISH_NO_GROUP), "to");
 }

@@ -27,6 +27,7 @@
     X(NO_CLAIM, "claim_absent", 404, "Claim rule not found")                                                 \
     X(NO_CREDENTIAL, "credential_absent", 404, "Credential not found")                                       \
     X(NO_RESERVATION, "reservation_absent", 404, "Reserved login not found")                                 \
+    X(NO_ROOM_NAME, "room_name_absent", 404, "Reserved room name not found")                                 \
     X(ALONE, "not_in_a_cluster", 404, "This server is not part of a cluster")                                \
     X(NO_MEMBER, "member_absent", 404, "Cluster node not found")                                             \
     X(METHOD, "method_not_allowed", 405, "Method not allowed")                                               \
@@ -34,6 +35,7 @@
     X(TAKEN, "login_taken", 409, "Login already taken")                                                      \
     X(EMAIL, "email_taken", 409, "E-mail address already in use")                                            \
     X(GROUP_TAKEN, "group_taken", 409, "Group name already taken")                                           \
+    X(ROOM_TAKEN, "room_taken", 409, "Room name already taken")                                              \
     X(APP_TAKEN, "app_taken", 409, "Application name already taken")                                         \
     X(CREDENTIAL_TAKEN, "credential_taken", 409, "Credential already exists")                                \
     X(NO_PASSKEYS, "passkeys_unavailable", 409, "Passkeys are not available on this server")                 \

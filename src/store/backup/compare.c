@@ -31,7 +31,8 @@ static_assert(MESSAGE_POSTED == 1 && MESSAGE_TOMBSTONE == 2 && CHANGE_KEYS_ADD =
 // The cluster has removed the row, or would have if it had received it. ?1 is the default age limit.
 // Elapsed time stands still on a stopped node, so a row has expired only if the cluster's expiry has passed its ID too.
 #define IS_OBSOLETE                                                                                          \
-    "(s.room > 0 AND NOT EXISTS (SELECT 1 FROM main.groups WHERE created = s.room)) "                        \
+    "(s.room > 0 AND NOT EXISTS (SELECT 1 FROM main.groups WHERE created = s.room) "                         \
+    "  AND NOT EXISTS (SELECT 1 FROM main.user_rooms WHERE id = s.room)) "                                   \
     "OR EXISTS (SELECT 1 FROM main.rooms WHERE id = s.room AND id >= 0 AND cleared >= s.id) "                \
     "OR EXISTS (SELECT 1 FROM main.purges WHERE author = s.author AND until >= s.id "                        \
     "  AND (room IS NULL OR room = s.room)) "                                                                \
@@ -72,6 +73,13 @@ static const char *const queries[] = {
     "WHERE c.account = s.account AND c.grp = s.grp AND c.muted = s.muted AND c.moderator = s.moderator) "
     "AND (SELECT uuid FROM saved.accounts WHERE created = s.account)" UNCHANGED
     "AND (SELECT uuid FROM saved.groups WHERE created = s.grp)" UNCHANGED,
+    "SELECT 1 FROM saved.user_rooms s WHERE NOT EXISTS (SELECT 1 FROM main.user_rooms c WHERE c.id = s.id "
+    "AND c.uuid = s.uuid AND c.name = s.name AND c.private_since = s.private_since) AND uuid" UNCHANGED,
+    "SELECT 1 FROM saved.user_room_members s WHERE NOT EXISTS (SELECT 1 FROM main.user_room_members c "
+    "WHERE c.account = s.account AND c.room = s.room AND c.joined = s.joined AND c.muted = s.muted "
+    "AND c.moderator = s.moderator AND c.removed = s.removed) "
+    "AND (SELECT uuid FROM saved.accounts WHERE created = s.account)" UNCHANGED
+    "AND (SELECT uuid FROM saved.user_rooms WHERE id = s.room)" UNCHANGED,
     "SELECT 1 FROM saved.credentials s WHERE NOT EXISTS (SELECT 1 FROM main.credentials c WHERE c.id = s.id "
     "AND c.account = s.account AND c.lookup = s.lookup AND c.data = s.data) "
     "AND (SELECT uuid FROM saved.accounts WHERE created = s.account)" UNCHANGED,

@@ -99,7 +99,7 @@ static struct row begin_list(struct store *store, enum statement which, const st
     return row;
 }
 
-static int list_members(struct row row, member_callback *each, void *context, struct err *err) {
+int give_members(struct row row, member_callback *each, void *context, struct err *err) {
     struct account account;
     int count = 0, more;
     while ((more = row_next(&row, err)) == 1) {
@@ -118,12 +118,12 @@ static int list_members(struct row row, member_callback *each, void *context, st
 int store_members(struct store *store, const struct uuid *group, uint64_t after, unsigned limit,
                   member_callback *each, void *context, struct err *err) {
     enum statement which = room_is_general(group) ? STATEMENT_GENERAL_MEMBERS : STATEMENT_MEMBERS;
-    return list_members(begin_list(store, which, group, after, limit), each, context, err);
+    return give_members(begin_list(store, which, group, after, limit), each, context, err);
 }
 
 int store_flagged_members(struct store *store, const struct uuid *group, uint64_t after, unsigned limit,
                           member_callback *each, void *context, struct err *err) {
-    return list_members(begin_list(store, STATEMENT_MEMBERS_FLAGGED, group, after, limit), each, context,
+    return give_members(begin_list(store, STATEMENT_MEMBERS_FLAGGED, group, after, limit), each, context,
                         err);
 }
 
@@ -159,6 +159,8 @@ enum outcome apply_group_add(struct store *store, const struct change *change, s
                              struct err *err) {
     assert(change->login.name[0] && change->login.fold[0]);
     if (store->meta.groups >= GROUPS_MOST) return OUTCOME_FULL;
+    enum outcome outcome = user_rooms_permit_group_name(store, change->login.fold, answer, err);
+    if (outcome != OUTCOME_DONE) return outcome;
     const struct group group = {.uuid = change->uuid, .created = store->meta.clock + 1};
     struct row row = row_begin(store, STATEMENT_GROUP_ADD);
     row_put_natural(&row, group.created);
@@ -189,8 +191,10 @@ enum outcome apply_group_modify(struct store *store, const struct change *change
     struct group group = {0};
     assert((change->sets || change->room.sets) && (change->sets & ~(unsigned)CHANGE_SETS_GROUP) == 0);
     enum outcome outcome = meet(store, change, &group, answer, err);
-    if (outcome != OUTCOME_DONE) return outcome;
     bool renames = change->sets & CHANGE_SETS_NAME;
+    if (outcome == OUTCOME_DONE && renames)
+        outcome = user_rooms_permit_group_name(store, change->login.fold, answer, err);
+    if (outcome != OUTCOME_DONE) return outcome;
     struct row row = row_begin(store, STATEMENT_GROUP_MODIFY);
     row_put_natural(&row, group.created);
     row_put_natural(&row, store->meta.clock + 1);

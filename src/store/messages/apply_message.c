@@ -110,6 +110,14 @@ int message_erase(struct store *store, const struct change *change, uint64_t id,
 
 // --- posting -------------------------------------------------------------------------------------------------
 
+static enum outcome check_author(struct store *store, const struct change *change,
+                                 const struct room_ref *room, struct room_user *user,
+                                 struct room_access *access, struct answer *answer, struct err *err) {
+    enum outcome outcome = room_may_post(store, change, room, user, access, err);
+    if (outcome == OUTCOME_MUTED && access->view.archived) answer->refusal = ROOM_IS_ARCHIVED;
+    return outcome;
+}
+
 enum outcome apply_message(struct store *store, const struct change *change, struct answer *answer,
                            struct err *err) {
     const struct message_change *posted = &change->message;
@@ -120,7 +128,7 @@ enum outcome apply_message(struct store *store, const struct change *change, str
     int known = message_find_key(store, &posted->key, &answer->message, &same, err);
     if (known != 0) return known < 0 ? OUTCOME_FAILED : same ? OUTCOME_REPEATED : OUTCOME_KEY_REUSED;
 
-    enum outcome outcome = room_may_post(store, change, &posted->room, &user, &access, err);
+    enum outcome outcome = check_author(store, change, &posted->room, &user, &access, answer, err);
     if (outcome == OUTCOME_DONE && access.empty)
         outcome = room_use(store, &user.uuid, &access.view, store->meta.elapsed_ms, err);
     if (outcome != OUTCOME_DONE) return outcome;
@@ -179,8 +187,8 @@ enum outcome apply_edit(struct store *store, const struct change *change, struct
     struct room_access access;
     enum outcome outcome = find_target(store, change, &target, err);
     if (outcome == OUTCOME_DONE)
-        outcome =
-            target.is_own ? room_may_post(store, change, &target.room, &user, &access, err) : OUTCOME_ABSENT;
+        outcome = target.is_own ? check_author(store, change, &target.room, &user, &access, answer, err)
+                                : OUTCOME_ABSENT;
     // A room that has become live-only keeps its earlier messages, and they stay editable.
     if (outcome != OUTCOME_DONE && outcome != OUTCOME_LIVE_ONLY) return outcome;
     answer->message = target.id;

@@ -115,7 +115,11 @@ int history_follow(struct store *store, const struct change *change, const struc
         return expiry_hide(store, true, err);
     if (change->kind == CHANGE_GROUP_DELETE) return preferences_drop_room(store, &change->uuid, err);
     if (change->kind == CHANGE_DELETE && preferences_drop_account(store, &change->uuid, err) != 0) return -1;
+<<<<<<< HEAD
     if (change->kind == CHANGE_DELETE && annotations_remove_account(store, change, account, err) != 0)
+=======
+    if (change->kind == CHANGE_DELETE && user_rooms_drop_account(store, answer->account.created, err) != 0)
+>>>>>>> 37dc3546 (store: add user rooms, which users create, join and leave)
         return -1;
     if (change->kind == CHANGE_DELETE && store->history.last_id > 0)
         return run_with_number(store, STATEMENT_MARKERS_OF_ACCOUNT_DELETE, account, err);
@@ -137,8 +141,7 @@ const char *direct_policy_name(enum direct_policy policy) {
     return names[policy];
 }
 
-// A value that was saved from a file or with `echo` ends with a newline.
-static struct str trim_end(struct str value) {
+struct str setting_trim_end(struct str value) {
     while (value.len > 0 && (unsigned char)value.ptr[value.len - 1] <= ' ') value.len--;
     return value;
 }
@@ -186,7 +189,7 @@ static int read_settings(struct store *store, struct room_settings *settings, st
             more = row_damaged(&row, err);
             break;
         }
-        if (value.len > 0) take_setting(settings, key, trim_end(value));
+        if (value.len > 0) take_setting(settings, key, setting_trim_end(value));
     }
     row_end(&row);
     return more;

@@ -26,6 +26,8 @@ int run_with_numbers(struct store *store, enum statement which, int64_t first, i
 int row_take_number(struct row *row, int64_t *number, struct err *err);
 // Reads a UUID that may be NULL, which gives the nil UUID.
 bool row_uuid(struct row *row, int column, struct uuid *uuid);
+// Removes the newline that ends the value of a setting that was saved from a file or with `echo`.
+struct str setting_trim_end(struct str value);
 
 // --- rooms.c -------------------------------------------------------------------------------------------------
 
@@ -40,7 +42,7 @@ int room_user_find(struct store *store, const struct uuid *account, uint64_t cre
 
 struct room_access {
     struct room_view view;
-    bool member; // The user belongs to the group, or the room is General or direct.
+    bool member; // The user belongs to the group or the user room, or the room is General or direct.
     bool empty;  // The room's row is missing, or has no `oldest_ms`.
 };
 // Finds a room regardless of permissions and settings. A direct room is found only if it has been used.
@@ -68,6 +70,14 @@ int room_set_topic(struct store *store, const struct uuid *room, struct str topi
 // These remove the rows of a room or an account that is being deleted.
 int preferences_drop_room(struct store *store, const struct uuid *room, struct err *err);
 int preferences_drop_account(struct store *store, const struct uuid *account, struct err *err);
+
+// --- apply_user_room.c ---------------------------------------------------------------------------------------
+
+apply_function apply_user_room;
+int user_rooms_drop_account(struct store *store, uint64_t account, struct err *err);
+// Returns TAKEN if a user room has this case-folded name or has reserved it, and otherwise DONE or FAILED.
+enum outcome user_rooms_permit_group_name(struct store *store, const char *fold, struct answer *answer,
+                                          struct err *err);
 
 // --- messages.c ----------------------------------------------------------------------------------------------
 

@@ -75,6 +75,10 @@ enum outcome apply_topic_put(struct store *store, const struct change *change, s
         answer->refusal = "only a moderator of the room or an admin can change its topic";
         return OUTCOME_FORBIDDEN;
     }
+    if (access.view.archived && !change->machine) {
+        answer->refusal = ROOM_IS_ARCHIVED;
+        return OUTCOME_FORBIDDEN;
+    }
     if (store_room_topic(store, &change->uuid, &before, err) != 0) return OUTCOME_FAILED;
     if (str_equal_text(change->value, before.text)) return OUTCOME_REPEATED;
     (void)str_copy(str_of(access.view.name), answer->account.name, sizeof answer->account.name);

@@ -1,10 +1,11 @@
 // Finds rooms, and decides who may read and write in them. See rooms.h.
 //
-// A group's room has the group's `created` revision as its number, General has 0, and direct rooms have
-// negative numbers. A room gets its row only with its first message or option. Nodes of a cluster therefore
-// hold the same rows, no matter when each of them migrated its database.
+// A user room or a group's room has its `created` revision as its number, General has 0, and direct rooms have
+// negative numbers. Except for a user room, a room gets its row only with its first message or option. Nodes of a
+// cluster therefore hold the same rows, no matter when each of them migrated its database.
 #include "store/messages/messages_private.h"
 #include "store/messages/room_preferences.h"
+#include "store/messages/user_rooms.h"
 #include "store/signin/apps.h"
 
 #include <string.h>
@@ -26,6 +27,8 @@ enum { // the columns of every query for a room
     COLUMN_LOST,
     COLUMN_FLOOR,
     COLUMN_IMPORTED_CLOCK,
+    COLUMN_PRIVATE, // Only the queries for user rooms have the last two columns.
+    COLUMN_ARCHIVED,
 };
 
 static uint64_t larger(uint64_t a, uint64_t b) {
@@ -36,19 +39,26 @@ static uint64_t larger(uint64_t a, uint64_t b) {
 
 int store_room_named(struct store *store, struct str to, struct room_ref *room, struct err *err) {
     struct group group;
+    struct user_room user_room;
     struct login name;
     int found = 0;
     *room = (struct room_ref){0};
     if (uuid_parse(to, &room->uuid)) {
         if (room_is_general(&room->uuid)) return 1;
         found = store_group(store, &room->uuid, &group, err);
+        if (found == 0) found = store_user_room(store, &room->uuid, &user_room, err);
     }
     if (found != 0 || group_name_parse(to, &name, NULL) != 0) return found;
     found = store_group_named(store, name.fold, &group, err);
     if (found == 1) room->uuid = group.uuid;
-    if (found != 0 || strcmp(name.fold, GENERAL_ALIAS) != 0) return found;
-    room->uuid = room_general;
-    return 1;
+    if (found != 0) return found;
+    if (strcmp(name.fold, GENERAL_ALIAS) == 0) {
+        room->uuid = room_general;
+        return 1;
+    }
+    found = store_user_room_named(store, name.fold, &user_room, err);
+    if (found == 1) room->uuid = user_room.uuid;
+    return found;
 }
 
 // A UUID takes precedence, so that nobody can intercept messages by choosing another user's UUID as a login.
@@ -91,6 +101,9 @@ static bool copy_access(struct row *row, struct room_access *access) {
     view->members = row_natural(row, COLUMN_MEMBERS);
     view->muted = row_number(row, COLUMN_MUTED) != 0;
     view->moderator = row_number(row, COLUMN_MODERATOR) != 0;
+    view->user_room = sqlite3_column_count(row->statement) > COLUMN_PRIVATE;
+    view->is_private = view->user_room && row_number(row, COLUMN_PRIVATE) != 0;
+    view->archived = view->user_room && row_number(row, COLUMN_ARCHIVED) != 0;
     view->lost = row_natural(row, COLUMN_LOST);
     view->since = view->options.past_all ? 0 : since;
     view->floor = row_natural(row, COLUMN_FLOOR);
@@ -104,21 +117,27 @@ static bool copy_access(struct row *row, struct room_access *access) {
            row_str(row, COLUMN_NAME, &name) && str_copy(name, view->name, sizeof view->name);
 }
 
-int room_find(struct store *store, const struct room_user *user, const struct room_ref *room,
-              struct room_access *access, struct err *err) {
-    bool general = !room->direct && room_is_general(&room->uuid);
-    struct row row = row_begin(store, room->direct ? STATEMENT_ROOM_DIRECT
-                                      : general    ? STATEMENT_ROOM_GENERAL
-                                                   : STATEMENT_ROOM_OF_GROUP);
+static int find_with(struct store *store, enum statement which, const struct room_user *user,
+                     const struct room_ref *room, struct room_access *access, struct err *err) {
+    struct row row = row_begin(store, which);
     if (room->direct)
         row_put_bytes(&row, user->uuid.bytes, sizeof user->uuid.bytes);
     else
         row_put_natural(&row, user->created);
-    if (!general) row_put_bytes(&row, room->uuid.bytes, sizeof room->uuid.bytes);
+    if (which != STATEMENT_ROOM_GENERAL) row_put_bytes(&row, room->uuid.bytes, sizeof room->uuid.bytes);
     int found = row_next(&row, err);
     if (found == 1 && !copy_access(&row, access)) found = row_damaged(&row, err);
     row_end(&row);
     return found;
+}
+
+int room_find(struct store *store, const struct room_user *user, const struct room_ref *room,
+              struct room_access *access, struct err *err) {
+    if (room->direct) return find_with(store, STATEMENT_ROOM_DIRECT, user, room, access, err);
+    if (room_is_general(&room->uuid))
+        return find_with(store, STATEMENT_ROOM_GENERAL, user, room, access, err);
+    int found = find_with(store, STATEMENT_ROOM_OF_GROUP, user, room, access, err);
+    return found != 0 ? found : find_with(store, STATEMENT_USER_ROOM_VIEW, user, room, access, err);
 }
 
 // Finds the account to which `user` wants to write. Returns 0 if it is missing or disabled, or if
@@ -178,6 +197,11 @@ int store_room_view(struct store *store, const struct uuid *account, const struc
     return found;
 }
 
+enum room_scope room_view_scope(const struct room_view *view) {
+    if (view->ref.direct || view->is_private) return ROOMS_ALL;
+    return view->user_room || view->number == ROOM_GENERAL ? ROOMS_NOT_DIRECT : ROOMS_GROUPS;
+}
+
 struct view_list {
     struct room_user user;
     bool (*each)(const struct room_view *view, void *context);
@@ -221,6 +245,12 @@ int store_room_views(struct store *store, const struct uuid *account, enum room_
     struct row groups = row_begin(store, STATEMENT_ROOMS_OF_GROUPS);
     row_put_natural(&groups, list.user.created);
     if (give_views(&groups, &list, err) != 0) return -1;
+    if (scope == ROOMS_GROUPS) return list.count;
+
+    struct row user_rooms = row_begin(store, STATEMENT_USER_ROOM_VIEWS);
+    row_put_natural(&user_rooms, list.user.created);
+    row_put_number(&user_rooms, scope == ROOMS_ALL);
+    if (give_views(&user_rooms, &list, err) != 0) return -1;
     if (scope != ROOMS_ALL) return list.count;
 
     struct row direct = row_begin(store, STATEMENT_ROOMS_DIRECT);
@@ -247,7 +277,7 @@ static int is_speaker(struct store *store, const struct uuid *account, const str
                       struct err *err) {
     struct membership membership;
     if (view->ref.direct) return is_not_blocked(store, account, &view->ref.uuid, err);
-    if (view->muted) return 0;
+    if (view->muted || view->archived) return 0;
     if (view->moderator || uuid_is_nil(&view->speakers)) return 1;
     return store_membership(store, &view->speakers, account, &membership, err);
 }
@@ -269,7 +299,8 @@ enum outcome room_may_post(struct store *store, const struct change *change, con
     found = find_open(store, user, room, access, err);
     if (found == 1 && room->direct && access->view.number != ROOM_UNUSED)
         found = find_recipient(store, user, &room->uuid, &recipient, err);
-    if (found != 1 || !(access->member || backend)) return refusal(found, OUTCOME_ABSENT);
+    if (found != 1 || (backend ? access->view.is_private : !access->member))
+        return refusal(found, OUTCOME_ABSENT);
     found = is_speaker(store, &user->uuid, &access->view, err);
     if (found != 1) return refusal(found, OUTCOME_MUTED);
     return access->view.options.live_only ? OUTCOME_LIVE_ONLY : OUTCOME_DONE;

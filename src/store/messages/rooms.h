@@ -1,5 +1,5 @@
 // Rooms and their read and write permissions. A room belongs to a group, to a pair of accounts (a direct
-// room), or to all enabled accounts (General). messages.h reads the messages themselves.
+// room), or to all enabled accounts (General), or it is a user room (user_rooms.h). messages.h reads the messages.
 //
 // Lookups return 1 if found, 0 if not, and -1 on error. Lists work as in store.h. To get consistent results
 // from several calls, make them between store_hold and store_release.
@@ -32,38 +32,46 @@ bool room_age_parse(struct str text, uint64_t *ms);
 
 struct room_view {
     struct room_ref ref;
-    // The group's name, GENERAL_ALIAS, or the other account's login. It is empty if that account is deleted.
+    // The name of the group or the user room, GENERAL_ALIAS, or the other account's login. It is empty if that
+    // account is deleted.
     char name[LOGIN_MAX_BYTES + 1];
     // The room's number in this database, as in stored_message.room. It is ROOM_UNUSED for a direct room that
     // has never had a message.
     int64_t number;
-    struct room_options options; // General and direct rooms always have `past_all`.
+    struct room_options options; // Only the room of a group can lack `past_all`.
     struct uuid speakers;        // See struct group.
     uint64_t members;
     bool muted, moderator;
+    bool user_room, is_private, archived; // Only a user room can be private or archived.
     // The account can read the messages with an ID above `floor` and a database revision of at least `since`.
     uint64_t floor, since;
     uint64_t lost; // A subscriber whose position is below this ID may have missed a message or a deletion.
 };
 #define ROOM_GENERAL 0
 #define ROOM_UNUSED  INT64_MIN
+// The answer.refusal of a change that is refused for this reason.
+#define ROOM_IS_ARCHIVED "this room is archived and read-only; ask a moderator to unarchive it"
 
-// Resolves the value of `to`: a group's UUID or name, or General's UUID or alias. A group that got the alias
-// as its name in an earlier release keeps it. This checks no permission, and finds General even if it is off.
+// Resolves the value of `to`: the UUID or name of a group or a user room, or General's UUID or alias. A group that
+// got the alias as its name in an earlier release keeps it. This checks no permission, and finds General even if it is off.
 int store_room_named(struct store *store, struct str to, struct room_ref *room, struct err *err);
 // Resolves the value of `with`: an account's login, or any UUID, because a conversation outlives an account.
 int store_peer_named(struct store *store, struct str with, struct room_ref *room, struct err *err);
 
-// Finds a room that `account` can read. That requires an enabled account, and membership of the group, or
-// General being on, or a direct room that has been used or to which the account may write.
+// Finds a room that `account` can read. That requires an enabled account, and membership of the group or
+// the user room, or General being on, or a direct room that has been used or to which the account may write.
 int store_room_view(struct store *store, const struct uuid *account, const struct room_ref *room,
                     struct room_view *view, struct err *err);
 
+// Each scope includes the previous one, and lists its rooms in the order given here.
 enum room_scope {
     ROOMS_GROUPS,     // the account's groups
-    ROOMS_NOT_DIRECT, // General if it is on, then the groups
-    ROOMS_ALL,        // General if it is on, then the groups, then the used direct rooms, newest first
+    ROOMS_NOT_DIRECT, // General if it is on, the groups, and the account's open user rooms
+    ROOMS_ALL, // General if it is on, the groups, all its user rooms, and the used direct rooms, newest first
 };
+// Returns the narrowest scope that includes the room. Credentials that do not cover direct messages must not reach a
+// room for which this is ROOMS_ALL.
+enum room_scope room_view_scope(const struct room_view *view);
 // Lists the rooms that `account` can read. The callback may use the other functions of this file, and those
 // of messages.h that take a struct room_view.
 int store_room_views(struct store *store, const struct uuid *account, enum room_scope scope,

@@ -11,11 +11,12 @@
 #define PAGE_ROWS  1000u
 #define PAGE_BYTES ((size_t)256 * 1024) // The row that reaches this size ends the page.
 
-bool room_filter_selects(const struct room_filter *filter, const struct room_ref *room) {
-    if (room->direct && filter->no_direct) return false;
+bool room_filter_selects(const struct room_filter *filter, const struct room_ref *room,
+                         enum room_scope scope) {
+    if (scope == ROOMS_ALL && filter->no_direct) return false;
     if (filter->single)
         return room->direct == filter->room.direct && uuid_equal(&room->uuid, &filter->room.uuid);
-    return filter->scope == ROOMS_ALL || (!room->direct && !room_is_general(&room->uuid));
+    return scope <= filter->scope;
 }
 
 // The state of reading one page.
@@ -38,7 +39,7 @@ static bool out_of_memory(struct scan *scan) {
 
 static bool add_view(const struct room_view *view, void *context) {
     struct scan *scan = context;
-    if (!room_filter_selects(&scan->page->filter, &view->ref)) return true;
+    if (!room_filter_selects(&scan->page->filter, &view->ref, room_view_scope(view))) return true;
     if (view->lost > scan->page->lost) scan->page->lost = view->lost;
     return buf_append(&scan->views, view, sizeof *view) == 0 || out_of_memory(scan);
 }

@@ -22,12 +22,14 @@ void catch_up_close(struct catch_up_reader *reader);
 struct room_filter {
     struct uuid account;
     enum room_scope scope;
-    bool single; // Only `room` is selected.
-    bool no_direct;
+    bool single;    // Only `room` is selected.
+    bool no_direct; // The credentials cover neither direct messages nor private user rooms.
     struct room_ref room;
     unsigned events; // See struct room_selection.
 };
-bool room_filter_selects(const struct room_filter *filter, const struct room_ref *room);
+// `scope` is the room's own scope, from room_view_scope or seats_scope.
+bool room_filter_selects(const struct room_filter *filter, const struct room_ref *room,
+                         enum room_scope scope);
 
 struct catch_up_row {
     uint64_t id;

@@ -1,8 +1,12 @@
 // Room events that subscribers share. See delivery.h.
 #include "stream/rooms/delivery.h"
 
+<<<<<<< HEAD
 #include "store/directory/directory.h"
 #include "store/messages/annotations.h"
+=======
+#include "store/messages/user_rooms.h"
+>>>>>>> 37dc3546 (store: add user rooms, which users create, join and leave)
 
 #include <stdlib.h>
 #include <string.h>
@@ -76,21 +80,32 @@ struct room_event room_event_of_row(const struct stored_message *row) {
                                .activity = row->body};
 }
 
-int room_event_set_room(struct room_event *event, struct store *store, const struct room_ref *room,
-                        char name[LOGIN_MAX_BYTES + 1], struct err *err) {
+// Returns 1 if the room's group, user room or other account exists, 0 if not, and -1 on error.
+static int find_name(struct store *store, const struct room_ref *room, char name[LOGIN_MAX_BYTES + 1],
+                     struct err *err) {
     struct account account;
     struct group group;
+    struct user_room user_room;
+    const char *text = room->direct ? account.login : group.name;
+    int found = room->direct ? store_find_uuid(store, &room->uuid, &account, NULL, err)
+                             : store_group(store, &room->uuid, &group, err);
+    if (found == 0 && !room->direct) {
+        found = store_user_room(store, &room->uuid, &user_room, err);
+        text = user_room.name;
+    }
+    if (found == 1) (void)str_copy(str_of(text), name, LOGIN_MAX_BYTES + 1);
+    return found;
+}
+
+int room_event_set_room(struct room_event *event, struct store *store, const struct room_ref *room,
+                        char name[LOGIN_MAX_BYTES + 1], struct err *err) {
     event->direct = room->direct;
     event->room = room->uuid;
     event->room_name = STR(GENERAL_ALIAS);
     if (!room->direct && room_is_general(&room->uuid)) return 0;
-    int found = room->direct ? store_find_uuid(store, &room->uuid, &account, NULL, err)
-                             : store_group(store, &room->uuid, &group, err);
+    int found = find_name(store, room, name, err);
     if (found < 0) return -1;
-    if (found == 1)
-        (void)str_copy(str_of(room->direct ? account.login : group.name), name, LOGIN_MAX_BYTES + 1);
-    else
-        uuid_format(&room->uuid, name);
+    if (found == 0) uuid_format(&room->uuid, name);
     event->room_name = str_of(name);
     return 0;
 }

@@ -16,7 +16,7 @@
 
 // The users who may receive an event.
 struct audience {
-    struct uuid group;   // a group or room_general; nil for a direct conversation
+    struct uuid group;   // a group, a user room or room_general; nil for a direct conversation
     struct uuid pair[2]; // the accounts of a direct conversation
     uint64_t clock;      // Members who joined the group after this database revision are left out.
 };
@@ -26,8 +26,14 @@ struct broadcast {
     struct room_feed *feed;
     struct room_event event;
     struct room_ref room;
+<<<<<<< HEAD
     uint64_t row;                       // the ID of the event's row, or 0
     struct delivery *plain, *annotated; // See delivery_create.
+=======
+    enum room_scope scope;
+    uint64_t row; // the ID of the event's row, or 0
+    struct delivery *delivery;
+>>>>>>> 37dc3546 (store: add user rooms, which users create, join and leave)
 };
 
 static void release_deliveries(struct broadcast *broadcast) {
@@ -60,6 +66,7 @@ static bool wants_typing(const struct room_subscription *subscription, const str
 }
 
 static void offer(struct broadcast *broadcast, struct room_subscription *subscription) {
+<<<<<<< HEAD
     enum room_event_kind kind = broadcast->event.kind;
     bool wants_updates = subscription->filter.events & ROOM_WANTS_UPDATED;
     if (!room_filter_selects(&subscription->filter, &broadcast->room) ||
@@ -71,6 +78,11 @@ static void offer(struct broadcast *broadcast, struct room_subscription *subscri
     struct delivery **delivery = annotated ? &broadcast->annotated : &broadcast->plain;
     if (*delivery == NULL) *delivery = create_delivery(broadcast, annotated);
     subscription_offer(subscription, *delivery, broadcast->row);
+=======
+    if (!room_filter_selects(&subscription->filter, &broadcast->room, broadcast->scope)) return;
+    if (broadcast->delivery == NULL) broadcast->delivery = create_delivery(broadcast);
+    subscription_offer(subscription, broadcast->delivery, broadcast->row);
+>>>>>>> 37dc3546 (store: add user rooms, which users create, join and leave)
 }
 
 static void offer_to_user(struct broadcast *broadcast, const struct person *person) {
@@ -91,10 +103,12 @@ static void offer_to_group(struct broadcast *broadcast, uint64_t clock) {
 static void fan_out(struct room_feed *feed, const struct room_event *event, const struct audience *audience,
                     uint64_t row) {
     struct broadcast broadcast = {.feed = feed, .event = *event, .room.uuid = audience->group, .row = row};
+    broadcast.room.direct = uuid_is_nil(&audience->group);
+    broadcast.scope = seats_scope(&feed->seats, &broadcast.room);
     if (room_is_general(&audience->group)) {
         for (struct room_subscription *each = feed->all; feed->general && each != NULL; each = each->next_all)
             offer(&broadcast, each);
-    } else if (!uuid_is_nil(&audience->group)) {
+    } else if (!broadcast.room.direct) {
         offer_to_group(&broadcast, audience->clock);
     } else {
         bool to_self = uuid_equal(&audience->pair[0], &audience->pair[1]);
@@ -112,7 +126,8 @@ static void fan_out(struct room_feed *feed, const struct room_event *event, cons
 static void report_loss_to_user(const struct person *person, const struct room_ref *room, uint64_t lost) {
     for (struct room_subscription *each = person != NULL ? person->subscriptions : NULL; each != NULL;
          each = each->same_next)
-        if (room_filter_selects(&each->filter, room)) subscription_report_loss(each, lost);
+        if (room_filter_selects(&each->filter, room, seats_scope(&each->feed->seats, room)))
+            subscription_report_loss(each, lost);
 }
 
 static bool take_loss(const struct room_loss *loss, void *context) {
@@ -123,7 +138,8 @@ static bool take_loss(const struct room_loss *loss, void *context) {
         report_loss_to_user(seat->person, &group, loss->lost);
     if (room_is_general(&loss->group) && feed->general)
         for (struct room_subscription *each = feed->all; each != NULL; each = each->next_all)
-            if (room_filter_selects(&each->filter, &group)) subscription_report_loss(each, loss->lost);
+            if (room_filter_selects(&each->filter, &group, ROOMS_NOT_DIRECT))
+                subscription_report_loss(each, loss->lost);
     for (unsigned side = 0; side < 2 && uuid_is_nil(&loss->group); side++)
         report_loss_to_user(seats_find(&feed->seats, &loss->pair[side]),
                             &(struct room_ref){.uuid = loss->pair[1 - side], .direct = true}, loss->lost);
@@ -159,8 +175,10 @@ static bool wants_state(const struct room_subscription *subscription) {
 static bool take_marker(const struct read_marker *marker, uint64_t serial, void *context) {
     struct room_feed *feed = context;
     const struct person *person = seats_find(&feed->seats, &marker->account);
-    struct broadcast broadcast = {
-        .feed = feed, .event = {.kind = ROOM_EVENT_READ, .id = marker->id}, .room = marker->room};
+    struct broadcast broadcast = {.feed = feed,
+                                  .event = {.kind = ROOM_EVENT_READ, .id = marker->id},
+                                  .room = marker->room,
+                                  .scope = seats_scope(&feed->seats, &marker->room)};
     for (struct room_subscription *each = person != NULL ? person->subscriptions : NULL; each != NULL;
          each = each->same_next)
         if (wants_state(each)) offer(&broadcast, each);

@@ -2,7 +2,7 @@
 #include "stream/rooms/subscription_private.h"
 
 #include "base/log.h"
-#include "store/directory/directory.h"
+#include "store/messages/user_rooms.h"
 
 #include <utlist.h>
 
@@ -22,13 +22,20 @@ struct pass {
 // One event for one room. Its delivery is created for the first watcher.
 struct announcement {
     struct room_event event;
-    uint64_t clock; // the revision of a change of membership, or UINT64_MAX
+    enum room_scope scope; // of the room
+    uint64_t clock;        // the revision of a change of membership, or UINT64_MAX
     struct delivery *delivery;
 };
 
 // --- finding the watchers ----------------------------------------------------------------------------------
 
-// Access check: the member list of General is as private as the directory.
+// Access check: the member lists of General and of user rooms are as private as the directory.
+static bool sees_members(const struct room_subscription *watcher, const struct uuid *room,
+                         enum room_scope scope) {
+    return (scope == ROOMS_GROUPS || watcher->admin || !watcher->feed->settings->private_directory) &&
+           room_filter_selects(&watcher->filter, &(struct room_ref){.uuid = *room}, scope);
+}
+
 static void find_watchers(struct pass *pass, bool general_is_on) {
     const struct room_feed *feed = pass->feed;
     struct room_subscription *watcher;
@@ -36,8 +43,7 @@ static void find_watchers(struct pass *pass, bool general_is_on) {
         if (watcher->events_left_out) continue;
         pass->active++;
         pass->active_presence += (watcher->events & ROOM_WANTS_PRESENCE) != 0;
-        if (general_is_on && (watcher->admin || !feed->settings->private_directory) &&
-            room_filter_selects(&watcher->filter, &(struct room_ref){.uuid = room_general}))
+        if (general_is_on && sees_members(watcher, &room_general, ROOMS_NOT_DIRECT))
             LL_PREPEND2(pass->general, watcher, general_next);
     }
 }
@@ -55,7 +61,7 @@ static void offer(struct pass *pass, struct announcement *announcement, struct r
     unsigned wanted = event->kind == ROOM_EVENT_PRESENCE ? ROOM_WANTS_PRESENCE : ROOM_WANTS_MEMBERS;
     if (!(watcher->events & wanted) || watcher->events_left_out ||
         announcement->clock <= watcher->watched_at ||
-        !room_filter_selects(&watcher->filter, &(struct room_ref){.uuid = event->room}))
+        !sees_members(watcher, &event->room, announcement->scope))
         return;
     unsigned max = watcher->events & ROOM_WANTS_PRESENCE ? pass->events_max : MEMBER_EVENTS_MAX;
     if (++watcher->events_queued > max || subscription_is_full(watcher)) {
@@ -66,10 +72,13 @@ static void offer(struct pass *pass, struct announcement *announcement, struct r
     subscription_offer(watcher, announcement->delivery, 0);
 }
 
-// Access check: the members of a group may see its member list.
+// Access check: only the members of a room may see its member list.
 static void announce(struct pass *pass, struct room_event event, uint64_t clock) {
     const struct room_feed *feed = pass->feed;
-    struct announcement announcement = {.event = event, .clock = clock};
+    struct announcement announcement = {.event = event,
+                                        .scope =
+                                            seats_scope(&feed->seats, &(struct room_ref){.uuid = event.room}),
+                                        .clock = clock};
     const struct room *room = seats_room(&feed->seats, &event.room);
     struct room_subscription *watcher;
     if (room_is_general(&event.room)) {
@@ -121,6 +130,12 @@ static bool take_group(const struct group *group, const struct membership *membe
     return true;
 }
 
+static bool take_user_room(const struct user_room *room, const struct room_member *member, void *context) {
+    (void)member;
+    announce_change_in(context, &room->uuid);
+    return true;
+}
+
 static void read_presence(struct pass *pass) {
     struct room_feed *feed = pass->feed;
     struct buf copy = {0};
@@ -130,8 +145,10 @@ static void read_presence(struct pass *pass) {
     for (size_t i = 0; i < copy.len / sizeof *changes && !pass->failed && pass->active_presence > 0; i++) {
         pass->change = &changes[i];
         announce_change_in(pass, &room_general);
-        pass->failed = store_groups_of(pass->store, &changes[i].key.account, 0, ACCOUNT_GROUPS_MOST,
-                                       take_group, pass, &pass->err) < 0;
+        pass->failed =
+            store_groups_of(pass->store, &changes[i].key.account, 0, ACCOUNT_GROUPS_MOST, take_group, pass,
+                            &pass->err) < 0 ||
+            store_user_rooms_of(pass->store, &changes[i].key.account, take_user_room, pass, &pass->err) < 0;
     }
     buf_free(&copy);
 }
@@ -155,6 +172,14 @@ static void take_addition(struct pass *pass, const struct logged *logged) {
         announce_member(pass, &logged->member, &logged->group, true, logged->clock);
 }
 
+static void take_room_member(struct pass *pass, const struct logged *logged) {
+    struct room_member member;
+    pass->failed = store_room_member(pass->store, &logged->group, &logged->member, &member, &pass->err) != 0;
+    bool joins = logged->kind == CHANGE_ROOM_MEMBER_SET;
+    if (!pass->failed && (!joins || member.joined == logged->clock))
+        announce_member(pass, &logged->member, &logged->group, joins, logged->clock);
+}
+
 // The members of General are the enabled accounts.
 static void take_account(struct pass *pass, const struct logged *logged) {
     struct account account;
@@ -171,6 +196,8 @@ static bool take_change(const struct logged *logged, void *context) {
         take_addition(pass, logged);
     } else if (logged->kind == CHANGE_MEMBER_REMOVE && of_group) {
         announce_member(pass, &logged->member, &logged->group, false, logged->clock);
+    } else if (change_family(logged->kind) == FAMILY_ROOM_MEMBER) {
+        take_room_member(pass, logged);
     } else if (logged->kind == CHANGE_CREATE ||
                (logged->kind == CHANGE_MODIFY && (logged->sets & CHANGE_SETS_DISABLED))) {
         take_account(pass, logged);

@@ -5,6 +5,7 @@
 #include "stream/publish_private.h"
 
 #include "base/clock.h"
+#include "store/messages/user_rooms.h"
 #include "stream/rooms/room_lookup.h"
 #include "stream/rooms/subscription_private.h"
 #include "wire/activity.h"
@@ -61,7 +62,8 @@ static void report(const struct pending_request *pending) {
         .name = {message->origin[0] != '\0' ? str_of(message->origin) : STR(MESSAGE_ORIGIN), message->id},
         .repeated = outcome == OUTCOME_REPEATED};
     result.reason =
-        outcome == OUTCOME_LIVE_ONLY ? NOW_LIVE_ONLY
+        outcome == OUTCOME_LIVE_ONLY                                   ? NOW_LIVE_ONLY
+        : outcome == OUTCOME_MUTED && proposal->answer.refusal != NULL ? proposal->answer.refusal
         : outcome == OUTCOME_FAILED && proposal->err.code != ERR_MEMORY && proposal->err.text[0] != '\0'
             ? proposal->err.text
             : publish_reason(result.status);
@@ -155,12 +157,13 @@ int room_find_seat(struct shard *shard, const struct sender *sender, struct str 
 struct target {
     enum outcome outcome; // as from store_may_post
     bool exists;          // change.message.room is set.
+    bool archived;
     uint64_t members;
 };
 
 // Checks a message against the database. This is the general case, but takes several queries.
-static struct target check_in_database(struct shard *shard, const struct message *request,
-                                       struct change *change) {
+static struct target check_in_database(struct shard *shard, const struct sender *sender,
+                                       const struct message *request, struct change *change) {
     struct seats *seats = &shard->rooms.seats;
     struct room_ref *room = &change->message.room;
     struct room_view view = {0};
@@ -172,11 +175,13 @@ static struct target check_in_database(struct shard *shard, const struct message
     if (target.outcome == OUTCOME_DONE)
         found = room_is_reachable(seats->store, &change->message.author, &view,
                                   shard->settings.private_directory, NULL);
+    if (found == 1 && sender->no_direct && view.is_private) found = 0;
     if (found != 1) target.outcome = found == 0 ? OUTCOME_ABSENT : OUTCOME_FAILED;
     seats_release(seats);
     room->direct = request->to.ptr == NULL;
     target.exists = found == 1;
     target.members = view.members;
+    target.archived = view.archived;
     return target;
 }
 
@@ -187,7 +192,7 @@ static struct target check_target(struct shard *shard, const struct sender *send
     const struct seat *seat = NULL;
     bool cached = request->to.ptr != NULL && subscription != NULL && subscription->person != NULL;
     if (!cached || room_find_seat(shard, sender, request->to, &seat) != 1)
-        return check_in_database(shard, request, change);
+        return check_in_database(shard, sender, request, change);
     change->message.room.uuid = seat->group;
     return (struct target){.outcome = !seat_speaks(seat)      ? OUTCOME_MUTED
                                       : seat->room->live_only ? OUTCOME_LIVE_ONLY
@@ -223,17 +228,25 @@ static int set_activity(struct shard *shard, const struct sender *sender, const 
     return 0;
 }
 
+static enum publish_progress refuse_post(const struct sender *sender, const struct message *request,
+                                         const struct change *change, const struct target *target) {
+    if (target->outcome != OUTCOME_MUTED || !target->archived)
+        return publish_finish(sender, request, status_of(change, target->outcome));
+    return publish_report(sender, request,
+                          (struct publish_result){.status = PUBLISH_NO_SPEAKER, .reason = ROOM_IS_ARCHIVED});
+}
+
 static enum publish_progress post(struct shard *shard, const struct sender *sender,
                                   const struct message *request, struct change *change) {
     struct target target = check_target(shard, sender, request, change);
     bool allowed = target.outcome == OUTCOME_DONE || target.outcome == OUTCOME_LIVE_ONLY;
     // A retry gets the first result even if the sender has lost permission since, so only the log can refuse it.
     bool may_be_retry = request->key.len > 0 && target.exists && target.outcome != OUTCOME_FAILED;
-    if (!allowed && !may_be_retry) return publish_finish(sender, request, status_of(change, target.outcome));
+    if (!allowed && !may_be_retry) return refuse_post(sender, request, change, &target);
     if (set_activity(shard, sender, request, change) != 0)
         return publish_finish(sender, request, PUBLISH_NO_MEMORY);
     bool stores = target.outcome != OUTCOME_LIVE_ONLY && change->value.len <= STORED_MESSAGE_MAX;
-    if (!allowed && !stores) return publish_finish(sender, request, status_of(change, target.outcome));
+    if (!allowed && !stores) return refuse_post(sender, request, change, &target);
     // Nodes of an earlier release would close the link on which a live message arrives. A live-only room proves
     // that all nodes are upgraded, which a node that starts without quorum cannot learn otherwise.
     if (!stores && target.outcome != OUTCOME_LIVE_ONLY && !proposer_may(shard->hub->proposer, CHANGE_MESSAGE))
@@ -260,20 +273,22 @@ static enum publish_progress edit(struct shard *shard, const struct sender *send
     return submit(shard, sender, request, change, false);
 }
 
-static bool note_direct(const struct stored_message *message, void *context) {
-    *(bool *)context = uuid_is_nil(&message->group);
+static bool note_room(const struct stored_message *message, void *room) {
+    *(struct uuid *)room = message->group;
     return true;
 }
 
-// Returns whether credentials that exclude direct messages cover the named message. A message that this node
-// does not have yet could be a direct one.
+// Returns whether credentials that exclude direct messages and private rooms cover the named message. A message that
+// this node does not have yet could be such a message.
 static bool covers_message(struct shard *shard, const struct message_run *name) {
     struct seats *seats = &shard->rooms.seats;
-    bool direct = true;
+    struct uuid room = {0};
+    struct user_room user_room = {0};
     if (seats_hold(seats) != 0) return false;
-    int found = store_message(seats->store, name->id, name->last, note_direct, &direct, NULL);
+    bool known = store_message(seats->store, name->id, name->last, note_room, &room, NULL) == 1 &&
+                 store_user_room(seats->store, &room, &user_room, NULL) >= 0;
     seats_release(seats);
-    return found == 1 && !direct;
+    return known && !uuid_is_nil(&room) && user_room.private_since == 0;
 }
 
 static enum publish_progress change_message(struct shard *shard, const struct sender *sender,
@@ -300,6 +315,7 @@ static enum publish_progress mark_read(struct shard *shard, const struct sender 
     int found = room_lookup(seats->store, &sender->account, request->to, request->with,
                             shard->settings.private_directory, &view, NULL);
     seats_release(seats);
+    if (found == 1 && sender->no_direct && view.is_private) found = 0;
     if (found != 1)
         return publish_finish(sender, request,
                               found < 0 ? PUBLISH_UNAVAILABLE

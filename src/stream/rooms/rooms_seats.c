@@ -5,7 +5,7 @@
 #include "stream/rooms/rooms_seats.h"
 
 #include "base/log.h"
-#include "store/directory/directory.h"
+#include "store/messages/user_rooms.h"
 
 #include <assert.h>
 #include <stdlib.h>
@@ -32,14 +32,26 @@ const struct room *seats_room(const struct seats *seats, const struct uuid *grou
     return room_find(seats, group);
 }
 
+enum room_scope seats_scope(const struct seats *seats, const struct room_ref *ref) {
+    if (ref->direct) return ROOMS_ALL;
+    if (room_is_general(&ref->uuid)) return ROOMS_NOT_DIRECT;
+    const struct room *room = room_find(seats, &ref->uuid);
+    return room != NULL ? room->scope : ROOMS_ALL;
+}
+
 // A seat begins with its group.
 static int by_group(const void *a, const void *b) {
     return memcmp(a, b, sizeof(struct uuid));
 }
 
+static bool is_of_group(const struct seat *seat) {
+    return seat->room->scope == ROOMS_GROUPS;
+}
+
 const struct seat *seat_in(const struct person *person, const struct uuid *group) {
     if (person->count == 0) return NULL;
-    return bsearch(group, person->seats, person->count, sizeof *person->seats, by_group);
+    const struct seat *seat = bsearch(group, person->seats, person->count, sizeof *person->seats, by_group);
+    return seat != NULL && is_of_group(seat) ? seat : NULL;
 }
 
 // Bytes are compared first: folding is for those who spell a name in another way.
@@ -49,10 +61,12 @@ const struct seat *seat_named(const struct person *person, struct str name) {
     const struct seat *seat = uuid_parse(name, &group) ? seat_in(person, &group) : NULL;
     if (seat != NULL) return seat;
     for (size_t i = 0; i < person->count; i++)
-        if (str_equal_text(name, person->seats[i].room->name)) return &person->seats[i];
+        if (is_of_group(&person->seats[i]) && str_equal_text(name, person->seats[i].room->name))
+            return &person->seats[i];
     if (person->count == 0 || group_name_parse(name, &parsed, NULL) != 0) return NULL;
     for (size_t i = 0; i < person->count; i++)
-        if (strcmp(parsed.fold, person->seats[i].room->fold) == 0) return &person->seats[i];
+        if (is_of_group(&person->seats[i]) && strcmp(parsed.fold, person->seats[i].room->fold) == 0)
+            return &person->seats[i];
     return NULL;
 }
 
@@ -83,16 +97,13 @@ static void person_rise(struct seats *seats, struct person *person) {
     person->count = 0;
 }
 
-static int room_update(struct room *room, const struct group *group) {
-    struct login name;
-    room->members = group->members;
-    room->speakers = group->speakers;
-    room->live_only = group->room.live_only;
-    if (room->name != NULL && room->fold != NULL && strcmp(room->name, group->name) == 0) return 0;
+static int room_rename(struct room *room, const char *name) {
+    struct login parsed;
+    if (room->name != NULL && room->fold != NULL && strcmp(room->name, name) == 0) return 0;
     free(room->name);
     free(room->fold);
-    room->name = strdup(group->name);
-    room->fold = strdup(group_name_parse(str_of(group->name), &name, NULL) == 0 ? name.fold : group->name);
+    room->name = strdup(name);
+    room->fold = strdup(group_name_parse(str_of(name), &parsed, NULL) == 0 ? parsed.fold : name);
     return room->name != NULL && room->fold != NULL ? 0 : -1;
 }
 
@@ -115,17 +126,32 @@ struct sitting {
     bool failed;
 };
 
-static bool sit(const struct group *group, const struct membership *membership, void *context) {
-    struct sitting *sitting = context;
+// Adds a seat, and returns its room for the caller to update. Returns NULL if out of memory.
+static struct room *sit(struct sitting *sitting, struct seat seat, const char *name, enum room_scope scope) {
+    seat.person = sitting->person;
+    if (buf_reserve(&sitting->taken, sizeof seat) == 0) seat.room = room_of(sitting->seats, &seat.group);
+    if (seat.room != NULL) seat.room->scope = scope;
+    sitting->failed = seat.room == NULL || buf_append(&sitting->taken, &seat, sizeof seat) != 0 ||
+                      room_rename(seat.room, name) != 0;
+    return sitting->failed ? NULL : seat.room;
+}
+
+static bool sit_in_group(const struct group *group, const struct membership *membership, void *context) {
     struct seat seat = {.group = group->uuid,
-                        .person = sitting->person,
                         .since = membership->since,
                         .muted = membership->muted,
                         .moderator = membership->moderator};
-    if (buf_reserve(&sitting->taken, sizeof seat) == 0) seat.room = room_of(sitting->seats, &group->uuid);
-    sitting->failed = seat.room == NULL || buf_append(&sitting->taken, &seat, sizeof seat) != 0 ||
-                      room_update(seat.room, group) != 0;
-    return !sitting->failed;
+    struct room *room = sit(context, seat, group->name, ROOMS_GROUPS);
+    if (room == NULL) return false;
+    room->members = group->members;
+    room->speakers = group->speakers;
+    room->live_only = group->room.live_only;
+    return true;
+}
+
+static bool sit_in_user_room(const struct user_room *room, const struct room_member *member, void *context) {
+    struct seat seat = {.group = room->uuid, .since = member->joined};
+    return sit(context, seat, room->name, room->private_since != 0 ? ROOMS_ALL : ROOMS_NOT_DIRECT) != NULL;
 }
 
 // Within a hold of the store.
@@ -135,7 +161,10 @@ static int person_read(struct seats *seats, struct person *person, struct err *e
     int found = store_find_uuid(seats->store, &person->account, &account, NULL, err);
     if (found <= 0 || account.disabled) return found < 0 ? -1 : 0;
     struct sitting sitting = {.seats = seats, .person = person};
-    found = store_groups_of(seats->store, &person->account, 0, ACCOUNT_GROUPS_MOST, sit, &sitting, err);
+    found =
+        store_groups_of(seats->store, &person->account, 0, ACCOUNT_GROUPS_MOST, sit_in_group, &sitting, err);
+    if (found >= 0 && !sitting.failed)
+        found = store_user_rooms_of(seats->store, &person->account, sit_in_user_room, &sitting, err);
     void *taken = sitting.taken.data;
     person->seats = taken;
     person->count = sitting.taken.len / sizeof *person->seats;
@@ -189,12 +218,18 @@ static bool note_change(const struct logged *logged, void *context) {
     case FAMILY_SETTING:
         if (str_equal_text(logged->name, "herald.general") || str_equal_text(logged->name, "herald.direct") ||
             str_equal_text(logged->name, "herald.public_stream") ||
+            str_equal_text(logged->name, ROOM_CREATORS_SETTING) ||
             str_equal_text(logged->name, PRIVATE_SETTING))
             seats->changed = seats->all_changed = logged->clock;
         break;
     case FAMILY_GROUP:
         if (logged->kind != CHANGE_GROUP_ADD) note_room_changed(seats, logged);
         break;
+    case FAMILY_USER_ROOM: // The member of this event is the creator of a new room.
+        note_room_changed(seats, logged);
+        note_changed(seats, seats_find(seats, &logged->member), logged->clock);
+        break;
+    case FAMILY_ROOM_MEMBER:
     case FAMILY_MEMBERSHIP: note_changed(seats, seats_find(seats, &logged->member), logged->clock); break;
     case FAMILY_PREFERENCE: note_preference(seats, logged); break;
     case FAMILY_TOKEN: // These families do not affect rooms.

@@ -4,6 +4,7 @@
 //   person ──► seat, seat, ... (by group)         room ──► seat ──► seat ──► ...
 #pragma once
 
+#include "store/messages/rooms.h"
 #include "stream/rooms/generation.h"
 
 #include <uthash.h>
@@ -19,7 +20,10 @@ struct seat {
     struct seat *prev, *next; // of the room
 };
 
+// The room of a group, or a user room. A user room has only `uuid`, `scope` and its names, because the database
+// decides who may post there.
 struct room {
+    enum room_scope scope;      // See room_view_scope.
     struct uuid uuid, speakers; // as struct group has them
     uint64_t members;           // of the whole roll, about
     bool live_only;
@@ -66,7 +70,10 @@ void seats_sweep(struct seats *seats);                        // at the end of a
 
 const struct room *seats_room(const struct seats *seats,
                               const struct uuid *group); // NULL: nobody of it is here
-// NULL: it is not in it, or there is no such group.
+// Works like room_view_scope. A room without a member on this worker gets the most restricted scope.
+enum room_scope seats_scope(const struct seats *seats, const struct room_ref *ref);
+// The next two functions return NULL unless the user is a member of that group. They never find a user room, which
+// must not count as a group of speakers.
 const struct seat *seat_in(const struct person *person, const struct uuid *group);
 const struct seat *seat_named(const struct person *person, struct str name); // or by its uuid, as text
 bool seat_speaks(

@@ -407,6 +407,7 @@ static int select_room(struct room_subscription *subscription, const struct room
     if (selection->to.ptr == NULL && selection->no_direct) return 0;
     int found = room_lookup(feed->seats.store, &subscription->filter.account, selection->to, selection->with,
                             feed->settings->private_directory, &view, NULL);
+    if (found == 1 && selection->no_direct && view.is_private) return 0;
     if (found == 1) subscription->filter.room = view.ref;
     return found;
 }

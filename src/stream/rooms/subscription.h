@@ -25,7 +25,7 @@ struct room_selection {
     enum room_scope scope;
     // If one of these has a non-NULL pointer, it selects a single room, and the public stream is left out.
     struct str to, with;
-    bool no_direct;  // The credentials do not cover direct messages.
+    bool no_direct;  // The credentials cover neither direct messages nor private user rooms.
     bool admin;      // The credentials have the rights of an admin.
     unsigned events; // ROOM_WANTS_...
 };

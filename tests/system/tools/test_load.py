@@ -218,7 +218,7 @@ def test_a_client_is_not_redirected_for_ever(faulty):
     (["--dialect", "rooms"], 2, "--rooms must be given"),
     (["--dialect", "rooms", "--rooms", "3"], 2, "--rooms must be a divisor"),
     (["--dialect", "rooms", "--rooms", "2", "--stuck", "2"], 2, "--stuck must be 0"),
-    (["--dialect", "rooms", "--rooms", "2"], 1, "you are not a member of a group with that name"),
+    (["--dialect", "rooms", "--rooms", "2"], 1, "you are not a member of a room with that name"),
     (["--dialect", "latin"], 2, "--dialect must be seed004"),
 ])
 def test_wrong_options_are_told(start, words, status, what):

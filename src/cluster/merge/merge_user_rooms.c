@@ -1,0 +1,155 @@
+// Merges user rooms and their members. Rule numbers refer to merge_user_rooms.h.
+#include "cluster/merge/merge_user_rooms.h"
+
+#include "store/messages/room_preferences.h"
+#include "store/messages/user_rooms.h"
+#include "wire/user_room_change.h"
+
+#include <string.h>
+
+// One event, with its objects in the abandoned database (`had`) and in the cluster's (`has`). Missing objects are zero.
+struct comparison {
+    const struct merge *merge;
+    const struct logged *logged;
+    struct user_room had, has;
+    struct room_member had_member, has_member;
+    struct err *err;
+    // The change to propose:
+    enum change_kind kind;
+    struct user_room_change fields;
+};
+
+static bool is_new(const struct comparison *room) {
+    return room->had.created > room->merge->shared;
+}
+
+static void set_name(struct comparison *room) {
+    room->fields.sets |= USER_ROOM_SETS_NAME;
+    (void)user_room_name_parse(str_of(room->had.name), &room->fields.name);
+}
+
+// --- rooms ---------------------------------------------------------------------------------------------------
+
+// The room is created in its final state, so that the later events find nothing to do.
+static int advise_creation(struct comparison *room) {
+    struct user_room_change *fields = &room->fields;
+    struct room_topic topic;
+    if (store_room_topic(room->merge->had, &room->had.uuid, &topic, room->err) != 0) return -1;
+    room->kind = CHANGE_USER_ROOM_ADD;
+    *fields = (struct user_room_change){.sets = USER_ROOM_SETS_MUTED | USER_ROOM_SETS_MODERATOR,
+                                        .is_private = room->had.private_since != 0,
+                                        .archived = room->had.archived,
+                                        .muted = room->had_member.muted,
+                                        .moderator = room->had_member.moderator};
+    if (room->had_member.joined != 0) fields->sets |= USER_ROOM_JOINS;
+    memcpy(fields->topic, topic.text, sizeof fields->topic);
+    set_name(room);
+    return MERGE_PROPOSE;
+}
+
+// Returns 1 if the cluster would accept the room's name from the abandoned side, 0 if not, or -1.
+static int may_rename(struct comparison *room) {
+    struct login name;
+    uint64_t owner = 0;
+    if (!user_room_name_parse(str_of(room->had.name), &name)) return 0;
+    int taken = store_group_named(room->merge->has, name.fold, &(struct group){0}, room->err);
+    if (taken == 0) taken = store_room_name_owner(room->merge->has, name.fold, &owner, room->err);
+    return taken < 0 ? -1 : taken == 0 || owner == room->has.created;
+}
+
+// A name that is taken stays out of the change, because its refusal would keep the room open (rule 1).
+static int advise_modification(struct comparison *room) {
+    const struct user_room *had = &room->had, *has = &room->has;
+    bool undisputed = has->version <= room->merge->shared;
+    bool renames = strcmp(had->name, has->name) != 0, archives = had->archived != has->archived;
+    int name_is_free = renames && undisputed ? may_rename(room) : 0;
+    if (name_is_free < 0) return -1;
+    room->kind = CHANGE_USER_ROOM_MODIFY;
+    room->fields = (struct user_room_change){.is_private = true, .archived = had->archived};
+    if (had->private_since != 0 && has->private_since == 0) room->fields.sets |= USER_ROOM_SETS_PRIVATE;
+    if (archives && undisputed) room->fields.sets |= USER_ROOM_SETS_ARCHIVED;
+    if (name_is_free == 1) set_name(room);
+    bool whole = (!renames || name_is_free == 1) && (!archives || undisputed);
+    if (room->fields.sets == 0) return whole ? MERGE_NOTHING : MERGE_CONFLICT;
+    return whole ? MERGE_PROPOSE : MERGE_PARTLY;
+}
+
+// --- members -------------------------------------------------------------------------------------------------
+
+// Rule 3. A user whom a member has added to the private room on the abandoned side may join.
+static bool was_closed_meanwhile(const struct comparison *room) {
+    bool invited = room->had.private_since != 0 && room->had_member.joined > room->had.private_since;
+    return !is_new(room) && room->has.private_since > room->merge->shared && !invited;
+}
+
+// Decides about an account that is a member on the abandoned side. Returns false if something is left out.
+static bool merge_membership(struct comparison *room) {
+    const struct room_member *had = &room->had_member, *has = &room->has_member;
+    struct user_room_change *fields = &room->fields;
+    if (has->joined == 0) {
+        if (had->joined <= room->merge->shared) return true; // The membership has ended in the cluster.
+        if (has->removed || was_closed_meanwhile(room)) return false;
+        if (merge_has_ended(&room->merge->ends, room->logged)) return true;
+        fields->sets |= USER_ROOM_JOINS;
+    }
+    bool promotes = had->moderator && !has->moderator;
+    fields->moderator = promotes && is_new(room);
+    if (fields->moderator || (has->moderator && !had->moderator)) fields->sets |= USER_ROOM_SETS_MODERATOR;
+    return promotes == fields->moderator && (had->muted || !has->muted);
+}
+
+static int advise_member(struct comparison *room) {
+    const struct room_member *had = &room->had_member, *has = &room->has_member;
+    bool whole = true;
+    room->kind = CHANGE_ROOM_MEMBER_SET;
+    if (had->muted && !has->muted)
+        room->fields = (struct user_room_change){.sets = USER_ROOM_SETS_MUTED, .muted = true};
+    if (had->joined != 0)
+        whole = merge_membership(room);
+    else if (had->removed && !has->removed)
+        room->kind = CHANGE_ROOM_MEMBER_REMOVE;
+    else if (has->joined != 0 && has->joined <= room->merge->shared)
+        room->kind = CHANGE_ROOM_MEMBER_LEAVE;
+    if (room->kind == CHANGE_ROOM_MEMBER_SET && room->fields.sets == 0)
+        return whole ? MERGE_NOTHING : MERGE_CONFLICT;
+    return whole ? MERGE_PROPOSE : MERGE_PARTLY;
+}
+
+// --- events --------------------------------------------------------------------------------------------------
+
+static int advise(struct comparison *room) {
+    const struct logged *logged = room->logged;
+    if (room->had.created == 0) {
+        room->kind = CHANGE_USER_ROOM_DELETE;
+        return logged->kind == room->kind && room->has.created != 0 ? MERGE_PROPOSE : MERGE_NOTHING;
+    }
+    // The creation of a new room may have been proposed without being applied yet.
+    bool deleted =
+        room->has.created == 0 &&
+        (!is_new(room) || merge_has_ended(&room->merge->ends, &(struct logged){.group = logged->group}));
+    if (deleted) return logged->clock == room->had.version ? MERGE_CONFLICT : MERGE_NOTHING;
+    if (change_family(logged->kind) == FAMILY_ROOM_MEMBER) return advise_member(room);
+    if (room->has.created == 0)
+        return logged->kind == CHANGE_USER_ROOM_ADD ? advise_creation(room) : MERGE_NOTHING;
+    return logged->clock == room->had.version ? advise_modification(room) : MERGE_NOTHING;
+}
+
+int merge_advise_user_room(const struct merge *merge, const struct logged *logged, struct change *change,
+                           struct buf *value, struct err *err) {
+    struct comparison room = {.merge = merge, .logged = logged, .err = err};
+    if (store_user_room(merge->had, &logged->group, &room.had, err) < 0 ||
+        store_user_room(merge->has, &logged->group, &room.has, err) < 0 ||
+        store_room_member(merge->had, &logged->group, &logged->member, &room.had_member, err) != 0 ||
+        store_room_member(merge->has, &logged->group, &logged->member, &room.has_member, err) != 0)
+        return -1;
+    int advice = advise(&room);
+    if (advice != MERGE_PROPOSE && advice != MERGE_PARTLY) return advice;
+    if (user_room_change_encode(&room.fields, value) != 0) return err_set(err, ERR_MEMORY, "out of memory");
+    *change = (struct change){.kind = room.kind,
+                              .at_ms = logged->at_ms,
+                              .machine = true,
+                              .uuid = logged->group,
+                              .member = logged->member,
+                              .value = buf_str(value)};
+    return advice;
+}

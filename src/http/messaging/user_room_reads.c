@@ -1,0 +1,207 @@
+// Responds with user rooms, their members and their reserved names. Everybody who is signed in can see an open room.
+// Only its members and admins can see a private room.
+#include "http/messaging/user_room_routes.h"
+
+#include "http/call_answer.h"
+#include "http/call_audit.h"
+#include "http/call_read.h"
+#include "http/list_page.h"
+#include "http/messaging/member_list.h"
+#include "http/signin/credentials.h"
+#include "store/messages/room_preferences.h"
+#include "store/messages/user_rooms.h"
+
+static bool covers_private_rooms(const struct call *call) {
+    return (call->principal.limits & PRINCIPAL_NO_DIRECT) == 0;
+}
+
+static bool sees_directory(const struct call *call) {
+    return permit_readers(&call->worker->settings, call->asker, call_is_admins(call));
+}
+
+int user_rooms_may_create(struct call *call, struct err *err) {
+    if (call_is_admins(call)) return 1;
+    return sees_directory(call) ? store_anyone_creates_rooms(worker_store(call->worker), err) : 0;
+}
+
+// Writes the fields of a room into the open object. Returns -1 if the database fails.
+static int write_room(struct store *store, struct json_writer *json, const struct user_room *room,
+                      const struct room_member *member, struct err *err) {
+    struct room_topic topic;
+    if (store_room_topic(store, &room->uuid, &topic, err) != 0) return -1;
+    json_put_uuid(json, "uuid", &room->uuid);
+    json_put_text(json, "name", room->name + 1);
+    json_put_text(json, "to", room->name);
+    json_put_bool(json, "private", room->private_since != 0);
+    json_put_text(json, "topic", topic.text);
+    json_put_bool(json, "archived", room->archived);
+    json_put_int(json, "members", (int64_t)room->members);
+    json_put_bool(json, "joined", member->joined != 0);
+    return 0;
+}
+
+// --- one room ------------------------------------------------------------------------------------------------
+
+struct seen_room {
+    struct user_room room;
+    struct room_member member; // the client's own relation to the room
+};
+
+void user_room_refuse(struct call *call) {
+    call_problem(call, PROBLEM_NO_GROUP,
+                 "the room does not exist, or it is private; check the UUID, or ask a member to add you",
+                 NULL);
+}
+
+static bool needs_admin(const struct seen_room *seen) {
+    return seen->room.private_since != 0 && seen->member.joined == 0;
+}
+
+// Finds a room that the client may see. Returns false after it has sent an error response.
+static bool see_room(struct call *call, const struct uuid *uuid, struct seen_room *seen) {
+    struct store *store = worker_store(call->worker);
+    struct err err;
+    if (!call_saw_all(call)) return false;
+    int found = store_user_room(store, uuid, &seen->room, &err);
+    if (found == 1 && store_room_member(store, uuid, &call->account.uuid, &seen->member, &err) != 0)
+        found = -1;
+    if (found == 1 && seen->room.private_since != 0 && !call_is_admins(call))
+        found = seen->member.joined != 0 && covers_private_rooms(call);
+    if (found < 0) call_broken(call, &err);
+    if (found == 0) user_room_refuse(call);
+    return found == 1;
+}
+
+static void audit_if_admin_only(struct call *call, const struct seen_room *seen) {
+    if (needs_admin(seen))
+        call_audit(call, AUDIT_rooms_viewed, (struct audit){.details = {L_STR("room", seen->room.name)}});
+}
+
+// The caller has started the response.
+static void send_room(struct call *call, unsigned status, const struct seen_room *seen) {
+    struct json_writer json = json_begin(&call->worker->body);
+    struct err err;
+    if (write_room(call->worker->store, &json, &seen->room, &seen->member, &err) != 0) {
+        call_broken(call, &err);
+        return;
+    }
+    if (json_end(&json) != 0) call->conn->doomed = true;
+    call_json(call, status);
+}
+
+void user_rooms_get(struct call *call) {
+    struct seen_room seen;
+    if (!see_room(call, &call->target, &seen)) return;
+    audit_if_admin_only(call, &seen);
+    call_fresh(call);
+    send_room(call, 200, &seen);
+}
+
+void user_room_respond(struct call *call, const struct answer *answer) {
+    struct seen_room seen;
+    bool created = answer->kind == CHANGE_USER_ROOM_ADD;
+    if (!see_room(call, &answer->account.uuid, &seen)) return;
+    call_begin_answer(call, answer);
+    if (created) call_put_location(call, "/v1/rooms/", &seen.room.uuid);
+    send_room(call, created ? 201 : 200, &seen);
+}
+
+// --- members -------------------------------------------------------------------------------------------------
+
+static bool permit_member_list(struct call *call) {
+    struct seen_room seen;
+    if (!see_room(call, &call->target, &seen)) return false;
+    if (!sees_directory(call)) {
+        call_problem(call, PROBLEM_FORBIDDEN,
+                     "only admins can list the members of a user room on this server (option directory)",
+                     NULL);
+        return false;
+    }
+    if (seen.member.joined == 0 && !call_is_admins(call)) {
+        call_problem(call, PROBLEM_FORBIDDEN, "only members can list the members of a room; join it first",
+                     NULL);
+        return false;
+    }
+    audit_if_admin_only(call, &seen);
+    return true;
+}
+
+void user_rooms_members(struct call *call) {
+    static const struct member_source source = {permit_member_list, store_room_members,
+                                                store_flagged_room_members};
+    member_list_respond(call, &source);
+}
+
+// --- lists ---------------------------------------------------------------------------------------------------
+
+struct room_page {
+    struct list_page page;
+    struct store *store;
+    struct err err;
+    bool failed;
+};
+
+static bool add_room(const struct user_room *room, const struct room_member *member, void *context) {
+    struct room_page *rooms = context;
+    json_begin_object(&rooms->page.json, NULL);
+    rooms->failed = write_room(rooms->store, &rooms->page.json, room, member, &rooms->err) != 0;
+    json_end_object(&rooms->page.json);
+    rooms->page.last = room->created;
+    return !rooms->failed;
+}
+
+// Reads `q` into part->fold. Text that cannot occur in any name is replaced by a character that no name has.
+static bool read_search(struct call *call, struct login *part) {
+    struct str text;
+    bool found;
+    *part = (struct login){0};
+    if (!call_search_parameter(call, "q", &found, &text)) return false;
+    while (text.len > 0 && text.ptr[0] == ' ') text.ptr++, text.len--;
+    while (text.len > 0 && text.ptr[text.len - 1] == ' ') text.len--;
+    if (text.len > 0 && group_name_parse(text, part, NULL) != 0) *part = (struct login){.fold = "\n"};
+    return true;
+}
+
+void user_rooms_list(struct call *call) {
+    struct room_page rooms = {0};
+    struct login part;
+    struct user_room_query query = {
+        .account = call->account.uuid, .own_private = covers_private_rooms(call), .part = part.fold};
+    if (!call_switch(call, "all", &query.all) || !read_search(call, &part)) return;
+    if (query.all && !call_is_admins(call)) {
+        call_problem(call, PROBLEM_FORBIDDEN,
+                     "only admins can list all private rooms; leave the parameter out", "all");
+        return;
+    }
+    if (!list_page_begin(call, "rooms", &rooms.page)) return;
+    if (query.all) call_audit(call, AUDIT_rooms_viewed, (struct audit){.details = {L_STR("room", "all")}});
+    rooms.store = call->worker->store;
+    query.after = rooms.page.last;
+    query.limit = rooms.page.limit;
+    int may_create = user_rooms_may_create(call, &rooms.err);
+    int count = may_create < 0 ? -1 : store_user_rooms(rooms.store, &query, add_room, &rooms, &rooms.err);
+    if (count < 0 || rooms.failed) {
+        call_broken(call, &rooms.err);
+        return;
+    }
+    list_page_end(&rooms.page, (unsigned)count == query.limit);
+    json_put_bool(&rooms.page.json, "can_create", may_create == 1);
+    list_page_send(call, &rooms.page);
+}
+
+static bool add_name(const char *name, uint64_t freed, void *context) {
+    struct list_page *page = context;
+    json_begin_object(&page->json, NULL);
+    json_put_text(&page->json, "name", name + 1);
+    json_end_object(&page->json);
+    page->last = freed;
+    return true;
+}
+
+void user_rooms_reserved_names(struct call *call) {
+    struct list_page page;
+    struct err err;
+    if (!list_page_begin(call, "names", &page)) return;
+    int count = store_reserved_room_names(call->worker->store, page.last, page.limit, add_name, &page, &err);
+    list_page_finish(call, &page, count, &err);
+}

@@ -1,0 +1,130 @@
+// The routes for user rooms, and their part of the OpenAPI document.
+#include "http/messaging/user_room_routes.h"
+
+#define ROOMS  "/v1/rooms"
+#define ROOM   "/v1/rooms/{uuid}"
+#define MEMBER "/v1/rooms/{uuid}/members/{member}"
+#define WRITE  .steps = user_room_write_steps, .headers = "Idempotency-Key", .tag = "rooms"
+
+static const struct route routes[] = {
+    {METHOD_GET, ROOMS, WHO_KNOWN, TAKES_NOTHING, JSON_MAX, .handle = user_rooms_list, .limited = true,
+     .query = "q all limit after", .operation = "listRooms", .tag = "rooms", .summary = "List user rooms",
+     .about = "Returns a page of the open rooms and the user's private rooms, in order of creation.",
+     .gives = "200 RoomPage"},
+    {METHOD_POST, ROOMS, WHO_KNOWN, TAKES_JSON, JSON_MAX, .prepare = user_rooms_create, WRITE,
+     .limited = true, .operation = "createRoom", .summary = "Create a user room",
+     .about = "Creates a room with the user as its moderator. The setting `herald.rooms` decides who may.",
+     .body = "NewRoom", .gives = "201 Room,404,409"},
+    {METHOD_GET, ROOM, WHO_KNOWN, TAKES_NOTHING, JSON_MAX, .handle = user_rooms_get, .limited = true,
+     .operation = "getRoom", .tag = "rooms", .summary = "Get a user room",
+     .about = "Returns a room. Only its members and admins can see a private room.", .gives = "200 Room,404"},
+    {METHOD_PATCH, ROOM, WHO_KNOWN, TAKES_PATCH, JSON_MAX, .prepare = user_rooms_modify, WRITE,
+     .limited = true, .operation = "modifyRoom", .summary = "Update a user room",
+     .about = "Renames or archives a room, or makes it private. Only its moderators and admins can.",
+     .body = "RoomChange", .gives = "200 Room,404,409"},
+    {METHOD_DELETE, ROOM, WHO_KNOWN, TAKES_NOTHING, JSON_MAX, .prepare = user_rooms_delete, WRITE,
+     .limited = true, .operation = "deleteRoom", .summary = "Delete a user room",
+     .about = "Deletes a room and its messages. Only admins can. The name stays reserved.",
+     .gives = "204,404"},
+    {METHOD_GET, ROOM "/members", WHO_KNOWN, TAKES_NOTHING, JSON_MAX, .handle = user_rooms_members,
+     .limited = true, .query = "limit after flagged online status", .operation = "listRoomMembers",
+     .tag = "rooms", .summary = "List the members of a user room",
+     .about =
+         "Returns a page of members in the order in which they joined. Only members and admins can read the "
+         "list, and with `directory = admin` only admins.",
+     .gives = "200 MemberPage,404"},
+    {METHOD_PUT, MEMBER, WHO_KNOWN, TAKES_JSON, JSON_MAX, .prepare = user_rooms_put_member, WRITE,
+     .limited = true, .optional_body = true, .operation = "putRoomMember",
+     .summary = "Join a user room, or add or change a member",
+     .about =
+         "Users can join an open room, and members can add the users to whom they may send direct messages. "
+         "Only moderators and admins can send a body, or add a user who was removed.",
+     .body = "Membership", .gives = "204,404,409"},
+    {METHOD_DELETE, MEMBER, WHO_KNOWN, TAKES_NOTHING, JSON_MAX, .prepare = user_rooms_drop_member, WRITE,
+     .limited = true, .operation = "deleteRoomMember", .summary = "Leave a user room, or remove a member",
+     .about =
+         "Users can leave any room. Moderators and admins can remove another user, who cannot join again.",
+     .gives = "204,404"},
+    {METHOD_GET, "/v1/room-names", WHO_ADMIN, TAKES_NOTHING, JSON_MAX, .handle = user_rooms_reserved_names,
+     .query = "limit after", .operation = "listRoomNames", .tag = "rooms",
+     .summary = "List reserved room names",
+     .about = "Returns a page of the former names of renamed and deleted rooms, oldest first.",
+     .gives = "200 RoomNamePage"},
+    {METHOD_DELETE, "/v1/room-names/{name}", WHO_ADMIN, TAKES_NOTHING, JSON_MAX,
+     .prepare = user_rooms_release_name, WRITE, .operation = "releaseRoomName",
+     .summary = "Release a reserved room name", .about = "Makes a former name available to other rooms.",
+     .gives = "204,404"},
+};
+
+static const struct openapi_parameter parameters[] = {
+    {"uuid", "path", "{$ref: '#/components/schemas/Uuid'}", "The UUID of the room."},
+    {"name", "path", "{type: string}", "The reserved name, percent-encoded."},
+    {"q", "query", "{type: string}", "Return only rooms whose name contains this text, ignoring case."},
+    {"all", "query", "{type: boolean, default: false}", "Also return all private rooms. Only admins can."},
+    {0},
+};
+
+#define NAME_PROPERTY                                                                                        \
+    "        name: {type: string, description: \"Up to 63 characters. A leading `@` is ignored.\"}"
+
+static const char *const schemas[] = {
+    "    NewRoom:",
+    "      type: object",
+    "      additionalProperties: false",
+    "      required: [name]",
+    "      properties:",
+    NAME_PROPERTY,
+    "        private: {type: boolean, default: false}",
+    "        topic: {type: string, description: One line of at most 255 bytes.}",
+    "    RoomChange:",
+    "      type: object",
+    "      additionalProperties: false",
+    "      description: An omitted field stays unchanged.",
+    "      properties:",
+    NAME_PROPERTY,
+    "        private: {type: boolean, description: A private room cannot become open.}",
+    "        archived: {type: boolean, description: An archived room is read-only.}",
+    "    Room:",
+    "      type: object",
+    "      required: [uuid, name, to, private, topic, archived, members, joined]",
+    "      properties:",
+    "        uuid: {$ref: '#/components/schemas/Uuid'}",
+    "        name: {type: string}",
+    "        to: {type: string, description: \"The name with its `@`, for the parameter `to`.\"}",
+    "        private: {type: boolean}",
+    "        topic: {type: string}",
+    "        archived: {type: boolean}",
+    "        members: {type: integer, format: int32}",
+    "        joined: {type: boolean, description: Whether the user who asks is a member.}",
+    "    RoomPage:",
+    "      type: object",
+    "      required: [rooms, next, can_create]",
+    "      properties:",
+    "        rooms: {type: array, items: {$ref: '#/components/schemas/Room'}}",
+    "        next: {type: [string, 'null']}",
+    "        can_create: {type: boolean, description: Whether the client may create rooms.}",
+    "    RoomNamePage:",
+    "      type: object",
+    "      required: [names, next]",
+    "      properties:",
+    "        names: {type: array, items: {type: object, required: [name], properties: {name: {type: "
+    "string}}}}",
+    "        next: {type: [string, 'null']}",
+    NULL,
+};
+
+#define LUNCH                                                                                                \
+    "{uuid: 019b7a31-08d2-7c55-a1e4-6f03b92c7d18, name: lunch, to: '@lunch', private: false, topic: '', "    \
+    "archived: false, members: 1, joined: true}"
+
+static const struct openapi_example examples[] = {
+    {"NewRoom", NULL, "{name: lunch}"},
+    {"RoomChange", NULL, "{archived: true}"},
+    {"Room", NULL, LUNCH},
+    {"RoomPage", NULL, "{rooms: [" LUNCH "], next: null, can_create: true}"},
+    {"RoomNamePage", NULL, "{names: [{name: breakfast}], next: null}"},
+    {0},
+};
+
+const struct api_section user_rooms_api = {routes, sizeof routes / sizeof *routes, parameters, schemas,
+                                           examples};

@@ -1,0 +1,352 @@
+// Applies the changes of user rooms, their names and their members. See wire/user_room_change.h.
+#include "store/messages/messages_private.h"
+#include "store/messages/room_preferences.h"
+#include "store/messages/user_rooms.h"
+#include "wire/user_room_change.h"
+
+#include <assert.h>
+#include <string.h>
+
+// The state of applying one change.
+struct room_edit {
+    struct store *store;
+    const struct change *change;
+    struct answer *answer;
+    struct err *err;
+    struct user_room_change fields;
+    bool admin;
+    struct room_user actor; // It is not set for an admin, and neither is `of_actor`.
+    struct user_room room;
+    struct room_member of_actor;
+    struct account account; // the account in change.member
+    struct room_member of_account;
+};
+
+static enum outcome refuse(struct room_edit *edit, enum outcome outcome, const char *refusal) {
+    edit->answer->refusal = refusal;
+    return outcome;
+}
+
+static enum outcome outcome_of(int rc) {
+    return rc == 0 ? OUTCOME_DONE : OUTCOME_FAILED;
+}
+
+// Runs a query that counts rows, with `owner` as its value if it takes one. Returns FULL at `limit`.
+static enum outcome check_limit(struct room_edit *edit, enum statement which, uint64_t owner, int64_t limit,
+                                const char *refusal) {
+    int64_t count = 0;
+    struct row row = row_begin(edit->store, which);
+    if (owner != 0) row_put_natural(&row, owner);
+    if (row_take_number(&row, &count, edit->err) < 0) return OUTCOME_FAILED;
+    return count < limit ? OUTCOME_DONE : refuse(edit, OUTCOME_FULL, refusal);
+}
+
+static uint64_t next_revision(const struct room_edit *edit) {
+    return edit->store->meta.clock + 1;
+}
+
+static void note_name(struct room_edit *edit, const char *name) {
+    edit->answer->account.uuid = edit->change->uuid;
+    (void)str_copy(str_of(name), edit->answer->account.name, sizeof edit->answer->account.name);
+}
+
+// --- the actor -----------------------------------------------------------------------------------------------
+
+// Finds the room, and hides a private room from an actor who cannot read it.
+static enum outcome find_room(struct room_edit *edit) {
+    int found = store_user_room(edit->store, &edit->change->uuid, &edit->room, edit->err);
+    if (found != 1) return found < 0 ? OUTCOME_FAILED : OUTCOME_ABSENT;
+    if (!edit->admin) {
+        if (store_room_member(edit->store, &edit->room.uuid, &edit->actor.uuid, &edit->of_actor, edit->err) !=
+            0)
+            return OUTCOME_FAILED;
+        if (edit->room.private_since != 0 && (edit->of_actor.joined == 0 || edit->fields.open_only))
+            return OUTCOME_ABSENT;
+    }
+    note_name(edit, edit->room.name);
+    return OUTCOME_DONE;
+}
+
+static bool moderates(const struct room_edit *edit) {
+    return edit->admin || (edit->of_actor.moderator && !edit->of_actor.muted);
+}
+
+static bool is_about_actor(const struct room_edit *edit) {
+    return uuid_equal(&edit->change->member, &edit->fields.actor);
+}
+
+// --- members -------------------------------------------------------------------------------------------------
+
+#define NO_SUCH_USER "no user with that UUID accepts direct messages from you, so you cannot add the user"
+#define NOT_A_MEMBER "the user is not a member of this room"
+
+static enum outcome find_account(struct room_edit *edit, const char *refusal) {
+    const struct change *change = edit->change;
+    int found = store_find_uuid(edit->store, &change->member, &edit->account, NULL, edit->err);
+    if (found != 1) return found < 0 ? OUTCOME_FAILED : refuse(edit, OUTCOME_ABSENT, refusal);
+    memcpy(edit->answer->account.login, edit->account.login, sizeof edit->account.login);
+    return outcome_of(
+        store_room_member(edit->store, &change->uuid, &change->member, &edit->of_account, edit->err));
+}
+
+// Stores the account's new relation to the room, with the flags that the change sets.
+static enum outcome save_member(struct room_edit *edit, uint64_t joined, bool removed) {
+    const struct user_room_change *fields = &edit->fields;
+    const struct room_member *before = &edit->of_account;
+    int64_t room = (int64_t)edit->room.created, account = (int64_t)edit->account.created;
+    bool muted = fields->sets & USER_ROOM_SETS_MUTED ? fields->muted : before->muted;
+    bool moderator = fields->sets & USER_ROOM_SETS_MODERATOR ? fields->moderator : before->moderator;
+    int growth = (joined != 0) - (before->joined != 0);
+    if (growth != 0 && run_with_numbers(edit->store, STATEMENT_USER_ROOM_GROW, room, growth, edit->err) != 0)
+        return OUTCOME_FAILED;
+    if (joined == 0 && !muted && !removed)
+        return outcome_of(
+            run_with_numbers(edit->store, STATEMENT_ROOM_MEMBER_DELETE, account, room, edit->err));
+    struct row row = row_begin(edit->store, STATEMENT_ROOM_MEMBER_PUT);
+    row_put_number(&row, account);
+    row_put_number(&row, room);
+    row_put_natural(&row, joined);
+    row_put_number(&row, muted);
+    row_put_number(&row, moderator && joined != 0);
+    row_put_number(&row, removed);
+    return outcome_of(row_run(&row, edit->err));
+}
+
+static enum outcome check_space_for_member(struct room_edit *edit) {
+    if (edit->room.members >= ROOM_MEMBERS_MAX)
+        return refuse(edit, OUTCOME_FULL, "a room can have at most 100000 members");
+    return check_limit(edit, STATEMENT_ROOM_MEMBER_COUNT, edit->account.created, JOINED_ROOMS_MAX,
+                       "an account can be a member of at most 1000 user rooms; leave a room first");
+}
+
+// Returns 1 if the actor could send a direct message to the account, 0 if not, or -1.
+static int may_reach(struct room_edit *edit) {
+    const struct room_ref peer = {.uuid = edit->account.uuid, .direct = true};
+    struct room_access conversation;
+    int found = store_may_write_to(edit->store, &edit->actor.uuid, &peer.uuid, edit->err);
+    if (found != 1 || !edit->fields.contacts_only) return found;
+    return room_find(edit->store, &edit->actor, &peer, &conversation, edit->err);
+}
+
+// Decides whether an actor who is not an admin may make the account a member.
+static enum outcome permit_addition(struct room_edit *edit) {
+    if (edit->of_account.removed && !moderates(edit))
+        return refuse(edit, OUTCOME_FORBIDDEN,
+                      is_about_actor(edit)
+                          ? "you were removed from this room; ask a moderator to add you again"
+                          : "the user was removed from this room; ask a moderator to add the user");
+    if (is_about_actor(edit)) return OUTCOME_DONE;
+    int blocked = store_blocks(edit->store, &edit->account.uuid, &edit->actor.uuid, edit->err);
+    if (blocked != 0)
+        return blocked < 0
+                   ? OUTCOME_FAILED
+                   : refuse(edit, OUTCOME_MUTED, "this user has blocked you, so you cannot add the user");
+    // A moderator can always undo a removal, even while direct messages are off.
+    int allowed = edit->of_account.removed ? 1 : may_reach(edit);
+    return allowed < 0    ? OUTCOME_FAILED
+           : allowed == 1 ? OUTCOME_DONE
+                          : refuse(edit, OUTCOME_ABSENT, NO_SUCH_USER);
+}
+
+static enum outcome set_member(struct room_edit *edit) {
+    unsigned sets = edit->fields.sets;
+    if (sets & (USER_ROOM_SETS_MUTED | USER_ROOM_SETS_MODERATOR) && !moderates(edit))
+        return refuse(edit, OUTCOME_FORBIDDEN,
+                      "only a moderator of the room or an admin can mute and promote members");
+    if (!edit->admin && edit->of_actor.joined == 0 && !is_about_actor(edit))
+        return refuse(edit, OUTCOME_FORBIDDEN, "only members can add users to a room; join it first");
+    enum outcome outcome = find_account(edit, edit->admin ? "no user has this UUID" : NO_SUCH_USER);
+    if (outcome != OUTCOME_DONE) return outcome;
+    if (edit->of_account.joined != 0 || !(sets & USER_ROOM_JOINS))
+        return save_member(edit, edit->of_account.joined, edit->of_account.removed);
+    if (!edit->admin) outcome = permit_addition(edit);
+    if (outcome == OUTCOME_DONE) outcome = check_space_for_member(edit);
+    return outcome == OUTCOME_DONE ? save_member(edit, next_revision(edit), false) : outcome;
+}
+
+static enum outcome leave(struct room_edit *edit) {
+    if (!edit->admin && (!is_about_actor(edit) || edit->fields.sets != 0)) return OUTCOME_FORBIDDEN;
+    enum outcome outcome = find_account(edit, NOT_A_MEMBER);
+    if (outcome != OUTCOME_DONE) return outcome;
+    return edit->of_account.joined != 0 ? save_member(edit, 0, false)
+                                        : refuse(edit, OUTCOME_ABSENT, NOT_A_MEMBER);
+}
+
+// Users cannot evade their removal from an open room by leaving it first. A merge repeats any removal.
+static enum outcome remove_member(struct room_edit *edit) {
+    if (!moderates(edit))
+        return refuse(edit, OUTCOME_FORBIDDEN, "only a moderator of the room or an admin can remove members");
+    enum outcome outcome = find_account(edit, NOT_A_MEMBER);
+    if (outcome != OUTCOME_DONE) return outcome;
+    bool could_join = edit->room.private_since == 0 && !edit->of_account.removed;
+    if (edit->of_account.joined == 0 && !could_join && !edit->change->machine)
+        return refuse(edit, OUTCOME_ABSENT, NOT_A_MEMBER);
+    return save_member(edit, 0, true);
+}
+
+int user_rooms_drop_account(struct store *store, uint64_t account, struct err *err) {
+    if (run_with_number(store, STATEMENT_ROOM_MEMBERS_OF_ACCOUNT_UNCOUNT, (int64_t)account, err) != 0)
+        return -1;
+    return run_with_number(store, STATEMENT_ROOM_MEMBERS_OF_ACCOUNT_DELETE, (int64_t)account, err);
+}
+
+// --- names ---------------------------------------------------------------------------------------------------
+
+#define NAME_TAKEN                                                                                           \
+    "a room has this name, or had it before; choose another name, or ask an admin to release it"
+
+enum outcome user_rooms_permit_group_name(struct store *store, const char *fold, struct answer *answer,
+                                          struct err *err) {
+    uint64_t owner;
+    int found = fold[0] == '@' ? store_room_name_owner(store, fold, &owner, err) : 0;
+    if (found == 1) answer->refusal = NAME_TAKEN;
+    return found < 0 ? OUTCOME_FAILED : found == 1 ? OUTCOME_TAKEN : OUTCOME_DONE;
+}
+
+// Checks that the room may have the new name. Sets *is_own if it is the room's current name or a former one.
+static enum outcome check_name(struct room_edit *edit, bool *is_own) {
+    const char *fold = edit->fields.name.fold;
+    uint64_t owner = 0;
+    if (strcmp(fold, GENERAL_ALIAS) == 0)
+        return refuse(edit, OUTCOME_TAKEN,
+                      "this name is reserved for the room of all users; choose another name");
+    int found = store_group_named(edit->store, fold, &(struct group){0}, edit->err);
+    if (found == 0) found = store_room_name_owner(edit->store, fold, &owner, edit->err);
+    if (found < 0) return OUTCOME_FAILED;
+    *is_own = found == 1 && owner == edit->room.created;
+    return found == 0 || *is_own ? OUTCOME_DONE : refuse(edit, OUTCOME_TAKEN, NAME_TAKEN);
+}
+
+static int reserve_current_name(struct room_edit *edit) {
+    return run_with_numbers(edit->store, STATEMENT_ROOM_NAME_RESERVE, (int64_t)edit->room.created,
+                            (int64_t)next_revision(edit), edit->err);
+}
+
+static int end_reservation(struct room_edit *edit) {
+    struct row row = row_begin(edit->store, STATEMENT_ROOM_NAME_RELEASE);
+    row_put_text(&row, edit->fields.name.fold);
+    return row_run(&row, edit->err);
+}
+
+// Reserves the room's current name in exchange for the new name.
+static enum outcome exchange_names(struct room_edit *edit) {
+    bool is_own = false;
+    enum outcome outcome = check_name(edit, &is_own);
+    if (outcome == OUTCOME_DONE && !is_own)
+        outcome =
+            check_limit(edit, STATEMENT_ROOM_NAME_COUNT, edit->room.created, FORMER_ROOM_NAMES_MAX,
+                        "a room can have at most 20 reserved former names; ask an admin to release one");
+    if (outcome != OUTCOME_DONE) return outcome;
+    note_name(edit, edit->fields.name.name);
+    // If only the case changes, the second step undoes the first.
+    return outcome_of(reserve_current_name(edit) != 0 ? -1 : end_reservation(edit));
+}
+
+static enum outcome release_name(struct room_edit *edit) {
+    if (!edit->admin) return OUTCOME_FORBIDDEN;
+    if (end_reservation(edit) != 0) return OUTCOME_FAILED;
+    note_name(edit, edit->fields.name.name);
+    return sqlite3_changes(edit->store->db) > 0 ? OUTCOME_DONE : OUTCOME_ABSENT;
+}
+
+// --- rooms ---------------------------------------------------------------------------------------------------
+
+// A merged room keeps no creator if the cluster lacks that account.
+static enum outcome check_creator(struct room_edit *edit) {
+    const struct change *change = edit->change;
+    if (!edit->admin && !is_about_actor(edit)) return OUTCOME_FORBIDDEN;
+    enum outcome outcome = find_account(edit, NULL);
+    if (outcome != OUTCOME_DONE) return outcome == OUTCOME_ABSENT ? OUTCOME_DONE : outcome;
+    if (!change->machine)
+        outcome = check_limit(
+            edit, STATEMENT_USER_ROOMS_CREATED, edit->account.created, CREATED_ROOMS_MAX,
+            "an account can create at most 100 rooms; reuse a room, or ask an admin to delete one");
+    return outcome == OUTCOME_DONE && edit->fields.sets & USER_ROOM_JOINS ? check_space_for_member(edit)
+                                                                          : outcome;
+}
+
+static enum outcome add_room(struct room_edit *edit) {
+    const struct user_room_change *fields = &edit->fields;
+    const struct uuid *uuid = &edit->change->uuid;
+    bool is_own = false;
+    edit->room = (struct user_room){.uuid = *uuid, .created = next_revision(edit)};
+    enum outcome outcome = check_name(edit, &is_own);
+    if (outcome == OUTCOME_DONE) outcome = check_creator(edit);
+    if (outcome == OUTCOME_DONE)
+        outcome = check_limit(edit, STATEMENT_USER_ROOM_COUNT, 0, USER_ROOMS_MAX,
+                              "a server can have at most 100000 user rooms; ask an admin to delete some");
+    if (outcome != OUTCOME_DONE) return outcome;
+    struct row row = row_begin(edit->store, STATEMENT_USER_ROOM_ADD);
+    row_put_natural(&row, edit->room.created);
+    row_put_bytes(&row, uuid->bytes, sizeof uuid->bytes);
+    row_put_text(&row, fields->name.name);
+    row_put_text(&row, fields->name.fold);
+    row_put_number(&row, fields->is_private);
+    row_put_number(&row, fields->archived);
+    row_put_natural(&row, edit->account.created);
+    if (row_run(&row, edit->err) != 0) return OUTCOME_FAILED;
+    if (sqlite3_changes(edit->store->db) == 0) return refuse(edit, OUTCOME_TAKEN, "a room has this UUID");
+    if (run_with_number(edit->store, STATEMENT_USER_ROOM_ADD_HISTORY, (int64_t)edit->room.created,
+                        edit->err) != 0 ||
+        (fields->topic[0] != '\0' &&
+         room_set_topic(edit->store, uuid, str_of(fields->topic), edit->err) != 0))
+        return OUTCOME_FAILED;
+    note_name(edit, fields->name.name);
+    if (edit->account.created == 0) return OUTCOME_DONE;
+    return save_member(edit, fields->sets & USER_ROOM_JOINS ? next_revision(edit) : 0, false);
+}
+
+static enum outcome modify_room(struct room_edit *edit) {
+    const struct user_room_change *fields = &edit->fields;
+    bool renames = fields->sets & USER_ROOM_SETS_NAME, sets_private = fields->sets & USER_ROOM_SETS_PRIVATE;
+    uint64_t private_since = edit->room.private_since;
+    if (!moderates(edit))
+        return refuse(edit, OUTCOME_FORBIDDEN, "only a moderator of the room or an admin can change it");
+    if (sets_private && !fields->is_private && private_since != 0) return OUTCOME_VERSION;
+    if (sets_private && fields->is_private && private_since == 0) private_since = next_revision(edit);
+    enum outcome outcome = renames ? exchange_names(edit) : OUTCOME_DONE;
+    if (outcome != OUTCOME_DONE) return outcome;
+    struct row row = row_begin(edit->store, STATEMENT_USER_ROOM_MODIFY);
+    row_put_natural(&row, edit->room.created);
+    row_put_natural(&row, next_revision(edit));
+    row_put_fold(&row, renames ? fields->name.name : "");
+    row_put_fold(&row, renames ? fields->name.fold : "");
+    row_put_natural(&row, private_since);
+    row_put_number(&row, fields->sets & USER_ROOM_SETS_ARCHIVED ? fields->archived : edit->room.archived);
+    return outcome_of(row_run(&row, edit->err));
+}
+
+static enum outcome delete_room(struct room_edit *edit) {
+    struct store *store = edit->store;
+    int64_t room = (int64_t)edit->room.created;
+    if (!edit->admin)
+        return refuse(edit, OUTCOME_FORBIDDEN, "only admins can delete a room; a moderator can archive it");
+    if (reserve_current_name(edit) != 0 ||
+        run_with_number(store, STATEMENT_ROOM_MEMBERS_OF_ROOM_DELETE, room, edit->err) != 0 ||
+        run_with_number(store, STATEMENT_USER_ROOM_DELETE, room, edit->err) != 0 ||
+        preferences_drop_room(store, &edit->room.uuid, edit->err) != 0)
+        return OUTCOME_FAILED;
+    return outcome_of(retention_delete_room(store, edit->room.created, edit->err));
+}
+
+enum outcome apply_user_room(struct store *store, const struct change *change, struct answer *answer,
+                             struct err *err) {
+    struct room_edit edit = {
+        .store = store, .change = change, .answer = answer, .err = err, .admin = admin_allows(change)};
+    int decoded = user_room_change_decode(change->value, &edit.fields);
+    assert(decoded == 0); // The encoding of the change guarantees it.
+    int found =
+        edit.admin ? 1 : room_user_find(store, &edit.fields.actor, edit.fields.credential, &edit.actor, err);
+    if (found != 1) return found < 0 ? OUTCOME_FAILED : OUTCOME_CREDENTIAL;
+    if (change->kind == CHANGE_USER_ROOM_ADD) return add_room(&edit);
+    if (change->kind == CHANGE_ROOM_NAME_RELEASE) return release_name(&edit);
+    enum outcome outcome = find_room(&edit);
+    if (outcome != OUTCOME_DONE) return outcome;
+    switch (change->kind) {
+    case CHANGE_USER_ROOM_MODIFY: return modify_room(&edit);
+    case CHANGE_USER_ROOM_DELETE: return delete_room(&edit);
+    case CHANGE_ROOM_MEMBER_SET: return set_member(&edit);
+    case CHANGE_ROOM_MEMBER_LEAVE: return leave(&edit);
+    default: return remove_member(&edit);
+    }
+}
