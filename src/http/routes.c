@@ -10,11 +10,8 @@
 #include "http/mail/mail_routes.h"
 #include "http/messaging/features.h"
 #include "http/messaging/history.h"
-<<<<<<< HEAD
 #include "http/messaging/reactions.h"
-    =======
 #include "http/messaging/user_room_routes.h"
-    >>>>>>> 37dc3546 (store: add user rooms, which users create, join and leave)
 #include "http/oauth/oauth_routes.h"
 #include "http/ops/privacy.h"
 #include "http/ops/status.h"
@@ -37,285 +34,256 @@
 #define SETTINGS   "/v1/settings"
 #define SETTING    "/v1/settings/{key}"
 
-    static const struct route routes[] = {
-        {METHOD_GET, "/", WHO_ANYONE, TAKES_NOTHING, JSON_MAX, .handle = web_get, .operation = "page",
-         .about = "Serves the web UI.", .gives = "200,304,404"},
-        {METHOD_GET, "/web/{file}", WHO_ANYONE, TAKES_NOTHING, JSON_MAX, .handle = web_get,
-         .operation = "pageFile", .about = "Serves a static file of the web UI.", .gives = "200,304,404"},
-        {METHOD_GET, "/sw.js", WHO_ANYONE, TAKES_NOTHING, JSON_MAX, .handle = web_get_service_worker,
-         .operation = "serviceWorker", .about = "Serves the web UI's service worker.",
-         .gives = "200,304,404"},
+static const struct route routes[] = {
+    {METHOD_GET, "/", WHO_ANYONE, TAKES_NOTHING, JSON_MAX, .handle = web_get, .operation = "page",
+     .about = "Serves the web UI.", .gives = "200,304,404"},
+    {METHOD_GET, "/web/{file}", WHO_ANYONE, TAKES_NOTHING, JSON_MAX, .handle = web_get,
+     .operation = "pageFile", .about = "Serves a static file of the web UI.", .gives = "200,304,404"},
+    {METHOD_GET, "/sw.js", WHO_ANYONE, TAKES_NOTHING, JSON_MAX, .handle = web_get_service_worker,
+     .operation = "serviceWorker", .about = "Serves the web UI's service worker.", .gives = "200,304,404"},
 
-        {METHOD_POST, IDENTITIES, WHO_CREATOR, TAKES_JSON, JSON_MAX, .prepare = identities_create,
-         .headers = "Idempotency-Key", .operation = "createIdentity", .tag = "identities",
-         .summary = "Create a user",
-         .about =
-             "Creates a user account. If the account has no password, only an admin can change it later.",
-         .body = "NewIdentity", .gives = "201 Identity,409,422"},
-        {METHOD_GET, IDENTITIES, WHO_READER, TAKES_NOTHING, JSON_MAX, .handle = identities_list,
-         .limited = true, .scopes = TOKEN_SCOPE_ACT_AS,
-         .query = "begins email groups has_password login limit after secrets", .headers = "If-None-Match",
-         .operation = "listIdentities", .tag = "identities", .summary = "List or search users",
-         .about =
-             "Returns a page of users in order of creation, optionally filtered by `begins` or `email`. "
-             "With `login`, returns that one user instead of a page. A token with the scope `act-as` can "
-             "only look up its own users with `login`.",
-         .gives = "200 IdentityOrPage,304,404"},
-        {METHOD_POST, "/v1/import", WHO_ADMIN, TAKES_BYTES, LIST_MOST, .prepare = import_next,
-         .steps = import_steps,
-         .query = "file columns encoding update replace_groups enable_listed reassign allow_self_registered "
-                  "verified "
-                  "preview codes after",
-         .operation = "importPeople", .tag = "identities", .summary = "Import users from a file",
-         .about =
-             "Creates users and their groups from a file in any format that `herald import` reads. Existing "
-             "users are added to the groups that the file lists, and change further only with `update`. Each "
-             "request works for about a second. Send the same file again with `after` until `next` is null.",
-         .body = "Value", .gives = "200 Import"},
+    {METHOD_POST, IDENTITIES, WHO_CREATOR, TAKES_JSON, JSON_MAX, .prepare = identities_create,
+     .headers = "Idempotency-Key", .operation = "createIdentity", .tag = "identities",
+     .summary = "Create a user",
+     .about = "Creates a user account. If the account has no password, only an admin can change it later.",
+     .body = "NewIdentity", .gives = "201 Identity,409,422"},
+    {METHOD_GET, IDENTITIES, WHO_READER, TAKES_NOTHING, JSON_MAX, .handle = identities_list, .limited = true,
+     .scopes = TOKEN_SCOPE_ACT_AS, .query = "begins email groups has_password login limit after secrets",
+     .headers = "If-None-Match", .operation = "listIdentities", .tag = "identities",
+     .summary = "List or search users",
+     .about = "Returns a page of users in order of creation, optionally filtered by `begins` or `email`. "
+              "With `login`, returns that one user instead of a page. A token with the scope `act-as` can "
+              "only look up its own users with `login`.",
+     .gives = "200 IdentityOrPage,304,404"},
+    {METHOD_POST, "/v1/import", WHO_ADMIN, TAKES_BYTES, LIST_MOST, .prepare = import_next,
+     .steps = import_steps,
+     .query =
+         "file columns encoding update replace_groups enable_listed reassign allow_self_registered verified "
+         "preview codes after",
+     .operation = "importPeople", .tag = "identities", .summary = "Import users from a file",
+     .about =
+         "Creates users and their groups from a file in any format that `herald import` reads. Existing "
+         "users are added to the groups that the file lists, and change further only with `update`. Each "
+         "request works for about a second. Send the same file again with `after` until `next` is null.",
+     .body = "Value", .gives = "200 Import"},
 
-        {METHOD_GET, IDENTITY, WHO_READER, TAKES_NOTHING, JSON_MAX, .handle = identities_get, .limited = true,
-         .query = "groups has_password", .headers = "If-None-Match", .operation = "getIdentity",
-         .tag = "identities", .summary = "Get a user", .about = "Returns one user account.",
-         .gives = "200 Identity,304,404"},
-        {METHOD_PATCH, IDENTITY, WHO_OWNER, TAKES_PATCH, JSON_MAX, .prepare = identities_modify,
-         .headers = "If-Match Idempotency-Key Herald-Notify", .operation = "modifyIdentity",
-         .tag = "identities", .summary = "Update a user",
-         .about =
-             "Updates the fields that the body contains. Changing the login or password, or disabling the "
-             "account, ends the user's open sessions.",
-         .body = "IdentityPatch", .gives = "200 Identity,404,409,412,422"},
-        {METHOD_DELETE, IDENTITY, WHO_OWNER, TAKES_NOTHING, JSON_MAX, .prepare = identities_delete,
-         .headers = "If-Match Idempotency-Key", .operation = "deleteIdentity", .tag = "identities",
-         .summary = "Delete a user",
-         .about =
-             "Deletes the account and ends its open sessions. The login becomes available again, unless an "
-             "application exists.",
-         .gives = "204,404,412"},
+    {METHOD_GET, IDENTITY, WHO_READER, TAKES_NOTHING, JSON_MAX, .handle = identities_get, .limited = true,
+     .query = "groups has_password", .headers = "If-None-Match", .operation = "getIdentity",
+     .tag = "identities", .summary = "Get a user", .about = "Returns one user account.",
+     .gives = "200 Identity,304,404"},
+    {METHOD_PATCH, IDENTITY, WHO_OWNER, TAKES_PATCH, JSON_MAX, .prepare = identities_modify,
+     .headers = "If-Match Idempotency-Key Herald-Notify", .operation = "modifyIdentity", .tag = "identities",
+     .summary = "Update a user",
+     .about = "Updates the fields that the body contains. Changing the login or password, or disabling the "
+              "account, ends the user's open sessions.",
+     .body = "IdentityPatch", .gives = "200 Identity,404,409,412,422"},
+    {METHOD_DELETE, IDENTITY, WHO_OWNER, TAKES_NOTHING, JSON_MAX, .prepare = identities_delete,
+     .headers = "If-Match Idempotency-Key", .operation = "deleteIdentity", .tag = "identities",
+     .summary = "Delete a user",
+     .about = "Deletes the account and ends its open sessions. The login becomes available again, unless an "
+              "application exists.",
+     .gives = "204,404,412"},
 
-        {METHOD_GET, IDENTITY "/groups", WHO_OWNER, TAKES_NOTHING, JSON_MAX, .handle = groups_of,
-         .limited = true, .query = "limit after", .operation = "listGroupsOf", .tag = "groups",
-         .summary = "List a user's groups",
-         .about = "Returns a page of the groups that the user belongs to, in order of group creation.",
-         .gives = "200 GroupPage,404"},
+    {METHOD_GET, IDENTITY "/groups", WHO_OWNER, TAKES_NOTHING, JSON_MAX, .handle = groups_of, .limited = true,
+     .query = "limit after", .operation = "listGroupsOf", .tag = "groups", .summary = "List a user's groups",
+     .about = "Returns a page of the groups that the user belongs to, in order of group creation.",
+     .gives = "200 GroupPage,404"},
 
-        {METHOD_POST, SESSIONS, WHO_SIGNS_IN, TAKES_JSON, JSON_MAX, .prepare = sessions_create,
-         .steps = sign_in_steps, .operation = "signIn", .tag = "sessions", .summary = "Sign in",
-         .about =
-             "Signs in from a browser and sets the session cookie that authenticates later requests. If the "
-             "user has an authenticator app and `code` is missing, the response is 401 `code_required`. "
-             "A suspended `passkey` gets 401 `password_required`, until it is sent together with `password`.",
-         .body = "SignIn", .gives = "201 Session,409,422"},
-        {METHOD_GET, SESSIONS "/self", WHO_SESSION, TAKES_NOTHING, JSON_MAX, .handle = sessions_self,
-         .operation = "getSession", .tag = "sessions", .summary = "Get the current session",
-         .about = "Returns the user that the session cookie belongs to.", .gives = "200 Session"},
-        {METHOD_DELETE, SESSIONS "/self", WHO_SESSION, TAKES_NOTHING, JSON_MAX, .prepare = sessions_leave,
-         .operation = "signOut", .tag = "sessions", .summary = "Sign out",
-         .about = "Ends the session that the cookie belongs to.", .gives = "204"},
+    {METHOD_POST, SESSIONS, WHO_SIGNS_IN, TAKES_JSON, JSON_MAX, .prepare = sessions_create,
+     .steps = sign_in_steps, .operation = "signIn", .tag = "sessions", .summary = "Sign in",
+     .about =
+         "Signs in from a browser and sets the session cookie that authenticates later requests. If the "
+         "user has an authenticator app and `code` is missing, the response is 401 `code_required`. "
+         "A suspended `passkey` gets 401 `password_required`, until it is sent together with `password`.",
+     .body = "SignIn", .gives = "201 Session,409,422"},
+    {METHOD_GET, SESSIONS "/self", WHO_SESSION, TAKES_NOTHING, JSON_MAX, .handle = sessions_self,
+     .operation = "getSession", .tag = "sessions", .summary = "Get the current session",
+     .about = "Returns the user that the session cookie belongs to.", .gives = "200 Session"},
+    {METHOD_DELETE, SESSIONS "/self", WHO_SESSION, TAKES_NOTHING, JSON_MAX, .prepare = sessions_leave,
+     .operation = "signOut", .tag = "sessions", .summary = "Sign out",
+     .about = "Ends the session that the cookie belongs to.", .gives = "204"},
 
-        {METHOD_POST, IDENTITY "/links", WHO_ADMIN, TAKES_NOTHING, JSON_MAX, .prepare = sessions_link,
-         .operation = "makeLink", .tag = "sessions", .summary = "Create a password reset link",
-         .about = "Creates a URL at which the user can set a password. The link works once and expires after "
-                  "7 days.",
-         .gives = "201 Link,404"},
-        {METHOD_GET, IDENTITY "/sessions", WHO_OWNER, TAKES_NOTHING, JSON_MAX, .handle = sessions_list,
-         .operation = "listSessions", .tag = "sessions", .summary = "List a user's sessions",
-         .about = "Returns the user's browser sessions. A user has at most 20 sessions.",
-         .gives = "200 Sessions"},
-        {METHOD_DELETE, IDENTITY "/sessions", WHO_OWNER, TAKES_NOTHING, JSON_MAX,
-         .prepare = sessions_end_others, .steps = end_sessions_steps, .operation = "endSessions",
-         .tag = "sessions", .summary = "End a user's other sessions",
-         .about = "Ends all sessions of the user, except the session that sends this request.",
-         .gives = "204"},
-        {METHOD_DELETE, IDENTITY "/sessions/{session}", WHO_OWNER, TAKES_NOTHING, JSON_MAX,
-         .prepare = sessions_end_one, .operation = "endSession", .tag = "sessions",
-         .summary = "End a session", .about = "Ends one session of the user.", .gives = "204,404"},
+    {METHOD_POST, IDENTITY "/links", WHO_ADMIN, TAKES_NOTHING, JSON_MAX, .prepare = sessions_link,
+     .operation = "makeLink", .tag = "sessions", .summary = "Create a password reset link",
+     .about =
+         "Creates a URL at which the user can set a password. The link works once and expires after 7 days.",
+     .gives = "201 Link,404"},
+    {METHOD_GET, IDENTITY "/sessions", WHO_OWNER, TAKES_NOTHING, JSON_MAX, .handle = sessions_list,
+     .operation = "listSessions", .tag = "sessions", .summary = "List a user's sessions",
+     .about = "Returns the user's browser sessions. A user has at most 20 sessions.",
+     .gives = "200 Sessions"},
+    {METHOD_DELETE, IDENTITY "/sessions", WHO_OWNER, TAKES_NOTHING, JSON_MAX, .prepare = sessions_end_others,
+     .steps = end_sessions_steps, .operation = "endSessions", .tag = "sessions",
+     .summary = "End a user's other sessions",
+     .about = "Ends all sessions of the user, except the session that sends this request.", .gives = "204"},
+    {METHOD_DELETE, IDENTITY "/sessions/{session}", WHO_OWNER, TAKES_NOTHING, JSON_MAX,
+     .prepare = sessions_end_one, .operation = "endSession", .tag = "sessions", .summary = "End a session",
+     .about = "Ends one session of the user.", .gives = "204,404"},
 
-        {METHOD_POST, GROUPS, WHO_ADMIN, TAKES_JSON, JSON_MAX, .prepare = groups_create,
-         .headers = "Idempotency-Key", .operation = "createGroup", .tag = "groups",
-         .summary = "Create a group", .about = "Creates a group, which is also a room for messages.",
-         .body = "NewGroup", .gives = "201 Group,409,422"},
-        {METHOD_GET, GROUPS, WHO_KNOWN, TAKES_NOTHING, JSON_MAX, .handle = groups_list, .limited = true,
-         .query = "name limit after", .operation = "listGroups", .tag = "groups", .summary = "List groups",
-         .about = "Returns a page of groups. Admins see all groups, and other users see the groups that they "
-                  "belong to. With `name`, returns that one group instead of a page.",
-         .gives = "200 GroupOrPage,404"},
-        {METHOD_GET, GROUP, WHO_KNOWN, TAKES_NOTHING, JSON_MAX, .handle = groups_get, .limited = true,
-         .operation = "getGroup", .tag = "groups", .summary = "Get a group",
-         .about = "Returns one group. Only its members and admins can read it.", .gives = "200 Group,404"},
-        {METHOD_PATCH, GROUP, WHO_ADMIN, TAKES_PATCH, JSON_MAX, .prepare = groups_modify,
-         .headers = "If-Match Idempotency-Key", .operation = "modifyGroup", .tag = "groups",
-         .summary = "Update a group", .about = "Updates the fields that the body contains.",
-         .body = "GroupPatch", .gives = "200 Group,404,409,412,422"},
-        {METHOD_DELETE, GROUP, WHO_ADMIN, TAKES_NOTHING, JSON_MAX, .prepare = groups_delete,
-         .headers = "If-Match Idempotency-Key", .operation = "deleteGroup", .tag = "groups",
-         .summary = "Delete a group",
-         .about = "Deletes the group. The accounts of its members are not deleted.", .gives = "204,404,412"},
-        {METHOD_GET, GROUP "/members", WHO_KNOWN, TAKES_NOTHING, JSON_MAX, .handle = groups_members,
-         .limited = true, .query = "limit after flagged online status", .operation = "listMembers",
-         .tag = "groups", .summary = "List group members",
-         .about =
-             "Returns a page of members in the order in which they joined. Only members and admins can read "
-             "the list.",
-         .gives = "200 MemberPage,403,404"},
-        {METHOD_PUT, MEMBER, WHO_MODERATOR, TAKES_JSON, JSON_MAX, .prepare = groups_put_member,
-         .headers = "Idempotency-Key", .operation = "putMember", .tag = "groups",
-         .summary = "Add or mute a group member",
-         .about =
-             "Adds a user to the group, or changes a member's flags. A moderator can only mute and unmute. "
-             "The UUID of General is accepted too.",
-         .body = "Membership", .gives = "204,404,409"},
-        {METHOD_DELETE, MEMBER, WHO_ADMIN, TAKES_NOTHING, JSON_MAX, .prepare = groups_drop_member,
-         .headers = "Idempotency-Key", .operation = "deleteMember", .tag = "groups",
-         .summary = "Remove a group member", .about = "Removes a user from the group.", .gives = "204,404"},
+    {METHOD_POST, GROUPS, WHO_ADMIN, TAKES_JSON, JSON_MAX, .prepare = groups_create,
+     .headers = "Idempotency-Key", .operation = "createGroup", .tag = "groups", .summary = "Create a group",
+     .about = "Creates a group, which is also a room for messages.", .body = "NewGroup",
+     .gives = "201 Group,409,422"},
+    {METHOD_GET, GROUPS, WHO_KNOWN, TAKES_NOTHING, JSON_MAX, .handle = groups_list, .limited = true,
+     .query = "name limit after", .operation = "listGroups", .tag = "groups", .summary = "List groups",
+     .about = "Returns a page of groups. Admins see all groups, and other users see the groups that they "
+              "belong to. With `name`, returns that one group instead of a page.",
+     .gives = "200 GroupOrPage,404"},
+    {METHOD_GET, GROUP, WHO_KNOWN, TAKES_NOTHING, JSON_MAX, .handle = groups_get, .limited = true,
+     .operation = "getGroup", .tag = "groups", .summary = "Get a group",
+     .about = "Returns one group. Only its members and admins can read it.", .gives = "200 Group,404"},
+    {METHOD_PATCH, GROUP, WHO_ADMIN, TAKES_PATCH, JSON_MAX, .prepare = groups_modify,
+     .headers = "If-Match Idempotency-Key", .operation = "modifyGroup", .tag = "groups",
+     .summary = "Update a group", .about = "Updates the fields that the body contains.", .body = "GroupPatch",
+     .gives = "200 Group,404,409,412,422"},
+    {METHOD_DELETE, GROUP, WHO_ADMIN, TAKES_NOTHING, JSON_MAX, .prepare = groups_delete,
+     .headers = "If-Match Idempotency-Key", .operation = "deleteGroup", .tag = "groups",
+     .summary = "Delete a group", .about = "Deletes the group. The accounts of its members are not deleted.",
+     .gives = "204,404,412"},
+    {METHOD_GET, GROUP "/members", WHO_KNOWN, TAKES_NOTHING, JSON_MAX, .handle = groups_members,
+     .limited = true, .query = "limit after flagged online status", .operation = "listMembers",
+     .tag = "groups", .summary = "List group members",
+     .about = "Returns a page of members in the order in which they joined. Only members and admins can read "
+              "the list.",
+     .gives = "200 MemberPage,403,404"},
+    {METHOD_PUT, MEMBER, WHO_MODERATOR, TAKES_JSON, JSON_MAX, .prepare = groups_put_member,
+     .headers = "Idempotency-Key", .operation = "putMember", .tag = "groups",
+     .summary = "Add or mute a group member",
+     .about = "Adds a user to the group, or changes a member's flags. A moderator can only mute and unmute. "
+              "The UUID of General is accepted too.",
+     .body = "Membership", .gives = "204,404,409"},
+    {METHOD_DELETE, MEMBER, WHO_ADMIN, TAKES_NOTHING, JSON_MAX, .prepare = groups_drop_member,
+     .headers = "Idempotency-Key", .operation = "deleteMember", .tag = "groups",
+     .summary = "Remove a group member", .about = "Removes a user from the group.", .gives = "204,404"},
 
-        {METHOD_POST, "/v1/activities", WHO_KNOWN, TAKES_ACTIVITY, 0, .handle = activities_post,
-         .limited = true, .scopes = TOKEN_SCOPE_ACT_AS, .query = "to with as", .headers = "Idempotency-Key",
-         .operation = "postActivity", .tag = "activities", .summary = "Publish a message",
-         .about =
-             "Publishes a message (an activity) to the public stream, with `to` to a room, or with `with` to "
-             "one user. The server sets `authenticated_user` to the sender's login. The response to a room "
-             "message follows its commit. Without an `Idempotency-Key`, status 500 means that the message "
-             "may "
-             "have been stored. An admin token can publish only with `as`.",
-         .body = "Activity", .gives = "202 Accepted,403,404,409,422,500"},
+    {METHOD_POST, "/v1/activities", WHO_KNOWN, TAKES_ACTIVITY, 0, .handle = activities_post, .limited = true,
+     .scopes = TOKEN_SCOPE_ACT_AS, .query = "to with as", .headers = "Idempotency-Key",
+     .operation = "postActivity", .tag = "activities", .summary = "Publish a message",
+     .about =
+         "Publishes a message (an activity) to the public stream, with `to` to a room, or with `with` to "
+         "one user. The server sets `authenticated_user` to the sender's login. The response to a room "
+         "message follows its commit. Without an `Idempotency-Key`, status 500 means that the message may "
+         "have been stored. An admin token can publish only with `as`.",
+     .body = "Activity", .gives = "202 Accepted,403,404,409,422,500"},
 
-        {METHOD_GET, "/v1/activities", WHO_LISTENER, TAKES_NOTHING, JSON_MAX, .handle = activities_hear,
-         .limited = true, .query = "since last rooms to with events heartbeat lastEventId",
-         .headers = "Last-Event-ID", .operation = "hearActivities", .tag = "activities",
-         .summary = "Subscribe to messages (SSE)",
-         .about =
-             "Streams messages as Server-Sent Events. To resume, reconnect to any server of the federation "
-             "tree with the `id` of the last event. The server then sends the missed messages and reports "
-             "those that it no longer has. `since` also accepts a duration, such as `5m`. For rooms, it "
-             "accepts the `id` of a stored message, or `start` for the whole history. An idle stream "
-             "gets a comment line every 15 seconds.",
-         .gives = "200 MessageEvents,404"},
+    {METHOD_GET, "/v1/activities", WHO_LISTENER, TAKES_NOTHING, JSON_MAX, .handle = activities_hear,
+     .limited = true, .query = "since last rooms to with events heartbeat lastEventId",
+     .headers = "Last-Event-ID", .operation = "hearActivities", .tag = "activities",
+     .summary = "Subscribe to messages (SSE)",
+     .about = "Streams messages as Server-Sent Events. To resume, reconnect to any server of the federation "
+              "tree with the `id` of the last event. The server then sends the missed messages and reports "
+              "those that it no longer has. `since` also accepts a duration, such as `5m`. For rooms, it "
+              "accepts the `id` of a stored message, or `start` for the whole history. An idle stream "
+              "gets a comment line every 15 seconds.",
+     .gives = "200 MessageEvents,404"},
 
-        {METHOD_PUT, "/v1/activities/{origin}/{number}", WHO_ACCOUNT, TAKES_ACTIVITY, 0,
-         .handle = activities_edit, .limited = true, .operation = "editActivity", .tag = "activities",
-         .summary = "Edit a room message",
-         .about = "Replaces the activity of a stored room message. Only its author can edit it. The room's "
-                  "subscribers receive the new activity.",
-         .body = "Activity", .gives = "204,403,404"},
+    {METHOD_PUT, "/v1/activities/{origin}/{number}", WHO_ACCOUNT, TAKES_ACTIVITY, 0,
+     .handle = activities_edit, .limited = true, .operation = "editActivity", .tag = "activities",
+     .summary = "Edit a room message",
+     .about = "Replaces the activity of a stored room message. Only its author can edit it. The room's "
+              "subscribers receive the new activity.",
+     .body = "Activity", .gives = "204,403,404"},
 
-        {METHOD_DELETE, "/v1/activities/{origin}/{number}", WHO_KNOWN, TAKES_NOTHING, JSON_MAX,
-         .handle = activities_delete, .limited = true, .operation = "deleteActivity", .tag = "activities",
-         .summary = "Delete a message",
-         .about =
-             "Deletes a message by its ID, which subscribers receive as `name`. The sender, an admin or a "
-             "moderator of its room can delete it, on the server where it was published or on any node of "
-             "that server's cluster. "
-             "Subscribers that received the message are notified, and later subscribers do not receive it.",
-         .gives = "204,404"},
+    {METHOD_DELETE, "/v1/activities/{origin}/{number}", WHO_KNOWN, TAKES_NOTHING, JSON_MAX,
+     .handle = activities_delete, .limited = true, .operation = "deleteActivity", .tag = "activities",
+     .summary = "Delete a message",
+     .about = "Deletes a message by its ID, which subscribers receive as `name`. The sender, an admin or a "
+              "moderator of its room can delete it, on the server where it was published or on any node of "
+              "that server's cluster. "
+              "Subscribers that received the message are notified, and later subscribers do not receive it.",
+     .gives = "204,404"},
 
-        {METHOD_GET, "/v1/stream", WHO_LISTENER, TAKES_NOTHING, JSON_MAX, .handle = websocket_open,
-         .limited = true, .query = "since last rooms to with events heartbeat lastEventId",
-         .headers = "Last-Event-ID", .operation = "openStream", .tag = "activities",
-         .summary = "Open a WebSocket",
-         .about =
-             "Opens a WebSocket on which each text message is one line of the client protocol. The client "
-             "receives messages with cursors for resuming, and can publish with `ACTIVITY_MESSAGE` without "
-             "a `secret` field.",
-         .gives = "101,404,426"},
+    {METHOD_GET, "/v1/stream", WHO_LISTENER, TAKES_NOTHING, JSON_MAX, .handle = websocket_open,
+     .limited = true, .query = "since last rooms to with events heartbeat lastEventId",
+     .headers = "Last-Event-ID", .operation = "openStream", .tag = "activities",
+     .summary = "Open a WebSocket",
+     .about = "Opens a WebSocket on which each text message is one line of the client protocol. The client "
+              "receives messages with cursors for resuming, and can publish with `ACTIVITY_MESSAGE` without "
+              "a `secret` field.",
+     .gives = "101,404,426"},
 
-        {METHOD_GET, SETTINGS, WHO_READER, TAKES_NOTHING, JSON_MAX, .handle = settings_list,
-         .query = "prefix limit after", .operation = "listSettings", .tag = "settings",
-         .summary = "List settings",
-         .about =
-             "Returns a page of the settings whose keys start with `prefix`, sorted bytewise by key. Values "
-             "are not included.",
-         .gives = "200 SettingPage"},
-        {METHOD_GET, SETTING, WHO_READER, TAKES_NOTHING, JSON_MAX, .handle = settings_get,
-         .headers = "If-None-Match", .operation = "getSetting", .tag = "settings", .summary = "Get a setting",
-         .about = "Returns the value of the setting exactly as it was stored.", .gives = "200 Value,304,404"},
-        {METHOD_PUT, SETTING, WHO_ADMIN, TAKES_BYTES, CHANGE_VALUE_MAX, .prepare = settings_put,
-         .headers = "If-Match If-None-Match Idempotency-Key", .operation = "putSetting", .tag = "settings",
-         .summary = "Create or replace a setting",
-         .about =
-             "Creates (201) or replaces (200) a setting. With `If-Match`, the write succeeds only if the "
-             "setting "
-             "has that version. With `If-None-Match: *`, it succeeds only if the setting does not exist.",
-         .body = "Value", .gives = "200 Setting,201 Setting,412"},
-        {METHOD_DELETE, SETTING, WHO_ADMIN, TAKES_NOTHING, JSON_MAX, .prepare = settings_delete,
-         .headers = "If-Match Idempotency-Key", .operation = "deleteSetting", .tag = "settings",
-         .summary = "Delete a setting", .about = "Deletes the setting and its value.",
-         .gives = "204,404,412"},
+    {METHOD_GET, SETTINGS, WHO_READER, TAKES_NOTHING, JSON_MAX, .handle = settings_list,
+     .query = "prefix limit after", .operation = "listSettings", .tag = "settings",
+     .summary = "List settings",
+     .about = "Returns a page of the settings whose keys start with `prefix`, sorted bytewise by key. Values "
+              "are not included.",
+     .gives = "200 SettingPage"},
+    {METHOD_GET, SETTING, WHO_READER, TAKES_NOTHING, JSON_MAX, .handle = settings_get,
+     .headers = "If-None-Match", .operation = "getSetting", .tag = "settings", .summary = "Get a setting",
+     .about = "Returns the value of the setting exactly as it was stored.", .gives = "200 Value,304,404"},
+    {METHOD_PUT, SETTING, WHO_ADMIN, TAKES_BYTES, CHANGE_VALUE_MAX, .prepare = settings_put,
+     .headers = "If-Match If-None-Match Idempotency-Key", .operation = "putSetting", .tag = "settings",
+     .summary = "Create or replace a setting",
+     .about =
+         "Creates (201) or replaces (200) a setting. With `If-Match`, the write succeeds only if the setting "
+         "has that version. With `If-None-Match: *`, it succeeds only if the setting does not exist.",
+     .body = "Value", .gives = "200 Setting,201 Setting,412"},
+    {METHOD_DELETE, SETTING, WHO_ADMIN, TAKES_NOTHING, JSON_MAX, .prepare = settings_delete,
+     .headers = "If-Match Idempotency-Key", .operation = "deleteSetting", .tag = "settings",
+     .summary = "Delete a setting", .about = "Deletes the setting and its value.", .gives = "204,404,412"},
 
-        {METHOD_GET, "/v1/changes", WHO_READER, TAKES_NOTHING, JSON_MAX, .handle = changes_follow,
-         .query = "since lastEventId", .headers = "Last-Event-ID", .operation = "followChanges",
-         .tag = "changes", .summary = "Follow the change feed (SSE)",
-         .about =
-             "Streams database changes as Server-Sent Events, starting after the revision in `since` or "
-             "`Last-Event-ID`. Without either, only new changes are sent. Events contain no passwords or "
-             "setting values. An idle stream gets a comment line every 15 seconds.",
-         .gives = "200 ChangeEvents,410"},
+    {METHOD_GET, "/v1/changes", WHO_READER, TAKES_NOTHING, JSON_MAX, .handle = changes_follow,
+     .query = "since lastEventId", .headers = "Last-Event-ID", .operation = "followChanges", .tag = "changes",
+     .summary = "Follow the change feed (SSE)",
+     .about = "Streams database changes as Server-Sent Events, starting after the revision in `since` or "
+              "`Last-Event-ID`. Without either, only new changes are sent. Events contain no passwords or "
+              "setting values. An idle stream gets a comment line every 15 seconds.",
+     .gives = "200 ChangeEvents,410"},
 
-        {METHOD_GET, "/openapi.yaml", WHO_ANYONE, TAKES_NOTHING, JSON_MAX, .handle = openapi_get,
-         .operation = "document", .tag = "health", .summary = "Get the OpenAPI document",
-         .about = "Returns this document.", .gives = "200 Document"},
+    {METHOD_GET, "/openapi.yaml", WHO_ANYONE, TAKES_NOTHING, JSON_MAX, .handle = openapi_get,
+     .operation = "document", .tag = "health", .summary = "Get the OpenAPI document",
+     .about = "Returns this document.", .gives = "200 Document"},
 
-        {METHOD_GET, "/v1/about", WHO_ANYONE, TAKES_NOTHING, JSON_MAX, .handle = about_get,
-         .query = "options", .operation = "about", .tag = "health",
-         .summary = "Get public server information",
-         .about = "Returns the server's name, version and public options. No authentication is required.",
-         .gives = "200 About,400,503"},
+    {METHOD_GET, "/v1/about", WHO_ANYONE, TAKES_NOTHING, JSON_MAX, .handle = about_get, .query = "options",
+     .operation = "about", .tag = "health", .summary = "Get public server information",
+     .about = "Returns the server's name, version and public options. No authentication is required.",
+     .gives = "200 About,400,503"},
 
-        {METHOD_GET, "/v1/servers", WHO_ADMIN, TAKES_NOTHING, JSON_MAX, .handle = servers_get,
-         .operation = "listServers", .tag = "cluster", .summary = "List linked servers",
-         .about =
-             "Returns this server, followed by the other servers that it knows in its federation tree and "
-             "the offline nodes of its cluster.",
-         .gives = "200 Servers"},
-        {METHOD_GET, "/v1/load", WHO_ADMIN, TAKES_NOTHING, JSON_MAX, .handle = load_get, .query = "since",
-         .operation = "getLoad", .tag = "health", .summary = "Get the load history",
-         .about =
-             "Returns this server's load during the last hour, with one sample (a step) every ten seconds.",
-         .gives = "200 Load"},
-        {METHOD_GET, "/v1/cluster", WHO_READER, TAKES_NOTHING, JSON_MAX, .handle = cluster_get,
-         .operation = "getCluster", .tag = "cluster", .summary = "Get the cluster status",
-         .about =
-             "Returns the nodes of the cluster in the order in which they joined, as this node sees them.",
-         .gives = "200 Cluster,404"},
-        {METHOD_POST, "/v1/cluster/tokens", WHO_ADMIN, TAKES_NOTHING, JSON_MAX, .handle = cluster_token,
-         .operation = "makeJoinToken", .tag = "cluster", .summary = "Create a join token",
-         .about =
-             "Creates a token with which one new node can join the cluster. The token expires after an hour.",
-         .gives = "201 JoinToken,404"},
-        {METHOD_DELETE, "/v1/cluster/members/{name}", WHO_ADMIN, TAKES_NOTHING, JSON_MAX,
-         .handle = cluster_remove, .operation = "removeMember", .tag = "cluster",
-         .summary = "Remove a cluster node",
-         .about =
-             "Removes a node from the cluster. The name `self` means the node that receives the request. "
-             "The removed node keeps its copy of the database.",
-         .gives = "202,404,409"},
+    {METHOD_GET, "/v1/servers", WHO_ADMIN, TAKES_NOTHING, JSON_MAX, .handle = servers_get,
+     .operation = "listServers", .tag = "cluster", .summary = "List linked servers",
+     .about = "Returns this server, followed by the other servers that it knows in its federation tree and "
+              "the offline nodes of its cluster.",
+     .gives = "200 Servers"},
+    {METHOD_GET, "/v1/load", WHO_ADMIN, TAKES_NOTHING, JSON_MAX, .handle = load_get, .query = "since",
+     .operation = "getLoad", .tag = "health", .summary = "Get the load history",
+     .about = "Returns this server's load during the last hour, with one sample (a step) every ten seconds.",
+     .gives = "200 Load"},
+    {METHOD_GET, "/v1/cluster", WHO_READER, TAKES_NOTHING, JSON_MAX, .handle = cluster_get,
+     .operation = "getCluster", .tag = "cluster", .summary = "Get the cluster status",
+     .about = "Returns the nodes of the cluster in the order in which they joined, as this node sees them.",
+     .gives = "200 Cluster,404"},
+    {METHOD_POST, "/v1/cluster/tokens", WHO_ADMIN, TAKES_NOTHING, JSON_MAX, .handle = cluster_token,
+     .operation = "makeJoinToken", .tag = "cluster", .summary = "Create a join token",
+     .about =
+         "Creates a token with which one new node can join the cluster. The token expires after an hour.",
+     .gives = "201 JoinToken,404"},
+    {METHOD_DELETE, "/v1/cluster/members/{name}", WHO_ADMIN, TAKES_NOTHING, JSON_MAX,
+     .handle = cluster_remove, .operation = "removeMember", .tag = "cluster",
+     .summary = "Remove a cluster node",
+     .about = "Removes a node from the cluster. The name `self` means the node that receives the request. "
+              "The removed node keeps its copy of the database.",
+     .gives = "202,404,409"},
 
-        {METHOD_GET, "/health/live", WHO_ANYONE, TAKES_NOTHING, JSON_MAX, .handle = health_live,
-         .operation = "live", .tag = "health", .summary = "Check liveness",
-         .about = "Returns 200 as long as the process responds.", .gives = "200 Health"},
-        {METHOD_GET, "/health/ready", WHO_ANYONE, TAKES_NOTHING, JSON_MAX, .handle = health_ready,
-         .operation = "ready", .tag = "health", .summary = "Check readiness",
-         .about = "Returns 200 if the server can read its database, accepts writes and is not stopping.",
-         .gives = "200 Health,503"},
-        {METHOD_GET, "/metrics", WHO_MONITOR, TAKES_NOTHING, JSON_MAX, .handle = metrics_get,
-         .scopes = TOKEN_SCOPE_METRICS, .operation = "metrics", .tag = "health",
-         .summary = "Get Prometheus metrics",
-         .about =
-             "Returns metrics in the Prometheus text format. The option `metrics` controls access to them.",
-         .gives = "200 Metrics"},
+    {METHOD_GET, "/health/live", WHO_ANYONE, TAKES_NOTHING, JSON_MAX, .handle = health_live,
+     .operation = "live", .tag = "health", .summary = "Check liveness",
+     .about = "Returns 200 as long as the process responds.", .gives = "200 Health"},
+    {METHOD_GET, "/health/ready", WHO_ANYONE, TAKES_NOTHING, JSON_MAX, .handle = health_ready,
+     .operation = "ready", .tag = "health", .summary = "Check readiness",
+     .about = "Returns 200 if the server can read its database, accepts writes and is not stopping.",
+     .gives = "200 Health,503"},
+    {METHOD_GET, "/metrics", WHO_MONITOR, TAKES_NOTHING, JSON_MAX, .handle = metrics_get,
+     .scopes = TOKEN_SCOPE_METRICS, .operation = "metrics", .tag = "health",
+     .summary = "Get Prometheus metrics",
+     .about = "Returns metrics in the Prometheus text format. The option `metrics` controls access to them.",
+     .gives = "200 Metrics"},
 };
 static const struct api_section core_api = {routes, sizeof routes / sizeof *routes, core_parameters,
                                             core_schemas, core_examples};
 
 static const struct api_section *const sections[] = {
-<<<<<<< HEAD
-    &core_api,   &backup_api,  &oauth_api,        &apps_api,        &link_check_api, &credentials_api,
-    &mail_api,   &history_api, &read_markers_api, &preferences_api, &features_api,   &reactions_api,
-    &typing_api, &status_api,  &privacy_api,      &forward_api,
-=======
-    &core_api,        &backup_api,   &oauth_api,   &apps_api,       &link_check_api,
-    &credentials_api, &mail_api,     &history_api, &user_rooms_api, &read_markers_api,
-    &preferences_api, &features_api, &status_api,  &privacy_api,    &forward_api,
->>>>>>> 37dc3546 (store: add user rooms, which users create, join and leave)
+    &core_api,      &backup_api,  &oauth_api,      &apps_api,         &link_check_api,  &credentials_api,
+    &mail_api,      &history_api, &user_rooms_api, &read_markers_api, &preferences_api, &features_api,
+    &reactions_api, &typing_api,  &status_api,     &privacy_api,      &forward_api,
 };
 #define SECTIONS (sizeof sections / sizeof sections[0])
 

@@ -19,11 +19,8 @@ static const char *const tables[] = {
     "SELECT * FROM membership ORDER BY account, grp",
     "SELECT * FROM sessions ORDER BY number",
     SIGNIN_DIGEST_QUERIES,
-<<<<<<< HEAD
     ANNOTATIONS_DIGEST_QUERIES,
-=======
     USER_ROOMS_DIGEST_QUERIES,
->>>>>>> 37dc3546 (store: add user rooms, which users create, join and leave)
     PREFERENCES_DIGEST_QUERIES,
     // `generation_began` belongs to a node's position in the log, which is not replicated.
     "SELECT last_id, row_count, bytes, stored, evicted, markers, upgraded FROM history",

@@ -335,11 +335,8 @@ static const struct {
     // clang-format off
     {13, PREFERENCES_MIGRATION
          SEND_CURSORS_MIGRATION
-<<<<<<< HEAD
          ANNOTATIONS_MIGRATION
-=======
          USER_ROOMS_MIGRATION
->>>>>>> 37dc3546 (store: add user rooms, which users create, join and leave)
     },
     // clang-format on
 };

@@ -115,11 +115,9 @@ int history_follow(struct store *store, const struct change *change, const struc
         return expiry_hide(store, true, err);
     if (change->kind == CHANGE_GROUP_DELETE) return preferences_drop_room(store, &change->uuid, err);
     if (change->kind == CHANGE_DELETE && preferences_drop_account(store, &change->uuid, err) != 0) return -1;
-<<<<<<< HEAD
     if (change->kind == CHANGE_DELETE && annotations_remove_account(store, change, account, err) != 0)
-=======
+        return -1;
     if (change->kind == CHANGE_DELETE && user_rooms_drop_account(store, answer->account.created, err) != 0)
->>>>>>> 37dc3546 (store: add user rooms, which users create, join and leave)
         return -1;
     if (change->kind == CHANGE_DELETE && store->history.last_id > 0)
         return run_with_number(store, STATEMENT_MARKERS_OF_ACCOUNT_DELETE, account, err);

@@ -1,12 +1,8 @@
 // Room events that subscribers share. See delivery.h.
 #include "stream/rooms/delivery.h"
 
-<<<<<<< HEAD
-#include "store/directory/directory.h"
 #include "store/messages/annotations.h"
-=======
 #include "store/messages/user_rooms.h"
->>>>>>> 37dc3546 (store: add user rooms, which users create, join and leave)
 
 #include <stdlib.h>
 #include <string.h>

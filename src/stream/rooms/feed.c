@@ -26,14 +26,9 @@ struct broadcast {
     struct room_feed *feed;
     struct room_event event;
     struct room_ref room;
-<<<<<<< HEAD
+    enum room_scope scope;
     uint64_t row;                       // the ID of the event's row, or 0
     struct delivery *plain, *annotated; // See delivery_create.
-=======
-    enum room_scope scope;
-    uint64_t row; // the ID of the event's row, or 0
-    struct delivery *delivery;
->>>>>>> 37dc3546 (store: add user rooms, which users create, join and leave)
 };
 
 static void release_deliveries(struct broadcast *broadcast) {
@@ -66,10 +61,9 @@ static bool wants_typing(const struct room_subscription *subscription, const str
 }
 
 static void offer(struct broadcast *broadcast, struct room_subscription *subscription) {
-<<<<<<< HEAD
     enum room_event_kind kind = broadcast->event.kind;
     bool wants_updates = subscription->filter.events & ROOM_WANTS_UPDATED;
-    if (!room_filter_selects(&subscription->filter, &broadcast->room) ||
+    if (!room_filter_selects(&subscription->filter, &broadcast->room, broadcast->scope) ||
         (kind == ROOM_EVENT_UPDATED && !wants_updates) ||
         (kind == ROOM_EVENT_TYPING && !wants_typing(subscription, &broadcast->event.author)))
         return;
@@ -78,11 +72,6 @@ static void offer(struct broadcast *broadcast, struct room_subscription *subscri
     struct delivery **delivery = annotated ? &broadcast->annotated : &broadcast->plain;
     if (*delivery == NULL) *delivery = create_delivery(broadcast, annotated);
     subscription_offer(subscription, *delivery, broadcast->row);
-=======
-    if (!room_filter_selects(&subscription->filter, &broadcast->room, broadcast->scope)) return;
-    if (broadcast->delivery == NULL) broadcast->delivery = create_delivery(broadcast);
-    subscription_offer(subscription, broadcast->delivery, broadcast->row);
->>>>>>> 37dc3546 (store: add user rooms, which users create, join and leave)
 }
 
 static void offer_to_user(struct broadcast *broadcast, const struct person *person) {
