@@ -148,7 +148,8 @@ class Chat:
         self.wait(f"Object.keys({{...a[0], ...{COUNTS}}}).every((name) => {COUNTS}[name] === (a[0][name] ?? 0))", wanted)
 
     def actions(self, text):
-        return self.wait(f"[Array.from({ROW}.querySelectorAll('.message-actions button'), (one) => one.title)]", text)[0]
+        """Returns the titles of a message's buttons, without the quick reactions."""
+        return self.wait(f"[Array.from({ROW}.querySelectorAll('.message-actions > :not(.quick)'), (one) => one.title)]", text)[0]
 
     def act(self, text, action):
         self.wait(f"!{ROW}.focus() && {ROW}.querySelector(`[title=${{a[1]}}]`)", text, action)

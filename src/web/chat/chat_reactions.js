@@ -1,6 +1,6 @@
 // The reactions below a message, and the requests that change a message's reactions and its pin.
 import { displayName } from "./chat_people.js";
-import { explainImport, make, toast } from "../dom.js";
+import { explainImport, fill, make, toast } from "../dom.js";
 
 // The reactions that the toolbar of a message offers without the picker.
 export const QUICK_EMOJI = ["👍", "✅", "👀"];
@@ -65,9 +65,9 @@ export function drawReactions(row, message, { state, room }) {
     const chip =
       chips.get(emoji) ?? place.appendChild(make("button", { value: emoji, tabIndex: row.matches(":focus-within") ? 0 : -1 }));
     chips.delete(emoji);
+    fill(chip, make("span", {}, emoji), ` ${count}`);
     Object.assign(chip, {
       title,
-      textContent: `${emoji} ${count}`,
       ariaPressed: `${Boolean(me)}`,
       ariaDisabled: `${!allowed}`,
       onclick: () => (allowed ? toggleReaction(state, message, emoji) : toast(title)),

@@ -51,7 +51,7 @@ def test_what_is_slow_to_arrive_is_not_said_again_by_who_is_connected_again(scho
         let arrive;
         const held = new Promise((resolve) => (arrive = resolve));
         globalThis.fetch = async (address, how) => {{
-            if (how.method !== "POST") return real(address, how);
+            if (how.method !== "POST" || address.includes("/v1/typing")) return real(address, how);
             await held;
             real(address, how); // and its answer overtakes what is heard
             return new Response("null", {{ status: 202 }});

@@ -23,7 +23,7 @@ LOSE_ONE_RESPONSE = """
     window.posts = 0;
     window.fetch = async (address, how) => {
         const response = await real(address, how);
-        if (how.method === "POST" && posts++ === 0) throw new TypeError("lost");
+        if (how.method === "POST" && address.includes("/v1/activities") && posts++ === 0) throw new TypeError("lost");
         return response;
     };"""
 
@@ -140,7 +140,7 @@ def test_users_mention_reply_edit_delete_and_write_to_each_other(team, browse):
     bob.shows("Ready, @Bob Stone?")
     sender = "return ['.message-author', '.shield'].map((one) => document.querySelector('.mentioned ' + one).textContent)"
     assert bob.run(sender) == ["Ann Lee", "AL"]
-    assert bob.actions("Ready") == ["Reply", "Copy"]
+    assert bob.actions("Ready") == ["Add reaction", "Reply", "Copy", "Pin"]
     bob.act("Ready", "Reply")
     bob.keys("Yes.", "Enter")
     assert ann.wait("document.querySelector('a.message-quote').textContent") == "Ann Lee Ready, @Bob Stone?"
@@ -236,7 +236,7 @@ def test_a_moderator_deletes_and_mutes_and_refused_text_is_kept(team, browse):
     ann.press("Retry")
     mara.shows("Me!")
     mara.enter("10a")
-    assert mara.actions("elsewhere") == ["Reply", "Copy"]
+    assert mara.actions("elsewhere") == ["Add reaction", "Reply", "Copy", "Pin"]
 
     team.change_group("7b", speakers="00000000-0000-0000-0000-000000000001")
     ann.reads("This room is read-only for you.")
@@ -317,7 +317,8 @@ def test_a_reconnect_sends_four_requests_and_still_shows_what_changed(team, brow
     team.post("bob", "7b", "live")
     ann.receives("live")
     assert ann.run("return requests") == [
-        "GET /features", "GET /sessions/self", "GET /activities?rooms=all&events=presence%2Cmembers", "GET /read"]
+        "GET /features", "GET /sessions/self", "GET /activities?rooms=all&events=presence%2Cmembers%2Cupdated%2Ctyping",
+        "GET /read"]
 
     team.server.kill()
     ann.reads("Reconnecting…")

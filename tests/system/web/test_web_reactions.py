@@ -1,0 +1,348 @@
+"""Reactions, pins and typing notices in the chat, in Chromium."""
+
+import urllib.parse
+from contextlib import closing
+
+import pytest
+from herald_harness import eventually
+from herald_harness.admin_page import look
+from herald_harness.browser import Driver
+from herald_harness.chat_page import FIELD, ROW, Chat, Team
+from herald_harness.rooms import School
+from herald_harness.unreliable_proxy import UnreliableProxy
+
+# The reactions below a message. A star marks the user's own.
+CHIPS = f"""Array.from({ROW}.querySelectorAll('.reactions button'),
+    (one) => one.textContent + (one.ariaPressed === 'true' ? '*' : '')).join()"""
+PINS = "Array.from(document.querySelectorAll('[data-panel=pins] li [dir=auto]'), (one) => one.textContent).join()"
+TYPISTS = "document.querySelector('.typists').textContent.replace(/[\\u2068\\u2069]/g, '')"
+LAYOUT = """return Array.from(document.querySelectorAll('.message, .composer form'), (one) => one.getBoundingClientRect().top)"""
+# Delays the responses with pages of history until the test calls release().
+HOLD_HISTORY = """const real = fetch, held = new Promise((resolve) => (window.release = resolve));
+    window.fetch = async (address, how) => {
+        const response = await real(address, how);
+        if (address.includes("/v1/messages")) await ((window.holding = true), held);
+        return response;
+    };"""
+
+
+@pytest.fixture(scope="module")
+def window():
+    with Driver() as driver:
+        yield driver.open("about:blank")
+
+
+@pytest.fixture
+def team(start):
+    team = Team(start())
+    with closing(UnreliableProxy(team.server.http_port)) as team.proxy:
+        team.address = team.proxy.address + "/"
+        yield team
+
+
+@pytest.fixture
+def chat(window, team):
+    window.look(1440)
+    yield Chat(window, team)
+    window.go("about:blank")
+    window.tell("Emulation.setTouchEmulationEnabled", enabled=False)
+    assert not [line for line in window.log() if "Uncaught" in line or "Content Security Policy" in line]
+
+
+def react(team, login, message, emoji, method="PUT"):
+    team.request(login, method, f"/v1/activities/log.rooms/{message['id']}/reactions/{urllib.parse.quote(emoji)}")
+
+
+def pin(team, login, message, method="PUT"):
+    team.request(login, method, f"/v1/activities/log.rooms/{message['id']}/pin")
+
+
+def chips(chat, text, *wanted):
+    chat.wait(f"{CHIPS} === a[1]", text, ",".join(wanted))
+
+
+def visit(chat, room="7b"):
+    """Returns once the page has read the history again, which it does when its subscription has started."""
+    chat.visit("ann", room)
+    chat.team.await_subscriptions(1)
+    chat.find(".member")
+    return chat
+
+
+def test_reactions_are_counted_named_and_toggled(team, chat):
+    message = team.post("bob", "7b", "Lunch?")
+    react(team, "bob", message, "🍕")
+    visit(chat)
+    chips(chat, "Lunch?", "🍕 1")
+    chat.click(".reactions button")
+    chips(chat, "Lunch?", "🍕 2*")
+    react(team, "mara", message, "🍕")
+    chat.find(".reactions [title='You, Bob Stone and Mara Keller reacted with 🍕']:focus")
+    chat.act("Lunch?", "'React with 👍'")
+    chips(chat, "Lunch?", "🍕 3*", "👍 1*")
+    chat.act("Lunch?", "'Add reaction'")
+    chat.find("dialog input:focus")
+    chat.keys("tada", "Enter")
+    chips(chat, "Lunch?", "🍕 3*", "👍 1*", "🎉 1*")
+    chat.click(".reactions [value=👍]")
+    chips(chat, "Lunch?", "🍕 3*", "🎉 1*")
+    team.request("bob", "PUT", f"/v1/activities/log.rooms/{message['id']}", {"object": {"type": "Note", "content": "Dinner?"}})
+    chips(chat, "Dinner?", "🍕 3*", "🎉 1*")
+
+
+def test_a_pin_marks_the_message_and_the_panel_leads_to_it(team, chat):
+    old = team.post("bob", "7b", "The door code")
+    last = team.post("bob", "7b", *(f"chatter {number}" for number in range(60)))
+    team.request("ann", "PUT", "/v1/read?to=7b", {"id": last["id"]})
+    visit(chat).click("[title='Pinned messages']")
+    chat.reads("This conversation has no pinned messages.")
+    pin(team, "bob", old)
+    chat.act("chatter 59", "Pin")
+    chat.wait(f"{PINS} === 'chatter 59,The door code' && {ROW}.querySelector('.pin-mark')", "chatter 59")
+    chat.click("[data-panel=pins] li:last-child a")
+    chat.find(".highlighted .pin-mark")
+    assert chat.in_view("The door code")
+    chat.act("The door code", "Unpin")
+    chat.wait(f"{PINS} === 'chatter 59' && !{ROW}.querySelector('.pin-mark')", "The door code")
+    path = f"/v1/activities/log.rooms/{last['id']}"
+    team.request("bob", "PUT", path, {"object": {"type": "Note", "content": "corrected"}})
+    chat.wait(f"{PINS} === 'corrected'")
+    team.request("bob", "DELETE", path)
+    chat.reads("This conversation has no pinned messages.")
+
+
+def test_typing_is_shown_without_moving_anything_until_the_message_arrives(team, chat):
+    team.post("bob", "7b", "hello")
+    visit(chat).counts()
+    before = chat.run(LAYOUT)
+    for login, room in ("ann", "7b"), ("mara", "10a"), ("bob", "7b"):
+        team.request(login, "POST", f"/v1/typing?to={room}")
+    chat.wait(f"{TYPISTS} === 'Bob Stone is typing…'")
+    assert chat.run(LAYOUT) == before and not chat.run("return document.querySelector('.typists').closest('[role], [aria-live]')")
+    team.request("mara", "POST", "/v1/typing?to=7b")
+    chat.wait(f"{TYPISTS} === 'Bob Stone and Mara Keller are typing…'")
+    team.post("bob", "7b", "done")
+    chat.receives("done")
+    assert chat.run(f"return {TYPISTS}") == "Mara Keller is typing…"
+
+
+@pytest.mark.long
+def test_typing_is_sent_once_in_three_seconds_and_expires(team, chat):
+    visit(chat).run("""window.clock = performance.now(); performance.now = () => clock;
+        const real = fetch; window.notices = 0;
+        window.fetch = (address, how) => ((notices += address.includes("/v1/typing")), real(address, how));""")
+    for elapsed, notices in (0, 1), (2900, 1), (200, 2):
+        chat.run("clock += arguments[0]", elapsed)
+        chat.type(FIELD, "words ")
+        assert chat.run("return notices") == notices
+    chat.send()
+    chat.shows("words words words")
+    chat.run("clock += 4000")
+    chat.keys("Up", "an edit is no new message")
+    assert chat.run("return notices") == 2
+    for login in "bob", "mara", "root":
+        team.request(login, "POST", "/v1/typing?to=7b")
+    chat.wait(f"{TYPISTS} === 'Several people are typing…'")
+    chat.wait(f"{TYPISTS} === ''")
+
+
+@pytest.mark.long
+def test_the_user_s_own_reaction_among_more_than_twenty_is_known_in_every_tab(team, chat):
+    message = team.post("bob", "General", "Popular")
+    crowd = School(team.server, {}, *(f"fan{number}" for number in range(21)))
+    team.people |= crowd.people
+    *early, late = crowd.people
+    for login in early:
+        react(team, login, message, "👍")
+    first = visit(chat, "General").ask("GET", "/window")
+    chat.new_tab(f"{team.address}#stream?{team.key('General')}")
+    chips(chat, "Popular", "👍 20")
+    chat.click(".reactions button")
+    chips(chat, "Popular", "👍 21*")
+    chat.ask("DELETE", "/window")
+    chat.switch(first)
+    react(team, late, message, "👍")
+    chips(chat, "Popular", "👍 22*")
+    chat.reload()
+    chips(chat, "Popular", "👍 22*")
+    chat.wait("/^You, .* and 1 other reacted/.test(document.querySelector('.reactions button').title)")
+    chat.click(".reactions button")
+    chips(chat, "Popular", "👍 21")
+
+
+@pytest.mark.long
+def test_marks_are_right_after_a_reconnect_and_after_a_gap(team, chat):
+    message = team.post("bob", "7b", "Vote")
+    visit(chat)
+    react(team, "bob", message, "👍")
+    chips(chat, "Vote", "👍 1")
+    team.proxy.rule = lambda request: "502"
+    team.proxy.cut_streams()
+    chat.reads("Reconnecting…")
+    chat.click(".reactions button")
+    chat.reads("Not saved: The server cannot be reached.")
+    react(team, "mara", message, "👍")
+    pin(team, "mara", message)
+    team.proxy.rule = lambda request: "pass"
+    chips(chat, "Vote", "👍 2")
+    chat.find(".pin-mark")
+
+    # A frozen tab has no subscription, and the next one replays only the latest events.
+    chat.run("document.dispatchEvent(new Event('freeze'))")
+    team.proxy.cut_streams()
+    for login in "bob", "mara":
+        react(team, login, message, "👍", "DELETE")
+    pin(team, "mara", message, "DELETE")
+    team.post("bob", "10a", *map(str, range(60)))
+    chat.run("document.dispatchEvent(new Event('resume'))")
+    chips(chat, "Vote")
+    chat.wait("!document.querySelector('.pin-mark')")
+
+
+@pytest.mark.long
+def test_a_slow_page_of_history_does_not_undo_a_newer_reaction(team, chat):
+    message = team.post("bob", "10a", "Vote")
+    react(team, "bob", message, "👍")
+    visit(chat).run(HOLD_HISTORY)
+    chat.click(f".sidebar a[href$='{team.key('10a')}']")
+    chat.wait("window.holding")
+    react(team, "mara", message, "👍")
+    team.post("bob", "General", "a later event")
+    chat.counts(General=1, _10a=1)
+    chat.run("release()")
+    chips(chat, "Vote", "👍 2")
+
+
+@pytest.mark.long
+def test_marks_above_the_view_do_not_move_the_messages_and_are_not_unread(team, chat):
+    above, read = team.post("bob", "7b", "above"), team.post("bob", "7b", *(f"line {number}" for number in range(45)))
+    team.request("ann", "PUT", "/v1/read?to=7b", {"id": read["id"]})
+    visit(chat).run("document.querySelector('.timeline-scroller').scrollTop -= 100")
+    top = f"Math.round({ROW}.getBoundingClientRect().top)"
+    before = chat.wait(top, "line 30")
+    react(team, "bob", above, "👍")
+    pin(team, "bob", above)
+    chips(chat, "above", "👍 1")
+    chat.wait("document.querySelector('.pin-mark')")
+    assert abs(chat.wait(top, "line 30") - before) <= 1
+    chat.counts()
+
+
+@pytest.mark.long
+def test_only_users_with_the_right_are_offered_reactions_and_pins(team, chat):
+    react(team, "bob", team.post("bob", "7b", "Rules"), "👍")
+    visit(chat)
+    team.change_group("7b", speakers=team.groups["10a"])
+    team.ask("DELETE", f"/v1/groups/{team.groups['10a']}/members/{team['ann'].uuid}")
+    eventually(lambda: chat.actions("Rules") == ["Add reaction", "Copy"], "a reader may only react")
+    team.put("ann", "7b", muted=True)
+    eventually(lambda: chat.actions("Rules") == ["Copy"], "a muted user may not react")
+    chat.click(".reactions [aria-disabled=true]")
+    chat.reads("Bob Stone reacted with 👍")
+
+
+@pytest.mark.long
+def test_nothing_is_offered_until_every_node_has_the_feature(team, chat):
+    message = team.post("bob", "7b", "Mixed versions")
+    chat.go(f"{team.address}#stream?{team.key('7b')}")
+    chat.find("[name=password]")
+    chat.run("""const real = (window.upgraded = fetch);
+        window.fetch = async (address, how) =>
+            address.endsWith("/v1/features") ? Response.json({ features: ["presence"] }) : real(address, how);""")
+    chat.sign_in("ann").find(".member")
+    team.await_subscriptions(1)
+    chat.type(FIELD, "typing")
+    chat.click("[title='Room menu']")
+    assert chat.actions("Mixed") == ["Reply", "Copy"] and team.proxy.count("POST /v1/typing") == 0
+    assert chat.run("return document.querySelector('#room-menu').innerText") == "View members"
+    # A second tab finds the feature. The first tab has the subscription, which must now ask for the new events.
+    chat.run("window.fetch = upgraded")
+    first = chat.ask("GET", "/window")
+    chat.new_tab(f"{team.address}#stream?{team.key('7b')}")
+    eventually(lambda: any("updated" in request for request, _ in team.proxy.log), "a subscription with the new events")
+    chat.ask("DELETE", "/window")
+    chat.switch(first)
+    react(team, "bob", message, "👍")
+    chips(chat, "Mixed", "👍 1")
+    assert "Pin" in chat.actions("Mixed")
+
+
+@pytest.mark.long
+def test_the_server_accepts_every_emoji_of_the_picker(team, chat):
+    message = team.post("bob", "7b", "All of them")
+    for emoji in visit(chat).run("return import('/web/chat_emoji.js').then(({ EMOJI }) => Object.keys(EMOJI))"):
+        for method in "PUT", "DELETE":
+            react(team, "ann", message, emoji, method)
+
+
+@pytest.mark.long
+def test_reactions_and_pins_work_by_keyboard(team, chat):
+    team.post("bob", "7b", "Keys")
+    visit(chat).find(f"{FIELD}:focus")
+    chat.keys("Shift+Tab", "Up", "Tab", "Tab", "Enter")
+    chat.find("dialog input:focus")
+    chat.keys("Down", "Down", "Right", "Up", "Right", "Left")
+    chat.find("[title='check mark']:focus")
+    chat.keys("Up", "no such name")
+    chat.reads("No emoji has this name.")
+    chat.keys("Enter", "Control+a")
+    chat.paste("🦉")
+    chat.keys("Enter")
+    chips(chat, "Keys", "🦉 1*")
+    chat.find(".message:focus")
+    chat.keys("Tab", "Tab", "Enter")
+    chips(chat, "Keys")
+    chat.keys(*["Tab"] * 5, "Enter")
+    chat.find(".message:focus .pin-mark")
+    chat.run("document.querySelector('[title=\"Pinned messages\"]').focus()")
+    chat.keys("Enter")
+    chat.find("[data-panel=pins] a")
+    chat.keys("Tab", "Enter")
+    chat.find(".highlighted")
+    chat.find("[data-panel=pins] a:focus")
+    chat.keys("Escape")
+    chat.find("[title='Room menu']:focus")
+    chat.find("[data-panel=members]")
+
+
+def tap(chat, selector):
+    chat.find(selector)
+    x, y = chat.run("""const { x, y, width, height } = document.querySelector(arguments[0]).getBoundingClientRect();
+        return [x + width / 2, y + height / 2]""", selector)
+    chat.tell("Input.dispatchTouchEvent", type="touchStart", touchPoints=[{"x": x, "y": y}])
+    chat.tell("Input.dispatchTouchEvent", type="touchEnd", touchPoints=[])
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("width, dark", [(360, False), (360, True), (1440, False), (1440, True)])
+def test_reactions_and_pins_fit_the_screen_and_pass_axe(team, chat, width, dark):
+    plan = team.post("mara", "7b", "The trip starts at **8:15** on platform 3. Bring your tickets.")
+    own = team.post("ann", "7b", "I can bring the first-aid kit.")
+    for login, message, emojis in ("bob", plan, "👍🚆🎉🙏👀🔥☕"), ("ann", plan, "👍"), ("root", plan, "👍"), ("mara", own, "🙏"):
+        for emoji in emojis:
+            react(team, login, message, emoji)
+    pin(team, "mara", plan)
+    visit(chat).look(width, 700, dark)
+    chat.tell("Emulation.setTouchEmulationEnabled", enabled=width == 360)
+    press = (lambda selector: tap(chat, selector)) if width == 360 else chat.click
+
+    def check(screen):
+        look(chat, f"{screen}-{width}{'-dark' * dark}")
+        assert not (problems := chat.beyond() + chat.barriers()), "\n".join(problems)
+    chat.wait("innerWidth > 360 || document.querySelector('.chat-panel').hidden")
+    press(".message:last-child .message-text")
+    team.request("bob", "POST", "/v1/typing?to=7b")
+    chat.reads("is typing…")
+    check("reactions")
+    press(".message:last-child [title='Add reaction']")
+    chat.find("dialog button:focus" if width == 360 else "dialog input:focus")
+    chat.reads("🙏 Mara Keller")
+    check("emoji-picker")
+    press("[title=heart]")
+    chips(chat, "first-aid", "🙏 1", "❤️ 1*")
+    press("[title='Room menu']")
+    chat.press("Pinned messages")
+    chat.find("[data-panel=pins] a")
+    check("pins")
+    press("[data-panel=pins] a")
+    chat.find(".chat-main:not(.covered) .highlighted")
