@@ -4707,7 +4707,7 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Features'}
-              example: {features: [presence, rooms]}
+              example: {features: [presence, rooms, webhooks]}
   /v1/activities/{origin}/{number}/reactions/{emoji}:
     put:
       operationId: addReaction
@@ -5036,6 +5036,253 @@ paths:
           $ref: '#/components/responses/Problem'
         "503":
           $ref: '#/components/responses/Problem'
+  /v1/webhooks:
+    get:
+      operationId: listWebhooks
+      tags: [webhooks]
+      summary: List webhooks
+      description: >-
+        Returns all webhooks in order of creation, without their secrets.
+      security: [{account: []}, {session: []}, {admin: []}]
+      parameters:
+        - name: Herald-Clock
+          in: header
+          schema: {type: string}
+          description: "A database revision (EPOCH.CLOCK) from an earlier response. The server waits until it has reached this revision."
+        - name: Herald-Consistency
+          in: header
+          schema: {enum: [local, causal, linearizable]}
+          description: "The consistency level for reads."
+      responses:
+        "200":
+          description: OK.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Webhooks'}
+              example: {webhooks: [{name: alerts, direction: incoming, to: ops, as: alertmanager, created_at: '2026-01-31T09:30:00.000Z', paused: false, error: null}]}
+        "400":
+          $ref: '#/components/responses/Problem'
+        "401":
+          $ref: '#/components/responses/Problem'
+        "403":
+          $ref: '#/components/responses/Problem'
+        "429":
+          $ref: '#/components/responses/Problem'
+        "503":
+          $ref: '#/components/responses/Problem'
+    post:
+      operationId: addWebhook
+      tags: [webhooks]
+      summary: Add a webhook
+      description: >-
+        Adds a webhook, and returns the URL of an incoming one or the signing secret of an outgoing one. Neither is shown again. A session must be at most ten minutes old, and a private room needs an admin who is a member.
+      security: [{account: []}, {session: []}, {admin: []}]
+      parameters:
+        - name: Herald-Clock
+          in: header
+          schema: {type: string}
+          description: "A database revision (EPOCH.CLOCK) from an earlier response. The server waits until it has reached this revision."
+        - name: Herald-Consistency
+          in: header
+          schema: {enum: [local, causal, linearizable]}
+          description: "The consistency level for reads."
+        - name: Herald-Write-Concern
+          in: header
+          schema: {type: string, default: majority}
+          description: "How many nodes must have the write on disk before the response: `majority`, `all` (every online node) or a number."
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: '#/components/schemas/NewWebhook'}
+            example: {name: alerts, to: ops, as: alertmanager}
+      responses:
+        "201":
+          description: Created.
+          headers:
+            Idempotency-Replayed: {$ref: '#/components/headers/Replayed'}
+            Herald-Copies: {$ref: '#/components/headers/Copies'}
+            Herald-Away: {$ref: '#/components/headers/Away'}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Webhook'}
+              example: {name: alerts, direction: incoming, to: ops, as: alertmanager, created_at: '2026-01-31T09:30:00.000Z', paused: false, error: null, url: 'https://id.example.org/hooks/SECRET'}
+        "400":
+          $ref: '#/components/responses/Problem'
+        "401":
+          $ref: '#/components/responses/Problem'
+        "403":
+          $ref: '#/components/responses/Problem'
+        "409":
+          $ref: '#/components/responses/Problem'
+        "411":
+          $ref: '#/components/responses/Problem'
+        "413":
+          $ref: '#/components/responses/Problem'
+        "415":
+          $ref: '#/components/responses/Problem'
+        "422":
+          $ref: '#/components/responses/Problem'
+        "429":
+          $ref: '#/components/responses/Problem'
+        "503":
+          $ref: '#/components/responses/Problem'
+  /v1/webhooks/{name}:
+    patch:
+      operationId: modifyWebhook
+      tags: [webhooks]
+      summary: Update a webhook
+      description: >-
+        Pauses or resumes a webhook, or changes the URL of an outgoing one. Resuming and a new URL need the same rights as adding the webhook.
+      security: [{account: []}, {session: []}, {admin: []}]
+      parameters:
+        - name: name
+          in: path
+          required: true
+          schema: {type: string}
+          description: "The webhook's name. Case is ignored."
+        - name: Herald-Clock
+          in: header
+          schema: {type: string}
+          description: "A database revision (EPOCH.CLOCK) from an earlier response. The server waits until it has reached this revision."
+        - name: Herald-Consistency
+          in: header
+          schema: {enum: [local, causal, linearizable]}
+          description: "The consistency level for reads."
+        - name: Herald-Write-Concern
+          in: header
+          schema: {type: string, default: majority}
+          description: "How many nodes must have the write on disk before the response: `majority`, `all` (every online node) or a number."
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: '#/components/schemas/WebhookPatch'}
+            example: {paused: false}
+          application/merge-patch+json:
+            schema: {$ref: '#/components/schemas/WebhookPatch'}
+      responses:
+        "200":
+          description: OK.
+          headers:
+            Idempotency-Replayed: {$ref: '#/components/headers/Replayed'}
+            Herald-Copies: {$ref: '#/components/headers/Copies'}
+            Herald-Away: {$ref: '#/components/headers/Away'}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Webhook'}
+              example: {name: alerts, direction: incoming, to: ops, as: alertmanager, created_at: '2026-01-31T09:30:00.000Z', paused: false, error: null}
+        "400":
+          $ref: '#/components/responses/Problem'
+        "401":
+          $ref: '#/components/responses/Problem'
+        "403":
+          $ref: '#/components/responses/Problem'
+        "404":
+          $ref: '#/components/responses/Problem'
+        "411":
+          $ref: '#/components/responses/Problem'
+        "413":
+          $ref: '#/components/responses/Problem'
+        "415":
+          $ref: '#/components/responses/Problem'
+        "422":
+          $ref: '#/components/responses/Problem'
+        "429":
+          $ref: '#/components/responses/Problem'
+        "503":
+          $ref: '#/components/responses/Problem'
+    delete:
+      operationId: deleteWebhook
+      tags: [webhooks]
+      summary: Delete a webhook
+      description: >-
+        Deletes the webhook. Its bot and the messages that it posted remain.
+      security: [{account: []}, {session: []}, {admin: []}]
+      parameters:
+        - name: name
+          in: path
+          required: true
+          schema: {type: string}
+          description: "The webhook's name. Case is ignored."
+        - name: Herald-Clock
+          in: header
+          schema: {type: string}
+          description: "A database revision (EPOCH.CLOCK) from an earlier response. The server waits until it has reached this revision."
+        - name: Herald-Consistency
+          in: header
+          schema: {enum: [local, causal, linearizable]}
+          description: "The consistency level for reads."
+        - name: Herald-Write-Concern
+          in: header
+          schema: {type: string, default: majority}
+          description: "How many nodes must have the write on disk before the response: `majority`, `all` (every online node) or a number."
+      responses:
+        "204":
+          description: No Content.
+          headers:
+            Idempotency-Replayed: {$ref: '#/components/headers/Replayed'}
+            Herald-Copies: {$ref: '#/components/headers/Copies'}
+            Herald-Away: {$ref: '#/components/headers/Away'}
+        "400":
+          $ref: '#/components/responses/Problem'
+        "401":
+          $ref: '#/components/responses/Problem'
+        "403":
+          $ref: '#/components/responses/Problem'
+        "404":
+          $ref: '#/components/responses/Problem'
+        "422":
+          $ref: '#/components/responses/Problem'
+        "429":
+          $ref: '#/components/responses/Problem'
+        "503":
+          $ref: '#/components/responses/Problem'
+  /hooks/{secret}:
+    post:
+      operationId: postToWebhook
+      tags: [webhooks]
+      summary: Post through an incoming webhook
+      description: >-
+        Stores a message in the webhook's room, and responds with `ok`. The body is JSON in Slack's format under any media type, a form with that JSON in `payload`, or plain text.
+      security: []
+      parameters:
+        - name: secret
+          in: path
+          required: true
+          schema: {type: string}
+          description: "The end of the URL that `addWebhook` returned."
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: '#/components/schemas/SlackMessage'}
+            example: {text: The backup has finished.}
+      responses:
+        "200":
+          description: OK.
+          content:
+            text/plain:
+              schema: {type: string}
+              example: ok
+        "400":
+          $ref: '#/components/responses/Problem'
+        "403":
+          $ref: '#/components/responses/Problem'
+        "404":
+          $ref: '#/components/responses/Problem'
+        "411":
+          $ref: '#/components/responses/Problem'
+        "413":
+          $ref: '#/components/responses/Problem'
+        "415":
+          $ref: '#/components/responses/Problem'
+        "422":
+          $ref: '#/components/responses/Problem'
+        "429":
+          $ref: '#/components/responses/Problem'
+        "503":
+          $ref: '#/components/responses/Problem'
 components:
   headers:
     Replayed:
@@ -5089,6 +5336,7 @@ components:
         email_verified: {const: true, description: "An admin has verified the address. Only one account can have a given address verified."}
         disabled: {const: true, description: "The user cannot authenticate."}
         admin: {const: true}
+        bot: {const: true, description: "Incoming webhooks can post as this account."}
         groups: {type: array, items: {type: string}, description: "The names of the user's groups. Present if the `groups` parameter is true."}
         has_password: {type: boolean, description: Present if the `has_password` parameter is true.}
         password_hash:
@@ -5121,6 +5369,7 @@ components:
         email_verified: {type: boolean, description: "Only admins can set `email_verified`, `disabled` and `admin`."}
         disabled: {type: boolean}
         admin: {type: boolean, description: "Only an admin account can set this field. An admin token cannot."}
+        bot: {type: boolean, description: "Only admins can create a bot. The field cannot change."}
         uuid:
           type: string
           description: "The UUID of an account migrated from another server. Setting `uuid`, `created_at`, `modified_at` or `created_from` requires an admin token."
@@ -5453,6 +5702,7 @@ components:
           x-extensible-enum: [create, modify, delete, setting_put, setting_delete,
             token_add, token_revoke, group_add, group_modify,
             group_delete, member_add, member_remove, app_add, app_modify, app_secret, app_delete,
+            webhook_add, webhook_modify, webhook_delete,
             credential_add, credential_remove, credential_reset, login_release]
         at: {$ref: '#/components/schemas/Time'}
         uuid: {$ref: '#/components/schemas/Uuid'}
@@ -5460,6 +5710,7 @@ components:
         name: {type: string}
         key: {type: string}
         app: {type: string}
+        webhook: {type: string}
         group: {$ref: '#/components/schemas/Uuid'}
         member: {$ref: '#/components/schemas/Uuid'}
         sets:
@@ -5927,6 +6178,7 @@ components:
         members: {type: integer, format: int32, description: "For General, it depends on the option `directory`."}
         can_post: {type: boolean}
         muted: {type: boolean}
+        webhooks: {type: array, items: {type: string}, description: The names of its webhooks.}
         moderator: {type: boolean}
         speakers: {$ref: '#/components/schemas/Uuid'}
         history: {type: boolean}
@@ -5976,7 +6228,7 @@ components:
       type: object
       required: [features]
       properties:
-        features: {type: array, items: {type: string, x-extensible-enum: [presence, rooms]}}
+        features: {type: array, items: {type: string, x-extensible-enum: [presence, rooms, webhooks]}}
     PresenceEvent:
       description: A member has come online or gone offline. Sent only with `events=presence`.
       type: object
@@ -6016,7 +6268,7 @@ components:
       type: object
       required: [id, reactions, pinned]
       properties:
-        to: {type: string, description: "The name of the group, or `@general`."}
+        to: {type: string, description: "The name of the group or user room, or `@general`."}
         group: {$ref: '#/components/schemas/Uuid'}
         with: {type: string, description: "The other user's login, or the UUID if deleted."}
         peer: {$ref: '#/components/schemas/Uuid'}
@@ -6028,7 +6280,7 @@ components:
       type: object
       required: [author]
       properties:
-        to: {type: string, description: "The name of the group, or `@general`."}
+        to: {type: string, description: "The name of the group or user room, or `@general`."}
         group: {$ref: '#/components/schemas/Uuid'}
         with: {type: string, description: "The other user's login, or the UUID if deleted."}
         peer: {$ref: '#/components/schemas/Uuid'}
@@ -6128,6 +6380,51 @@ components:
       properties:
         count: {type: integer, format: int64}
         logins: {type: array, description: The oldest 100 accounts., items: {type: string}}
+    NewWebhook:
+      description: An incoming webhook has `to` and `as`. An outgoing one has `url`, and `to` or `accounts`.
+      type: object
+      additionalProperties: false
+      required: [name]
+      properties:
+        name: {type: string, pattern: '^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$'}
+        to: {type: string, description: The name or UUID of the room.}
+        as: {type: string, description: The login or UUID of a bot.}
+        url: {type: string, maxLength: 2048, description: An HTTP or HTTPS URL.}
+        accounts: {type: boolean, description: Sends account events instead of messages.}
+    WebhookPatch:
+      type: object
+      additionalProperties: false
+      properties:
+        paused: {type: boolean}
+        url: {type: string, maxLength: 2048}
+    Webhook:
+      type: object
+      required: [name, direction, created_at, paused, error]
+      properties:
+        name: {type: string}
+        direction: {type: string, enum: [incoming, outgoing]}
+        to: {type: [string, 'null'], description: The room. Null if it was deleted.}
+        group: {$ref: '#/components/schemas/Uuid'}
+        accounts: {const: true}
+        as: {type: [string, 'null'], description: The bot's login. Null if it was deleted.}
+        url: {type: string, description: An incoming webhook has it only when it was just created.}
+        secret: {type: string, description: An outgoing webhook has it only when it was just created.}
+        created_at: {$ref: '#/components/schemas/Time'}
+        paused: {type: boolean}
+        paused_reason: {type: string, x-extensible-enum: [admin, gone, revoked, restored, merged]}
+        error: {type: [string, 'null'], description: Why the webhook does not work.}
+    Webhooks:
+      type: object
+      required: [webhooks]
+      properties:
+        webhooks: {type: array, items: {$ref: '#/components/schemas/Webhook'}}
+    SlackMessage:
+      description: At least one of these fields must have text. Other fields are ignored.
+      type: object
+      properties:
+        text: {type: string}
+        blocks: {type: array, items: {type: object}}
+        attachments: {type: array, items: {type: object}}
     Problem:
       description: "An error with its cause and remedy (RFC 9457)."
       type: object
@@ -6159,6 +6456,7 @@ components:
             - session_absent
             - activity_absent
             - app_absent
+            - webhook_absent
             - claim_absent
             - credential_absent
             - reservation_absent
@@ -6172,6 +6470,7 @@ components:
             - group_taken
             - room_taken
             - app_taken
+            - webhook_taken
             - credential_taken
             - passkeys_unavailable
             - last_admin

@@ -4,6 +4,7 @@
 #include "wire/app.h"
 #include "wire/known_settings.h"
 #include "wire/user_room_change.h"
+#include "wire/webhook.h"
 
 #include <assert.h>
 #include <stdio.h>
@@ -101,6 +102,7 @@ static void audit_account(enum audit_event event, const struct change *change, c
     if (change->disabled || sets & CHANGE_SETS_DISABLED)
         add_detail(&what, flag_field("disabled", change->disabled));
     if (change->verified) add_detail(&what, flag_field("email_verified", true));
+    if (change->is_bot) add_detail(&what, flag_field("bot", true));
     audit(event, &what);
 }
 
@@ -172,6 +174,29 @@ static void audit_app(enum audit_event event, const struct change *change, const
         add_lines(&what, "claims", claims);
     }
     audit(event, &what);
+}
+
+// For changes of webhooks, answer->account holds the webhook's name and its room. Of a URL, which may contain a secret,
+// only the origin is logged.
+static void audit_webhook(enum audit_event event, const struct change *change, const struct answer *answer,
+                          struct audit what) {
+    char room[UUID_TEXT_SIZE], origin[APP_ORIGIN_MAX + 1];
+    struct webhook_settings settings = {0};
+    struct webhook_update update = {0};
+    if (change->kind == CHANGE_WEBHOOK_ADD) (void)webhook_settings_decode(change->value, &settings);
+    if (change->kind == CHANGE_WEBHOOK_MODIFY) (void)webhook_update_decode(change->value, &update);
+    add_detail(&what, L_STR("webhook", answer->account.name));
+    add_detail(&what, uuid_is_nil(&answer->account.uuid)
+                          ? flag_field("accounts", true)
+                          : uuid_field("group_uuid", &answer->account.uuid, room));
+    if (!uuid_is_nil(&settings.bot)) what.uuid = &settings.bot;
+    if (webhook_url_parse(str_of(settings.outgoing ? settings.url : update.url), origin) == NULL)
+        add_detail(&what, L_STR("origin", origin));
+    if (update.sets_pause)
+        add_detail(&what,
+                   L_STR("paused", update.pause == WEBHOOK_ACTIVE ? "no" : webhook_pause_name(update.pause)));
+    audit(event, &what);
+    secret_wipe(&settings, sizeof settings);
 }
 
 static void audit_credential(const struct change *change, const struct answer *answer, struct audit what) {
@@ -256,6 +281,9 @@ void audit_change(const struct change *change, const struct answer *answer, stru
     case CHANGE_APP_MODIFY: audit_app(AUDIT_app_changed, change, answer, what); break;
     case CHANGE_APP_SECRET: audit_app(AUDIT_app_secret_replaced, change, answer, what); break;
     case CHANGE_APP_DELETE: audit_app(AUDIT_app_deleted, change, answer, what); break;
+    case CHANGE_WEBHOOK_ADD: audit_webhook(AUDIT_webhook_made, change, answer, what); break;
+    case CHANGE_WEBHOOK_MODIFY: audit_webhook(AUDIT_webhook_changed, change, answer, what); break;
+    case CHANGE_WEBHOOK_DELETE: audit_webhook(AUDIT_webhook_deleted, change, answer, what); break;
     case CHANGE_CREDENTIAL_ADD:
     case CHANGE_CREDENTIAL_REMOVE: audit_credential(change, answer, what); break;
     case CHANGE_CREDENTIAL_RESET: audit_account(AUDIT_factors_reset, change, answer, what); break;
@@ -277,6 +305,7 @@ void audit_change(const struct change *change, const struct answer *answer, stru
     case CHANGE_MESSAGE:
     // These kinds are not audited. They are everyday actions of users, or the server's own housekeeping.
     case CHANGE_EDIT:
+    case CHANGE_WEBHOOK_POST:
     case CHANGE_READ:
     case CHANGE_REACT:
     case CHANGE_UNREACT:

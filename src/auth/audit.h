@@ -59,6 +59,9 @@
     X(app_changed, "application changed")                                                                    \
     X(app_secret_replaced, "client secret replaced")                                                         \
     X(app_deleted, "application deleted")                                                                    \
+    X(webhook_made, "webhook created")                                                                       \
+    X(webhook_changed, "webhook changed")                                                                    \
+    X(webhook_deleted, "webhook deleted")                                                                    \
     X(login_released, "reserved login released")                                                             \
     X(messages_deleted, "messages deleted in bulk")                                                          \
     X(backup_made, "backup created")                                                                         \

@@ -15,9 +15,9 @@
 struct rate_entry {
     struct uuid id;
     unsigned count;
-    uint64_t until_ms[RATE_TABLE_EVENTS]; // when each event stops counting, oldest first
     UT_hash_handle hh;
     struct rate_entry *prev, *next;
+    uint64_t until_ms[]; // when each event stops counting, oldest first
 };
 
 struct rate_table {
@@ -29,7 +29,7 @@ struct rate_table {
 };
 
 struct rate_table *rate_table_open(unsigned limit, uint64_t window_ms) {
-    assert(limit > 0 && limit <= RATE_TABLE_EVENTS);
+    assert(limit > 0);
     struct rate_table *table = calloc(1, sizeof *table);
     if (table == NULL) return NULL;
     pthread_mutex_init(&table->mutex, NULL);
@@ -70,7 +70,7 @@ static struct rate_entry *add(struct rate_table *table, const struct uuid *id, u
         if (table->by_age->count > 0 && HASH_COUNT(table->by_id) < RATE_TABLE_IDS) break;
         drop(table, table->by_age);
     }
-    struct rate_entry *entry = calloc(1, sizeof *entry);
+    struct rate_entry *entry = calloc(1, sizeof *entry + table->limit * sizeof *entry->until_ms);
     if (entry == NULL) return NULL;
     entry->id = *id;
     HASH_ADD(hh, table->by_id, id, sizeof entry->id, entry);

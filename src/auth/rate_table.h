@@ -4,8 +4,7 @@
 
 #include "base/uuid.h"
 
-#define RATE_TABLE_IDS    65536u // One more evicts the ID that has been idle longest.
-#define RATE_TABLE_EVENTS 5u     // the highest possible `limit`
+#define RATE_TABLE_IDS 65536u // One more evicts the ID that has been idle longest.
 
 struct rate_table;
 

@@ -458,6 +458,7 @@ int identity_write(struct buf *out, const struct account *account, const struct 
     rc |= put_time(out, "modified_at", time);
     rc |= buf_append_text(out, ",\"created_from\":") |
           value_write_text(out, str_of(more->address ? account->created_from : ""));
+    if (account->bot) rc |= buf_append_text(out, ",\"bot\":true");
     if (more->own) rc |= put_own(out, account);
     if (more->groups.len > 0) rc |= buf_append_text(out, ",\"groups\":") | buf_append_str(out, more->groups);
     if (more->has_password)

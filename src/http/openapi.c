@@ -52,10 +52,11 @@ static int put_parameters(struct buf *out, const struct route *route, const char
 }
 
 static int put_all_parameters(struct buf *out, const struct route *route) {
-    if (route->who == WHO_ANYONE) return 0;
+    if (route->who == WHO_ANYONE && strchr(route->path, '{') == NULL) return 0;
     int rc = buf_append_text(out, "      parameters:\n");
     for (const char *open = strchr(route->path, '{'); open != NULL; open = strchr(open + 1, '{'))
         rc |= put_parameter(out, route, (struct str){open + 1, strcspn(open + 1, "}")}, true);
+    if (route->who == WHO_ANYONE) return rc;
     rc |= put_parameters(out, route, route->query);
     rc |= put_parameters(out, route, route->headers);
     rc |= put_parameters(out, route, "Herald-Clock Herald-Consistency");

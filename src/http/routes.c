@@ -16,6 +16,8 @@
 #include "http/ops/privacy.h"
 #include "http/ops/status.h"
 #include "http/signin/link_check.h"
+#include "http/webhooks/incoming.h"
+#include "http/webhooks/webhook_routes.h"
 
 #include <assert.h>
 #include <limits.h>
@@ -281,9 +283,10 @@ static const struct api_section core_api = {routes, sizeof routes / sizeof *rout
                                             core_schemas, core_examples};
 
 static const struct api_section *const sections[] = {
-    &core_api,      &backup_api,  &oauth_api,      &apps_api,         &link_check_api,  &credentials_api,
-    &mail_api,      &history_api, &user_rooms_api, &read_markers_api, &preferences_api, &features_api,
-    &reactions_api, &typing_api,  &status_api,     &privacy_api,      &forward_api,
+    &core_api,        &backup_api,   &oauth_api,     &apps_api,       &link_check_api,
+    &credentials_api, &mail_api,     &history_api,   &user_rooms_api, &read_markers_api,
+    &preferences_api, &features_api, &reactions_api, &typing_api,     &status_api,
+    &privacy_api,     &forward_api,  &webhooks_api,  &incoming_api,
 };
 #define SECTIONS (sizeof sections / sizeof sections[0])
 
@@ -458,6 +461,8 @@ static const struct step before_body_steps[] = {
     STEP(step_request), STEP(step_started), STEP(step_clock),      STEP(step_session),
     STEP(step_who),     STEP(step_may),     STEP(step_admit_body),
 };
+static const struct step before_webhook_body_steps[] = {STEP(step_started), STEP(incoming_step_authenticate),
+                                                        STEP(step_admit_body)};
 
 static_assert(JSON_MAX <= BODY_FREE,
               "sign-ins and other small requests must not depend on the budget of bodies");
@@ -469,7 +474,8 @@ static bool check_credentials(struct conn *conn, size_t body_max) {
     if (length == 0 && http_has_body(&conn->http)) length = body_max; // The body is chunked.
     if (length <= BODY_FREE || length > body_max) return true;
     conn->body_max = body_max;
-    steps_begin(conn, before_body_steps);
+    steps_begin(conn,
+                api_section_of(conn->route) == &incoming_api ? before_webhook_body_steps : before_body_steps);
     return false;
 }
 

@@ -37,6 +37,7 @@ const char *const core_schemas[] = {
      "account can have a given address verified.\"}"),
     "        disabled: {const: true, description: \"The user cannot authenticate.\"}",
     "        admin: {const: true}",
+    "        bot: {const: true, description: \"Incoming webhooks can post as this account.\"}",
     ("        groups: {type: array, items: {type: string}, description: \"The names of the user's groups. "
      "Present if the `groups` parameter is true.\"}"),
     "        has_password: {type: boolean, description: Present if the `has_password` parameter is true.}",
@@ -72,6 +73,7 @@ const char *const core_schemas[] = {
     "        disabled: {type: boolean}",
     ("        admin: {type: boolean, description: \"Only an admin account can set this field. An admin token "
      "cannot.\"}"),
+    "        bot: {type: boolean, description: \"Only admins can create a bot. The field cannot change.\"}",
     "        uuid:",
     "          type: string",
     ("          description: \"The UUID of an account migrated from another server. Setting `uuid`, "
@@ -454,6 +456,7 @@ const char *const core_schemas[] = {
     "          x-extensible-enum: [create, modify, delete, setting_put, setting_delete,",
     "            token_add, token_revoke, group_add, group_modify,",
     "            group_delete, member_add, member_remove, app_add, app_modify, app_secret, app_delete,",
+    "            webhook_add, webhook_modify, webhook_delete,",
     "            credential_add, credential_remove, credential_reset, login_release]",
     "        at: {$ref: '#/components/schemas/Time'}",
     "        uuid: {$ref: '#/components/schemas/Uuid'}",
@@ -461,6 +464,7 @@ const char *const core_schemas[] = {
     "        name: {type: string}",
     "        key: {type: string}",
     "        app: {type: string}",
+    "        webhook: {type: string}",
     "        group: {$ref: '#/components/schemas/Uuid'}",
     "        member: {$ref: '#/components/schemas/Uuid'}",
     "        sets:",

@@ -1,6 +1,7 @@
 // The HTTP server: listeners, worker setup, startup and shutdown.
 #include "http/server.h"
 
+#include "auth/rate_table.h"
 #include "auth/signed_in.h"
 #include "base/clock.h"
 #include "cluster/members/member.h"
@@ -13,6 +14,7 @@
 #include "http/proto/conn.h"
 #include "http/routes.h"
 #include "http/server_private.h"
+#include "http/webhooks/incoming.h"
 #include "notify/sender.h"
 #include "serve/workers.h"
 
@@ -87,9 +89,10 @@ static int start(struct http_server *server, struct err *err) {
     server->drain_mails = calloc(server->worker_count, sizeof *server->drain_mails);
     server->signed_in = signed_in_open();
     server->mail_limits = mail_limits_open();
+    server->webhook_posts = rate_table_open(INCOMING_POSTS_MAX, INCOMING_WINDOW_MS);
     if (server->workers == NULL || server->drain_mails == NULL || server->signed_in == NULL ||
-        server->mail_limits == NULL || second_factors_init(&server->second_factors) != 0 ||
-        http_server_openapi(&server->document) != 0)
+        server->mail_limits == NULL || server->webhook_posts == NULL ||
+        second_factors_init(&server->second_factors) != 0 || http_server_openapi(&server->document) != 0)
         return err_set(err, ERR_MEMORY, "out of memory");
     server->mailer = mailer_open(err);
     if (server->mailer == NULL || start_sender(server, err) != 0) return -1;
@@ -254,6 +257,7 @@ void http_server_close(struct http_server *server) {
     mailer_close(server->mailer);
     sender_close(server->sender);
     mail_limits_close(server->mail_limits);
+    rate_table_close(server->webhook_posts);
     buf_free(&server->document);
     free(server->drain_mails);
     free(server->workers);

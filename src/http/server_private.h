@@ -38,7 +38,8 @@ struct http_server {
     struct sender *sender;
     struct invitations *invitations;
     struct mail_limits *mail_limits;
-    _Atomic unsigned resets_pending; // "forgot password" requests whose link is not stored yet
+    struct rate_table *webhook_posts; // limits the posts of each incoming webhook
+    _Atomic unsigned resets_pending;  // "forgot password" requests whose link is not stored yet
     struct http_worker *workers;
     unsigned worker_count, workers_open;
     unsigned next_gate;

@@ -331,6 +331,10 @@ enum step_result step_session(struct call *call) {
 
 // --- preparing a write ------------------------------------------------------------------------------------
 
+enum step_result step_current(struct call *call) {
+    return steps_catch_up(call) ? STEP_WAITING : STEP_DONE;
+}
+
 enum step_result step_change(struct call *call) {
     return step_done_if(call->route->prepare(call));
 }

@@ -42,6 +42,7 @@ step_function step_request;   // Validates the parameters and headers, and reads
 step_function step_started;   // Waits until a starting node can check credentials.
 step_function step_clock;     // Waits for the database revision in Herald-Clock.
 step_function step_session;   // Looks up the session cookie.
+step_function step_current;   // Catches up with the cluster, for a body that names existing objects.
 step_function step_change;    // Builds the database write (call->edit) with route->prepare.
 step_function step_who;       // Verifies the other kinds of credentials, and fills call->principal.
 step_function step_may;       // Checks permissions.

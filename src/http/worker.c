@@ -10,6 +10,7 @@
 #include "http/oauth/provider.h"
 #include "http/ops/privacy.h"
 #include "http/routes.h"
+#include "http/server.h"
 #include "http/server_private.h"
 #include "http/steps.h"
 #include "serve/workers.h"
@@ -67,6 +68,12 @@ const char *worker_date(struct http_worker *worker) {
 }
 
 // --- database snapshots -----------------------------------------------------------------------------------
+
+const char *worker_home(const struct http_worker *worker, char *text) {
+    if (worker->settings.address[0] != '\0') return worker->settings.address;
+    http_server_home(worker->server, text);
+    return text;
+}
 
 // Read the revision before opening the snapshot. The snapshot then contains every write that was durable at
 // that revision (see proposer_clock). Sessions, grants and messages do not advance the revision, so the number

@@ -74,6 +74,8 @@ const char *worker_date(struct http_worker *worker);
 // Returns a database snapshot that includes every write acknowledged so far. All callers share the snapshot
 // until the loop iteration ends or the database changes.
 struct store *worker_store(struct http_worker *worker);
+// Returns the server's public URL. `text` has HTTP_HOME_SIZE bytes, and holds the result if the option `address` is unset.
+const char *worker_home(const struct http_worker *worker, char *text);
 
 // --- called on the main thread ----------------------------------------------------------------------------
 // Attaches to worker `index` (serve/workers.h) before its thread starts. On failure it frees everything and

@@ -21,7 +21,7 @@ static int hex_digit(char c) {
     return c >= 'A' && c <= 'F' ? c - 'A' + 10 : -1;
 }
 
-bool oauth_form_decode(struct str encoded, char *out, struct str *value) {
+bool oauth_form_unescape(struct str encoded, char *out, struct str *value) {
     size_t len = 0;
     for (size_t i = 0; i < encoded.len; i++) {
         int c = encoded.ptr[i] == '+' ? ' ' : (unsigned char)encoded.ptr[i];
@@ -32,10 +32,16 @@ bool oauth_form_decode(struct str encoded, char *out, struct str *value) {
             if (high < 0 || low < 0) return false;
             c = high * 16 + low;
         }
-        if (c < 0x20 || c == 0x7f) return false;
         out[len++] = (char)c;
     }
     *value = (struct str){out, len};
+    return true;
+}
+
+bool oauth_form_decode(struct str encoded, char *out, struct str *value) {
+    if (!oauth_form_unescape(encoded, out, value)) return false;
+    for (size_t i = 0; i < value->len; i++)
+        if ((unsigned char)out[i] < 0x20 || out[i] == 0x7f) return false;
     return text_is_utf8(*value);
 }
 

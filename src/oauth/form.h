@@ -51,6 +51,8 @@ void oauth_form_fini(struct oauth_form *form); // Wipes the values.
 // Decodes one value into `out`, which must hold encoded.len bytes. Returns false if an escape is malformed, or
 // if the result is not UTF-8 or has a control character.
 bool oauth_form_decode(struct str encoded, char *out, struct str *value);
+// Like oauth_form_decode, but accepts any bytes in the result.
+bool oauth_form_unescape(struct str encoded, char *out, struct str *value);
 // Appends `value`, with every byte percent-encoded that is neither unreserved nor in `keep`. Returns -1 if out
 // of memory.
 int oauth_form_encode(struct str value, const char *keep, struct buf *out);

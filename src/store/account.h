@@ -15,6 +15,7 @@ struct account {
     // wrong password.
     bool disabled;
     bool admin, has_secret; // an admin may what an admin token may, and change other admins
+    bool bot; // It was created as a bot, so incoming webhooks may post as it. This never changes.
     int64_t created_ms, modified_ms;
     uint64_t created;            // event clock of its creation: the order of lists
     uint64_t version;            // event clock of its last change (ETag, If-Match)

@@ -8,6 +8,7 @@
 //                   ▼                  ▼                ▼
 //               REPEATED          CREDENTIAL     TAKEN, ABSENT, VERSION, ...: nothing has happened
 #include "store/messages/messages_private.h"
+#include "store/messages/webhooks_private.h"
 #include "store/send_cursors.h"
 #include "store/signin/signin_private.h"
 
@@ -49,6 +50,10 @@ static apply_function *function_of(enum change_kind kind) {
     case CHANGE_APP_MODIFY:
     case CHANGE_APP_SECRET:
     case CHANGE_APP_DELETE: return apply_app_change;
+    case CHANGE_WEBHOOK_ADD: return apply_webhook_add;
+    case CHANGE_WEBHOOK_MODIFY:
+    case CHANGE_WEBHOOK_DELETE: return apply_webhook_change;
+    case CHANGE_WEBHOOK_POST: return apply_webhook_post;
     case CHANGE_KEYS_ADD: return apply_keys_add;
     case CHANGE_KEYS_WITHDRAW: return apply_keys_withdraw;
     case CHANGE_CREDENTIAL_ADD: return apply_credential_add;

@@ -15,6 +15,7 @@ static unsigned contents_of(enum change_kind kind) {
     switch (change_family(kind)) {
     case FAMILY_ACCOUNT:
     case FAMILY_APP:
+    case FAMILY_WEBHOOK:
     case FAMILY_KEYS:
     case FAMILY_LOGIN: return HOLDS_NAMES;
     case FAMILY_GROUP: return HOLDS_NAMES | HOLDS_GROUP;

@@ -337,6 +337,7 @@ static const struct {
          SEND_CURSORS_MIGRATION
          ANNOTATIONS_MIGRATION
          USER_ROOMS_MIGRATION
+         WEBHOOK_MIGRATION
     },
     // clang-format on
 };

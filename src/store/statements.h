@@ -8,6 +8,7 @@
 #include "store/messages/message_statements.h"
 #include "store/messages/room_preferences_sql.h"
 #include "store/messages/user_rooms_sql.h"
+#include "store/messages/webhooks_sql.h"
 #include "store/send_cursors_sql.h"
 #include "store/signin/signin_sql.h"
 
@@ -26,6 +27,7 @@
     X(FLAG, verified)                                                                                        \
     X(FLAG, disabled)                                                                                        \
     X(FLAG, admin)                                                                                           \
+    X(FLAG, bot)                                                                                             \
     X(NATURAL, enabled)
 
 enum {
@@ -68,6 +70,7 @@ enum {
     SEND_CURSOR_STATEMENTS(X)                                                                                \
     SIGNIN_STATEMENTS(X)                                                                                     \
     USER_ROOM_STATEMENTS(X)                                                                                  \
+    WEBHOOK_STATEMENTS(X)                                                                                    \
     X(FIND, true, "SELECT " ACCOUNT_ROW "WHERE fold = ?1")                                                   \
     X(FIND_UUID, true, "SELECT " ACCOUNT_ROW "WHERE uuid = ?1")                                              \
     X(ACCOUNTS, true, "SELECT " ACCOUNT_ROW "WHERE created > ?1 ORDER BY created LIMIT ?2")                  \

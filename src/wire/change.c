@@ -12,6 +12,7 @@
 #include "wire/preference_change.h"
 #include "wire/send_cursor.h"
 #include "wire/user_room_change.h"
+#include "wire/webhook.h"
 
 #include <assert.h>
 #include <string.h>
@@ -23,7 +24,7 @@ enum { WHO_PERSON = 1, WHO_MACHINE = 2, WHO_STRICT = 4, WHO_LINK = 8, WHO_REVISE
 enum { WHO_PRIVACY = 32 }; // The last byte is change.creator or change.may_open.
 enum { WHO_ROOM = 64 };    // The fields of change.room follow those of the kind.
 enum { WHO_SIGNIN = 128 }; // The fields of change.signin follow those of the kind.
-enum { IS_VERIFIED = 1, IS_DISABLED = 2, IS_ADMIN = 4, IS_ALL = 7 };
+enum { IS_VERIFIED = 1, IS_DISABLED = 2, IS_ADMIN = 4, IS_BOT = 8, IS_ALL = 15 };
 enum { FLAG_EXPECTS = 1, FLAG_REQUEST = 2, FLAG_SECRET = 4, FLAG_ADMIN = 8, FLAG_MOVED = 16 };
 enum { FLAG_ATTRIBUTES = 32, FLAGS_ALL = 63 }; // With this flag, change.attributes comes last.
 
@@ -103,12 +104,13 @@ static void code_email(struct coder *coder, struct email *email) {
 // Those of `may` alone.
 static void code_rights(struct coder *coder, struct change *change, unsigned may) {
     unsigned is = (change->verified ? IS_VERIFIED : 0u) | (change->disabled ? IS_DISABLED : 0u) |
-                  (change->is_admin ? IS_ADMIN : 0u);
+                  (change->is_admin ? IS_ADMIN : 0u) | (change->is_bot ? IS_BOT : 0u);
     is = (unsigned)code_natural(coder, is & may, 1);
     coder_require(coder, (is & ~may) == 0 && (change->email.text[0] || !(is & IS_VERIFIED)));
     change->verified = is & IS_VERIFIED;
     change->disabled = is & IS_DISABLED;
     change->is_admin = is & IS_ADMIN;
+    change->is_bot = is & IS_BOT;
 }
 
 static void code_create(struct coder *coder, struct change *change, bool secret, bool later) {
@@ -254,7 +256,8 @@ bool change_is_later(const struct change *change) {
     if (change_is_internal(change->kind)) return false;
     if (change->strict || change->revised || change->machine || !uuid_is_nil(&change->person)) return true;
     if (change->kind == CHANGE_MODIFY) return change->sets > 7;
-    return change->kind == CHANGE_CREATE && (change->email.text[0] || change->disabled || change->is_admin);
+    return change->kind == CHANGE_CREATE &&
+           (change->email.text[0] || change->disabled || change->is_admin || change->is_bot);
 }
 
 bool change_has_strict_rules(const struct change *change) {
@@ -360,6 +363,10 @@ static void code_kind(struct coder *coder, struct change *change, bool secret, b
     case CHANGE_APP_MODIFY:
     case CHANGE_APP_SECRET:
     case CHANGE_APP_DELETE: signin_code_app(coder, change); break;
+    case CHANGE_WEBHOOK_ADD:
+    case CHANGE_WEBHOOK_MODIFY:
+    case CHANGE_WEBHOOK_DELETE:
+    case CHANGE_WEBHOOK_POST: webhook_change_code(coder, change); break;
     case CHANGE_KEYS_ADD:
     case CHANGE_KEYS_WITHDRAW: signin_code_keys(coder, change); break;
     case CHANGE_CREDENTIAL_ADD:

@@ -129,6 +129,7 @@ struct change {
     bool verified;      // the e-mail is theirs, and nobody else's
     bool disabled;      // is let in nowhere; the login stays taken
     bool is_admin;
+    bool is_bot; // CREATE: Incoming webhooks may post as the account. It needs an admin, and batch level 11.
     struct secret_key secret_key;       // of the secret; only when there is one
     char secret_hash[SECRET_HASH_SIZE]; // ours, or one that others made (base/imported_hash.h); empty: no
                                         // password (a MODIFY takes it away)

@@ -60,6 +60,11 @@
     X(UNREACT,           26, "unreact",           MESSAGE,    11, MESSAGES, NO_EVENT, PLAIN)                 \
     X(PIN,               27, "pin",               MESSAGE,    11, MESSAGES, NO_EVENT, PLAIN)                 \
     X(UNPIN,             28, "unpin",             MESSAGE,    11, MESSAGES, NO_EVENT, PLAIN)                 \
+    /* webhook.h describes the next four kinds. */                                                           \
+    X(WEBHOOK_ADD,       60, "webhook_add",       WEBHOOK,    11, ACCOUNTS, ADMINS,   PLAIN)                 \
+    X(WEBHOOK_MODIFY,    61, "webhook_modify",    WEBHOOK,    11, ACCOUNTS, ADMINS,   VERSIONED)             \
+    X(WEBHOOK_DELETE,    62, "webhook_delete",    WEBHOOK,    11, ACCOUNTS, ADMINS,   DELETES)               \
+    X(WEBHOOK_POST,      63, "webhook_post",      MESSAGE,    11, MESSAGES, NO_EVENT, BULKY)                 \
     /* signin_change.h describes the next twelve kinds. */                                                   \
     X(APP_ADD,           30, "app_add",           APP,         6, ACCOUNTS, ADMINS,   PLAIN)                 \
     X(APP_MODIFY,        31, "app_modify",        APP,         6, ACCOUNTS, ADMINS,   VERSIONED)             \
@@ -105,6 +110,7 @@ enum change_family {
     FAMILY_GROUP,
     FAMILY_MEMBERSHIP,
     FAMILY_APP,
+    FAMILY_WEBHOOK,
     FAMILY_KEYS,
     FAMILY_CREDENTIAL,
     FAMILY_LOGIN,       // the former login of a renamed or deleted account

@@ -28,6 +28,7 @@ wire_lib = static_library('herald-wire',
     'user_attributes.c',
     'user_room_change.c',
     'value.c',
+    'webhook.c',
   ),
   include_directories: src,
   dependencies: [base, dependency('yyjson')])

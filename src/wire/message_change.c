@@ -118,8 +118,9 @@ void message_change_code(struct coder *coder, struct change *change) {
     code_uuid(coder, &message->author);
     if (change->kind != CHANGE_IMPORT) change->credential = code_natural(coder, change->credential, 8);
     if (change->kind != CHANGE_EDIT) code_room(coder, &message->room);
-    if (change->kind != CHANGE_MESSAGE) code_name(coder, message);
-    if (change->kind == CHANGE_MESSAGE || change->kind == CHANGE_IMPORT) code_key(coder, &message->key);
+    bool posts = change->kind == CHANGE_MESSAGE || change->kind == CHANGE_WEBHOOK_POST;
+    if (!posts) code_name(coder, message);
+    if (posts || change->kind == CHANGE_IMPORT) code_key(coder, &message->key);
     if (change->kind == CHANGE_ERASE) {
         message->scope = (enum erase_scope)code_natural(coder, (uint64_t)message->scope, 1);
         coder_require(coder, message->scope <= ERASE_AUTHOR_IN_ROOM);

@@ -201,6 +201,10 @@ const struct uuid *event_ends_connections(const struct logged *logged) {
     case CHANGE_APP_MODIFY:
     case CHANGE_APP_SECRET:
     case CHANGE_APP_DELETE:
+    case CHANGE_WEBHOOK_ADD:
+    case CHANGE_WEBHOOK_MODIFY:
+    case CHANGE_WEBHOOK_DELETE:
+    case CHANGE_WEBHOOK_POST:
     case CHANGE_KEYS_ADD:
     case CHANGE_KEYS_WITHDRAW:
     case CHANGE_CREDENTIAL_RESET:

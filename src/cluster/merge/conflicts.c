@@ -119,6 +119,7 @@ static int change_is_there(struct look *look, const struct logged *logged) {
     case FAMILY_GROUP: return group_is_there(look, logged);
     case FAMILY_MEMBERSHIP: return member_is_there(look, logged);
     case FAMILY_APP:
+    case FAMILY_WEBHOOK:
     case FAMILY_KEYS:
     case FAMILY_CREDENTIAL:
     case FAMILY_PREFERENCE:
@@ -431,6 +432,7 @@ static int look_up(struct store *store, const struct logged *logged, struct conf
     case FAMILY_USER_ROOM:
     case FAMILY_ROOM_MEMBER:
     case FAMILY_APP:
+    case FAMILY_WEBHOOK:
     case FAMILY_CREDENTIAL:
     case FAMILY_LOGIN:
     case FAMILY_EPOCH: // The list omits these families.

@@ -3,6 +3,7 @@
 
 #include "cluster/merge/merge_signin.h"
 #include "cluster/merge/merge_user_rooms.h"
+#include "cluster/merge/merge_webhooks.h"
 #include "store/directory/directory.h"
 #include "store/directory/privacy.h"
 #include "store/messages/room_preferences.h"
@@ -185,6 +186,7 @@ static bool fill_account(const struct merge *merge, const struct person *had, co
     change->kind = CHANGE_CREATE;
     change->expects = false;
     change->moved = true;
+    change->is_bot = account->bot;
     change->created_ms = account->created_ms;
     change->modified_ms = account->modified_ms;
     (void)str_copy(str_of(account->created_from), change->created_from, sizeof change->created_from);
@@ -438,6 +440,9 @@ int merge_advise(const struct merge *merge, const struct logged *logged, struct 
     case CHANGE_APP_MODIFY:
     case CHANGE_APP_SECRET:
     case CHANGE_APP_DELETE: return merge_advise_app(merge, logged, change, value, err);
+    case CHANGE_WEBHOOK_ADD:
+    case CHANGE_WEBHOOK_MODIFY:
+    case CHANGE_WEBHOOK_DELETE: return merge_advise_webhook(merge, logged, change, value, err);
     case CHANGE_KEYS_ADD:
     case CHANGE_KEYS_WITHDRAW: return merge_advise_keys(merge, logged, change, err);
     case CHANGE_CREDENTIAL_ADD:
@@ -460,6 +465,7 @@ int merge_advise(const struct merge *merge, const struct logged *logged, struct 
     case CHANGE_LOGIN_RELEASE: // See rule 2 of merge_signin.h.
     // These kinds have no events, so they never arrive here. merge_messages.h merges from the rows instead.
     case CHANGE_MESSAGE:
+    case CHANGE_WEBHOOK_POST:
     case CHANGE_EDIT:
     case CHANGE_ERASE:
     case CHANGE_IMPORT:

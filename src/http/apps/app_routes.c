@@ -20,11 +20,8 @@ static void respond_refusal(struct call *call, const struct app_refusal *refusal
 
 static struct app_server describe_server(struct call *call, char issuer[HTTP_HOME_SIZE]) {
     struct http_worker *worker = call->worker;
-    if (worker->settings.address[0] == '\0') http_server_home(worker->server, issuer);
-    return (struct app_server){.store = worker_store(worker),
-                               .settings = &worker->settings,
-                               .issuer =
-                                   worker->settings.address[0] != '\0' ? worker->settings.address : issuer};
+    return (struct app_server){
+        .store = worker_store(worker), .settings = &worker->settings, .issuer = worker_home(worker, issuer)};
 }
 
 // The caller has started the response.
@@ -85,11 +82,6 @@ static void get_proxy_config(struct call *call) {
 }
 
 // --- writing -----------------------------------------------------------------------------------------------
-
-// The body may name a group or an application that another node has just changed.
-static enum step_result step_current(struct call *call) {
-    return steps_catch_up(call) ? STEP_WAITING : STEP_DONE;
-}
 
 // The keys come first, so that every node that knows an application can serve it, even without quorum.
 static enum step_result step_first_keys(struct call *call) {

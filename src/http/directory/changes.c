@@ -89,6 +89,9 @@ int change_write(struct buf *out, uint64_t epoch, const struct logged *logged, b
     case FAMILY_USER_ROOM:
     case FAMILY_ROOM_MEMBER: rc |= write_user_room(out, logged); break;
     case FAMILY_APP: rc |= buf_append_text(out, ",\"app\":") | value_write_text(out, logged->name); break;
+    case FAMILY_WEBHOOK:
+        rc |= buf_append_text(out, ",\"webhook\":") | value_write_text(out, logged->name);
+        break;
     case FAMILY_CREDENTIAL: rc |= write_credential(out, logged); break;
     case FAMILY_LOGIN:
         rc |= buf_append_text(out, ",\"login\":") | value_write_text(out, logged->login);

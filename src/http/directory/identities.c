@@ -230,6 +230,7 @@ enum {
     FIELD_CREATED,
     FIELD_MODIFIED,
     FIELD_FROM,
+    FIELD_BOT,
     FIELDS
 };
 
@@ -354,7 +355,7 @@ static bool take_past(struct call *call, const struct field fields[FIELDS]) {
     const char *fault = NULL;
     size_t at = FIELD_UUID;
     change->created_ms = clock_wall_ms();
-    for (; at < FIELDS && fault == NULL; at++) {
+    for (; at <= FIELD_FROM && fault == NULL; at++) {
         struct str text = value_text(fields[at].value);
         if (fields[at].value == NULL) continue;
         edit->of_admins = fields[at].name;
@@ -397,6 +398,7 @@ void edit_fingerprint(struct call *call, unsigned has) {
     if (change_is_later(change)) rc |= put_later(&text, change);
     rc |= buf_append_str(&text, change->attributes);
     if (change_is_of_user_room(change->kind)) rc |= buf_append_str(&text, change->value);
+    if (change->is_bot) rc |= buf_append_text(&text, "bot");
     if (change->room.sets != 0) rc |= buf_append_u64(&text, change->room.options.max_age_ms);
     if (rc != 0) change->request.key[0] = '\0'; // no memory: it is done, but a repeat will not be known
     secret_digest(&key, buf_str(&text), &change->request.fingerprint);
@@ -431,6 +433,8 @@ static bool take_fields(struct call *call, struct field *fields, size_t count, u
     }
     if (!take_attributes(call, fields + FIELD_ATTRIBUTES, sets)) return false;
     if (!take_own(call, fields, sets) || (count == FIELDS && !take_past(call, fields))) return false;
+    change->is_bot = count == FIELDS && value_is_true(fields[FIELD_BOT].value);
+    if (change->is_bot) call->edit->of_admins = "bot";
     parser_forget(call->worker->parser); // the password is not kept in it
     return true;
 }
@@ -444,7 +448,8 @@ bool identities_create(struct call *call) {
                                    [FIELD_UUID] = {.name = "uuid"},
                                    [FIELD_CREATED] = {.name = "created_at"},
                                    [FIELD_MODIFIED] = {.name = "modified_at"},
-                                   [FIELD_FROM] = {.name = "created_from"}};
+                                   [FIELD_FROM] = {.name = "created_from"},
+                                   [FIELD_BOT] = {.name = "bot", .is_bool = true}};
     unsigned sets;
     if (!edit_new(call, CHANGE_CREATE) || !take_fields(call, fields, FIELDS, &sets)) return false;
     struct change *change = &call->edit->proposal.change;

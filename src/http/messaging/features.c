@@ -9,7 +9,7 @@
 static const struct {
     const char *name;
     uint8_t level;
-} features[] = {{"presence", 7}, {"rooms", BATCH_COLLABORATION}};
+} features[] = {{"presence", 7}, {"rooms", BATCH_COLLABORATION}, {"webhooks", BATCH_COLLABORATION}};
 
 static void list_features(struct call *call) {
     struct http_worker *worker = call->worker;
@@ -51,7 +51,7 @@ static const char *const schemas[] = {
     "      type: object",
     "      required: [features]",
     "      properties:",
-    "        features: {type: array, items: {type: string, x-extensible-enum: [presence, rooms]}}",
+    "        features: {type: array, items: {type: string, x-extensible-enum: [presence, rooms, webhooks]}}",
     "    PresenceEvent:",
     "      description: A member has come online or gone offline. Sent only with `events=presence`.",
     "      type: object",
@@ -72,7 +72,7 @@ static const char *const schemas[] = {
 };
 
 static const struct openapi_example examples[] = {
-    {"Features", NULL, "{features: [presence, rooms]}"},
+    {"Features", NULL, "{features: [presence, rooms, webhooks]}"},
     {0},
 };
 

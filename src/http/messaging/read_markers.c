@@ -8,6 +8,7 @@
 #include "http/messaging/history_pool.h"
 #include "http/messaging/room_name.h"
 #include "store/messages/room_preferences.h"
+#include "store/messages/webhooks.h"
 #include "wire/value.h"
 
 #include <stdlib.h>
@@ -66,6 +67,29 @@ static int write_preferences(struct room_list *list, const struct room_ref *room
     return 0;
 }
 
+struct webhook_names {
+    struct json_writer *json;
+    bool begun; // The array has been opened.
+};
+
+static bool add_webhook_name(const struct webhook *webhook, void *context) {
+    struct webhook_names *names = context;
+    if (!names->begun) json_begin_array(names->json, "webhooks");
+    names->begun = true;
+    json_put_text(names->json, NULL, webhook->name);
+    return true;
+}
+
+// Members can see which programs post to their room or receive its messages.
+static int write_webhooks(struct room_list *list, const struct room_view *view) {
+    struct webhook_names names = {.json = &list->json};
+    if (view->ref.direct) return 0;
+    int count = store_webhooks_of_room(list->store, &view->ref.uuid, add_webhook_name, &names,
+                                       &list->request->job.err);
+    if (names.begun) json_end_array(&list->json);
+    return count < 0 ? -1 : 0;
+}
+
 static int write_room(struct room_list *list, const struct room_view *view) {
     const struct room_name *name = &list->request->name;
     struct json_writer *json = &list->json;
@@ -89,6 +113,7 @@ static int write_room(struct room_list *list, const struct room_view *view) {
         json_put_bool(json, "archived", view->archived);
     }
     room_options_write(json, &view->options);
+    if (write_webhooks(list, view) != 0) return -1;
     json_end_object(json);
     return 0;
 }
@@ -220,6 +245,7 @@ static const char *const schemas[] = {
      "`directory`.\"}"),
     "        can_post: {type: boolean}",
     "        muted: {type: boolean}",
+    "        webhooks: {type: array, items: {type: string}, description: The names of its webhooks.}",
     "        moderator: {type: boolean}",
     "        speakers: {$ref: '#/components/schemas/Uuid'}",
     "        history: {type: boolean}",

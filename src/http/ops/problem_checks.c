@@ -7,6 +7,7 @@
 #include "cluster/log/propose_space.h"
 #include "cluster/members/member.h"
 #include "http/server_private.h"
+#include "http/webhooks/webhook_problems.h"
 #include "serve/conn_limits.h"
 #include "store/backup/image.h"
 #include "store/disk.h"
@@ -326,5 +327,6 @@ void problem_checks_run(struct problem_checks *checks) {
     check_clock(checks);
     check_connections(checks);
     check_nodes(checks);
+    webhook_problems_check(checks->store);
     problem_checks_refresh(checks->server, checks->store);
 }

@@ -24,6 +24,7 @@
     X(NO_SESSION, "session_absent", 404, "Session not found")                                                \
     X(NO_ACTIVITY, "activity_absent", 404, "Message not found")                                              \
     X(NO_APP, "app_absent", 404, "Application not found")                                                    \
+    X(NO_WEBHOOK, "webhook_absent", 404, "Webhook not found")                                                \
     X(NO_CLAIM, "claim_absent", 404, "Claim rule not found")                                                 \
     X(NO_CREDENTIAL, "credential_absent", 404, "Credential not found")                                       \
     X(NO_RESERVATION, "reservation_absent", 404, "Reserved login not found")                                 \
@@ -37,6 +38,7 @@
     X(GROUP_TAKEN, "group_taken", 409, "Group name already taken")                                           \
     X(ROOM_TAKEN, "room_taken", 409, "Room name already taken")                                              \
     X(APP_TAKEN, "app_taken", 409, "Application name already taken")                                         \
+    X(WEBHOOK_TAKEN, "webhook_taken", 409, "Webhook name already taken")                                     \
     X(CREDENTIAL_TAKEN, "credential_taken", 409, "Credential already exists")                                \
     X(NO_PASSKEYS, "passkeys_unavailable", 409, "Passkeys are not available on this server")                 \
     X(LAST_ADMIN, "last_admin", 409, "Cannot remove the last admin")                                         \

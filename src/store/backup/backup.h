@@ -62,7 +62,8 @@ struct store_restored {
     int64_t schema;   // the backup's schema before its migration
     int64_t messages; // room messages and direct messages, without those that only await their removal
     int64_t apps, credentials; // numbers of applications, and of second factors and app passwords
-    bool papers;               // the backup contained a TLS key and certificate
+    int64_t incoming_webhooks, paused_webhooks; // The restore has paused this many outgoing webhooks.
+    bool papers;                                // the backup contained a TLS key and certificate
     // The data directory already had a TLS key and certificate, which were kept.
     bool stay;
 };

@@ -7,6 +7,7 @@
 #include "store/internal.h"
 #include "store/journal.h"
 #include "store/messages/messages.h"
+#include "store/messages/webhooks_private.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -238,13 +239,15 @@ static int take_time(const struct restoring *restoring, struct store *store, str
 
 // Gives the restored database a new history number (epoch), even if the same backup was restored before. Also
 // deletes all sessions, because the backup may contain sessions that were ended after it was taken. For the same
-// reason it deletes the signing and encryption keys, which a plain copy of state.db contains.
+// reason it deletes the signing and encryption keys, which a plain copy of state.db contains. It pauses the
+// outgoing webhooks, so that a trial restore does not call the receivers of the original server.
 static int begin_anew(const struct restoring *restoring, struct store *store, struct err *err) {
     const struct store_journal none = {0};
     if (store_begin(store, err) != 0) return -1;
     store->meta.epoch = epoch_next(store->meta.epoch, restoring->how->now_ms);
     store->changed = true;
-    if (sessions_forget(store, err) == 0 &&
+    restoring->restored->paused_webhooks = webhooks_pause_restored(store, err);
+    if (restoring->restored->paused_webhooks >= 0 && sessions_forget(store, err) == 0 &&
         store_exec(store, "PRAGMA secure_delete = ON; DELETE FROM keys", err) == 0 &&
         store_journal_begin(store, &none, err) == 0 && store_commit(store, err) == 0)
         return 0;
@@ -266,6 +269,8 @@ static int tell(const struct restoring *restoring, struct store *store, struct e
                   "SELECT count(*) FROM messages m CROSS JOIN rooms r ON r.id = m.room "
                   "WHERE m.kind = 1 AND m.id > max(r.cleared, r.expired) AND NOT " MESSAGE_IS_PURGED,
                   &restored->messages, err) != 0)
+        return -1;
+    if (store_ask(store, "SELECT count(bot) FROM webhooks", &restored->incoming_webhooks, err) != 0)
         return -1;
     if (store_ask(store, "SELECT count(*) FROM apps", &restored->apps, err) != 0) return -1;
     return store_ask(store, "SELECT count(*) FROM credentials", &restored->credentials, err);

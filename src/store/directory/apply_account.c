@@ -1,6 +1,7 @@
 // What changes of accounts do.
 #include "base/imported_hash.h"
 #include "store/directory/attributes.h"
+#include "store/messages/webhooks_private.h"
 #include "store/signin/signin_private.h"
 
 #include <assert.h>
@@ -48,6 +49,7 @@ static void fill(struct account *account, const struct change *change, uint64_t 
     account->verified = change->verified;
     account->disabled = change->disabled;
     account->admin = change->is_admin;
+    account->bot = change->is_bot;
     account->created_ms = change->moved ? change->created_ms : change->at_ms;
     account->modified_ms = change->moved ? change->modified_ms : change->at_ms;
     account->created = account->version = clock;
@@ -87,7 +89,7 @@ enum outcome apply_create(struct store *store, const struct change *change, stru
     assert(change->login.name[0] && change->login.fold[0]);
     fill(&account, change, store->meta.clock + 1);
     if ((account.admin && !person_allows(change)) ||
-        ((account.disabled || account.verified) && !admin_allows(change)))
+        ((account.disabled || account.verified || account.bot) && !admin_allows(change)))
         return OUTCOME_FORBIDDEN;
     enum outcome outcome = privacy_permit(store, change, answer, err);
     if (outcome == OUTCOME_DONE) outcome = login_permit(store, change, NULL, answer, err);
@@ -278,6 +280,7 @@ enum outcome apply_modify(struct store *store, const struct change *change, stru
     if (store->cache) cache_forget(store->cache, holding.fold, holding.account.version);
     if (end_sessions(store, change, &before, renames, answer, err) != 0 ||
         links_follow(store, change, &before, &holding.account, err) != 0 ||
+        webhooks_follow_account(store, &before, &holding.account, err) != 0 ||
         (change->sets & CHANGE_SETS_SECRET &&
          credentials_follow_password(store, change, before.created, &link, err) != 0))
         outcome = OUTCOME_FAILED;
@@ -307,6 +310,7 @@ enum outcome apply_delete(struct store *store, const struct change *change, stru
     if (outcome == OUTCOME_DONE &&
         (former_login_keep(store, change, &holding.account, holding.fold, err) != 0 ||
          drop_account(store, &holding.account, err) != 0 ||
+         webhooks_follow_account(store, &holding.account, NULL, err) != 0 ||
          links_follow(store, change, &holding.account, NULL, err) != 0))
         outcome = OUTCOME_FAILED;
     if (outcome == OUTCOME_DONE) {

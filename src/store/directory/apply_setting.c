@@ -1,4 +1,5 @@
 // What changes of settings and admin tokens do.
+#include "store/messages/webhooks_private.h"
 #include "store/signin/signin_private.h"
 
 #include <assert.h>
@@ -77,6 +78,7 @@ enum outcome apply_token_revoke(struct store *store, const struct change *change
     if (row_run(&row, err) != 0) return OUTCOME_FAILED;
     if (sqlite3_changes(store->db) == 0) return OUTCOME_ABSENT;
     if (change->strict && links_revoke(store, &change->uuid, err) != 0) return OUTCOME_FAILED;
+    if (webhooks_revoke(store, &change->uuid, err) != 0) return OUTCOME_FAILED;
     answer->ended = true;
     answer->whose = change->uuid;
     store->meta.tokens--;

@@ -24,7 +24,7 @@ struct kept {
     uint64_t created, version, credential_version, enabled;
     struct uuid uuid;
     uint16_t fold, login, name, from, email, attributes; // lengths of the texts, with their terminators
-    bool has_secret : 1, verified : 1, disabled : 1, admin : 1;
+    bool has_secret : 1, verified : 1, disabled : 1, admin : 1, bot : 1;
     bool asked; // since the hand last came by
     char texts[];
 };
@@ -77,7 +77,8 @@ static struct kept *kept_new(uint64_t hash, const char *fold, const struct accou
                           .has_secret = account->has_secret,
                           .verified = account->verified,
                           .disabled = account->disabled,
-                          .admin = account->admin};
+                          .admin = account->admin,
+                          .bot = account->bot};
     char *at = put_text(kept->texts, fold, &kept->fold);
     at = put_text(at, account->login, &kept->login);
     at = put_text(at, account->name, &kept->name);
@@ -104,6 +105,7 @@ static void kept_copy(const struct kept *kept, struct account *account) {
     account->verified = kept->verified;
     account->disabled = kept->disabled;
     account->admin = kept->admin;
+    account->bot = kept->bot;
 }
 
 // --- a part -----------------------------------------------------------------------------------------------

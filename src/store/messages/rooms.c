@@ -299,7 +299,8 @@ enum outcome room_may_post(struct store *store, const struct change *change, con
     found = find_open(store, user, room, access, err);
     if (found == 1 && room->direct && access->view.number != ROOM_UNUSED)
         found = find_recipient(store, user, &room->uuid, &recipient, err);
-    if (found != 1 || (backend ? access->view.is_private : !access->member))
+    bool by_webhook = change->kind == CHANGE_WEBHOOK_POST; // Its bot need not be a member.
+    if (found != 1 || (backend ? access->view.is_private : !access->member && !by_webhook))
         return refusal(found, OUTCOME_ABSENT);
     found = is_speaker(store, &user->uuid, &access->view, err);
     if (found != 1) return refusal(found, OUTCOME_MUTED);

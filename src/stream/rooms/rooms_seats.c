@@ -232,6 +232,10 @@ static bool note_change(const struct logged *logged, void *context) {
     case FAMILY_ROOM_MEMBER:
     case FAMILY_MEMBERSHIP: note_changed(seats, seats_find(seats, &logged->member), logged->clock); break;
     case FAMILY_PREFERENCE: note_preference(seats, logged); break;
+    // Clients show the webhooks of a room. The event does not name the room, but it is rare.
+    case FAMILY_WEBHOOK:
+        if (logged->kind != CHANGE_WEBHOOK_MODIFY) seats->changed = seats->all_changed = logged->clock;
+        break;
     case FAMILY_TOKEN: // These families do not affect rooms.
     case FAMILY_EPOCH:
     case FAMILY_APP:

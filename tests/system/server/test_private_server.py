@@ -15,6 +15,7 @@ from herald_harness.server import ROOT, run
 PUBLIC = {"GET /openapi.yaml", "GET /v1/about", "GET /v1/features", "GET /health/live", "GET /health/ready"}
 # These routes are part of signing in, so they need no credentials.
 SIGN_IN = {"POST /v1/challenges": 409, "POST /v1/resets": 202, "POST /v1/authorizations": 422}
+HOOK = {"POST /hooks/{secret}": 404}  # The URL is the credential.
 # The server validates a body before it checks permissions, so each route gets a valid one.
 BODIES = {"NewIdentity": {"login": "visitor", "password": "long enough"}, "IdentityPatch": {"name": "Visitor"},
           "SignIn": {"login": "visitor", "password": "long enough"}, "NewGroup": {"name": "visitors"},
@@ -52,14 +53,14 @@ def test_a_private_server_refuses_unauthenticated_clients_on_every_route(private
         account = add_user(http, admin(private))[0].rsplit("/", 1)[1]
     values = {"uuid": account, "member": account, "session": uuid.uuid4(), "key": "motd",
               "origin": "x", "number": 1, "emoji": "x", "name": "s1", "login": "visitor", "grant": uuid.uuid4(), "credential": uuid.uuid4(),
-              "proxy": "nginx"}
+              "proxy": "nginx", "secret": "unknown"}
     statuses = {}
     for path, operations in openapi()["paths"].items():
         for method, operation in operations.items():
             with Http(private) as http:
                 answer = http.request(method.upper(), path.format(**values), body_of(operation))
             statuses[f"{method.upper()} {path}"] = answer.status
-    assert {route: status for route, status in statuses.items() if status != 401} == dict.fromkeys(PUBLIC, 200) | SIGN_IN
+    assert {route: status for route, status in statuses.items() if status != 401} == dict.fromkeys(PUBLIC, 200) | SIGN_IN | HOOK
     with Http(private) as http:
         assert set(http.get("/v1/about").json) == {"name", "version", "registration", "anonymous", "max_message", "has_admin",
                                                    "stream_port", "stream_tls", *["private"] * private.has_switch}

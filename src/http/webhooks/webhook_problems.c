@@ -1,0 +1,39 @@
+// Reports paused webhooks. See webhook_problems.h.
+#include "http/webhooks/webhook_problems.h"
+
+#include "base/problem_list.h"
+#include "store/messages/webhooks.h"
+
+#include <stdio.h>
+
+struct paused_webhooks {
+    unsigned count;
+    char name[WEBHOOK_NAME_MAX + 1]; // of the first one
+    enum webhook_pause pause;
+};
+
+static bool count_paused(const struct webhook *webhook, void *context) {
+    struct paused_webhooks *paused = context;
+    enum webhook_pause pause = webhook->settings.pause;
+    if (pause == WEBHOOK_ACTIVE || pause == WEBHOOK_PAUSED_BY_ADMIN || paused->count++ > 0) return true;
+    paused->pause = pause;
+    return str_copy(str_of(webhook->name), paused->name, sizeof paused->name);
+}
+
+void webhook_problems_check(struct store *store) {
+    struct paused_webhooks paused = {0};
+    char more[80] = "", cause[LISTED_TEXT_SIZE], remedy[LISTED_TEXT_SIZE];
+    if (store_webhooks(store, count_paused, &paused, NULL) < 0) return;
+    if (paused.count == 0) {
+        problem_list_clear(LISTED_WEBHOOK_PAUSED);
+        return;
+    }
+    if (paused.count > 1)
+        (void)snprintf(more, sizeof more, "; herald webhook list shows %u more", paused.count - 1);
+    (void)snprintf(cause, sizeof cause, "the webhook %s is paused because %s%s", paused.name,
+                   webhook_pause_cause(paused.pause), more);
+    (void)snprintf(remedy, sizeof remedy,
+                   "check its URL, then delete it or run herald webhook resume %s" LISTED_AS_ADMIN,
+                   paused.name);
+    problem_list_set(LISTED_WEBHOOK_PAUSED, cause, remedy);
+}

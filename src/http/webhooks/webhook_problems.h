@@ -1,0 +1,7 @@
+// Reports the outgoing webhooks that were paused without an admin asking for it, as the problem `webhook_paused`.
+#pragma once
+
+#include "store/store.h"
+
+// Sets or clears the problem. Any thread may call this with its own `store`.
+void webhook_problems_check(struct store *store);

@@ -1,0 +1,164 @@
+// Describes webhooks to admins. See webhook_admin.h.
+#include "http/webhooks/webhook_admin.h"
+
+#include "http/call_answer.h"
+#include "http/server.h"
+#include "store/messages/user_rooms.h"
+
+#include <stdio.h>
+
+int webhook_find_room(struct store *store, const struct uuid *uuid, struct webhook_room *room,
+                      struct err *err) {
+    struct group group;
+    struct user_room user_room;
+    *room = (struct webhook_room){.to = GENERAL_ALIAS};
+    if (room_is_general(uuid)) return 1;
+    int found = store_group(store, uuid, &group, err);
+    if (found == 1) {
+        room->live_only = group.room.live_only;
+        return str_copy(str_of(group.name), room->to, sizeof room->to);
+    }
+    if (found == 0) found = store_user_room(store, uuid, &user_room, err);
+    if (found != 1) return found;
+    room->is_private = user_room.private_since != 0;
+    return str_copy(str_of(user_room.name), room->to, sizeof room->to);
+}
+
+// --- one webhook -------------------------------------------------------------------------------------------
+
+struct listing {
+    struct call *call;
+    struct json_writer json;
+    bool failed; // `err` has the cause.
+    struct err err;
+};
+
+static int put_room(struct listing *listing, const struct uuid *uuid) {
+    struct webhook_room room;
+    int found = webhook_find_room(worker_store(listing->call->worker), uuid, &room, &listing->err);
+    json_put_text(&listing->json, "to", found == 1 ? room.to : NULL);
+    json_put_uuid(&listing->json, "group", uuid);
+    return found;
+}
+
+static int put_bot(struct listing *listing, const struct uuid *uuid) {
+    struct account bot;
+    int found = store_find_uuid(worker_store(listing->call->worker), uuid, &bot, NULL, &listing->err);
+    json_put_text(&listing->json, "as", found == 1 ? bot.login : NULL);
+    return found == 1 ? webhook_may_post_as(&bot) : found;
+}
+
+static void put_fields(struct listing *listing, const struct webhook *webhook) {
+    const struct webhook_settings *settings = &webhook->settings;
+    struct json_writer *json = &listing->json;
+    int has_room = 1, has_bot = 1;
+    json_put_text(json, "name", webhook->name);
+    json_put_text(json, "direction", settings->outgoing ? "outgoing" : "incoming");
+    if (uuid_is_nil(&settings->room))
+        json_put_bool(json, "accounts", true);
+    else
+        has_room = put_room(listing, &settings->room);
+    if (settings->outgoing)
+        json_put_text(json, "url", settings->url);
+    else
+        has_bot = put_bot(listing, &settings->bot);
+    json_put_time(json, "created_at", webhook->created_ms);
+    json_put_bool(json, "paused", settings->pause != WEBHOOK_ACTIVE);
+    if (settings->pause != WEBHOOK_ACTIVE)
+        json_put_text(json, "paused_reason", webhook_pause_name(settings->pause));
+    const char *error = NULL;
+    if (settings->pause > WEBHOOK_PAUSED_BY_ADMIN) error = webhook_pause_cause(settings->pause);
+    if (has_bot == 0) error = "its bot is disabled, was deleted or has become an admin";
+    if (has_room == 0) error = "its room was deleted";
+    json_put_text(json, "error", error);
+    listing->failed = has_room < 0 || has_bot < 0;
+}
+
+// The URL of an outgoing webhook may contain a secret too, so no response may be cached.
+static void finish(struct listing *listing, unsigned status) {
+    struct call *call = listing->call;
+    if (listing->failed) {
+        call_broken(call, &listing->err);
+        return;
+    }
+    if (json_end(&listing->json) != 0) call->conn->doomed = true;
+    call->secret = true;
+    call_json(call, status);
+}
+
+// --- responses ---------------------------------------------------------------------------------------------
+
+void webhook_respond_absent(struct call *call) {
+    call_problem(call, PROBLEM_NO_WEBHOOK, "no webhook has this name; check it with herald webhook list",
+                 NULL);
+}
+
+void webhook_respond_taken(struct call *call) {
+    call_problem(call, PROBLEM_WEBHOOK_TAKEN,
+                 "a webhook with this name exists, ignoring case; choose another name", "name");
+}
+
+static bool put_entry(const struct webhook *webhook, void *context) {
+    struct listing *listing = context;
+    json_begin_object(&listing->json, NULL);
+    put_fields(listing, webhook);
+    json_end_object(&listing->json);
+    return !listing->failed;
+}
+
+void webhook_respond_list(struct call *call) {
+    struct store *store = worker_store(call->worker);
+    if (!call_saw_all(call)) return;
+    call_fresh(call);
+    struct listing listing = {.call = call, .json = json_begin(&call->worker->body)};
+    json_begin_array(&listing.json, "webhooks");
+    if (store_webhooks(store, put_entry, &listing, &listing.err) < 0) listing.failed = true;
+    json_end_array(&listing.json);
+    finish(&listing, 200);
+}
+
+static void put_incoming_url(struct listing *listing, const char *secret) {
+    const struct http_worker *worker = listing->call->worker;
+    char home[HTTP_HOME_SIZE], url[HTTP_HOME_SIZE + TOKEN_TEXT_SIZE + sizeof "/hooks/"];
+    (void)snprintf(url, sizeof url, "%s/hooks/%s", worker_home(worker, home), secret);
+    json_put_text(&listing->json, "url", url);
+    secret_wipe(url, sizeof url);
+}
+
+static void respond_webhook(struct call *call, const struct answer *answer) {
+    const struct webhook_edit *edit = call->kept;
+    bool adds = answer->kind == CHANGE_WEBHOOK_ADD;
+    struct webhook webhook;
+    call_begin_answer(call, answer);
+    struct listing listing = {.call = call, .json = json_begin(&call->worker->body)};
+    int found =
+        store_webhook(worker_store(call->worker), &call->edit->proposal.change.uuid, &webhook, &listing.err);
+    if (found == 0) {
+        webhook_respond_absent(call);
+        return;
+    }
+    listing.failed = found < 0;
+    if (found == 1) put_fields(&listing, &webhook);
+    if (found == 1 && adds && webhook.settings.outgoing) json_put_text(&listing.json, "secret", edit->secret);
+    if (found == 1 && adds && !webhook.settings.outgoing) put_incoming_url(&listing, edit->secret);
+    secret_wipe(&webhook, sizeof webhook);
+    finish(&listing, adds ? 201 : 200);
+}
+
+enum step_result webhook_step_respond(struct call *call) {
+    const struct answer *answer = &call->edit->proposal.answer;
+    if (answer->outcome == OUTCOME_DONE && answer->kind != CHANGE_WEBHOOK_DELETE)
+        respond_webhook(call, answer);
+    else if (answer->outcome == OUTCOME_ABSENT)
+        webhook_respond_absent(call);
+    else if (answer->outcome == OUTCOME_TAKEN)
+        webhook_respond_taken(call);
+    else if (answer->outcome == OUTCOME_UNKNOWN)
+        call_problem(call, PROBLEM_UNKNOWN,
+                     "check the result with herald webhook list; if a new webhook exists, delete it and add "
+                     "it again to get its secret",
+                     NULL);
+    else
+        call_changed(call, answer);
+    return STEP_OVER;
+}

@@ -1,0 +1,209 @@
+// Looks up webhooks and applies their changes. See webhooks.h.
+#include "store/messages/webhooks.h"
+
+#include "store/messages/messages_private.h"
+#include "store/messages/webhooks_private.h"
+#include "store/signin/signin_private.h"
+
+#include <assert.h>
+#include <string.h>
+
+// --- lookups -----------------------------------------------------------------------------------------------
+
+// Like row_next, and copies the row.
+static int next_webhook(struct row *row, struct webhook *webhook, struct err *err) {
+    struct webhook_settings *settings = &webhook->settings;
+    int found = row_next(row, err);
+    if (found != 1) return found;
+    uint64_t pause = row_natural(row, 7);
+    webhook->created = row_natural(row, 0);
+    webhook->version = row_natural(row, 1);
+    webhook->created_ms = row_number(row, 4);
+    webhook->after_message = row_natural(row, 5);
+    bool whole = row_id(row, 2, &webhook->uuid) && row_text(row, 3, webhook->name, sizeof webhook->name) &&
+                 row_uuid(row, 6, &webhook->configured_by) && pause < WEBHOOK_PAUSE_END &&
+                 row_uuid(row, 8, &settings->room) && row_uuid(row, 9, &settings->bot) &&
+                 row_bytes(row, 10, settings->secret, sizeof settings->secret) &&
+                 row_text(row, 11, settings->url, sizeof settings->url);
+    if (!whole) return row_damaged(row, err);
+    settings->pause = (enum webhook_pause)pause;
+    settings->outgoing = uuid_is_nil(&settings->bot);
+    return 1;
+}
+
+static int take_webhook(struct row *row, struct webhook *webhook, struct err *err) {
+    int found = next_webhook(row, webhook, err);
+    row_end(row);
+    return found;
+}
+
+static int give_webhooks(struct row *row, webhook_callback *each, void *context, struct err *err) {
+    struct webhook webhook;
+    int count = 0, more;
+    while ((more = next_webhook(row, &webhook, err)) == 1) {
+        count++;
+        if (!each(&webhook, context)) break;
+    }
+    row_end(row);
+    if (count > 0) secret_wipe(&webhook, sizeof webhook);
+    return more < 0 ? -1 : count;
+}
+
+int store_webhook(struct store *store, const struct uuid *uuid, struct webhook *webhook, struct err *err) {
+    struct row row = row_begin(store, STATEMENT_WEBHOOK);
+    row_put_id(&row, uuid);
+    return take_webhook(&row, webhook, err);
+}
+
+int store_webhook_named(struct store *store, struct str name, struct webhook *webhook, struct err *err) {
+    if (!app_name_valid(name)) return 0;
+    struct row row = row_begin(store, STATEMENT_WEBHOOK_NAMED);
+    row_put_str(&row, name);
+    return take_webhook(&row, webhook, err);
+}
+
+int store_webhook_incoming(struct store *store, struct str secret, struct webhook *webhook, struct err *err) {
+    struct secret_digest digest;
+    token_digest(secret, &digest);
+    struct row row = row_begin(store, STATEMENT_WEBHOOK_INCOMING);
+    row_put_bytes(&row, digest.bytes, sizeof digest.bytes);
+    return take_webhook(&row, webhook, err);
+}
+
+int store_webhooks(struct store *store, webhook_callback *each, void *context, struct err *err) {
+    struct row row = row_begin(store, STATEMENT_WEBHOOKS);
+    return give_webhooks(&row, each, context, err);
+}
+
+int store_webhooks_of_room(struct store *store, const struct uuid *room, webhook_callback *each,
+                           void *context, struct err *err) {
+    struct row row = row_begin(store, STATEMENT_WEBHOOKS_OF_ROOM);
+    row_put_id(&row, room);
+    return give_webhooks(&row, each, context, err);
+}
+
+bool webhook_may_post_as(const struct account *account) {
+    return account->bot && !account->disabled && !account->admin;
+}
+
+// --- administration ----------------------------------------------------------------------------------------
+
+static const struct uuid *author_of(const struct change *change) {
+    return uuid_is_nil(&change->person) ? &change->admin : &change->person;
+}
+
+// The change log and the audit log take the name and the room from the answer.
+static void note_webhook(struct answer *answer, const char *name, const struct uuid *room) {
+    (void)str_copy(str_of(name), answer->account.name, sizeof answer->account.name);
+    answer->account.uuid = *room;
+}
+
+static enum outcome check_limit(struct store *store, struct answer *answer, struct err *err) {
+    static_assert(WEBHOOKS_MOST == 200, "the refusal names the limit");
+    struct row row = row_begin(store, STATEMENT_WEBHOOKS_COUNT);
+    int64_t count = 0;
+    if (row_take_number(&row, &count, err) < 0) return OUTCOME_FAILED;
+    if (count < WEBHOOKS_MOST) return OUTCOME_DONE;
+    return refuse_with(answer, OUTCOME_FULL, "the limit is 200 webhooks; delete one first");
+}
+
+enum outcome apply_webhook_add(struct store *store, const struct change *change, struct answer *answer,
+                               struct err *err) {
+    struct webhook_settings settings;
+    enum outcome outcome = admin_allows(change) ? check_limit(store, answer, err) : OUTCOME_FORBIDDEN;
+    if (outcome != OUTCOME_DONE) return outcome;
+    int rc = webhook_settings_decode(change->value, &settings);
+    assert(rc == 0);
+    struct row row = row_begin(store, STATEMENT_WEBHOOK_ADD);
+    row_put_natural(&row, store->meta.clock + 1);
+    row_put_id(&row, &change->uuid);
+    row_put_text(&row, change->label);
+    row_put_number(&row, change->at_ms);
+    row_put_natural(&row, store->history.last_id);
+    row_put_uuid(&row, author_of(change));
+    row_put_number(&row, settings.pause);
+    row_put_uuid(&row, &settings.room);
+    row_put_uuid(&row, &settings.bot);
+    row_put_bytes(&row, settings.secret, sizeof settings.secret);
+    row_put_text(&row, settings.url);
+    rc = row_run(&row, err);
+    note_webhook(answer, change->label, &settings.room);
+    secret_wipe(&settings, sizeof settings);
+    return rc != 0 ? OUTCOME_FAILED : sqlite3_changes(store->db) == 0 ? OUTCOME_TAKEN : OUTCOME_DONE;
+}
+
+static int modify_webhook(struct store *store, const struct change *change, const struct webhook *webhook,
+                          struct err *err) {
+    const struct webhook_settings *before = &webhook->settings;
+    struct webhook_update update;
+    int rc = webhook_update_decode(change->value, &update);
+    assert(rc == 0);
+    bool repoints = before->outgoing && update.url[0] != '\0';
+    bool resumes = update.sets_pause && update.pause == WEBHOOK_ACTIVE;
+    struct row row = row_begin(store, STATEMENT_WEBHOOK_MODIFY);
+    row_put_natural(&row, webhook->created);
+    row_put_natural(&row, store->meta.clock + 1);
+    row_put_uuid(&row, repoints || resumes ? author_of(change) : &webhook->configured_by);
+    row_put_number(&row, update.sets_pause ? update.pause : before->pause);
+    row_put_text(&row, repoints ? update.url : before->url);
+    return row_run(&row, err);
+}
+
+enum outcome apply_webhook_change(struct store *store, const struct change *change, struct answer *answer,
+                                  struct err *err) {
+    struct webhook webhook = {0};
+    if (!admin_allows(change)) return OUTCOME_FORBIDDEN;
+    enum outcome outcome = outcome_of(store_webhook(store, &change->uuid, &webhook, err), OUTCOME_ABSENT);
+    answer->version = webhook.version;
+    if (outcome == OUTCOME_DONE && change->expects && change->expected != webhook.version)
+        outcome = OUTCOME_VERSION;
+    if (outcome == OUTCOME_DONE) {
+        int rc = change->kind == CHANGE_WEBHOOK_DELETE
+                     ? run_with_number(store, STATEMENT_WEBHOOK_DELETE, (int64_t)webhook.created, err)
+                     : modify_webhook(store, change, &webhook, err);
+        if (rc != 0) outcome = OUTCOME_FAILED;
+        note_webhook(answer, webhook.name, &webhook.settings.room);
+    }
+    secret_wipe(&webhook, sizeof webhook);
+    return outcome;
+}
+
+// --- pausing -----------------------------------------------------------------------------------------------
+
+// Changes of earlier batch levels lead here too. They still apply equally on all nodes, because no webhook exists
+// until every node has this code.
+int webhooks_revoke(struct store *store, const struct uuid *author, struct err *err) {
+    struct row row = row_begin(store, STATEMENT_WEBHOOKS_REVOKE);
+    row_put_id(&row, author);
+    row_put_number(&row, WEBHOOK_PAUSED_REVOKED);
+    row_put_natural(&row, store->meta.clock + 1);
+    return row_run(&row, err);
+}
+
+int webhooks_follow_account(struct store *store, const struct account *before, const struct account *after,
+                            struct err *err) {
+    bool loses_rights = before->admin && (after == NULL || !after->admin || after->disabled);
+    return loses_rights ? webhooks_revoke(store, &before->uuid, err) : 0;
+}
+
+int webhooks_pause_restored(struct store *store, struct err *err) {
+    if (run_with_number(store, STATEMENT_WEBHOOKS_RESTORE, WEBHOOK_PAUSED_RESTORED, err) != 0) return -1;
+    return sqlite3_changes(store->db);
+}
+
+// --- posting -----------------------------------------------------------------------------------------------
+
+enum outcome apply_webhook_post(struct store *store, const struct change *change, struct answer *answer,
+                                struct err *err) {
+    struct webhook webhook;
+    struct account bot;
+    int found = store_webhook(store, &change->uuid, &webhook, err);
+    if (found != 1) return outcome_of(found, OUTCOME_CREDENTIAL);
+    if (webhook.settings.pause != WEBHOOK_ACTIVE)
+        return refuse_with(answer, OUTCOME_FORBIDDEN, WEBHOOK_IS_PAUSED);
+    found = store_find_uuid(store, &change->message.author, &bot, NULL, err);
+    if (found < 0) return OUTCOME_FAILED;
+    if (found == 0 || !webhook_may_post_as(&bot))
+        return refuse_with(answer, OUTCOME_FORBIDDEN, WEBHOOK_HAS_NO_BOT);
+    return apply_message(store, change, answer, err);
+}

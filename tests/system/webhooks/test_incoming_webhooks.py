@@ -1,0 +1,231 @@
+"""POST /hooks/SECRET, and the bots as which incoming webhooks post."""
+
+import json
+import time
+from contextlib import closing
+from urllib.parse import urlencode
+
+import pytest
+from herald_harness import Http, eventually, new_name, reserve_port
+from herald_harness.daemons import Daemon, code_block
+from herald_harness.http import encode_request
+from herald_harness.openid import Provider
+from herald_harness.webhooks import add_bot, add_incoming, listed
+
+FORM = "application/x-www-form-urlencoded"
+BODY_MAX = 256 * 1024
+
+
+@pytest.fixture(scope="module")
+def site(shared_server):
+    return Provider(shared_server)
+
+
+@pytest.fixture
+def hook(site):
+    return add_incoming(site)
+
+
+def is_ok(response):
+    return (response.status, response.body) == (200, b"ok")
+
+
+def refusal(response):
+    return response.status, response.code
+
+
+def test_a_post_is_stored_as_a_note_of_the_bot(hook):
+    assert is_ok(hook.post({"text": "<https://ci.example.org/7|Build 7> failed", "channel": "#other", "username": "root"}))
+    (message,) = hook.messages()
+    assert message["author"] == hook.bot["uuid"]
+    assert message["activity"] == {
+        "type": "Create", "authenticated_user": hook.bot["login"], "webhook": True,
+        "object": {"type": "Note", "mediaType": "text/plain", "content": "Build 7 (https://ci.example.org/7) failed"}}
+    assert hook.site.manage("GET", f"/v1/groups/{hook.group['uuid']}")["members"] == 1
+
+
+def test_a_subscriber_receives_the_post(hook):
+    with Http(hook.site.server) as http:
+        http.send(encode_request("GET", f"/v1/activities?to={hook.group['name']}", user=(hook.reader.login, hook.reader.password)))
+        assert http.head().status == 200
+        assert is_ok(hook.post(b"live from the webhook"))
+        while b"live from the webhook" not in http.chunk():
+            pass
+
+
+def test_json_a_form_and_plain_text_are_accepted(hook):
+    pretty = json.dumps({"text": "1 + 1 & é"}, indent=1)
+    for body, media in [(pretty, FORM), (pretty, "text/plain"), (pretty, None), (urlencode({"payload": pretty}), FORM),
+                        ("1 + 1 & é\n", FORM), ("1 + 1 & é", "text/plain; charset=utf-8")]:
+        assert is_ok(hook.post(body.encode(), headers={"Content-Type": media} if media else {})), (body, media)
+    assert hook.texts() == ["1 + 1 & é"] * 6
+
+
+def test_messages_in_the_shapes_of_common_tools_are_readable(hook):
+    grafana = {"channel": "", "username": "Grafana", "attachments": [{
+        "title": "[FIRING:1] Disk full", "title_link": "https://grafana.example.org/alerting/list", "color": "#D63232",
+        "text": "**Firing**\n\nValue: A=97\nLabels:\n - instance = db1\n", "fallback": "[FIRING:1] Disk full",
+        "footer": "Grafana v11.0.0", "footer_icon": "https://grafana.example.org/icon.png", "ts": 1798500000}]}
+    gitlab = {"username": "", "fallback": "Ida pushed", "attachments": [{"text": "<https://git.example.org/c/1a2b|1a2b>: Fix a &lt; b",
+                                                                         "color": "#345"}],
+              "text": "Ida pushed to branch <https://git.example.org/b/main|main> of <https://git.example.org/shop|shop>"}
+    kuma = {"text": "Uptime Kuma Alert", "channel": "#ops", "icon_emoji": ":warning:", "attachments": [{"color": "#e01e5a", "blocks": [
+        {"type": "header", "text": {"type": "plain_text", "text": "Uptime Kuma Alert"}},
+        {"type": "section", "fields": [{"type": "mrkdwn", "text": "*Message*\n[Shop] [Down] timeout"},
+                                       {"type": "mrkdwn", "text": "*Time (UTC)*\n2026-12-29 10:00:00"}]},
+        {"type": "actions", "elements": [{"type": "button", "text": {"type": "plain_text", "text": "Visit site"},
+                                          "value": "Site", "url": "https://shop.example.org"}]}]}]}
+    assert is_ok(hook.post(grafana)) and is_ok(hook.post(kuma))
+    assert is_ok(hook.post(urlencode({"payload": json.dumps(gitlab)}).encode(), content_type=FORM))
+    assert hook.texts() == [
+        "[FIRING:1] Disk full (https://grafana.example.org/alerting/list)\n**Firing**\n\nValue: A=97\nLabels:\n - instance = db1\n"
+        "Grafana v11.0.0",
+        "Uptime Kuma Alert\n*Message*\n[Shop] [Down] timeout\n*Time (UTC)*\n2026-12-29 10:00:00\nVisit site (https://shop.example.org)",
+        "Ida pushed to branch main (https://git.example.org/b/main) of shop (https://git.example.org/shop)\n"
+        "1a2b (https://git.example.org/c/1a2b): Fix a < b"]
+
+
+class Alertmanager:
+    """Debian's Alertmanager with the manual's configuration. It checks its alerts ten times a second."""
+
+    def __init__(self, folder, url):
+        self.http_port = reserve_port()
+        config = code_block("webhooks.md", "yaml").replace("https://id.example.org/hooks/SECRET", url)
+        config = config.replace("route:\n", "route:\n  group_wait: 0s\n  group_interval: 100ms\n")
+        self.daemon = Daemon(folder, config, self.http_port, "prometheus-alertmanager", "--cluster.listen-address=",
+                             f"--web.listen-address=127.0.0.1:{self.http_port}", "--web.external-url=http://alerts.example.org",
+                             f"--storage.path={folder}", "--log.level=debug", "--config.file")
+
+    def close(self):
+        self.daemon.close()
+
+    def fire(self, **alert):
+        eventually(self.daemon.listens, "Alertmanager listens")
+        body = json.dumps([alert]).encode()
+        with Http(self) as http:
+            assert http.request("POST", "/api/v2/alerts", body, content_type="application/json", check=False).status == 200
+
+    def logged(self, text):
+        return self.daemon.output.read_text().count(text)
+
+
+def test_alertmanager_posts_one_readable_message(hook, tmp_path):
+    with closing(Alertmanager(tmp_path, hook.url)) as alertmanager:
+        alertmanager.fire(labels={"alertname": "DiskFull", "instance": "db1"}, annotations={"summary": "The disk is 97% full"})
+        eventually(lambda: alertmanager.logged("flushing") >= 6, "six group intervals have passed")
+        assert (alertmanager.logged("Notify success"), alertmanager.logged("failed")) == (1, 0)
+    assert hook.texts() == ["[FIRING:1]  (DiskFull db1) (http://alerts.example.org/#/alerts?receiver=herald)\nThe disk is 97% full"]
+
+
+def test_a_body_without_text_or_with_a_mistake_is_refused(hook):
+    for body in {}, {"text": " "}, {"channel": "#ops"}, [1], b"", b'{"text":"cut', b"payload=%7B%7", b"\xff\xfe":
+        assert refusal(hook.post(body)) == (400, "bad_request"), body
+    assert "no text" in hook.post({}).json["detail"]
+    assert hook.post(b"--a\r\n", content_type="multipart/form-data; boundary=a").status == 415
+    assert hook.texts() == []
+
+
+def test_the_body_has_a_limit(hook):
+    assert is_ok(hook.post(b"x" * BODY_MAX))
+    assert str(BODY_MAX) in hook.post(b"x" * (BODY_MAX + 1)).json["detail"]
+    assert refusal(hook.post(b"\x01" * BODY_MAX)) == (413, "body_too_large")  # Each byte takes six as JSON.
+    assert [len(text) for text in hook.texts()] == [BODY_MAX]
+
+
+def test_an_unknown_secret_is_refused_before_a_large_body_is_sent(hook):
+    wrong = hook.path[:-1] + ("0" if hook.path[-1] != "0" else "1")
+    with Http(hook.site.server) as http:
+        assert refusal(http.post(wrong, b"hello")) == (404, "webhook_absent")
+        http.send(encode_request("POST", wrong, content_length=BODY_MAX, expect="100-continue"))
+        assert http.answer().status == 404
+
+
+def test_the_secret_is_the_only_credential_and_no_other(hook):
+    assert is_ok(hook.post(b"hello", user=("nobody", "wrong"), cookie="herald_3781=expired", origin="https://other.example"))
+    assert hook.site.request("GET", "/v1/webhooks", token=hook.path.split("/")[-1]).status == 401
+    assert hook.site.request("GET", hook.path).status == 405
+
+
+def test_a_retry_with_a_key_is_stored_once(hook):
+    assert is_ok(hook.post(b"once", idempotency_key="7")) and is_ok(hook.post(b"once", idempotency_key="7"))
+    assert refusal(hook.post(b"other", idempotency_key="7")) == (422, "idempotency_key_reused")
+    assert hook.texts() == ["once"]
+
+
+def test_each_webhook_takes_600_posts_a_minute(site, hook):
+    started = time.monotonic()
+    with Http(site.server) as http:
+        statuses = {http.post(hook.path, b"", check=False).status for _ in range(599)}
+    assert statuses == {400} and is_ok(hook.post(b"the last one"))
+    response = hook.post(b"too many")
+    assert time.monotonic() - started < 60
+    assert response.status == 429 and "600" in response.json["detail"] and 0 < int(response.header("retry-after")) <= 60
+    assert is_ok(add_incoming(site).post(b"another webhook"))
+
+
+def test_a_paused_or_deleted_webhook_posts_nothing(site, hook):
+    site.manage("PATCH", f"/v1/webhooks/{hook.name}", {"paused": True})
+    assert refusal(response := hook.post(b"paused")) == (403, "forbidden") and "paused" in response.json["detail"]
+    site.manage("PATCH", f"/v1/webhooks/{hook.name}", {"paused": False})
+    assert is_ok(hook.post(b"resumed"))
+    site.manage("DELETE", f"/v1/webhooks/{hook.name}")
+    assert refusal(hook.post(b"deleted")) == (404, "webhook_absent")
+    assert hook.texts() == ["resumed"]
+
+
+def test_the_bot_is_checked_at_every_post(site, hook):
+    path = f"/v1/identities/{hook.bot['uuid']}"
+    site.manage("PATCH", path, {"disabled": True})
+    assert refusal(hook.post(b"disabled")) == (403, "forbidden") and "bot" in listed(site, hook.name)["error"]
+    site.manage("PATCH", path, {"disabled": False, "password": "a password for an admin"})
+    site.add_admin()
+    site.control("admin_add", login=hook.bot["login"])
+    assert refusal(hook.post(b"admin")) == (403, "forbidden")
+    site.control("admin_remove", login=hook.bot["login"])
+    assert is_ok(hook.post(b"back")) and listed(site, hook.name)["error"] is None
+    site.manage("DELETE", path)
+    assert refusal(hook.post(b"deleted")) == (403, "forbidden") and listed(site, hook.name)["as"] is None
+    site.manage("POST", "/v1/identities", {"login": new_name(), "uuid": hook.bot["uuid"]})
+    assert refusal(hook.post(b"a person with the same UUID")) == (403, "forbidden")
+    assert hook.texts() == ["back"]
+
+
+def test_the_room_is_checked_at_every_post(site, hook):
+    path, speakers = f"/v1/groups/{hook.group['uuid']}", site.add_group()
+    site.manage("PATCH", path, {"speakers": speakers["uuid"]})
+    assert refusal(hook.post(b"no speaker")) == (403, "not_a_speaker")
+    site.manage("PUT", f"/v1/groups/{speakers['uuid']}/members/{hook.bot['uuid']}", {})
+    site.manage("PATCH", path, {"name": new_name("renamed")})
+    assert is_ok(hook.post(b"renamed"))
+    site.manage("PATCH", path, {"history": False})
+    assert refusal(response := hook.post(b"live only")) == (403, "forbidden") and "history" in response.json["detail"]
+    assert hook.texts() == ["renamed"]
+    site.manage("DELETE", path)
+    assert refusal(hook.post(b"deleted")) == (404, "group_absent")
+    assert (listed(site, hook.name)["to"], listed(site, hook.name)["error"]) == (None, "its room was deleted")
+
+
+def test_only_an_admin_creates_a_bot_and_no_account_becomes_one(site):
+    bot, user = add_bot(site), site.add_user()
+    assert bot["bot"] is True
+    for _ in range(2):  # The second lookup comes from the account cache.
+        assert site.request("GET", f"/v1/identities?login={bot['login']}").json["bot"] is True
+    assert "bot" not in site.manage("GET", f"/v1/identities/{user.uuid}")
+    assert site.request("POST", "/v1/identities", {"login": new_name(), "bot": True}).status == 401
+    assert site.request("PATCH", f"/v1/identities/{user.uuid}", {"bot": True}, token=site.admin).status == 422
+    body, key = {"login": new_name(), "bot": True}, new_name()
+    for _ in range(2):
+        assert site.request("POST", "/v1/identities", body, token=site.admin, idempotency_key=key).json["bot"] is True
+
+
+def test_a_private_server_stores_a_post_before_it_responds_and_logs_no_secret(start):
+    server = start(private="yes", log_level="debug")
+    hook = add_incoming(Provider(server))
+    assert is_ok(hook.post(b"durable")) and hook.post(b"").status == 400
+    secret = hook.path.split("/")[-1]
+    assert secret.encode() not in hook.site.request("GET", "/metrics", token=hook.site.admin).body
+    server.kill()
+    assert secret not in server.log_text()
+    assert not any(secret.encode() in file.read_bytes() for file in server.directory.glob("state.db*"))
+    hook.site.server = start(data=server.directory, private="yes")
+    assert is_ok(hook.post(b"after the crash")) and hook.texts() == ["durable", "after the crash"]
