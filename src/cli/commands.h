@@ -103,6 +103,9 @@
       "read. The default is the latest 100 messages, and with --json all of them. It needs --user.")         \
     X(message, message_run, "message", NULL, NULL, "SUBCOMMAND", 1, -1,                                      \
       "edit or delete stored room messages", "herald history shows the IDs of messages.")                    \
+    X(webhook, webhook_run, "webhook", NULL, NULL, "SUBCOMMAND", 1, -1,                                      \
+      "manage incoming and outgoing webhooks",                                                               \
+      "The command needs an admin token, or an admin's --user and --password.")                              \
     X(register, enter_register, "register", NULL, NULL, "[USER]", 0, 1,                                      \
       "create an account over the message stream",                                                           \
       "If you give no password, one is generated and printed once. --save stores it for later commands.")    \
@@ -144,7 +147,7 @@ enum cli_command {
 #define CLI_IN_HTTP                                                                                          \
     (CLI_IN_ACCOUNT | CLI_IN(import) | CLI_IN(export) | CLI_IN(mirror) | CLI_IN(backup) | CLI_IN(settings) | \
      CLI_IN(cluster) | CLI_IN(top) | CLI_IN(app) | CLI_IN(token) | CLI_IN(rooms) | CLI_IN(history) |         \
-     CLI_IN(message) | CLI_IN(credential) | CLI_IN(mail) | CLI_IN(status))
+     CLI_IN(message) | CLI_IN(credential) | CLI_IN(mail) | CLI_IN(status) | CLI_IN(webhook))
 #define CLI_IN_OFFLINE (CLI_IN(restore) | CLI_IN(shrink))
 #define CLI_IN_ROLL    (CLI_IN_HTTP | CLI_IN_OFFLINE | CLI_IN(admin))
 #define CLI_IN_STREAM  (CLI_IN_ALL & ~CLI_IN_ROLL)

@@ -166,6 +166,13 @@
     X(mail, "--mail", NULL, NULL, NONE, CLI_IN(link), "send the link to the user's e-mail address")          \
     X(unsent, "--unsent", NULL, NULL, NONE, CLI_IN(mail),                                                    \
       "invite: skip members who have a valid invitation")                                                    \
+    X(webhook_to, "--to", NULL, "ROOM", ONE, CLI_IN(webhook),                                                \
+      "add: a group, @general, or @NAME for a user room")                                                    \
+    X(webhook_as, "--as", NULL, "LOGIN", ONE, CLI_IN(webhook),                                               \
+      "add: post as this bot, which is created if necessary")                                                \
+    X(webhook_url, "--url", NULL, "URL", ONE, CLI_IN(webhook), "add: send events to this URL")               \
+    X(webhook_accounts, "--accounts", NULL, NULL, NONE, CLI_IN(webhook),                                     \
+      "add: send account events instead of a room's messages")                                               \
     X(ttl, "--ttl", NULL, "TIME", ONE, CLI_IN(token), "the token's lifetime, at most 24h (1h)")              \
     X(help, "--help", "-h", NULL, NONE, CLI_IN_ALL, "print this help, or a command's help after its name")   \
     X(version, "--version", NULL, NULL, NONE, CLI_IN_ALL, "print the version")

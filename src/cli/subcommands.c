@@ -111,6 +111,16 @@ static const struct subcommand subcommands[] = {
     {CLI_credential, "recovery-codes", "LOGIN", 1, 1, "", "replace a user's recovery codes",
      "Only the user can run this command."},
 
+    {CLI_webhook, "add", "NAME", 1, 1, "--to --as --url --accounts",
+     "add a webhook, and print its URL or secret once",
+     "  herald webhook add alerts --to ops --as monitoring    incoming: prints the URL\n"
+     "  herald webhook add log --to ops --url URL             outgoing: prints the signing secret\n"
+     "  herald webhook add sync --accounts --url URL          outgoing, for account events\n\n" NEEDS_ADMIN},
+    {CLI_webhook, "list", "", 0, 0, "", "list the webhooks and their errors", NEEDS_ADMIN},
+    {CLI_webhook, "resume", "NAME", 1, 1, "", "resume a paused webhook", NEEDS_ADMIN},
+    {CLI_webhook, "delete", "NAME", 1, 1, "", "delete a webhook",
+     "Its bot and the messages that it posted remain.\n" NEEDS_ADMIN},
+
     {CLI_cluster, "status", "", 0, 0, "", "show the nodes, the coordinator and any lag", ""},
     {CLI_cluster, "events", "", 0, 0, "", "print cluster events as they happen", "Press Ctrl-C to stop."},
     {CLI_cluster, "token", "", 0, 0, "--data", "print a token that lets one node join",

@@ -54,6 +54,7 @@ static const struct {
                        "groups, group, group names, groups_obj, cohort, class, memberOf, Gruppen, Gruppe, "
                        "Klasse, groupes, groupe, classe, grupos, grupo, clase"},
     [COLUMN_ADMIN] = {"admin", "admin"},
+    [COLUMN_BOT] = {"bot", "bot"},
     [COLUMN_UUID] = {"uuid", "uuid"},
     [COLUMN_CREATED] = {"created_at", "created_at"},
     [COLUMN_MODIFIED] = {"modified_at", "modified_at"},
@@ -381,14 +382,14 @@ static void settle_hashes(const struct columns_choice *args, const struct headin
 static void find_past(const struct columns_choice *args, const struct headings *all,
                       struct column_places *columns) {
     bool ours = args->moves;
-    size_t *admin = &columns->at[COLUMN_ADMIN];
     for (enum column i = COLUMN_UUID; i < COLUMN_COUNT; i++)
         if (!args->given[i])
             ours &= find_known(known[i].names, all, &columns->at[i], NULL) == 0 &&
                     columns->at[i] != COLUMN_ABSENT;
     for (enum column i = COLUMN_UUID; i < COLUMN_COUNT && !ours; i++)
         if (!args->given[i]) columns->at[i] = COLUMN_ABSENT;
-    if (ours && !args->given[COLUMN_ADMIN]) (void)find_known("admin", all, admin, NULL);
+    for (enum column i = COLUMN_ADMIN; i <= COLUMN_BOT && ours; i++)
+        if (!args->given[i]) (void)find_known(known[i].names, all, &columns->at[i], NULL);
     bool settled = ours || args->given[COLUMN_UUID];
     columns->entry_uuid = settled ? COLUMN_ABSENT : find_one("entryUUID", all);
     columns->sub = settled ? COLUMN_ABSENT : find_one("sub", all);

@@ -26,6 +26,7 @@ enum column {
     COLUMN_STATUS, // a word such as "active" or "suspended"
     COLUMN_GROUPS, // a file may have several of these
     COLUMN_ADMIN,  // used only in Herald's exports or with --columns, so that no admin is created by accident
+    COLUMN_BOT,    // used under the same conditions
     COLUMN_UUID,   // this and the following columns let an exported user be recreated exactly
     COLUMN_CREATED,
     COLUMN_MODIFIED,

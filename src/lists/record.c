@@ -69,6 +69,7 @@ const char *record_thing(enum column column) {
         [COLUMN_STATUS] = "status",
         [COLUMN_GROUPS] = "groups",
         [COLUMN_ADMIN] = "admin",
+        [COLUMN_BOT] = "bot",
         [COLUMN_UUID] = "uuid",
         [COLUMN_CREATED] = "created_at",
         [COLUMN_MODIFIED] = "modified_at",
@@ -361,7 +362,8 @@ static int write_more(struct list_record *record, const struct texts *texts) {
     return (email.len > 0 && add_member(body, "email", email)) ||
            (record->verified && buf_append_text(body, ",\"email_verified\":true")) ||
            (record->disabled && buf_append_text(body, ",\"disabled\":true")) ||
-           (account_status_truth(texts->of[COLUMN_ADMIN]) == 1 && buf_append_text(body, ",\"admin\":true"));
+           (account_status_truth(texts->of[COLUMN_ADMIN]) == 1 && buf_append_text(body, ",\"admin\":true")) ||
+           (account_status_truth(texts->of[COLUMN_BOT]) == 1 && buf_append_text(body, ",\"bot\":true"));
 }
 
 static int write_body(struct list_record *record, const struct texts *texts) {

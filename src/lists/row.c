@@ -21,6 +21,7 @@ static const char *const all[ROW_COLUMNS_MOST] = {"login",
                                                   "disabled",
                                                   "admin",
                                                   "groups",
+                                                  "bot",
                                                   USER_ATTRIBUTES(ATTRIBUTE_COLUMN)};
 #define USUAL    6 // the number of default columns
 #define OPTIONAL 7 // the first optional column
@@ -76,11 +77,12 @@ int row_choose(const char *list, struct row_columns *columns, struct err *err) {
         struct str name = {at, strcspn(at, ", ")};
         const char *column = find(name);
         if (!column || columns->count == ROW_COLUMNS_MOST)
-            return err_set(err, ERR_INVALID,
-                           "unknown column %.*s; use login, name, uuid, created_at, modified_at, "
-                           "created_from, email, email_verified, disabled, admin, groups" USER_ATTRIBUTES(
-                               ATTRIBUTE_WORD),
-                           (int)name.len, name.ptr);
+            return err_set(
+                err, ERR_INVALID,
+                "unknown column %.*s; use login, name, uuid, created_at, modified_at, "
+                "created_from, email, email_verified, disabled, admin, groups, bot" USER_ATTRIBUTES(
+                    ATTRIBUTE_WORD),
+                (int)name.len, name.ptr);
         columns->names[columns->count++] = column;
         at += name.len;
     }

@@ -7,15 +7,15 @@
 #include "wire/value.h"
 
 // The functions that append to a buffer return -1 if out of memory. A row includes its line ending.
-#define ROW_COLUMNS_MOST (12 + USER_ATTRIBUTE_COUNT)
+#define ROW_COLUMNS_MOST (13 + USER_ATTRIBUTE_COUNT)
 
 // The columns to write, in order.
 struct row_columns {
     const char *names[ROW_COLUMNS_MOST];
     size_t count;
 };
-// These functions use bit masks of the optional CSV columns: email, email_verified, disabled, admin, groups
-// and the user attributes.
+// These functions use bit masks of the optional CSV columns: email, email_verified, disabled, admin, groups,
+// bot and the user attributes.
 unsigned row_filled(const struct value *identity);        // the columns for which this account has a value
 unsigned row_included(const struct row_columns *columns); // the columns that the file has
 int row_names(unsigned set, struct buf *out); // appends "email, groups"; returns -1 if out of memory

@@ -244,14 +244,14 @@ struct missing {
     uint64_t count, all;
 };
 
-// Records an existing user who is not in the file. Admins are skipped, so they are never disabled.
+// Records an existing user who is not in the file. Admins and bots are skipped, so they are never disabled.
 static int add_missing(void *context, struct buf *out, const struct value *identity) {
     struct missing *missing = context;
     struct str login = value_member_text(identity, "login");
     (void)out;
     missing->all++;
     if (list_has(missing->reader, login) || value_is_true(value_member(identity, "disabled")) ||
-        value_is_true(value_member(identity, "admin")))
+        value_is_true(value_member(identity, "admin")) || value_is_true(value_member(identity, "bot")))
         return 0;
     missing->count++;
     return put_text(&missing->people, value_member_text(identity, "uuid")) ||

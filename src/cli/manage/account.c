@@ -35,6 +35,8 @@ static int add_own(struct buf *line, const struct value *identity) {
         status = buf_append_text(line, "\ndisabled  cannot log in");
     if (!status && value_is_true(value_member(identity, "admin")))
         status = buf_append_text(line, "\nadmin     yes");
+    if (!status && value_is_true(value_member(identity, "bot")))
+        status = buf_append_text(line, "\nbot       yes");
     return status;
 }
 

@@ -189,6 +189,12 @@ static void report(const char *directory, const struct store_restored *restored)
         say("the server will create new signing keys, and users must sign in to applications again; restart "
             "the "
             "applications that cache keys");
+    if (restored->paused_webhooks > 0)
+        say("paused %" PRId64 " outgoing webhook%s, so that a trial restore sends nothing; resume each with "
+            "herald webhook resume NAME",
+            restored->paused_webhooks, restored->paused_webhooks == 1 ? "" : "s");
+    if (restored->incoming_webhooks > 0)
+        say("incoming webhooks that were deleted after the backup work again; check herald webhook list");
     if (restored->stay) say("kept the existing TLS key; the key in the backup is not used");
     if (restored->accounts == 0)
         say("warning: this backup has no accounts; if it was taken after a loss, restore an earlier backup "

@@ -227,10 +227,12 @@ static int put_change(struct buf *line, const struct value *change) {
     struct str name = value_member_text(change, "name"), login = value_member_text(change, "login");
     const struct value *here = value_member(change, "here"), *there = value_member(change, "cluster");
     bool account = login.len > 0;
+    const char *object = value_member(change, "app")       ? "app"
+                         : value_member(change, "webhook") ? "webhook"
+                                                           : "key";
     struct str value = account ? name : value_member_text(here, "value");
     struct str room = value_member_text(change, "room");
-    struct str subject =
-        account ? login : value_member_text(change, value_member(change, "app") ? "app" : "key");
+    struct str subject = account ? login : value_member_text(change, object);
     int rc = plain_append(line, value_member_text(change, "at")) |
              plain_append_after(line, "  ", value_member_text(change, "kind"));
     if (room.len > 0) rc |= plain_append_after(line, "  ", room);
