@@ -16,6 +16,7 @@ const TABS = [
   { id: "import", title: "Import", under: "people", load: () => import("./admin/import.js") },
   { id: "groups", title: "Groups", load: () => import("./admin/groups.js") },
   { id: "apps", title: "Applications", load: () => import("./admin/applications.js") },
+  { id: "webhooks", title: "Webhooks", load: () => import("./admin/webhooks.js") },
   { id: "settings", title: "Settings", load: () => import("./admin/site.js") },
   { id: "texts", title: "Key-value settings", under: "settings", load: () => import("./admin/settings.js") },
   { id: "setup", title: "Setup", under: "settings", load: () => import("./admin/setup.js") },

@@ -82,6 +82,7 @@ interface Person {
   name: string;
   email?: string;
   admin?: true;
+  bot?: true;
   disabled?: true;
   muted?: true;
   groups?: string[];

@@ -64,6 +64,20 @@ interface Failure<Item> {
 }
 
 // An application that signs users in with OpenID Connect, LDAP or forward authentication.
+interface Webhook {
+  name: string;
+  direction: "incoming" | "outgoing";
+  // The room and the bot are null once they are deleted.
+  to?: string | null;
+  as?: string | null;
+  accounts?: true;
+  url?: string;
+  secret?: string;
+  created_at: string;
+  paused: boolean;
+  error: string | null;
+}
+
 interface App {
   name: string;
   client_id: string;

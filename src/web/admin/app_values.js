@@ -33,7 +33,7 @@ function copyButton(title, source) {
 }
 
 /** @param {Values} values */
-const copyList = (values) =>
+export const copyList = (values) =>
   make(
     "dl",
     "values",

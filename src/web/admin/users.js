@@ -32,7 +32,7 @@ export async function allGroups(herald) {
 
 /** @param {Partial<Person>} one */
 export const marks = (one) =>
-  [one.admin && "admin", one.moderator && "moderator", one.disabled && "disabled", one.muted && "muted"]
+  [one.admin && "admin", one.bot && "bot", one.moderator && "moderator", one.disabled && "disabled", one.muted && "muted"]
     .filter(Boolean)
     .map((text) => make("span", "mark", /** @type {string} */ (text)));
 

@@ -1,0 +1,208 @@
+// The Webhooks admin page: adds, pauses and deletes incoming and outgoing webhooks.
+import { copyList } from "./app_values.js";
+import { box, button, closer, form, inRow, make, name, toast } from "../dom.js";
+import { Refused } from "../herald.js";
+import { address, byName, list, search } from "../list.js";
+import { checkbox, columns, Entry, lockDialog, panel } from "../panel.js";
+
+// The label and the explanation of each type.
+const TYPES = {
+  incoming: ["Incoming", "Another program posts to a room. It works with tools made for Slack."],
+  messages: ["Outgoing: messages", "This server sends the messages of a room to a URL."],
+  accounts: ["Outgoing: accounts", "This server sends changes of users and groups to a URL."],
+};
+
+/** @param {Webhook} webhook */
+const typeOf = (webhook) => (webhook.direction === "incoming" ? "incoming" : webhook.accounts ? "accounts" : "messages");
+
+/** @param {Webhook} webhook */
+const stateOf = (webhook) => (webhook.paused ? "Paused" : webhook.error ? "Failing" : "");
+
+/** @param {Herald} herald @returns {Promise<Webhook[]>} */
+const allWebhooks = async (herald) => (await herald.request("GET", "/v1/webhooks")).webhooks;
+
+// --- adding ---------------------------------------------------------------------------------------------------
+
+// Shows the URL or the signing secret of a new webhook, which the server never returns again.
+/** @param {Webhook} webhook */
+function showSecret(webhook) {
+  const done = closer("Done");
+  done.className = "main";
+  const advice = webhook.secret
+    ? "Copy the secret into the receiver now. It will not be shown again."
+    : "Copy the URL now. It will not be shown again, and anyone who has it can post to the room.";
+  const values = copyList([webhook.secret ? ["Signing secret", webhook.secret] : ["Webhook URL", webhook.url]]);
+  lockDialog(box(`Added ${webhook.name}`, make("p", {}, advice), values, inRow(done)));
+}
+
+/**
+ * Adds a webhook, and its bot if no account has that login. The server checks the bot last, so a refused webhook leaves no bot behind.
+ * @param {Herald} herald @param {Record<string, string | boolean>} fields @returns {Promise<Webhook>}
+ */
+async function addWebhook(herald, fields) {
+  try {
+    return await herald.request("POST", "/v1/webhooks", fields);
+  } catch (why) {
+    if (!(why instanceof Refused) || why.status !== 422 || why.field !== "as") throw why;
+  }
+  await herald.request("POST", "/v1/identities", { login: fields.as, bot: true }).catch((why) => {
+    if (why instanceof Refused && why.field === "login") why.field = "as";
+    throw why;
+  });
+  return herald.request("POST", "/v1/webhooks", fields);
+}
+
+/** @param {Herald} herald @param {(webhook: Webhook) => void} added */
+function addDialog(herald, added) {
+  let type = "incoming";
+  const usedFields = () => ({ to: type !== "accounts", as: type === "incoming", url: type !== "incoming" });
+  const showFields = () => {
+    for (const [field, used] of Object.entries(usedFields())) {
+      const input = /** @type {HTMLInputElement} */ (whole.elements.namedItem(field));
+      input.disabled = !used;
+      /** @type {HTMLElement} */ (input.parentElement).hidden = !used;
+    }
+  };
+  const choices = Object.entries(TYPES).map(([value, [label, hint]]) => {
+    const onchange = () => {
+      type = value;
+      showFields();
+    };
+    return checkbox(label, hint, { type: "radio", name: "type", checked: value === type, onchange }).whole;
+  });
+  const whole = form(
+    [
+      { name: "name", label: "Name", hint: "Letters, digits, dots, hyphens and underscores. The members of the room see it." },
+      make("fieldset", "form", make("legend", {}, "Type"), ...choices),
+      { name: "to", label: "Room", hint: "The name of a group, @general, or @ and the name of a user room." },
+      { name: "as", label: "Post as", hint: "The username of a bot. A new bot is created if nobody has this username." },
+      { name: "url", label: "URL", type: "url" },
+    ],
+    "Add webhook",
+    async (values) => {
+      /** @type {Record<string, string | boolean>} */
+      const fields = { name: values.name.trim() };
+      for (const [field, used] of Object.entries(usedFields())) if (used) fields[field] = values[field].trim();
+      if (type === "accounts") fields.accounts = true;
+      const webhook = await addWebhook(herald, fields);
+      dialog.close();
+      added(webhook);
+    },
+    closer("Cancel"),
+  );
+  showFields();
+  const dialog = box("Add webhook", whole);
+}
+
+// --- one webhook ----------------------------------------------------------------------------------------------
+
+/** @param {Webhook} webhook */
+function facts(webhook) {
+  const rows = [
+    ["Status", stateOf(webhook) || "Active"],
+    ["Room", !webhook.accounts && name(webhook.to ?? "Deleted")],
+    ["Posts as", webhook.direction === "incoming" && name(webhook.as ?? "Deleted")],
+    ["Created", new Date(webhook.created_at).toLocaleString(undefined, { dateStyle: "medium", timeStyle: "short" })],
+  ];
+  return make("dl", "values", ...rows.flatMap(([title, value]) => (value ? [make("dt", {}, title), make("dd", {}, value)] : [])));
+}
+
+/** @param {Herald} herald @param {string} id The name of the webhook. @param {{close: () => void, changed: () => Promise<void>}} on */
+async function details(herald, id, on) {
+  const webhook = (await allWebhooks(herald)).find((one) => one.name.toLowerCase() === id.toLowerCase());
+  if (!webhook) throw new Refused(404, { detail: "No webhook has this name." }, 0);
+  const entry = new Entry(herald, `/v1/webhooks/${webhook.name}`);
+  /** @param {{paused?: boolean, url?: string}} patch @param {string} news */
+  const change = async (patch, news) => {
+    await entry.change(patch);
+    await on.changed();
+    toast(news);
+  };
+  const consequence =
+    webhook.direction === "incoming"
+      ? "Its URL stops working at once. Its bot and its messages remain. This cannot be undone."
+      : "Nothing more is sent to its URL. This cannot be undone.";
+  const remove = () => entry.remove(webhook.name, [make("p", {}, consequence)], on.close);
+  const { error, paused } = webhook;
+
+  const whole = panel(on.close, name(webhook.name), make("span", "mark", TYPES[typeOf(webhook)][0]));
+  if (error) whole.append(make("p", "note small", `${error[0].toUpperCase()}${error.slice(1)}.`));
+  whole.append(facts(webhook));
+  if (webhook.direction === "outgoing")
+    whole.append(
+      form([{ name: "url", label: "URL", type: "url", value: webhook.url }], "Save", ({ url }) => change({ url: url.trim() }, "Saved.")),
+    );
+  whole.append(
+    make(
+      "section",
+      "row",
+      button(paused ? "Resume" : "Pause", () => change({ paused: !paused }, paused ? "Resumed." : "Paused.")),
+      make("span", "grow"),
+      make("button", { className: "alarm", onclick: remove }, "Delete…"),
+    ),
+  );
+  return whole;
+}
+
+// --- the page -------------------------------------------------------------------------------------------------
+
+/** @param {Webhook} webhook @param {boolean} current */
+const listEntry = (webhook, current) =>
+  make(
+    "li",
+    {},
+    make(
+      "a",
+      { href: address("webhooks", { open: webhook.name }), "aria-current": current ? "true" : undefined },
+      make("span", {}, name(webhook.name), webhook.to && make("span", "soft line", name(webhook.to))),
+      make("span", "soft", stateOf(webhook) && make("span", "mark", stateOf(webhook)), " ", TYPES[typeOf(webhook)][0]),
+    ),
+  );
+
+/** @type {Tab} */
+export const open = (root, { herald }) => {
+  let opened = "";
+  const close = () => (location.hash = "webhooks");
+  const body = make("ul", "keys");
+  const wanted = () => find.input.value.trim().toLowerCase();
+  const webhooks = list(
+    body,
+    async () => ({
+      rows: (await allWebhooks(herald))
+        .filter((one) => `${one.name}\n${one.to ?? ""}`.toLowerCase().includes(wanted()))
+        .sort((a, b) => byName(a.name, b.name)),
+      next: null,
+    }),
+    (/** @type {Webhook} */ one) => listEntry(one, one.name === opened),
+    (count) =>
+      count ? [] : [wanted() ? "No matching webhooks." : "No webhooks yet. Add one to get alerts and build results in a room."],
+  );
+  const find = search("Search webhooks", "Name or room…", body, webhooks.load);
+
+  /** @param {Webhook} webhook */
+  const added = (webhook) => {
+    find.input.value = "";
+    location.hash = address("webhooks", { open: webhook.name });
+    showSecret(webhook);
+  };
+  const look = columns(
+    root,
+    "Webhooks",
+    "Let other programs post to rooms, or send them messages and account changes",
+    [make("button", { className: "main", onclick: () => addDialog(herald, added) }, "Add webhook")],
+    [find.whole],
+    [body, webhooks.foot],
+    close,
+  );
+  /** @returns {Promise<void>} */
+  const show = () => {
+    webhooks.load();
+    return look(opened ? details(herald, opened, { close, changed: show }) : null, find.input);
+  };
+  return {
+    shown: async (query) => {
+      opened = query.get("open") || "";
+      await show();
+    },
+  };
+};
