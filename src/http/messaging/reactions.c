@@ -68,17 +68,18 @@ static bool prepare_pin(struct call *call) {
 
 // --- responses ---------------------------------------------------------------------------------------------
 
+static const char *missing_right(const struct call *call) {
+    return call->route->prepare == prepare_reaction
+               ? "you cannot react here, because you are muted; ask a moderator"
+               : "only users who may post in a room can pin and unpin its messages; ask a moderator";
+}
+
 static enum step_result step_respond(struct call *call) {
     const struct answer *answer = &call->edit->proposal.answer;
-    bool reacts = call->route->prepare == prepare_reaction;
     if (answer->outcome == OUTCOME_ABSENT)
         call_problem(call, PROBLEM_NO_ACTIVITY, NO_SUCH_MESSAGE, NULL);
     else if (answer->outcome == OUTCOME_MUTED)
-        call_problem(
-            call, PROBLEM_NO_SPEAKER,
-            reacts ? "you cannot react here, because you are muted or the room is archived; ask a moderator"
-                   : "only users who may post in a room can pin and unpin its messages; ask a moderator",
-            NULL);
+        call_problem(call, PROBLEM_NO_SPEAKER, answer->refusal ? answer->refusal : missing_right(call), NULL);
     else if (answer->outcome == OUTCOME_FORBIDDEN)
         call_problem(call, PROBLEM_BLOCKED, publish_reason(PUBLISH_BLOCKED), NULL);
     else if (answer->outcome == OUTCOME_UNKNOWN)

@@ -10,16 +10,12 @@
 
 // This function and the next return false after they have sent an error response.
 static bool find_room(struct call *call, struct room_view *view) {
-    struct room_name name;
+    struct room_ref room;
     struct err err;
-    if (!room_name_read(call, &name)) return false;
-    if (!name.given) {
-        call_problem(call, PROBLEM_PARAMETER, "name the room with to=GROUP or with=USER", "to");
-        return false;
-    }
-    int found = room_name_find(&name, worker_store(call->worker), view, &err);
+    if (!room_name_resolve(call, false, &room)) return false;
+    int found = store_room_view(worker_store(call->worker), &call->account.uuid, &room, view, &err);
     if (found < 0) call_broken(call, &err);
-    if (found == 0) room_name_refuse(call, name.direct);
+    if (found == 0) room_name_refuse(call, room.direct);
     return found == 1;
 }
 
@@ -39,7 +35,8 @@ static bool permit_posting(struct call *call, const struct room_view *view) {
     else if (view->ref.direct)
         room_name_refuse(call, true);
     else
-        call_problem(call, PROBLEM_NO_SPEAKER, publish_reason(PUBLISH_NO_SPEAKER), NULL);
+        call_problem(call, PROBLEM_NO_SPEAKER,
+                     view->archived ? ROOM_IS_ARCHIVED : publish_reason(PUBLISH_NO_SPEAKER), NULL);
     return false;
 }
 

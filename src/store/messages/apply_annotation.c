@@ -42,25 +42,26 @@ static enum outcome find_target(struct store *store, const struct change *change
     target->view = access.view;
     // For a message between two other users, the view is the account's own conversation with one of them.
     if (view->number != target->room_number) return OUTCOME_ABSENT;
-    if (named->restricted && view->ref.direct) return OUTCOME_ABSENT;
+    if (named->restricted && room_view_scope(view) == ROOMS_ALL) return OUTCOME_ABSENT;
     return target->id > view->floor && target->clock >= view->since ? OUTCOME_DONE : OUTCOME_ABSENT;
 }
 
-// A user can always take back a reaction, except in an archived room.
+static enum outcome refuse(struct answer *answer, enum outcome outcome, const char *reason) {
+    answer->refusal = reason;
+    return outcome;
+}
+
+// A user can always remove their own reaction, except in an archived room.
 static enum outcome permit(struct store *store, enum change_kind kind, const struct target *target,
-                           struct err *err) {
+                           struct answer *answer, struct err *err) {
     const struct room_view *view = &target->view;
     const struct uuid *account = &target->user.uuid;
+    if (view->archived) return refuse(answer, OUTCOME_MUTED, ROOM_IS_ARCHIVED);
     if (kind == CHANGE_UNREACT) return OUTCOME_DONE;
     int blocked = view->ref.direct ? store_blocks(store, &view->ref.uuid, account, err) : 0;
     if (blocked != 0) return blocked < 0 ? OUTCOME_FAILED : OUTCOME_FORBIDDEN;
     int allowed = kind == CHANGE_REACT ? !view->muted : store_view_may_post(store, account, view, err);
     return allowed < 0 ? OUTCOME_FAILED : allowed == 1 ? OUTCOME_DONE : OUTCOME_MUTED;
-}
-
-static enum outcome refuse_as_full(struct answer *answer, const char *refusal) {
-    answer->refusal = refusal;
-    return OUTCOME_FULL;
 }
 
 // Replaces the message's update notice with one whose ID is store->history.last_id afterwards.
@@ -112,9 +113,11 @@ static enum outcome add_reaction(struct store *store, const struct change *chang
     row_end(&row);
     if (exists) return OUTCOME_DONE;
     if (other_emoji >= MESSAGE_EMOJI_MAX)
-        return refuse_as_full(answer, "a message can have at most 20 different emoji; choose one of those");
+        return refuse(answer, OUTCOME_FULL,
+                      "a message can have at most 20 different emoji; choose one of those");
     if (total >= ACCOUNT_REACTIONS_MAX)
-        return refuse_as_full(answer, "an account can have at most 100,000 reactions; remove some of yours");
+        return refuse(answer, OUTCOME_FULL,
+                      "an account can have at most 100,000 reactions; remove some of yours");
     if (renew_notice(store, change, reaction->message, err) != 0) return OUTCOME_FAILED;
     return insert_reaction(store, reaction, err) == 0 ? OUTCOME_DONE : OUTCOME_FAILED;
 }
@@ -147,7 +150,8 @@ static enum outcome set_pin(struct store *store, const struct change *change, co
     row_put_number(&row, target->room_number);
     if (row_take_number(&row, &count, err) < 0) return OUTCOME_FAILED;
     if (pins && count >= ROOM_PINS_MAX)
-        return refuse_as_full(answer, "a room can have at most 100 pinned messages; unpin another one first");
+        return refuse(answer, OUTCOME_FULL,
+                      "a room can have at most 100 pinned messages; unpin another one first");
     if (renew_notice(store, change, target->id, err) != 0 ||
         run_with_numbers(store, STATEMENT_PIN_SET, (int64_t)target->id, pins, err) != 0)
         return OUTCOME_FAILED;
@@ -158,7 +162,7 @@ enum outcome apply_annotation(struct store *store, const struct change *change, 
                               struct err *err) {
     struct target target = {0};
     enum outcome outcome = find_target(store, change, &target, err);
-    if (outcome == OUTCOME_DONE) outcome = permit(store, change->kind, &target, err);
+    if (outcome == OUTCOME_DONE) outcome = permit(store, change->kind, &target, answer, err);
     if (outcome != OUTCOME_DONE) return outcome;
     const struct reaction reaction = {target.id, change->value, (int64_t)target.user.created};
     if (change->kind == CHANGE_REACT) return add_reaction(store, change, &reaction, answer, err);

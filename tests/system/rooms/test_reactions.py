@@ -15,6 +15,7 @@ from herald_harness.room_delivery import Subscriber, posted, request
 from herald_harness.rooms import School
 from herald_harness.sse import Reader
 from herald_harness.survival import Surviving
+from herald_harness.user_rooms import UserRoom, access_token
 from herald_harness.websocket import WebSocket
 
 THUMB, HEART = "\U0001f44d", "\u2764\ufe0f"
@@ -173,14 +174,34 @@ def test_readers_react_and_only_users_who_may_post_pin_and_type(school):
         assert react(school, None, message, **credentials).status == typing(school, None, "to=7b", **credentials).status == status
 
 
-def test_a_token_for_group_chat_does_not_reach_direct_messages(school):
-    message, direct = post(school, "x", "to=7b"), post(school, "x", "with=y")
-    backend = control(school.server, command="token_add", label="app", act_for="7b")["token"]
-    token = request(school, None, "POST", f"/v1/identities/{school['x'].uuid}/tokens", {}, token=backend).json["access_token"]
-    done(react(school, None, message, token=token), pin(school, None, message, token=token),
-         typing(school, None, "to=7b", token=token))
-    assert react(school, None, direct, token=token).code == pin(school, None, direct, token=token).code == "activity_absent"
-    assert typing(school, None, "with=y", token=token).code == "forbidden"
+def test_a_token_for_group_chat_reaches_neither_direct_messages_nor_private_rooms(school):
+    rooms = "to=7b", UserRoom.create(school, "x", "open").to, UserRoom.create(school, "x", "secret", private=True).to, "with=y"
+    token = access_token(school, "x", control(school.server, command="token_add", label="app", act_for="7b")["token"])
+    statuses = []
+    for room in rooms:
+        message = post(school, "x", room)
+        statuses.append([send(school, None, target, token=token).status
+                         for send, target in ((react, message), (pin, message), (typing, room))])
+    assert statuses == [[204, 204, 204], [204, 204, 204], [404, 404, 404], [404, 404, 403]]
+
+
+def test_a_user_room_takes_annotations_from_its_members_until_it_is_archived(start, school):
+    room = UserRoom.create(school, "x", "lunch", "y")
+    message = post(school, "x", room.to)
+    member, outsider = subscribe(start, school, "x"), subscribe(start, school, "z")
+    groups_only = subscribe(start, school, "x", "?rooms=true&events=updated,typing")
+    assert (react(school, "z", message).code, typing(school, "z", room.to).code) == ("activity_absent", "group_absent")
+    done(typing(school, "y", room.to))
+    assert member.event() == ("typing", {"to": "@lunch", "group": room.uuid, "author": school["y"].uuid})
+    done(react(school, "y", message))
+    assert member.event()[1]["reactions"] == [reaction(school, THUMB, "y")]
+    posted(school, "x", "", 1)
+    assert outsider.event()[0] == groups_only.event()[0] == "heard"
+    assert room.change("x", archived=True).status == 200
+    for answer in (react(school, "x", message), react(school, "y", message, method="DELETE"), pin(school, "x", message),
+                   typing(school, "x", room.to)):
+        assert answer.code == "not_a_speaker" and "archived" in answer.json["detail"]
+    assert history(school, "x", room.to)[0]["reactions"] == [reaction(school, THUMB, "y", me=False)]
 
 
 def test_a_refusal_names_the_invalid_emoji_or_the_limit(start):
