@@ -45,9 +45,12 @@ static void announce_typing(struct call *call) {
     struct room_view view;
     // An older node would deliver the event as an empty message.
     if (proposer_level(worker->proposer) < BATCH_COLLABORATION) {
-        call_problem(call, PROBLEM_STORAGE,
-                     "typing is not available until every node of the cluster is upgraded; try again later",
-                     NULL);
+        call_problem(
+            call, PROBLEM_STORAGE,
+            proposer_knows_level(worker->proposer)
+                ? "typing is not available until every node of the cluster is upgraded; try again later"
+                : "this node has not reached its cluster yet; try again later",
+            NULL);
         return;
     }
     if (!find_room(call, &view) || !permit_posting(call, &view)) return;
