@@ -37,6 +37,8 @@
         "SELECT * FROM reaction_counts ORDER BY message, emoji",                                             \
         "SELECT * FROM reaction_totals ORDER BY account"
 
+#define IS_REACTION_OF_ACCOUNT "(message, emoji) IN (SELECT message, emoji FROM reactions WHERE account = ?1)"
+
 // The statements about one reaction take the message as ?1, the emoji as ?2, and the account or a serial as ?3.
 #define ANNOTATION_STATEMENTS(X)                                                                             \
     X(ANNOTATION, true, "SELECT pinned FROM annotations WHERE message = ?1")                                 \
@@ -86,8 +88,15 @@
       "INSERT INTO reaction_totals (account, count) VALUES (?1, ?2) "                                        \
       "ON CONFLICT (account) DO UPDATE SET count = count + ?2")                                              \
     X(REACTION_TOTAL_DELETE, false, "DELETE FROM reaction_totals WHERE account = ?1")                        \
-    X(REACTION_OF_ACCOUNT, false,                                                                            \
-      "SELECT message, emoji FROM reactions WHERE account = ?1 ORDER BY message, emoji LIMIT 1")             \
+    X(REACTIONS_OF_ACCOUNT_ANNOUNCE, false,                                                                  \
+      "UPDATE annotations SET notice = ?2 + place, at_ms = ?3 FROM (SELECT message AS id, "                  \
+      "row_number() OVER (ORDER BY message) AS place FROM reactions WHERE account = ?1 GROUP BY message) "   \
+      "WHERE message = id")                                                                                  \
+    X(REACTIONS_OF_ACCOUNT_DROP, false,                                                                      \
+      "DELETE FROM reaction_counts WHERE count = 1 AND " IS_REACTION_OF_ACCOUNT)                             \
+    X(REACTIONS_OF_ACCOUNT_UNCOUNT, false,                                                                   \
+      "UPDATE reaction_counts SET count = count - 1 WHERE " IS_REACTION_OF_ACCOUNT)                          \
+    X(REACTIONS_OF_ACCOUNT_DELETE, false, "DELETE FROM reactions WHERE account = ?1")                        \
     X(REACTIONS_OF_MESSAGE_UNCOUNT, false,                                                                   \
       "UPDATE reaction_totals SET count = count - (SELECT count(*) FROM reactions r "                        \
       "INDEXED BY reactions_account WHERE r.account = reaction_totals.account AND r.message = ?1) "          \

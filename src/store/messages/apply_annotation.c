@@ -1,7 +1,6 @@
 // Applies REACT, UNREACT, PIN and UNPIN, and removes annotations together with their message or account.
 #include "store/messages/annotations.h"
 
-#include "base/emoji.h"
 #include "store/messages/messages_private.h"
 #include "store/messages/room_preferences.h"
 
@@ -197,18 +196,17 @@ int64_t annotations_remove(struct store *store, uint64_t message, struct annotat
 
 int annotations_remove_account(struct store *store, const struct change *deletion, int64_t account,
                                struct err *err) {
-    char emoji[EMOJI_MAX + 1];
-    struct reaction reaction = {.account = account};
-    for (;;) {
-        struct row row = row_begin(store, STATEMENT_REACTION_OF_ACCOUNT);
-        row_put_number(&row, account);
-        int found = row_next(&row, err);
-        if (found == 1 && !row_text(&row, 1, emoji, sizeof emoji)) found = row_damaged(&row, err);
-        if (found == 1) reaction.message = row_natural(&row, 0);
-        row_end(&row);
-        if (found != 1)
-            return found < 0 ? -1 : run_with_number(store, STATEMENT_REACTION_TOTAL_DELETE, account, err);
-        reaction.emoji = str_of(emoji);
-        if (remove_reaction(store, deletion, &reaction, err) != 0) return -1;
-    }
+    static const enum statement removals[] = {
+        STATEMENT_REACTIONS_OF_ACCOUNT_DROP, STATEMENT_REACTIONS_OF_ACCOUNT_UNCOUNT,
+        STATEMENT_REACTIONS_OF_ACCOUNT_DELETE, STATEMENT_REACTION_TOTAL_DELETE};
+    struct row row = row_begin(store, STATEMENT_REACTIONS_OF_ACCOUNT_ANNOUNCE);
+    row_put_number(&row, account);
+    row_put_natural(&row, store->history.last_id); // The notices get the IDs that follow it.
+    row_put_number(&row, deletion->at_ms);
+    if (row_run(&row, err) != 0) return -1;
+    store->history.last_id += (uint64_t)sqlite3_changes(store->db);
+    store->history_changed = true;
+    for (size_t i = 0; i < sizeof removals / sizeof *removals; i++)
+        if (run_with_number(store, removals[i], account, err) != 0) return -1;
+    return 0;
 }

@@ -230,15 +230,18 @@ static void reactions_count_towards_the_work_of_one_removal_step(void **state) {
 static void deleting_an_account_removes_its_reactions_and_keeps_its_pins(void **state) {
     struct store *store = store_of(state);
     uint64_t first = post(store, BOB, ROOM, "a"), second = post(store, BOB, ROOM, "b");
+    uint64_t third = post(store, BOB, ROOM, "c");
     react(store, ANN, first, "x");
     react(store, ANN, first, "y");
     react(store, BOB, first, "y");
     done(store, annotating(CHANGE_PIN, ANN, second, ""));
+    react(store, ANN, third, "x");
     done(store, change_of(CHANGE_DELETE, ANN));
-    assert_rows(store, 2, 1);
+    assert_rows(store, 3, 1);
     assert_int_equal(ask(store, "SELECT count(*) FROM reaction_totals"), 1);
     assert_int_equal(ask(store, "SELECT count(*) FROM annotations WHERE pinned"), 1);
-    assert_stream(store, "a b update:1 update:0 ");
+    post(store, BOB, ROOM, "d");
+    assert_stream(store, "a b c update:1 update:0 update:2 d ");
     expect(store, annotating(CHANGE_REACT, ANN, first, "x"), OUTCOME_CREDENTIAL);
 }
 
