@@ -141,7 +141,11 @@ export const open = (root, page) => {
     root,
     "Applications",
     "Single sign-on with OpenID Connect, LDAP and forward authentication",
-    [button("Signing keys…", () => signingKeys(herald)), button("Add application", add, { className: "main" })],
+    [
+      make("a", { href: "#webhooks" }, "Webhooks"),
+      button("Signing keys…", () => signingKeys(herald)),
+      button("Add application", add, { className: "main" }),
+    ],
     [find.whole],
     [body, apps.foot],
     close,
