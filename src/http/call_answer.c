@@ -1,7 +1,6 @@
 // Writes all HTTP responses, and the JSON forms of database records and errors.
 #include "http/call_answer.h"
 #include "base/clock.h"
-#include "base/hash_text.h"
 #include "cluster/log/order_batch.h"
 #include "cluster/members/member.h"
 #include "http/factors/credential_routes.h"
@@ -413,59 +412,6 @@ void call_changed(struct call *call, const struct answer *answer) {
 }
 
 // --- accounts, settings and times as JSON ------------------------------------------------------------------
-
-static int put_time(struct buf *out, const char *name, const char text[CLOCK_RFC3339_SIZE]) {
-    return buf_append_text(out, ",\"") | buf_append_text(out, name) | buf_append_text(out, "\":\"") |
-           buf_append_text(out, text) | buf_append_text(out, "\"");
-}
-
-int time_write(struct buf *out, const char *name, int64_t wall_ms) {
-    char text[CLOCK_RFC3339_SIZE];
-    clock_rfc3339(wall_ms, text);
-    return put_time(out, name, text);
-}
-
-static int put_credential(struct buf *out, const struct credential *credential) {
-    struct buf text = {0};
-    if (!credential->hash[0]) return buf_append_text(out, ",\"password_hash\":null");
-    int rc = hash_text_write(&credential->key, credential->hash, &text);
-    rc |= buf_append_text(out, ",\"password_hash\":") | value_write_text(out, buf_str(&text));
-    buf_wipe(&text);
-    return rc;
-}
-
-static int put_own(struct buf *out, const struct account *account) {
-    int rc = account->email[0]
-                 ? buf_append_text(out, ",\"email\":") | value_write_text(out, str_of(account->email))
-                 : 0;
-    if (account->verified) rc |= buf_append_text(out, ",\"email_verified\":true");
-    if (account->disabled) rc |= buf_append_text(out, ",\"disabled\":true");
-    return account->admin ? rc | buf_append_text(out, ",\"admin\":true") : rc;
-}
-
-int identity_write(struct buf *out, const struct account *account, const struct identity_more *more) {
-    char uuid[UUID_TEXT_SIZE], time[CLOCK_RFC3339_SIZE];
-    uuid_format(&account->uuid, uuid);
-    int rc = buf_append_text(out, "{\"uuid\":\"") | buf_append_text(out, uuid);
-    rc |= buf_append_text(out, "\",\"login\":");
-    rc |= value_write_text(out, str_of(account->login)) | buf_append_text(out, ",\"name\":");
-    rc |=
-        value_write_text(out, str_of(account->name)) | user_list_write_json(out, str_of(account->attributes));
-    clock_rfc3339(account->created_ms, time);
-    rc |= put_time(out, "created_at", time);
-    // Most accounts were never modified, so the formatted creation time is reused as the modification time.
-    if (account->modified_ms != account->created_ms) clock_rfc3339(account->modified_ms, time);
-    rc |= put_time(out, "modified_at", time);
-    rc |= buf_append_text(out, ",\"created_from\":") |
-          value_write_text(out, str_of(more->address ? account->created_from : ""));
-    if (account->bot) rc |= buf_append_text(out, ",\"bot\":true");
-    if (more->own) rc |= put_own(out, account);
-    if (more->groups.len > 0) rc |= buf_append_text(out, ",\"groups\":") | buf_append_str(out, more->groups);
-    if (more->has_password)
-        rc |= buf_printf(out, ",\"has_password\":%s", account->has_secret ? "true" : "false");
-    if (more->credential) rc |= put_credential(out, more->credential);
-    return rc | buf_append_text(out, "}");
-}
 
 int setting_write(struct buf *out, const struct setting *setting) {
     int rc = buf_append_text(out, "{\"key\":") | value_write_text(out, str_of(setting->key));

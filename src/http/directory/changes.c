@@ -11,9 +11,7 @@
 #include "http/call_answer.h"
 #include "http/call_read.h"
 #include "http/signin/credentials.h"
-#include "wire/value.h"
 
-#include <assert.h>
 #include <inttypes.h>
 #include <string.h>
 
@@ -26,88 +24,6 @@ struct events {
     uint64_t epoch, last, until;
     int rc;
 };
-
-#define ATTRIBUTE_FIELD(field, ...) {1u << (CHANGE_SETS_ATTRIBUTE_SHIFT + USER_##field), #field, true},
-
-static int write_account(struct buf *out, const struct logged *logged, bool own) {
-    char uuid[UUID_TEXT_SIZE];
-    uuid_format(&logged->uuid, uuid);
-    int rc = buf_printf(out, ",\"uuid\":\"%s\",\"login\":", uuid) | value_write_text(out, logged->login);
-    if (logged->kind != CHANGE_DELETE)
-        rc |= buf_append_text(out, ",\"name\":") | value_write_text(out, logged->name);
-    if (logged->kind != CHANGE_MODIFY) return rc;
-    static const struct {
-        unsigned bit;
-        const char *name;
-        bool public; // else told to the account itself and to admins
-    } fields[] = {{CHANGE_SETS_LOGIN, "login", true},        {CHANGE_SETS_NAME, "name", true},
-                  {CHANGE_SETS_SECRET, "password", true},    {CHANGE_SETS_EMAIL, "email", false},
-                  {CHANGE_SETS_DISABLED, "disabled", false}, {CHANGE_SETS_ADMIN, "admin", false},
-                  USER_ATTRIBUTES(ATTRIBUTE_FIELD)};
-    static_assert(CHANGE_SETS_ACCOUNT == 63, "name the new account field in the change feed");
-    const char *before = ",\"sets\":[";
-    for (size_t i = 0; i < sizeof fields / sizeof *fields; i++) {
-        if ((logged->sets & fields[i].bit) == 0 || !(own || fields[i].public)) continue;
-        rc |= buf_printf(out, "%s\"%s\"", before, fields[i].name);
-        before = ",";
-    }
-    return rc | buf_append_text(out, before[1] == '"' ? "" : "]");
-}
-
-// Without `uuid` and `key`: mirrors of before take what has one for an account or a setting.
-static int write_group(struct buf *out, const struct logged *logged) {
-    char uuid[UUID_TEXT_SIZE];
-    uuid_format(&logged->group, uuid);
-    int rc = buf_printf(out, ",\"group\":\"%s\",\"name\":", uuid) | value_write_text(out, logged->name);
-    if (change_family(logged->kind) != FAMILY_MEMBERSHIP) return rc;
-    uuid_format(&logged->member, uuid);
-    return rc | buf_printf(out, ",\"member\":\"%s\",\"login\":", uuid) | value_write_text(out, logged->login);
-}
-
-// This event has no `uuid` or `key` either.
-static int write_credential(struct buf *out, const struct logged *logged) {
-    char uuid[UUID_TEXT_SIZE];
-    uuid_format(&logged->member, uuid);
-    return buf_printf(out, ",\"member\":\"%s\",\"login\":", uuid) | value_write_text(out, logged->login);
-}
-
-// Only the list of conflicts shows these events.
-static int write_user_room(struct buf *out, const struct logged *logged) {
-    int rc = buf_append_text(out, ",\"room\":") | value_write_text(out, logged->name);
-    return change_family(logged->kind) == FAMILY_ROOM_MEMBER ? rc | write_credential(out, logged) : rc;
-}
-
-int change_write(struct buf *out, uint64_t epoch, const struct logged *logged, bool own) {
-    int rc = buf_printf(out, "{\"clock\":\"%" PRIu64 ".%" PRIu64 "\",\"kind\":\"%s\"", epoch, logged->clock,
-                        change_kind_name(logged->kind)) |
-             time_write(out, "at", logged->at_ms);
-    switch (change_family(logged->kind)) {
-    case FAMILY_ACCOUNT: rc |= write_account(out, logged, own); break;
-    case FAMILY_SETTING: rc |= buf_append_text(out, ",\"key\":") | value_write_text(out, logged->name); break;
-    case FAMILY_GROUP:
-    case FAMILY_MEMBERSHIP: rc |= write_group(out, logged); break;
-    case FAMILY_USER_ROOM:
-    case FAMILY_ROOM_MEMBER: rc |= write_user_room(out, logged); break;
-    case FAMILY_APP: rc |= buf_append_text(out, ",\"app\":") | value_write_text(out, logged->name); break;
-    case FAMILY_WEBHOOK:
-        rc |= buf_append_text(out, ",\"webhook\":") | value_write_text(out, logged->name);
-        break;
-    case FAMILY_CREDENTIAL: rc |= write_credential(out, logged); break;
-    case FAMILY_LOGIN:
-        rc |= buf_append_text(out, ",\"login\":") | value_write_text(out, logged->login);
-        break;
-    case FAMILY_TOKEN: // The events of these families have no further fields.
-    case FAMILY_PREFERENCE:
-    case FAMILY_EPOCH:
-    case FAMILY_KEYS:
-    case FAMILY_RESERVATION:
-    case FAMILY_CURSOR:
-    case FAMILY_SESSION:
-    case FAMILY_MESSAGE:
-    case FAMILY_GRANT: break; // These have no events.
-    }
-    return rc | buf_append_text(out, "}");
-}
 
 static bool is_of(const struct follow *follow, const struct uuid *account) {
     return follow->asker == ASKER_ACCOUNT && memcmp(&follow->principal.id, account, sizeof *account) == 0;
