@@ -6413,6 +6413,8 @@ components:
         paused: {type: boolean}
         paused_reason: {type: string, x-extensible-enum: [admin, gone, revoked, restored, merged]}
         error: {type: [string, 'null'], description: Why the webhook does not work.}
+        failing_since: {$ref: '#/components/schemas/Time'}
+        skipped: {type: integer, description: The number of events that were skipped. Omitted if 0.}
     Webhooks:
       type: object
       required: [webhooks]

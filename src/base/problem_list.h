@@ -26,6 +26,7 @@
     X(HISTORY, "history", "the message history is near its size limit")                                      \
     X(MAIL, "mail", "the server cannot send e-mail")                                                         \
     X(MAIL_DEFERRED, "mail_deferred", "the mail server keeps deferring e-mails")                             \
+    X(WEBHOOK_FAILING, "webhook_failing", "an outgoing webhook does not deliver its events")                 \
     X(WEBHOOK_PAUSED, "webhook_paused", "an outgoing webhook was paused")                                    \
     X(CLOCK, "clock", "the system clock seems to be wrong")                                                  \
     X(CLOCK_SKEW, "clock_skew", "the clocks of the nodes differ")                                            \
@@ -50,7 +51,8 @@ enum listed_id {
 // These problems concern a cluster as a whole, so every node lists them.
 #define LISTED_SHARED                                                                                        \
     (LISTED_BIT(LISTED_QUORUM) | LISTED_BIT(LISTED_OFFLINE) | LISTED_BIT(LISTED_EVICTION) |                  \
-     LISTED_BIT(LISTED_HISTORY) | LISTED_BIT(LISTED_SETTINGS) | LISTED_BIT(LISTED_WEBHOOK_PAUSED))
+     LISTED_BIT(LISTED_HISTORY) | LISTED_BIT(LISTED_SETTINGS) | LISTED_BIT(LISTED_WEBHOOK_FAILING) |         \
+     LISTED_BIT(LISTED_WEBHOOK_PAUSED))
 
 #define LISTED_TEXT_SIZE 640
 // In a remedy, this follows each command that needs an admin's credentials.

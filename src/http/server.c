@@ -16,6 +16,7 @@
 #include "http/server_private.h"
 #include "http/webhooks/incoming.h"
 #include "notify/sender.h"
+#include "notify/webhook_transport.h"
 #include "serve/workers.h"
 
 #include <stdio.h>
@@ -77,6 +78,8 @@ static void on_member(void *context, int fd, const struct address *from) {
 static int start_sender(struct http_server *server, struct err *err) {
     server->sender = sender_open(server->on.directory, server->on.proposer, server->member, err);
     if (server->sender == NULL) return -1;
+    server->webhooks = webhook_transport_open(server->sender, err);
+    if (server->webhooks == NULL) return -1;
     return sender_start(server->sender, err);
 }
 
@@ -256,6 +259,7 @@ void http_server_close(struct http_server *server) {
     invitations_close(server->invitations);
     mailer_close(server->mailer);
     sender_close(server->sender);
+    webhook_transport_close(server->webhooks);
     mail_limits_close(server->mail_limits);
     rate_table_close(server->webhook_posts);
     buf_free(&server->document);

@@ -36,6 +36,7 @@ struct http_server {
     struct history_pool history;
     struct mailer *mailer;
     struct sender *sender;
+    struct webhook_transport *webhooks;
     struct invitations *invitations;
     struct mail_limits *mail_limits;
     struct rate_table *webhook_posts; // limits the posts of each incoming webhook

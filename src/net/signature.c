@@ -125,10 +125,17 @@ bool signature_encode_rsa(struct str modulus, struct str exponent, struct buf *d
     return done;
 }
 
-bool signature_hmac_sha1(struct str key, struct str message, uint8_t mac[SIGNATURE_SHA1_SIZE]) {
-    bool done =
-        EVP_Q_mac(NULL, "HMAC", NULL, "SHA1", NULL, key.ptr, key.len, (const unsigned char *)message.ptr,
-                  message.len, mac, SIGNATURE_SHA1_SIZE, NULL) != NULL;
+static bool hmac(const char *digest, struct str key, struct str message, uint8_t *mac, size_t size) {
+    bool done = EVP_Q_mac(NULL, "HMAC", NULL, digest, NULL, key.ptr, key.len,
+                          (const unsigned char *)message.ptr, message.len, mac, size, NULL) != NULL;
     ERR_clear_error();
     return done;
+}
+
+bool signature_hmac_sha1(struct str key, struct str message, uint8_t mac[SIGNATURE_SHA1_SIZE]) {
+    return hmac("SHA1", key, message, mac, SIGNATURE_SHA1_SIZE);
+}
+
+bool signature_hmac_sha256(struct str key, struct str message, uint8_t mac[SIGNATURE_SHA256_SIZE]) {
+    return hmac("SHA256", key, message, mac, SIGNATURE_SHA256_SIZE);
 }

@@ -1,10 +1,11 @@
-// The cryptography of second factors: passkey signatures, and the HMAC of one-time passwords.
+// Passkey signatures, and the HMACs of one-time passwords and of webhooks.
 #pragma once
 
 #include "base/buf.h"
 #include "base/text.h"
 
-#define SIGNATURE_SHA1_SIZE 20
+#define SIGNATURE_SHA1_SIZE   20
+#define SIGNATURE_SHA256_SIZE 32
 
 // A public key is a SubjectPublicKeyInfo in DER. Its type determines the algorithm: ES256 for P-256, RS256 for
 // RSA with 2,048 to 4,096 bits, and Ed25519. No other key is supported.
@@ -18,5 +19,6 @@ bool signature_encode_p256(struct str x, struct str y, struct buf *der);
 bool signature_encode_ed25519(struct str point, struct buf *der);
 bool signature_encode_rsa(struct str modulus, struct str exponent, struct buf *der);
 
-// Returns false if memory ran out.
+// These return false if memory ran out.
 bool signature_hmac_sha1(struct str key, struct str message, uint8_t mac[SIGNATURE_SHA1_SIZE]);
+bool signature_hmac_sha256(struct str key, struct str message, uint8_t mac[SIGNATURE_SHA256_SIZE]);

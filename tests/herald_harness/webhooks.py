@@ -7,9 +7,11 @@ from urllib.parse import urlsplit
 from .http import Answer, Http
 from .names import new_name
 from .openid import Provider, User
+from .server import reserve_port
 
-# No test that uses this URL posts to the webhook's room or follows accounts with it, so nothing is ever sent there.
-UNUSED_URL = "http://127.0.0.1:9/unused"
+# The port is reserved and nothing listens on it, so an event that a test causes by the way reaches no other program.
+UNUSED_ORIGIN = f"http://127.0.0.1:{reserve_port()}"
+UNUSED_URL = f"{UNUSED_ORIGIN}/unused"
 
 
 @dataclass

@@ -44,12 +44,12 @@ SERVER = ["heraldd", "tests/cheap_hash.so"]  # The build targets for tests that 
 SLOWEST = 20  # are named
 PATIENCE = 2700  # seconds for a command: to end one that hangs, also on a machine that is slow or busy
 # These tests of whole servers run again under ThreadSanitizer. Together they use the workers and the threads for storage,
-# history, catch-up, password hashing, mail, backups, certificates and the list of problems.
+# history, catch-up, password hashing, mail, webhooks, backups, certificates and the list of problems.
 THREADED = ["tests/conformance/test_activities.py", "tests/system/rooms/test_room_delivery.py", "tests/system/rooms/test_history.py",
             "tests/system/signin/test_openid.py", "tests/system/signin/test_ldap_server.py", "tests/system/signin/test_mail_delivery.py",
             "tests/system/server/test_scheduled_backups.py", "tests/system/server/test_certificate_renewal.py",
             "tests/system/server/test_problems.py", "tests/system/server/test_private_switch.py",
-            "tests/system/signin/test_forward_auth_cache.py"]
+            "tests/system/signin/test_forward_auth_cache.py", "tests/system/webhooks/test_outgoing_webhooks.py"]
 # Unit tests of floors with threads that start none, and take long.
 UNTHREADED = ["cluster batch", "etcd wal", "stream listen", "stream reader", "stream reel", "stream reel_keep"]
 # What a single server does, once more by a member of a cluster (herald_harness/server.py).

@@ -45,7 +45,7 @@ bool member_is_stale(struct member *member) {
 // The cluster thread writes the term before its time, so a new time never confirms an old term.
 uint64_t member_coordinator_term(struct member *member, bool *confirmed) {
     uint64_t read_ms = atomic_load(&member->term_ms);
-    *confirmed = clock_monotonic_ms() - read_ms < MEMBER_LEASE_S * UINT64_C(1000);
+    *confirmed = read_ms != 0 && clock_monotonic_ms() - read_ms < MEMBER_LEASE_S * UINT64_C(1000);
     return atomic_load(&member->term);
 }
 

@@ -112,7 +112,7 @@ bool member_is_starting(struct member *member);
 // node does not know that. Returns false for NULL.
 bool member_is_stale(struct member *member);
 // Returns a number that identifies this node's unbroken term as the coordinator, or 0 if it is not the coordinator.
-// Sets *confirmed if etcd has confirmed the term within the lifetime of the coordinator's lease.
+// Sets *confirmed if the latest read of etcd confirmed the term, within the lifetime of the coordinator's lease.
 uint64_t member_coordinator_term(struct member *member, bool *confirmed);
 
 // --- requests from other nodes on the cluster port; any thread, non-blocking -------------------------------

@@ -403,6 +403,7 @@ static void note_reach(struct member *member, bool reached, const struct err *er
         log_warn(L_MSG("the cluster has no quorum"), L_STR("why", err->text));
     if (reached && member->reach.lost) log_info(L_MSG("the cluster has quorum again"));
     member->reach.lost = !reached;
+    if (!reached) atomic_store(&member->term_ms, 0);
 }
 
 static void turn(struct member *member, struct proposer *proposer) {

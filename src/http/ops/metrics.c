@@ -10,6 +10,8 @@
 #include "http/proto/http.h"
 #include "http/server_private.h"
 #include "http/signin/credentials.h"
+#include "notify/webhook_health.h"
+#include "notify/webhook_transport.h"
 #include "serve/conn_limits.h"
 #include "store/directory/cache.h"
 #include "store/disk.h"
@@ -332,6 +334,22 @@ static int write_disk(struct http_worker *worker, struct buf *out) {
                disk.all);
 }
 
+static int write_webhooks(struct http_server *server, struct http_worker *worker, struct buf *out) {
+    const char *name = "herald_webhook_requests_total";
+    struct webhook_counts counts = webhook_transport_counts(server->webhooks);
+    struct webhook_health health;
+    int rc = head(out, name, "counter", "Requests that this node has sent for outgoing webhooks, by result");
+    rc |= buf_printf(out, "%s{result=\"delivered\"} %" PRIu64 "\n%s{result=\"failed\"} %" PRIu64 "\n", name,
+                     counts.delivered, name, counts.failed);
+    rc |= one(out, "herald_webhook_skipped_total", "counter", "Webhook events that this node has skipped",
+              counts.skipped);
+    if (webhook_health_read(worker_store(worker), clock_wall_ms(), &health, NULL) != 0) return rc;
+    rc |= one(out, "herald_webhooks_failing", "gauge",
+              "Outgoing webhooks that have been failing for ten seconds", health.failing);
+    return rc |
+           one(out, "herald_webhooks_paused", "gauge", "Outgoing webhooks that are paused", health.paused);
+}
+
 int metrics_write(struct http_server *server, struct http_worker *worker, struct buf *out) {
     uint64_t followers = 0;
     int rc = head(out, "herald_build_info", "gauge", "Version of the running server");
@@ -347,6 +365,7 @@ int metrics_write(struct http_server *server, struct http_worker *worker, struct
     rc |= write_roll(server, worker, out) | write_cluster(server, out) | write_cache(server, out) |
           write_visitors(server, out) | write_stream(server, out) | write_requests(server, out);
     rc |= mailer_write_metrics(server->mailer, out) | backups_write_metrics(&server->backups, out);
+    rc |= write_webhooks(server, worker, out);
     if (server->write_metrics != NULL) rc |= server->write_metrics(server->metrics_context, out);
     for (unsigned i = 0; i < METRICS_HISTOGRAM_COUNT; i++) rc |= write_histogram(server, i, out);
     for (unsigned i = 0; i < server->worker_count; i++)

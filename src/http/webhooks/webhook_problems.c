@@ -1,7 +1,9 @@
-// Reports paused webhooks. See webhook_problems.h.
+// Reports paused and failing webhooks. See webhook_problems.h.
 #include "http/webhooks/webhook_problems.h"
 
+#include "base/clock.h"
 #include "base/problem_list.h"
+#include "notify/webhook_health.h"
 #include "store/messages/webhooks.h"
 
 #include <stdio.h>
@@ -20,7 +22,7 @@ static bool count_paused(const struct webhook *webhook, void *context) {
     return str_copy(str_of(webhook->name), paused->name, sizeof paused->name);
 }
 
-void webhook_problems_check(struct store *store) {
+static void check_paused(struct store *store) {
     struct paused_webhooks paused = {0};
     char more[80] = "", cause[LISTED_TEXT_SIZE], remedy[LISTED_TEXT_SIZE];
     if (store_webhooks(store, count_paused, &paused, NULL) < 0) return;
@@ -36,4 +38,20 @@ void webhook_problems_check(struct store *store) {
                    "check its URL, then delete it or run herald webhook resume %s" LISTED_AS_ADMIN,
                    paused.name);
     problem_list_set(LISTED_WEBHOOK_PAUSED, cause, remedy);
+}
+
+static void check_failing(struct store *store) {
+    struct webhook_health health;
+    if (webhook_health_read(store, clock_wall_ms(), &health, NULL) != 0) return;
+    if (health.cause[0] == '\0')
+        problem_list_clear(LISTED_WEBHOOK_FAILING);
+    else
+        problem_list_set(LISTED_WEBHOOK_FAILING, health.cause,
+                         "check the receiver and its log; to retry at once, or to dismiss a skipped event, "
+                         "run herald webhook resume NAME" LISTED_AS_ADMIN);
+}
+
+void webhook_problems_check(struct store *store) {
+    check_paused(store);
+    check_failing(store);
 }

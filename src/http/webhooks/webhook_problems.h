@@ -1,7 +1,8 @@
-// Reports the outgoing webhooks that were paused without an admin asking for it, as the problem `webhook_paused`.
+// Reports the outgoing webhooks that were paused without an admin asking for it, as the problem `webhook_paused`,
+// and those that fail or skip events, as `webhook_failing`.
 #pragma once
 
 #include "store/store.h"
 
-// Sets or clears the problem. Any thread may call this with its own `store`.
+// Sets or clears the problems. Any thread may call this with its own `store`.
 void webhook_problems_check(struct store *store);

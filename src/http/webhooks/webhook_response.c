@@ -4,6 +4,7 @@
 #include "http/call_answer.h"
 #include "http/server.h"
 #include "store/messages/user_rooms.h"
+#include "store/send_cursors.h"
 
 #include <stdio.h>
 
@@ -48,6 +49,14 @@ static int put_bot(struct listing *listing, const struct uuid *uuid) {
     return found == 1 ? webhook_may_post_as(&bot) : found;
 }
 
+// Reads the status that the coordinator has replicated, and writes all of it except the error.
+static int put_delivery(struct listing *listing, const struct uuid *uuid, struct send_cursor *cursor) {
+    int found = store_send_cursor(worker_store(listing->call->worker), uuid, cursor, &listing->err);
+    if (cursor->failing_ms != 0) json_put_time(&listing->json, "failing_since", cursor->failing_ms);
+    if (cursor->skipped != 0) json_put_int(&listing->json, "skipped", (int64_t)cursor->skipped);
+    return found;
+}
+
 static void put_fields(struct listing *listing, const struct webhook *webhook) {
     const struct webhook_settings *settings = &webhook->settings;
     struct json_writer *json = &listing->json;
@@ -66,12 +75,14 @@ static void put_fields(struct listing *listing, const struct webhook *webhook) {
     json_put_bool(json, "paused", settings->pause != WEBHOOK_ACTIVE);
     if (settings->pause != WEBHOOK_ACTIVE)
         json_put_text(json, "paused_reason", webhook_pause_name(settings->pause));
-    const char *error = NULL;
+    struct send_cursor cursor;
+    int has_cursor = put_delivery(listing, &webhook->uuid, &cursor);
+    const char *error = cursor.error[0] != '\0' ? cursor.error : NULL;
     if (settings->pause > WEBHOOK_PAUSED_BY_ADMIN) error = webhook_pause_cause(settings->pause);
     if (has_bot == 0) error = "its bot is disabled, was deleted or has become an admin";
     if (has_room == 0) error = "its room was deleted";
     json_put_text(json, "error", error);
-    listing->failed = has_room < 0 || has_bot < 0;
+    listing->failed = has_room < 0 || has_bot < 0 || has_cursor < 0;
 }
 
 // The URL of an outgoing webhook may contain a secret too, so no response may be cached.

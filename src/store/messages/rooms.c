@@ -187,6 +187,15 @@ int room_find_readable(struct store *store, const struct room_user *user, const 
     return found == 1 ? access->member : found;
 }
 
+int store_whole_room(struct store *store, const struct uuid *uuid, struct room_view *view, struct err *err) {
+    struct room_access access;
+    int found = room_find(store, &(struct room_user){0}, &(struct room_ref){.uuid = *uuid}, &access, err);
+    if (found != 1) return found;
+    *view = access.view;
+    view->floor = view->since = 0;
+    return 1;
+}
+
 int store_room_view(struct store *store, const struct uuid *account, const struct room_ref *room,
                     struct room_view *view, struct err *err) {
     struct room_user user;

@@ -3,6 +3,7 @@
 
 #include "store/messages/messages_private.h"
 #include "store/messages/webhooks_private.h"
+#include "store/send_cursors.h"
 #include "store/signin/signin_private.h"
 
 #include <assert.h>
@@ -15,16 +16,15 @@ static int next_webhook(struct row *row, struct webhook *webhook, struct err *er
     struct webhook_settings *settings = &webhook->settings;
     int found = row_next(row, err);
     if (found != 1) return found;
-    uint64_t pause = row_natural(row, 7);
+    uint64_t pause = row_natural(row, 6);
     webhook->created = row_natural(row, 0);
     webhook->version = row_natural(row, 1);
     webhook->created_ms = row_number(row, 4);
-    webhook->after_message = row_natural(row, 5);
     bool whole = row_id(row, 2, &webhook->uuid) && row_text(row, 3, webhook->name, sizeof webhook->name) &&
-                 row_uuid(row, 6, &webhook->configured_by) && pause < WEBHOOK_PAUSE_END &&
-                 row_uuid(row, 8, &settings->room) && row_uuid(row, 9, &settings->bot) &&
-                 row_bytes(row, 10, settings->secret, sizeof settings->secret) &&
-                 row_text(row, 11, settings->url, sizeof settings->url);
+                 row_uuid(row, 5, &webhook->configured_by) && pause < WEBHOOK_PAUSE_END &&
+                 row_uuid(row, 7, &settings->room) && row_uuid(row, 8, &settings->bot) &&
+                 row_bytes(row, 9, settings->secret, sizeof settings->secret) &&
+                 row_text(row, 10, settings->url, sizeof settings->url);
     if (!whole) return row_damaged(row, err);
     settings->pause = (enum webhook_pause)pause;
     settings->outgoing = uuid_is_nil(&settings->bot);
@@ -119,7 +119,6 @@ enum outcome apply_webhook_add(struct store *store, const struct change *change,
     row_put_id(&row, &change->uuid);
     row_put_text(&row, change->label);
     row_put_number(&row, change->at_ms);
-    row_put_natural(&row, store->history.last_id);
     row_put_uuid(&row, author_of(change));
     row_put_number(&row, settings.pause);
     row_put_uuid(&row, &settings.room);
@@ -128,8 +127,11 @@ enum outcome apply_webhook_add(struct store *store, const struct change *change,
     row_put_text(&row, settings.url);
     rc = row_run(&row, err);
     note_webhook(answer, change->label, &settings.room);
+    bool taken = sqlite3_changes(store->db) == 0;
+    uint64_t position = uuid_is_nil(&settings.room) ? store->meta.clock + 1 : store->history.last_id;
+    if (rc == 0 && !taken && settings.outgoing) rc = send_cursor_start(store, &change->uuid, position, err);
     secret_wipe(&settings, sizeof settings);
-    return rc != 0 ? OUTCOME_FAILED : sqlite3_changes(store->db) == 0 ? OUTCOME_TAKEN : OUTCOME_DONE;
+    return rc != 0 ? OUTCOME_FAILED : taken ? OUTCOME_TAKEN : OUTCOME_DONE;
 }
 
 static int modify_webhook(struct store *store, const struct change *change, const struct webhook *webhook,
@@ -161,6 +163,8 @@ enum outcome apply_webhook_change(struct store *store, const struct change *chan
         int rc = change->kind == CHANGE_WEBHOOK_DELETE
                      ? run_with_number(store, STATEMENT_WEBHOOK_DELETE, (int64_t)webhook.created, err)
                      : modify_webhook(store, change, &webhook, err);
+        if (rc == 0 && change->kind == CHANGE_WEBHOOK_DELETE)
+            rc = send_cursor_delete(store, &webhook.uuid, err);
         if (rc != 0) outcome = OUTCOME_FAILED;
         note_webhook(answer, webhook.name, &webhook.settings.room);
     }

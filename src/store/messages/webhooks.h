@@ -5,7 +5,8 @@
 // and the epoch do. A webhook outlives its room and its bot, so that the list can show an admin why it is silent.
 //
 // An outgoing webhook is paused by an admin, by the server (webhook_pause_change), by a restore, and by the change
-// that revokes the token, or disables, demotes or deletes the admin, in `configured_by`.
+// that revokes the token, or disables, demotes or deletes the admin, in `configured_by`. Its cursor
+// (store/send_cursors.h) has the webhook's UUID, and starts at the newest message or revision when it is created.
 #pragma once
 
 #include "store/store.h"
@@ -18,9 +19,6 @@ struct webhook {
     char name[WEBHOOK_NAME_MAX + 1];
     uint64_t created, version; // the database revisions of its creation and of its last change
     int64_t created_ms;
-    // An outgoing webhook covers the messages with an ID above `after_message`, or the events with a revision above
-    // `created`.
-    uint64_t after_message;
     // The admin token or admin account that created it, or last changed its URL or resumed it. It is nil after a merge.
     struct uuid configured_by;
     struct webhook_settings settings;

@@ -10,7 +10,6 @@
     "  uuid BLOB NOT NULL UNIQUE CHECK (length(uuid) = 16),"                                                 \
     "  name TEXT NOT NULL UNIQUE COLLATE NOCASE,"                                                            \
     "  created_ms INTEGER NOT NULL,"                                                                         \
-    "  after_message INTEGER NOT NULL,"                                                                      \
     "  configured_by BLOB,"                                                                                  \
     "  pause INTEGER NOT NULL,"                                                                              \
     "  room BLOB,"                                                                                           \
@@ -21,7 +20,7 @@
     "CREATE INDEX webhooks_room ON webhooks (room);"
 
 #define WEBHOOK_ROW                                                                                          \
-    "SELECT created, version, uuid, name, created_ms, after_message, configured_by, pause, room, bot, "      \
+    "SELECT created, version, uuid, name, created_ms, configured_by, pause, room, bot, "                     \
     "secret, url "                                                                                           \
     "FROM webhooks "
 
@@ -33,7 +32,7 @@
     X(WEBHOOKS_OF_ROOM, true, WEBHOOK_ROW "WHERE room = ?1 ORDER BY created")                                \
     X(WEBHOOKS_COUNT, true, "SELECT count(*) FROM webhooks")                                                 \
     X(WEBHOOK_ADD, false,                                                                                    \
-      "INSERT INTO webhooks VALUES (?1, ?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10, ?11) ON CONFLICT DO "       \
+      "INSERT INTO webhooks VALUES (?1, ?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10) ON CONFLICT DO "            \
       "NOTHING")                                                                                             \
     X(WEBHOOK_MODIFY, false,                                                                                 \
       "UPDATE webhooks SET version = ?2, configured_by = ?3, pause = ?4, url = ?5 WHERE created = ?1")       \

@@ -10,7 +10,7 @@ from herald_harness.command import DONE, REFUSED, USAGE, herald_run, url
 from herald_harness.factors import Site
 from herald_harness.http import encode_request
 from herald_harness.places import WallClock
-from herald_harness.webhooks import UNUSED_URL, add_bot, add_incoming, listed
+from herald_harness.webhooks import UNUSED_ORIGIN, UNUSED_URL, add_bot, add_incoming, listed
 
 WEBHOOKS = "/v1/webhooks"
 
@@ -199,7 +199,7 @@ def test_the_command_adds_lists_and_deletes_webhooks(site, tmp_path):
     assert done.stdout.startswith("whsec_") and len(done.stdout.splitlines()) == 1
     lines = herald(site, tmp_path, "webhook", "list").stdout.splitlines()
     assert f"{name}  incoming  to {room} as {bot}" in lines
-    assert lines[-1] == f"{other}  outgoing  from {listed(site, other)['to']} to http://127.0.0.1:9"
+    assert lines[-1] == f"{other}  outgoing  from {listed(site, other)['to']} to {UNUSED_ORIGIN}"
     assert herald(site, tmp_path, "webhook", "delete", name).stdout == f"deleted {name}\n"
     done = herald(site, tmp_path, "webhook", "delete", name)
     assert done.returncode == REFUSED and "herald webhook list" in done.stderr

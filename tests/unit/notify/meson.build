@@ -1,3 +1,3 @@
-foreach name : ['cursors']
+foreach name : ['cursors', 'webhook_retry']
   test('notify ' + name, executable('notify_' + name, name + '.c', dependencies: [notify, cmocka]), suite: 'unit', timeout: 120)
 endforeach

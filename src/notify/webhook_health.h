@@ -1,0 +1,18 @@
+// Sums up the replicated status of the outgoing webhooks, for the list of problems and the metrics of any node.
+#pragma once
+
+#include "base/problem_list.h"
+#include "store/store.h"
+
+#define WEBHOOK_FAILING_MS 10000 // A shorter failure, such as a receiver's restart, is not reported.
+#define WEBHOOK_SKIPPED_MS                                                                                   \
+    86400000 // A skipped event is reported for this long, or until an admin resumes the webhook.
+
+struct webhook_health {
+    unsigned failing, paused;
+    // Describes the active webhooks that are failing or have skipped an event, as many as fit, or is empty.
+    char cause[LISTED_TEXT_SIZE];
+};
+
+// `now_ms` is the Unix time. Returns 0 or -1.
+int webhook_health_read(struct store *store, int64_t now_ms, struct webhook_health *health, struct err *err);
