@@ -47,11 +47,12 @@ def held(site):
     app = site.add_app(groups=[group["name"]])
     post(site, friend, f"to={group['name']}", "to the group")
     post(site, friend, f"with={user.login}", "in private")
+    room = site.request("POST", "/v1/rooms", {"name": new_name(), "private": True}, user=user.basic).json["uuid"]
     authenticator = site.enrol(user)
     cookie, link = authenticator.cookie, site.link(user)
     assert reset(site, user.login)[1] == "queued"  # This request leaves the admin's link valid.
     return SimpleNamespace(
-        user=user, friend=friend, group=group, app=app, cookie=cookie, codes=authenticator.recovery_codes,
+        user=user, friend=friend, group=group, room=room, app=app, cookie=cookie, codes=authenticator.recovery_codes,
         tokens=site.tokens(app, cookie, scope="openid offline_access"), passkey=site.add_passkey(user, cookie),
         app_password=site.add(user, cookie, "app_password", label="phone")["password"], link=link,
         mailed_link=site.smtp.wait_link(user.email))
@@ -208,6 +209,12 @@ def probe_messages(site, held, room, text):
     return kept_if(text in [message["activity"]["text"] for message in response.json["messages"]])
 
 
+def probe_user_rooms(site, held):
+    """Checks that the login's owner is still a member and a moderator of the private room."""
+    members = site.manage("GET", f"/v1/rooms/{held.room}/members")["members"]
+    return kept_if(any(member["uuid"] == owner(site, held)["uuid"] and member.get("moderator") for member in members))
+
+
 HOLDINGS = {
     "Sessions": lambda site, held: kept_if(site.is_signed_in(held.cookie)),
     "Grants": probe_grant,
@@ -219,6 +226,7 @@ HOLDINGS = {
     "Authenticator app": probe_authenticator,
     "Direct messages": lambda site, held: probe_messages(site, held, f"with={held.friend.login}", "in private"),
     "Group history": lambda site, held: probe_messages(site, held, f"to={held.group['name']}", "to the group"),
+    "User rooms": probe_user_rooms,
 }
 
 

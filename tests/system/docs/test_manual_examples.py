@@ -26,6 +26,7 @@ PAGES = [
     "forward-auth.md",
     "accounts.md",
     "messaging.md",
+    "rooms.md",
     "api.md",
     "users.md",
     "backup.md",

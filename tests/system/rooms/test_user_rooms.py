@@ -1,7 +1,9 @@
 """Users create, find, join, leave and moderate rooms of their own."""
 
+import subprocess
+
 import pytest
-from herald_harness import control
+from herald_harness import Http, binary, control
 from herald_harness.http import basic
 from herald_harness.room_delivery import Subscriber, message, post, posted
 from herald_harness.rooms import School
@@ -124,7 +126,7 @@ def test_the_list_is_searched_and_paged_and_has_only_the_private_rooms_of_the_us
     UserRoom.create(school, "ann", "lunch plot", "bob", private=True)
     assert listed(school, "bob", "q=LUN") == listed(school, None, "q=lun&all=true") == ["Team Lunch", "lunch plot"]
     assert listed(school, "cy", "q=lun") == listed(school, None, "q=lun") == listed(school, "cy", "q=m+l") == ["Team Lunch"]
-    assert [listed(school, "cy", f"q={text}") for text in ("%C3%BC", "%2B", "%25", "%0A")] == [["Über"], ["c++"], [], []]
+    assert [listed(school, "cy", f"q={text}") for text in ("%C3%BC", "%2B", "%25", "m++l")] == [["Über"], ["c++"], [], []]
     first = ask_as(school, "cy", "GET", "/v1/rooms?limit=2").json
     assert listed(school, "cy", f"limit=2&after={first['next']}") == ["c++"]
     assert refusal(ask_as(school, "bob", "GET", "/v1/rooms?all=true")) == (403, "forbidden")
@@ -282,6 +284,20 @@ def test_a_private_directory_hides_member_lists_and_leaves_creation_to_admins(st
     posted(school, "bob", lunch.to, 1)
     assert member.event()[0] == "room"
     assert ask_as(school, "ann", "GET", f"/v1/messages?{lunch.to}").json["authors"] == {}
+
+
+def test_rooms_survive_a_crash_and_a_restore(start, school, tmp_path):
+    plot = UserRoom.create(school, "ann", "lunch", "bob", "cy", private=True)
+    posted(school, "bob", plot.to, 1)
+    assert plot.remove("ann", "cy").status == 204 and plot.change("ann", name="plot").status == 200
+    school.server.kill()
+    with Http(start(data=school.server.directory)) as http:
+        (tmp_path / "backup").write_bytes(http.get("/v1/backup", token=school.token, check=False).body)
+    subprocess.run([binary().parent / "herald", "restore", tmp_path / "backup", "--data", tmp_path / "restored"], check=True)
+    school.server = start(data=tmp_path / "restored")
+    assert numbers(school, "bob", "to=@plot") == [1] and plot.get("dee").status == 404
+    assert refusal(plot.put("bob", "cy")) == (403, "forbidden")
+    assert refusal(create(school, "dee", "lunch")) == (409, "room_taken")
 
 
 def test_only_the_actions_of_admins_are_audited(school):

@@ -2,6 +2,7 @@
 #include "cluster/merge/conflicts.h"
 
 #include "../store/chat.h"
+#include "../store/user_room_changes.h"
 #include "cluster/log/order.h"
 #include "store/backup/image.h"
 
@@ -20,12 +21,15 @@ static void fill(struct store *store) {
     flood(store, BOB, group_room(CLASS), memset(text, 'x', sizeof text - 1), 20);
 }
 
+enum { LUNCH = 30 };
+
 static void begin(void) {
     place_open(&split.place);
     struct store *store = split.place.store;
     populate(store);
     assert_int_equal(order_begin(store, "11111111111111111111111111111111", false, NULL), 0);
     set(store, "colour", "red");
+    done(store, creating_room(ANN, LUNCH, "lunch", false));
     split.first = post(store, ANN, group_room(CLASS), "first");
     fill(store);
     post(store, ANN, direct_room(BOB), "direct");
@@ -84,6 +88,9 @@ enum action {
     DELETE,
     SET,
     LEAVE,
+    POST_IN_USER_ROOM,
+    JOIN_USER_ROOM,
+    DROP_USER_ROOM,
     EVICT,
     EXPIRE,
     HIDE,
@@ -126,6 +133,9 @@ static void act(enum action action) {
     case DELETE: done(store, change_of(CHANGE_DELETE, BOB)); break;
     case SET: set(store, "colour", "blue"); break;
     case LEAVE: done(store, leaving); break;
+    case POST_IN_USER_ROOM: post(store, ANN, group_room(LUNCH), "more"); break;
+    case JOIN_USER_ROOM: done(store, joining_room(LUNCH, BOB)); break;
+    case DROP_USER_ROOM: done(store, about_member(CHANGE_USER_ROOM_DELETE, 0, LUNCH, 0)); break;
     case EVICT: set(store, "herald.history.size", "64KiB"); break;
     case EXPIRE: set(store, "herald.history.age", "1h"); break;
     case HIDE: hide_and_remove(store); break;
@@ -191,6 +201,8 @@ static void a_difference_that_no_log_explains_keeps_it(void **state) {
         "UPDATE groups SET name = 'other'",
         "UPDATE settings SET value = x'41'",
         "UPDATE membership SET moderator = 1",
+        "UPDATE user_rooms SET private_since = 1",
+        "UPDATE user_room_members SET muted = 1",
         "INSERT INTO tokens VALUES (1, zeroblob(16), 'token', zeroblob(32), 0, 0)",
         "INSERT INTO apps VALUES (1, 1, zeroblob(16), 'wiki', zeroblob(32), 1, 0, 0, 0, x'')",
         "INSERT INTO keys VALUES (1, 1, zeroblob(16), 0, 0, x'41')",

@@ -76,7 +76,9 @@ static void a_database_of_schema_11_is_migrated_to_the_same_state(void **state) 
     request(&rename, 1, "key", 1);
     assert_done(place->store, &create, NULL);
     assert_done(place->store, &rename, NULL);
+    assert_int_equal(store_exec(place->store, "UPDATE history SET predates_user_rooms = 1", NULL), 0);
     struct secret_digest before = digest_of(place->store);
+    undo_migration_13(place->store);
     assert_int_equal(
         store_exec(
             place->store,

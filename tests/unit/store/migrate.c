@@ -1,6 +1,7 @@
 // A database that an older Herald wrote: everything in it is there, and works as if written today.
 #include "place.h"
 #include "store/backup/backup.h"
+#include "store/messages/user_rooms.h"
 
 #include <fcntl.h>
 
@@ -81,10 +82,11 @@ static bool count_changes(const struct logged *logged, void *context) {
     return true;
 }
 
-// A new database differs from an upgraded one only in the defaults for General and direct messages.
+// A new database differs from an upgraded one only in the defaults for General, direct messages and user rooms.
 static void open_as_upgraded(struct place *place) {
     place_open(place);
-    assert_int_equal(store_exec(place->store, "UPDATE history SET upgraded = 1", NULL), 0);
+    assert_int_equal(
+        store_exec(place->store, "UPDATE history SET upgraded = 1, predates_user_rooms = 1", NULL), 0);
 }
 
 static void an_upgrade_opens_no_new_channel(void **state) {
@@ -96,6 +98,9 @@ static void an_upgrade_opens_no_new_channel(void **state) {
     assert_int_equal(store_room_settings(place.store, &settings, NULL), 0);
     assert_false(settings.general);
     assert_int_equal(settings.direct, DIRECT_OFF);
+    struct change direct = change_setting(CHANGE_SETTING_PUT, "herald.direct", "anyone");
+    assert_done(place.store, &direct, NULL);
+    assert_int_equal(store_anyone_creates_rooms(place.store, NULL), 0);
     place_close(&place);
 }
 
@@ -227,6 +232,7 @@ static void a_database_of_version_3_goes_on(void **state) {
     open_as_upgraded(&place);
     assert_done(place.store, &alice, NULL);
     struct secret_digest before = digest_of(place.store);
+    undo_migration_13(place.store);
     store_close(place.store);
     assert_int_equal(sqlite3_open(scratch_file(&place.scratch, STORE_FILE, path), &db), SQLITE_OK);
     assert_int_equal(sqlite3_exec(db, without_5, NULL, NULL, NULL), SQLITE_OK);

@@ -126,3 +126,25 @@ static inline void request(struct change *change, unsigned scope, const char *ke
     memset(&change->request.fingerprint, (int)fingerprint, sizeof change->request.fingerprint);
     snprintf(change->request.key, sizeof change->request.key, "%s", key);
 }
+
+// Drops the tables that were created after `attributes`, and the columns that came with them. The caller then sets an
+// earlier user_version, and reopens the database.
+static inline void undo_migration_13(struct store *store) {
+    sqlite3_stmt *query;
+    assert_int_equal(sqlite3_prepare_v2(store->db,
+                                        "SELECT group_concat('DROP TABLE ' || name, ';') FROM sqlite_schema "
+                                        "WHERE type = 'table' AND rowid > "
+                                        "(SELECT rowid FROM sqlite_schema WHERE name = 'attributes')",
+                                        -1, &query, NULL),
+                     SQLITE_OK);
+    assert_int_equal(sqlite3_step(query), SQLITE_ROW);
+    char *drops = strdup((const char *)sqlite3_column_text(query, 0));
+    assert_int_equal(sqlite3_finalize(query), SQLITE_OK);
+    assert_int_equal(store_exec(store, drops, NULL), 0);
+    assert_int_equal(store_exec(store,
+                                "ALTER TABLE history DROP COLUMN predates_user_rooms;"
+                                "ALTER TABLE accounts DROP COLUMN bot; ALTER TABLE requests DROP COLUMN bot",
+                                NULL),
+                     0);
+    free(drops);
+}
