@@ -1658,7 +1658,7 @@ export class Herald {
     return this.request("DELETE", `/v1/blocks/${await this.#uuidOf("identities?login", user)}`);
   }
 
-  // --- User rooms. The argument `room` is a UUID, or a name with or without its "@". ---
+  // --- User rooms. The argument `room` is a UUID, or a name in any case, with or without its "@". ---
 
   /**
    * Creates a room, with the user as its moderator.
@@ -1680,7 +1680,7 @@ export class Herald {
   async #roomPath(room) {
     if (UUID.test(room)) return `/v1/rooms/${room}`;
     const q = room.replace(/^@/, "");
-    const found = (await this.listRooms({ q })).find(({ name }) => name === q);
+    const found = (await this.listRooms({ q })).find(({ name }) => name.toLowerCase() === q.toLowerCase());
     if (!found) throw new Refused(404, { code: "group_absent", detail: `There is no room @${q}, or it is private.` }, 0);
     return `/v1/rooms/${found.uuid}`;
   }

@@ -19,8 +19,10 @@ Run as a program, it is a small chat client:  herald.py [USERNAME [URL [ROOM]]]"
 import base64
 import concurrent.futures
 import contextlib
+import functools
 import getpass
 import http.client
+import io
 import json
 import logging
 import random
@@ -34,8 +36,8 @@ import urllib.error
 import urllib.parse
 import urllib.request
 import uuid
-from collections.abc import Callable, Iterable, Iterator, Mapping
-from typing import Any, Literal, NoReturn, TypedDict
+from collections.abc import Callable, Container, Generator, Iterable, Iterator, Mapping
+from typing import Any, Concatenate, Literal, NoReturn, ParamSpec, TypedDict, TypeVar
 
 ANSWER_S = 60  # The default request timeout. Simultaneous sign-ins queue on the server.
 SILENCE_S = 40  # The stream timeout. The server sends a keep-alive every 15 s.
@@ -46,8 +48,13 @@ GENERAL = "ffffffff-ffff-ffff-ffff-ffffffffffff"  # The UUID of the room "@gener
 Activity = dict[str, Any]  # The content of a message: any JSON object.
 Message = dict[str, Any]  # "activity", "at" and "name". A room message also has its room, "author" and, if it is stored, "id".
 Event = dict[str, Any]  # See Herald.subscribe().
-OptionalEvent = Literal["presence", "members"]
+OptionalEvent = Literal["presence", "members", "updated", "typing"]
 
+_P = ParamSpec("_P")
+_T = TypeVar("_T")
+_Steps = Generator[tuple[str, str, Any], Any, _T]  # Yields a request's method, path and body, and receives its JSON.
+
+_UUID = re.compile(r"[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}", re.IGNORECASE)
 _log = logging.getLogger("herald")
 
 
@@ -66,6 +73,19 @@ class Page(TypedDict):
     messages: list[Message]
     authors: dict[str, dict[str, str]]
     next: int | None
+
+
+class UserRoom(TypedDict):
+    """A room that a user has created. `to` is its name with "@", and `members` is their number."""
+
+    uuid: str
+    name: str
+    to: str
+    private: bool
+    topic: str
+    archived: bool
+    members: int
+    joined: bool
 
 
 class Refused(Exception):
@@ -130,8 +150,7 @@ def _path(message: int | list[Any]) -> str:
 
 def _lookup(collection: Literal["groups?name", "identities?login"], name: str) -> tuple[str, str]:
     """Returns the UUID of a group or user if `name` implies it, and the path that looks it up otherwise."""
-    is_uuid = re.fullmatch(r"[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}", name, re.IGNORECASE)
-    known = name if is_uuid else GENERAL if (collection, name) == ("groups?name", "@general") else ""
+    known = name if _UUID.fullmatch(name) else GENERAL if (collection, name) == ("groups?name", "@general") else ""
     return known, f"/v1/{collection}={urllib.parse.quote(name, safe='')}"
 
 
@@ -188,6 +207,7 @@ class _Client:
         self.clock = (0, 0)
         self.headers = {"Content-Type": "application/json"}
         self._account = ""  # The UUID of the access token's user, once the server has named it.
+        self._login = login
         if login:
             self.headers["Authorization"] = "Basic " + base64.b64encode(f"{login}:{password}".encode()).decode()
         if isinstance(token, str) and token and not self._use_token(token):
@@ -292,7 +312,7 @@ class _Feed:
                  rooms: bool | str, **query: Any) -> None:
         self.client = client
         self.cursor = client.cursor = str(cursor)
-        self.optional = events if isinstance(events, str) else ",".join(events)
+        self.optional = [name for name in (events.split(",") if isinstance(events, str) else events) if name]
         self.query = query | {"rooms": "all" if rooms == "all" else bool(rooms) or None, "heartbeat": heartbeat}
         self.silence = 2 * heartbeat + 1 if heartbeat else SILENCE_S
         self.retries = _Retries("subscribe")
@@ -304,13 +324,15 @@ class _Feed:
         """An older server would reject `events`, and take a message's ID for a time."""
         return bool(self.optional or re.fullmatch(r"\d{16}", self.cursor))
 
-    def path(self, features: Iterable[str]) -> str:
+    def path(self, features: Container[str]) -> str:
         """Returns the path of the next connection."""
-        events = self.optional if self.optional and "presence" in features else None
-        if self.needs_features and "presence" not in features and not self.warned:
+        events = [name for name in self.optional if ("rooms" if name in ("updated", "typing") else "presence") in features]
+        is_old = self.needs_features and "presence" not in features
+        if (is_old or events != self.optional) and not self.warned:
             self.warned = True
-            _log.warning("Upgrade every node of the server. It sends no optional events, and cannot resume from a message's ID.")
-        return "/v1/activities" + _query(since=self.cursor, **self.query, events=events)
+            lacks = "optional events, and cannot resume from a message's ID" if is_old else "updated or typing events"
+            _log.warning("Upgrade every node of the server. It sends no %s.", lacks)
+        return "/v1/activities" + _query(since=self.cursor, **self.query, events=",".join(events) or None)
 
     def connected(self, content_type: str) -> None:
         if content_type != "text/event-stream":
@@ -339,7 +361,149 @@ class _Feed:
         return self.retries.delay(fault)
 
 
+def _all_pages(path: str, field: str, **query: Any) -> _Steps[list[Any]]:
+    entries, after = [], None
+    while True:
+        page = yield "GET", path + _query(**query, limit=1000, after=after), None
+        entries += page[field]
+        if not (after := page.get("next")):
+            return entries
+
+
+def _user_uuid(user: str) -> _Steps[str]:
+    known, path = _lookup("identities?login", user)
+    return known or str((yield "GET", path, None)["uuid"])
+
+
+def _room_path(room: str) -> _Steps[str]:
+    if _UUID.fullmatch(room):
+        return f"/v1/rooms/{room}"
+    name = room.removeprefix("@")
+    for found in (yield from _all_pages("/v1/rooms", "rooms", q=name)):
+        if found["name"].casefold() == name.casefold():
+            return f"/v1/rooms/{found['uuid']}"
+    problem = json.dumps({"code": "group_absent", "detail": f"there is no room @{name}, or it is private"})
+    with urllib.error.HTTPError("", 404, "", http.client.HTTPMessage(), io.BytesIO(problem.encode())) as response:
+        raise Refused(response)
+
+
+def _member_path(room: str, user: str) -> _Steps[str]:
+    return f"{(yield from _room_path(room))}/members/{(yield from _user_uuid(user))}"
+
+
+def _own_member_path(client: _Client, room: str) -> _Steps[str]:
+    found = yield "GET", (yield from _room_path(room)), None  # The response also names the user of an access token.
+    if not (user := client._account or client._login):
+        raise ValueError("only a user can join or leave a room; pass a login and password, or an access token")
+    return (yield from _member_path(found["uuid"], user))
+
+
+def _reaction_path(message: int | list[Any], emoji: str) -> str:
+    return f"{_path(message)}/reactions/{urllib.parse.quote(emoji, safe='')}"
+
+
+class _Requests(_Client):
+    """Methods that are written once as steps, from which each client derives its own blocking or asynchronous method.
+
+    `message` is a stored message's ID or name, and `user` is a login or a UUID. `room` is a user room's UUID, or its name
+    with or without the "@"."""
+
+    def react(self, message: int | list[Any], emoji: str) -> _Steps[None]:
+        """Adds the user's reaction to a stored message."""
+        yield "PUT", _reaction_path(message, emoji), None
+
+    def unreact(self, message: int | list[Any], emoji: str) -> _Steps[None]:
+        yield "DELETE", _reaction_path(message, emoji), None
+
+    def pin(self, message: int | list[Any]) -> _Steps[None]:
+        """Pins a stored message. history(to, pinned=True) finds a room's pinned messages."""
+        yield "PUT", f"{_path(message)}/pin", None
+
+    def unpin(self, message: int | list[Any]) -> _Steps[None]:
+        yield "DELETE", f"{_path(message)}/pin", None
+
+    def typing(self, to: str | None = None, *, with_: str | None = None) -> _Steps[None]:
+        """Tells a room that the user is typing. The server forwards this once in three seconds."""
+        yield "POST", "/v1/typing" + _query(to=to, with_=with_), None
+
+    def set_topic(self, topic: str, to: str) -> _Steps[None]:
+        """Sets a room's topic, as a moderator or an admin. An empty string removes it."""
+        yield "PUT", "/v1/topic" + _query(to=to), {"topic": topic}
+
+    def set_notify(self, notify: Literal["all", "mentions", "none"], to: str | None = None, *,
+                   with_: str | None = None) -> _Steps[None]:
+        """Chooses which messages of a room notify the user."""
+        yield "PUT", "/v1/notify" + _query(to=to, with_=with_), {"notify": notify}
+
+    def blocks(self) -> _Steps[list[dict[str, str]]]:
+        """Lists the users whom the user has blocked."""
+        return list((yield "GET", "/v1/blocks", None)["blocks"])
+
+    def block(self, user: str) -> _Steps[None]:
+        """Stops another user's direct messages."""
+        yield "PUT", f"/v1/blocks/{(yield from _user_uuid(user))}", None
+
+    def unblock(self, user: str) -> _Steps[None]:
+        yield "DELETE", f"/v1/blocks/{(yield from _user_uuid(user))}", None
+
+    def create_room(self, name: str, *, private: bool = False, topic: str = "") -> _Steps[UserRoom]:
+        """Creates a room, with the user as its moderator."""
+        created: UserRoom = yield "POST", "/v1/rooms", {"name": name.removeprefix("@"), "private": private, "topic": topic}
+        return created
+
+    def list_rooms(self, q: str | None = None, *, all: bool = False) -> _Steps[list[UserRoom]]:
+        """Lists the open rooms and the user's private rooms. `q` searches the names, and `all` gives an admin every room."""
+        return _all_pages("/v1/rooms", "rooms", q=q, all=all or None)
+
+    def get_room(self, room: str) -> _Steps[UserRoom]:
+        found: UserRoom = yield "GET", (yield from _room_path(room)), None
+        return found
+
+    def update_room(self, room: str, **changes: str | bool) -> _Steps[UserRoom]:
+        """Sets `name`, `private` or `archived`, as a moderator or an admin."""
+        changed: UserRoom = yield "PATCH", (yield from _room_path(room)), changes
+        return changed
+
+    def delete_room(self, room: str) -> _Steps[None]:
+        """Deletes a room with its messages. It needs an admin."""
+        yield "DELETE", (yield from _room_path(room)), None
+
+    def room_members(self, room: str, *, online: bool | Literal["here"] = False,
+                     flagged: bool = False) -> _Steps[list[dict[str, Any]]]:
+        """Lists the members of a user room, with the filters of members()."""
+        path = yield from _room_path(room)
+        return (yield from _all_pages(f"{path}/members", "members", online=online or None, flagged=flagged or None))
+
+    def add_room_member(self, room: str, user: str, **flags: bool) -> _Steps[None]:
+        """Adds a user to a room. A moderator can also set a member's flags `muted` and `moderator`."""
+        yield "PUT", (yield from _member_path(room, user)), flags
+
+    def remove_room_member(self, room: str, user: str) -> _Steps[None]:
+        """Removes a member, who can then return only if a moderator adds them."""
+        yield "DELETE", (yield from _member_path(room, user)), None
+
+    def join_room(self, room: str) -> _Steps[None]:
+        yield "PUT", (yield from _own_member_path(self, room)), None
+
+    def leave_room(self, room: str) -> _Steps[None]:
+        yield "DELETE", (yield from _own_member_path(self, room)), None
+
+
 # --- The blocking client ---
+
+
+def _blocking(method: Callable[Concatenate[Any, _P], _Steps[_T]]) -> Callable[Concatenate["Herald", _P], _T]:
+    """Turns a method of _Requests into a method of Herald."""
+    @functools.wraps(method, assigned=("__name__", "__doc__"))
+    def run(client: "Herald", /, *arguments: _P.args, **keywords: _P.kwargs) -> _T:
+        steps, response = method(client, *arguments, **keywords), None
+        try:
+            while True:
+                response = client.request(*steps.send(response))
+        except StopIteration as end:
+            result: _T = end.value
+            return result
+    return run
 
 
 @contextlib.contextmanager
@@ -503,7 +667,7 @@ class Herald(_Client):
 
     def publish(self, what: str | Activity, to: str | None = None, *, with_: str | None = None, as_: str | None = None,
                 key: str | None = None, timeout: float | None = None) -> Receipt:
-        """Publishes text or an activity: publicly, `to` a room (a group's name or UUID, or "@general"), or `with_` a user.
+        """Publishes text or an activity: publicly, `to` a room (a group, "@general", "@NAME" or a UUID), or `with_` a user.
 
         Retries while the server is down or busy, and raises TimeoutError after `timeout` seconds. A room message is also retried
         if its response is lost. For a public message, a lost response raises OSError, and it may have been published.
@@ -529,8 +693,9 @@ class Herald(_Client):
         """Yields the events after `cursor`, or the `last` messages and then new events. Reconnects and resumes automatically.
 
         `cursor` is the cursor of an earlier subscription, the `id` of a stored message, or "start". `rooms=True` adds the user's
-        groups, and `rooms="all"` also General and direct messages. `to` or `with_` selects one room. `heartbeat` asks for a sign
-        of life after that many seconds (1 to 60), and reconnects if two are missing. Raises Refused if a retry would not help.
+        groups, and `rooms="all"` also General, user rooms and direct messages. `to` or `with_` selects one room. `heartbeat` asks
+        for a sign of life after that many seconds (1 to 60), and reconnects if two are missing. Raises Refused if a retry would
+        not help.
 
             {"activity", "at", "name"}                           a public message; `name` is its ID
             {"missed": [{"id", "count"}]}                        public messages that are no longer available, by server
@@ -541,6 +706,8 @@ class Herald(_Client):
             {"read": {"read", ...}}, {"changed": "rooms"}        a marker or the room list changed (not with `rooms=True`)
             {"presence": {"user", "online", ...}}                a member came online or went offline (only if in `events`)
             {"members": {"user", "joined", ...}}                 a user joined or left a room (only if in `events`)
+            {"updated": {"id", "reactions", "pinned", ...}}      a message's reactions or pin changed (only if in `events`)
+            {"typing": {"author", ...}}                          a user is typing (only if in `events`)
         """
         return Subscription(self, _Feed(self, cursor, events, heartbeat, rooms, last=last, to=to, with_=with_))
 
@@ -576,7 +743,7 @@ class Herald(_Client):
 
     def history(self, to: str | None = None, **query: Any) -> Page:
         """Returns one page of stored messages: newest first, or oldest first with `after`. The other parameters are `with_`,
-        `before`, `limit` and `q`. Without a room, the page covers all of the user's rooms."""
+        `before`, `limit`, `q` and `pinned`. Without a room, the page covers all of the user's rooms."""
         page: Page = self.request("GET", "/v1/messages" + _query(to=to, **query))
         return page
 
@@ -631,6 +798,27 @@ class Herald(_Client):
         """Sets `muted`, as a moderator or an admin, or `moderator`, as an admin. An admin also adds the user to the group."""
         room, member = self._uuid("groups?name", group), self._uuid("identities?login", user)
         self.request("PUT", f"/v1/groups/{room}/members/{member}", flags)
+
+    react = _blocking(_Requests.react)
+    unreact = _blocking(_Requests.unreact)
+    pin = _blocking(_Requests.pin)
+    unpin = _blocking(_Requests.unpin)
+    typing = _blocking(_Requests.typing)
+    set_topic = _blocking(_Requests.set_topic)
+    set_notify = _blocking(_Requests.set_notify)
+    blocks = _blocking(_Requests.blocks)
+    block = _blocking(_Requests.block)
+    unblock = _blocking(_Requests.unblock)
+    create_room = _blocking(_Requests.create_room)
+    list_rooms = _blocking(_Requests.list_rooms)
+    get_room = _blocking(_Requests.get_room)
+    update_room = _blocking(_Requests.update_room)
+    delete_room = _blocking(_Requests.delete_room)
+    room_members = _blocking(_Requests.room_members)
+    add_room_member = _blocking(_Requests.add_room_member)
+    remove_room_member = _blocking(_Requests.remove_room_member)
+    join_room = _blocking(_Requests.join_room)
+    leave_room = _blocking(_Requests.leave_room)
 
     # Aliases, for programs that use the earlier names.
     say = publish

@@ -7,6 +7,7 @@
 
 import asyncio
 import contextlib
+import functools
 import http.client
 import inspect
 import io
@@ -16,16 +17,17 @@ import urllib.parse
 import urllib.request
 import weakref
 from collections.abc import AsyncGenerator, AsyncIterator, Awaitable, Callable, Coroutine, Iterable, Iterator, Mapping
-from typing import Any, Literal, TypeVar
+from typing import Any, Concatenate, Literal, ParamSpec, TypeVar
 
 from . import (ANSWER_S, Activity, Closed, Event, Message, OptionalEvent, Page, Receipt, Refused, _activity, _body, _Client,
-               _Feed, _json, _lookup, _path, _Publication, _query, _TokenError)
+               _Feed, _json, _lookup, _path, _Publication, _query, _Requests, _Steps, _TokenError)
 
 try:
     import aiohttp
 except ModuleNotFoundError as missing:
     raise ModuleNotFoundError("herald.aio needs aiohttp; install it with: pip install aiohttp", name="aiohttp") from missing
 
+P = ParamSpec("P")
 T = TypeVar("T")
 
 
@@ -164,6 +166,21 @@ class AsyncSubscription(AsyncIterator[Event]):
 
     async def __aexit__(self, *_: object) -> None:
         await self.close()
+
+
+def _awaitable(method: Callable[Concatenate[Any, P], _Steps[T]],
+               ) -> Callable[Concatenate["AsyncHerald", P], Coroutine[Any, Any, T]]:
+    """Turns a method of _Requests into a method of AsyncHerald."""
+    @functools.wraps(method, assigned=("__name__", "__doc__"))
+    async def run(client: "AsyncHerald", /, *arguments: P.args, **keywords: P.kwargs) -> T:
+        steps, response = method(client, *arguments, **keywords), None
+        try:
+            while True:
+                response = await client.request(*steps.send(response))
+        except StopIteration as end:
+            result: T = end.value
+            return result
+    return run
 
 
 class AsyncHerald(_Client):
@@ -352,3 +369,24 @@ class AsyncHerald(_Client):
     async def set_member(self, group: str, user: str, **flags: bool) -> None:
         room, member = await self._uuid("groups?name", group), await self._uuid("identities?login", user)
         await self.request("PUT", f"/v1/groups/{room}/members/{member}", flags)
+
+    react = _awaitable(_Requests.react)
+    unreact = _awaitable(_Requests.unreact)
+    pin = _awaitable(_Requests.pin)
+    unpin = _awaitable(_Requests.unpin)
+    typing = _awaitable(_Requests.typing)
+    set_topic = _awaitable(_Requests.set_topic)
+    set_notify = _awaitable(_Requests.set_notify)
+    blocks = _awaitable(_Requests.blocks)
+    block = _awaitable(_Requests.block)
+    unblock = _awaitable(_Requests.unblock)
+    create_room = _awaitable(_Requests.create_room)
+    list_rooms = _awaitable(_Requests.list_rooms)
+    get_room = _awaitable(_Requests.get_room)
+    update_room = _awaitable(_Requests.update_room)
+    delete_room = _awaitable(_Requests.delete_room)
+    room_members = _awaitable(_Requests.room_members)
+    add_room_member = _awaitable(_Requests.add_room_member)
+    remove_room_member = _awaitable(_Requests.remove_room_member)
+    join_room = _awaitable(_Requests.join_room)
+    leave_room = _awaitable(_Requests.leave_room)

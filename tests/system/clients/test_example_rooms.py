@@ -1,16 +1,13 @@
 """Stored rooms and access tokens through examples/herald.js and herald.py, and the application examples/private-room."""
 
-import functools
-import http.server
 import json
 import runpy
-import shutil
 import subprocess
-import threading
 
 import pytest
 from herald_harness import Deadline, eventually
 from herald_harness.browser import Driver
+from herald_harness.example_site import ExampleSite
 from herald_harness.openid import Provider
 from herald_harness.rooms import School
 from herald_harness.server import ROOT
@@ -133,18 +130,10 @@ def test_the_javascript_client_uses_stored_rooms_and_renews_its_token(school, we
 
 
 @pytest.fixture
-def application(school, tmp_path):
-    """Serves the example on `localhost`, which is another site than Herald's 127.0.0.1, and returns its URL."""
-    folder = shutil.copytree(ROOT / "examples", tmp_path / "examples")
-    page = folder / "private-room" / "index.html"
-    page.write_text(page.read_text().replace("http://127.0.0.1:3781", school.address))
-    handler = functools.partial(http.server.SimpleHTTPRequestHandler, directory=folder)
-    with http.server.ThreadingHTTPServer(("127.0.0.1", 0), handler) as site:
-        threading.Thread(target=site.serve_forever, args=(0.05,), daemon=True).start()
-        address = f"http://localhost:{site.server_port}/private-room/"
-        school.provider.add_app(address, name="private-room", public=True, stream=True, groups=["7b"])
-        yield address
-        site.shutdown()
+def application(start, school, tmp_path):
+    address = start.keep(ExampleSite(tmp_path)).page("private-room", school.address)
+    school.provider.add_app(address, name="private-room", public=True, stream=True, groups=["7b"])
+    return address
 
 
 def test_an_application_on_another_site_signs_in_and_shows_a_private_room(school, application):

@@ -1,0 +1,103 @@
+// A game lobby without a backend. Each game is a user room, and a player's latest "Ready" message is their state. The server
+// names the author of every message, so nobody can mark another player as ready. docs/clients.md explains how to run it.
+import { Herald } from "../herald.js";
+
+const herald = new Herald(document.body.dataset.herald);
+
+/** @param {string} id */
+const element = (id) => /** @type {HTMLElement} */ (document.getElementById(id));
+/** @param {string} tag @param {string} textContent */
+const create = (tag, textContent) => Object.assign(document.createElement(tag), { textContent });
+/** @param {Error} why */
+const report = (why) => (element("error").textContent = why.message);
+/** @param {string} id */
+const fieldsOf = (id) => Object.fromEntries(new FormData(/** @type {HTMLFormElement} */ (element(id))));
+
+/**
+ * Returns an event handler that runs the work and shows its error.
+ * @template {Event} T @param {(event: T) => Promise<unknown>} work @returns {(event: T) => void}
+ */
+const action = (work) => (event) => {
+  if (event.type === "submit") event.preventDefault();
+  element("error").textContent = "";
+  work(event).catch(report);
+};
+
+/** @param {"lobby" | "room"} screen */
+function show(screen) {
+  for (const id of ["sign-in", "lobby", "room"]) element(id).hidden = id !== screen;
+  element(screen).querySelector("h2")?.focus();
+}
+
+async function showLobby() {
+  const rooms = (await herald.listRooms()).filter((room) => !room.private && !room.archived);
+  const rows = rooms.map((room) => {
+    const [row, join] = [create("li", ` Players: ${room.members}`), create("button", `Join ${room.name}`)];
+    join.onclick = action(() => herald.joinRoom(room.uuid).then(() => showRoom(room)));
+    row.prepend(join);
+    return row;
+  });
+  element("rooms").replaceChildren(...rows);
+  show("lobby");
+}
+
+/** @param {import("../herald.js").UserRoom} room */
+async function showRoom({ uuid: to, name }) {
+  const checkbox = /** @type {HTMLInputElement} */ (element("ready"));
+  /** @type {Map<string | undefined, boolean>} Whether each author is ready. */
+  const ready = new Map();
+  /** @type {Record<string, any>[]} */
+  let players = [];
+  let loads = 0;
+
+  function draw() {
+    const rows = players.map(({ uuid, login }) => create("li", `${login}: ${ready.get(uuid) ? "ready" : "not ready"}`));
+    element("players").replaceChildren(...rows);
+    element("start").textContent = players.length > 1 && players.every(({ uuid }) => ready.get(uuid)) ? "Everyone is ready." : "";
+  }
+  // Only members with an open page count, so a player who closes the tab does not hold up the game.
+  async function loadPlayers() {
+    const load = ++loads;
+    const online = await herald.roomMembers(to, { online: "here" });
+    if (load !== loads) return; // A newer request has overtaken this one.
+    players = online;
+    draw();
+  }
+  const publishState = () => herald.publish({ type: "Ready", ready: checkbox.checked }, { to });
+
+  checkbox.checked = false;
+  await publishState(); // This replaces the state from an earlier visit.
+  const unsubscribe = herald.subscribe(
+    {
+      to,
+      room({ author, activity }) {
+        if (activity.type === "Ready") ready.set(author, activity.ready === true);
+        draw();
+      },
+      connected: loadPlayers,
+      changed: loadPlayers,
+      presence: loadPlayers,
+      members: loadPlayers,
+    },
+    "start",
+  );
+  checkbox.onchange = action(publishState);
+  element("leave").onclick = action(async () => {
+    unsubscribe();
+    loads++;
+    await herald.leaveRoom(to).finally(showLobby);
+  });
+  element("room-name").textContent = name;
+  draw();
+  show("room");
+}
+
+herald.onError = report;
+element("sign-in").onsubmit = action(async ({ submitter }) => {
+  const { login, password } = fieldsOf("sign-in");
+  if (submitter === element("register")) await herald.request("POST", "/v1/identities", { login, password });
+  await herald.signIn(String(login), String(password));
+  await showLobby();
+});
+element("refresh").onclick = action(showLobby);
+element("create").onsubmit = action(async () => showRoom(await herald.createRoom(String(fieldsOf("create").name))));

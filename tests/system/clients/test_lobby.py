@@ -1,0 +1,59 @@
+"""Two players use examples/lobby in Chromium, on another origin than Herald."""
+
+import pytest
+from herald_harness import new_secret
+from herald_harness.browser import Driver
+from herald_harness.command import url
+from herald_harness.example_site import ExampleSite
+
+
+def enter(driver, address, login, password, button):
+    window = driver.open(address, width=360)
+    window.type("[name=login]", login)
+    window.type("[name=password]", password)
+    window.press(button)
+    return window
+
+
+def shows_players(window, *rows):
+    window.wait("[...document.querySelectorAll('#players li')].map((row) => row.textContent).sort().join() === a[0]",
+                ",".join(rows))
+
+
+@pytest.mark.long
+def test_two_players_meet_in_a_room_and_get_ready(start, tmp_path):
+    site, password = start.keep(ExampleSite(tmp_path)), new_secret()
+    server = start(allow_origin=site.origin)
+    address = site.page("lobby", url(server))
+    assert server.registers("bob", password)
+    with Driver() as driver:
+        ann = enter(driver, address, "ann", password, "Register")
+        ann.type("[name=name]", "general")
+        ann.press("Create room")
+        ann.wait("document.querySelector('#error').textContent")
+        ann.run("document.querySelector('#create').reset()")
+        ann.type("[name=name]", "chess")
+        ann.press("Create room")
+        shows_players(ann, "ann: not ready")
+        ann.click("#ready")
+        shows_players(ann, "ann: ready")
+
+        bob = enter(driver, address, "bob", password, "Sign in")
+        bob.reads("Join chess Players: 1")
+        bob.press("Join chess")
+        for window in (ann, bob):
+            shows_players(window, "ann: ready", "bob: not ready")
+            assert "Everyone is ready." not in window.text()
+        bob.click("#ready")
+        for window in (ann, bob):
+            window.reads("Everyone is ready.")
+
+        bob.press("Leave room")
+        bob.reads("Join chess Players: 1")
+        shows_players(ann, "ann: ready")
+        bob.press("Join chess")
+        shows_players(ann, "ann: ready", "bob: not ready")
+        bob.close()
+        shows_players(ann, "ann: ready")
+        assert ann.run("return document.querySelector('#error').textContent") == ""
+        assert ann.beyond() == [] and ann.barriers() == []
