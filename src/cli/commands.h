@@ -95,7 +95,9 @@
     X(top, top_run, "top", NULL, NULL, "", 0, 0, "show live server statistics",                              \
       "Press Ctrl-C to stop. If the output is not a terminal, one sample of one second is printed.")         \
     X(rooms, rooms_run, "rooms", NULL, NULL, "", 0, 0, "list your rooms and their unread counts",            \
-      "The list has your groups, General (@general) and your direct conversations. It needs --user.")        \
+      "The list has your groups, user rooms, General (@general) and direct conversations. It needs --user.") \
+    X(room, user_room_run, "room", NULL, NULL, "SUBCOMMAND", 1, -1, "create, join and leave user rooms",     \
+      "Other commands name such a room with an @: herald chat -u USER --to @lunch")                          \
     X(history, room_history_run, "history", NULL, NULL, "", 0, 0,                                            \
       "print, search or export stored room messages",                                                        \
       "Each line starts with the message's ID, oldest first. Without --to or --with, all of your rooms "     \
@@ -147,7 +149,7 @@ enum cli_command {
 #define CLI_IN_HTTP                                                                                          \
     (CLI_IN_ACCOUNT | CLI_IN(import) | CLI_IN(export) | CLI_IN(mirror) | CLI_IN(backup) | CLI_IN(settings) | \
      CLI_IN(cluster) | CLI_IN(top) | CLI_IN(app) | CLI_IN(token) | CLI_IN(rooms) | CLI_IN(history) |         \
-     CLI_IN(message) | CLI_IN(credential) | CLI_IN(mail) | CLI_IN(status) | CLI_IN(webhook))
+     CLI_IN(room) | CLI_IN(message) | CLI_IN(credential) | CLI_IN(mail) | CLI_IN(status) | CLI_IN(webhook))
 #define CLI_IN_OFFLINE (CLI_IN(restore) | CLI_IN(shrink))
 #define CLI_IN_ROLL    (CLI_IN_HTTP | CLI_IN_OFFLINE | CLI_IN(admin))
 #define CLI_IN_STREAM  (CLI_IN_ALL & ~CLI_IN_ROLL)

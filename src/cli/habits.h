@@ -25,11 +25,11 @@
     X("signup", "herald register USER")                                                                      \
     X("signout", "herald logout USER")                                                                       \
     X("stats info health problems", "herald status, or herald top")                                          \
-    X("room channel channels groups", "herald chat -u USER --to GROUP, or herald group list")                \
+    X("channel channels groups", "herald room list, or herald group list")                                   \
     X("unread inbox", "herald rooms -u USER")                                                                \
     X("members nodes", "herald cluster status")                                                              \
     X("events", "herald cluster events")                                                                     \
-    X("join", "heraldd --cluster HOST:PORT --join-file FILE")                                                \
+    X("join", "herald room join NAME, or heraldd --cluster HOST:PORT --join-file FILE")                      \
     X("tokens", "herald admin token list")                                                                   \
     X("dump", "herald export FILE.csv")                                                                      \
     X("load", "herald import FILE.csv")                                                                      \

@@ -118,9 +118,9 @@
     X(raw, "--raw", NULL, NULL, NONE, CLI_IN(post),                                                          \
       "accept only JSON objects; stop at the first other line")                                              \
     X(to, "--to", NULL, "GROUP", ONE, CLI_IN(post) | CLI_IN(follow) | CLI_IN(chat),                          \
-      "use only this group's private room, or @general")                                                     \
-    X(stored_to, "--to", NULL, "GROUP", ONE, CLI_IN(history) | CLI_IN(message),                              \
-      "this group's room, or @general")                                                                      \
+      "use only this room: a group's, a user room (@NAME) or @general")                                      \
+    X(stored_to, "--to", NULL, "GROUP", ONE, CLI_IN(rooms) | CLI_IN(history) | CLI_IN(message),              \
+      "this room: a group's, a user room (@NAME) or @general")                                               \
     X(with, "--with", NULL, "LOGIN", ONE, CLI_IN(post) | CLI_IN(follow) | CLI_IN(chat) | CLI_IN(history),    \
       "use only the direct conversation with this user")                                                     \
     X(count, "--count", "-n", "N", ONE, CLI_IN(follow), "exit after N messages")                             \
@@ -156,6 +156,7 @@
     X(mark_read, "--mark-read", NULL, NULL, NONE, CLI_IN(history),                                           \
       "move your read marker to the last printed message")                                                   \
     X(by, "--by", NULL, "LOGIN", ONE, CLI_IN(message), "purge: the author's login or UUID")                  \
+    X(private_room, "--private", NULL, NULL, NONE, CLI_IN(room), "create: only members can see the room")    \
     X(online, "--online", NULL, NULL, NONE, CLI_IN(group), "list GROUP: only the members who are online")    \
     X(keep_history, "--history", NULL, "yes|no", ONE, CLI_IN(group),                                         \
       "options: store messages, or only deliver them live")                                                  \

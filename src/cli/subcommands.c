@@ -8,6 +8,7 @@
 
 #define NEEDS_ADMIN "The command needs an admin token, or an admin's --user and --password."
 #define NEEDS_OWNER "The command needs the user's password, or an admin's credentials."
+#define NEEDS_USER  "The command needs --user, or a user's access token."
 #define RUNS_HERE   "Run it on the server's machine, as the server's user or as root."
 #define CHANGES_APP "Run it on the server's machine (--data), or with an admin's --user."
 #define APP_OPTIONS                                                                                          \
@@ -137,6 +138,15 @@ static const struct subcommand subcommands[] = {
      "With --yes, it restarts the cluster from this node's data."},
     {CLI_cluster, "conflicts", "", 0, 0, "--data", "list a node's changes that the cluster lacks",
      "Run it on a node that rejoined after the cluster continued without it."},
+
+    {CLI_room, "create", "NAME", 1, 1, "--private", "create a room, and become its moderator",
+     "Every user can find and join the room, unless it is private.\n" NEEDS_USER},
+    {CLI_room, "list", "", 0, 0, "", "list the open rooms and your private rooms", NEEDS_USER},
+    {CLI_room, "join", "NAME", 1, 1, "", "join an open room", NEEDS_USER},
+    {CLI_room, "leave", "NAME", 1, 1, "", "leave a room",
+     "To return to a private room, a member must add you again.\n" NEEDS_USER},
+    {CLI_room, "add", "NAME LOGIN", 2, 2, "", "add a user to a room",
+     "The command needs a member of the room or an admin. NAME can also be the room's UUID."},
 
     {CLI_message, "edit", "ID TEXT...", 2, -1, "", "edit a stored room message",
      "herald history shows the IDs. Only the author can edit, with --user or an access token."},

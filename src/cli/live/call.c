@@ -10,7 +10,6 @@
 #include "cli/local/saved.h"
 #include "cli/signals.h"
 #include "client/where.h"
-#include "wire/message_change.h"
 #include "wire/room.h"
 
 #include <errno.h>
@@ -157,12 +156,13 @@ static bool find_since(struct live_call *call, struct buf *since) {
     return buf_append(since, "", 1) == 0;
 }
 
-// A group is filtered out of all the user's groups, so that the command can wait until the user joins it.
+// A group is filtered out of all the user's groups, so that the command can wait until the user joins it. The
+// server itself resolves a name that starts with "@", which may be General, a user room or a group.
 static enum exits open_tcp(struct live_call *call, struct args *args, const struct call_plan *plan,
                            const char *since) {
     const char *servers[ARGS_SERVERS];
     char error[512];
-    bool is_group = args->to && strcmp(args->to, GENERAL_ALIAS) != 0;
+    bool is_group = args->to && args->to[0] != '@';
     bool all_rooms = args_listed(args, CLI_OPTION_all_rooms) != NULL;
     if (plan->hears && is_group) call->room.args = args;
     for (size_t i = 0; i < args->server_count; i++) servers[i] = args->servers[i];
@@ -386,7 +386,8 @@ void call_leave(struct live_call *call, uint64_t patience_ms) {
 static void advise_refused(const struct live_call *call, const char *text) {
     const struct args *args = call->args;
     if (!call->logged_in && (args->with || args->to) && strstr(text, "with that name"))
-        say("herald rooms --user LOGIN lists a user's rooms");
+        say("%s", args->to && args->to[0] == '@' ? ROOM_JOIN_ADVICE
+                                                 : "herald rooms --user LOGIN lists a user's rooms");
     else if (call->logged_in && (strstr(text, "may not speak") || strstr(text, ROOM_STREAM_OFF)))
         // These refusals have no error code.
         say("posting to the public stream is restricted; to post to one of your rooms: herald %s -u USER "

@@ -7,7 +7,8 @@
 
 #include <stdbool.h>
 
-#define ROOM_MISSED "some messages of this room may have been missed"
+#define ROOM_MISSED      "some messages of this room may have been missed"
+#define ROOM_JOIN_ADVICE "herald room list shows the user rooms, and herald room join NAME joins one"
 
 // The messaging protocol does not report room membership, and a message names its room by the current name of
 // the room's group. So the user's groups are looked up over HTTP, if possible: at the first login, and when

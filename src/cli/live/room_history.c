@@ -25,6 +25,7 @@ struct history_reader {
     uint64_t last;                 // the ID of the last printed message, or 0
     bool has_older, has_newer;     // The limit has cut the output short.
     bool pipe_closed;              // The reader of standard output has exited.
+    bool on_terminal;              // Only a terminal gets reactions, because scripts read the lines.
     struct buf activity, out;
 };
 
@@ -113,6 +114,17 @@ static enum exits move_marker(struct history_reader *reader) {
     return outcome;
 }
 
+// Appends " (pinned)" and reactions such as " [EMOJI 2]", where they apply.
+static int add_reactions(struct buf *out, const struct value *message) {
+    struct value_walk reactions = value_walk(value_member(message, "reactions"));
+    int status = value_is_true(value_member(message, "pinned")) && buf_append_text(out, " (pinned)");
+    for (const struct value *reaction; status == 0 && (reaction = value_next(&reactions)) != NULL;)
+        status = plain_append_after(out, " [", value_member_text(reaction, "emoji")) ||
+                 plain_append_after(out, " ", value_member_text(reaction, "count")) ||
+                 buf_append_text(out, "]");
+    return status;
+}
+
 // Appends "ID [room] TIME author: text". The room appears only if the output can have several rooms.
 static int add_text(struct history_reader *reader, const struct value *message) {
     const struct args *args = reader->api.args;
@@ -131,7 +143,8 @@ static int add_text(struct history_reader *reader, const struct value *message) 
            display_activity(reader->display, buf_str(&reader->activity),
                             value_member_text(activity, "authenticated_user"), at, &shown) ||
            display_line(&shown, at, clock_wall_ms(), 0, false, out) ||
-           (value_member(message, "edited_at") != NULL && buf_append_text(out, " (edited)"));
+           (value_member(message, "edited_at") != NULL && buf_append_text(out, " (edited)")) ||
+           (reader->on_terminal && add_reactions(out, message));
 }
 
 // Prints the messages of a page that are within the bounds, and sets *done at the first other message.
@@ -206,8 +219,10 @@ static bool read_options(const struct args *args, struct history_reader *reader)
 }
 
 enum exits room_history_run(struct args *args) {
-    struct history_reader reader = {
-        .after = NONE, .before = NONE, .limit = args->json ? NONE : DEFAULT_LIMIT};
+    struct history_reader reader = {.after = NONE,
+                                    .before = NONE,
+                                    .limit = args->json ? NONE : DEFAULT_LIMIT,
+                                    .on_terminal = isatty(STDOUT_FILENO)};
     enum exits outcome;
     if (!read_options(args, &reader)) return EXIT_USAGE;
     if (args->short_port != NULL)

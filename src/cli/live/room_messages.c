@@ -205,7 +205,8 @@ enum exits rooms_run(struct args *args) {
     enum exits outcome;
     if (!message_api_open(&api, args, &outcome)) return outcome;
     outcome = pages_write(&(struct pages){.api = &api,
-                                          .path = "/v1/read",
+                                          .path = args->to != NULL ? "/v1/read?to=" : "/v1/read",
+                                          .tail = str_of(args->to),
                                           .things = "rooms",
                                           .fd = STDOUT_FILENO,
                                           .where = "standard output",

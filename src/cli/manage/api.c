@@ -498,9 +498,14 @@ static void say_next(const struct api *api, const struct ask *ask) {
     // An admin token does not help with these refusals.
     enum cli_command command = api->args->command;
     bool needs_person = command == CLI_app || (command == CLI_cluster && api->is_token);
-    needs_person |= (CLI_IN(rooms) | CLI_IN(history) | CLI_IN(message) | CLI_IN(post) | CLI_IN(follow)) &&
-                    ask->status == 403;
+    needs_person |=
+        (CLI_IN(room) | CLI_IN(rooms) | CLI_IN(history) | CLI_IN(message) | CLI_IN(post) | CLI_IN(follow)) &&
+        ask->status == 403;
     if (api->is_access_token && ask->status == 401) return;
+    if (command == CLI_group && !api->is_admin && str_equal_text(code, "forbidden")) {
+        say("for user rooms, see herald room --help");
+        return;
+    }
     if (needs_person && !str_equal_text(code, "credentials_wrong") &&
         (ask->status == 401 || ask->status == 403))
         return;

@@ -30,7 +30,9 @@ static bool permit_member(struct call *call) {
     if (member < 0) call_broken(call, &err);
     if (member == 0)
         call_problem(call, PROBLEM_FORBIDDEN,
-                     "only the members of a room can see who is online; join it first", "online");
+                     "only the members of a room can see who is online; ask an admin to add you to a group, "
+                     "or join a user room",
+                     "online");
     return member == 1;
 }
 

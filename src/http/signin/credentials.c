@@ -313,6 +313,8 @@ static bool may(const struct call *call) {
 #define NEEDS_TOKEN                                                                                          \
     "send an admin token (Bearer); to create one, run on the server: herald admin token add LABEL"
 
+#define USE_ROOMS "users create, join and leave user rooms instead (/v1/rooms)"
+
 static const char *cure(const struct call *call) {
     static const char *const cures[] = {
         [WHO_ANYONE] = "",
@@ -333,6 +335,11 @@ static const char *cure(const struct call *call) {
     if (call->lapsed) return "your session has ended; sign in again";
     if (call->route->who == WHO_READER && call->worker->settings.directory == DIRECTORY_ADMIN)
         return "users can look up only their own account on this server; send an admin token (Bearer)";
+    if (call->asker == ASKER_ACCOUNT && call->route->method != METHOD_GET &&
+        strncmp(call->route->path, "/v1/groups", strlen("/v1/groups")) == 0)
+        return call->route->who == WHO_MODERATOR
+                   ? "this needs an admin or a moderator of the group; " USE_ROOMS
+                   : "only admins manage groups; " USE_ROOMS;
     if (call->route->scopes == TOKEN_SCOPE_BACKUP) return NEEDS_TOKEN " --scope backup";
     if (call->route->scopes == TOKEN_SCOPE_ACT_AS && call->route->who == WHO_ADMIN)
         return NEEDS_TOKEN " --scope act-as --act-for GROUP";

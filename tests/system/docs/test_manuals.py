@@ -27,7 +27,7 @@ FOLDER = ROOT / "docs" / "man"
 MANUALS = sorted(path.name for path in FOLDER.iterdir())
 ROLL = ["create", "lookup", "reverse-lookup", "modify", "delete", "list", "group", "link", "mail", "import", "export", "mirror",
         "backup", "restore", "shrink", "settings", "admin", "app", "credential", "token", "cluster", "status", "top", "rooms",
-        "history", "message"]
+        "room", "history", "message"]
 STREAM = ["register", "login", "post", "follow", "chat", "logout"]
 ALL = {("-h", "--help"), ("--version",)}
 

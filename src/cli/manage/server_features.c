@@ -1,0 +1,30 @@
+// Asks the server for its optional features. See server_features.h.
+#include "cli/manage/server_features.h"
+
+static bool is_listed(const struct value *response, const char *feature) {
+    struct value_walk features = value_walk(value_member(response, "features"));
+    for (const struct value *one; (one = value_next(&features)) != NULL;)
+        if (str_equal_text(value_text(one), feature)) return true;
+    return false;
+}
+
+static enum exits judge(struct api *api, const struct ask *ask, const char *feature, const char *what) {
+    // A server without the route has no optional features.
+    if (ask->end != ASK_ANSWERED || (ask->status != 200 && ask->status != 404)) return refusal_say(api, ask);
+    if (ask->status == 200) {
+        const struct value *response = api_value(api, ask);
+        if (response == NULL) return EXIT_REFUSED;
+        if (is_listed(response, feature)) return EXIT_DONE;
+    }
+    say("this server does not support %s; upgrade heraldd on every node", what);
+    return EXIT_REFUSED;
+}
+
+enum exits server_features_require(struct api *api, const char *feature, const char *what) {
+    struct ask ask;
+    api_fill(api, &ask, "GET", "/v1/features", STR(""));
+    (void)api_wait(api, &ask);
+    enum exits outcome = judge(api, &ask, feature, what);
+    ask_fini(&ask);
+    return outcome;
+}

@@ -1,0 +1,8 @@
+// Checks that the server has an optional feature before a command uses it.
+#pragma once
+
+#include "cli/manage/api.h"
+
+// Returns EXIT_DONE if GET /v1/features lists `feature`, and otherwise prints the cause. `what` names the feature for
+// the user, such as "user rooms".
+enum exits server_features_require(struct api *api, const char *feature, const char *what);

@@ -1,0 +1,113 @@
+"""`herald room`, and user rooms in the other messaging commands."""
+
+import json
+
+import pytest
+from herald import Herald
+from herald_harness.command import DONE, REFUSED, USAGE, herald, herald_run, url
+from herald_harness.older_server import OlderServer
+from herald_harness.openid import Provider
+from herald_harness.room_commands import School, said
+from herald_harness.window import Window
+
+
+@pytest.fixture
+def school(start, home):
+    return School(start, home)
+
+
+def run(school, user, *words, status=DONE, token=None):
+    """Returns the standard output of a command that succeeds, and otherwise its standard error."""
+    credentials = ("-u", user, "--password", school.secret) if user else ()
+    done = herald_run(school.home, *words, *credentials, HERALD_SERVERS=school.servers(), HERALD_TOKEN=token)
+    assert done.returncode == status, done.stderr
+    return done.stdout if status == DONE else done.stderr
+
+
+def test_users_create_list_join_and_leave_rooms(school):
+    assert run(school, "tina", "room", "create", "lunch-plans") == "@lunch-plans: created\n"
+    lunch = json.loads(run(school, "tina", "room", "create", "@lunch", "--json"))
+    run(school, "tina", "room", "create", "secret", "--private")
+    Herald(url(school.server), "tina", school.secret).set_topic("Where?", "@lunch")
+    assert run(school, "otto", "room", "join", "Lunch") == "@Lunch: joined\n"
+    assert run(school, "otto", "room", "list") == "@lunch-plans: 1 member\n@lunch: 2 members, joined - Where?\n"
+    assert "there is no room @secret, or it is private" in run(school, "otto", "room", "join", "secret", status=REFUSED)
+    assert run(school, "tina", "room", "add", "secret", "otto") == "@secret: otto is a member\n"
+    assert "@secret: 2 members, private, joined\n" in run(school, "otto", "room", "list")
+    left = json.loads(run(school, "otto", "room", "leave", lunch["uuid"], "--json"))
+    assert (left["room"], left["joined"]) == (lunch["uuid"], False)
+    rooms = map(json.loads, run(school, "otto", "room", "list", "--json").splitlines())
+    assert [room["name"] for room in rooms if room["joined"]] == ["secret"]
+
+    run(school, "otto", "room", "create", "lunch", status=REFUSED)
+    assert "herald list users" in run(school, "tina", "room", "add", "lunch", "nobody", status=REFUSED)
+    assert "token" not in run(school, "carla", "room", "add", "lunch", "otto", status=REFUSED)
+    assert "such as lunch" in run(school, "otto", "room", "join", "@", status=USAGE)
+    assert "--user LOGIN" in run(school, None, "room", "list", status=USAGE)
+
+
+@pytest.mark.long
+def test_the_command_takes_a_saved_password_or_a_token(school):
+    run(school, "tina", "login", "--save")
+    run(school, None, "room", "create", "lunch", "-u", "tina")
+    backend = Provider(school.server).control("token_add", label="backend", act_for_everyone=True)["token"]
+    token = run(school, None, "token", "otto", token=backend).strip()
+    assert run(school, None, "room", "join", "lunch", token=token) == "@lunch: joined\n"
+    run(school, None, "post", "--to", "@lunch", "Pizza?", token=token)
+    assert run(school, None, "follow", "--to", "@lunch", "--since", "start", "-n", "1", token=token).endswith("otto: Pizza?\n")
+    assert "an admin token is not a member" in run(school, None, "room", "join", "lunch", status=USAGE, token=school.token)
+    assert run(school, None, "room", "add", "lunch", "carla", token=school.token) == "@lunch: carla is a member\n"
+
+
+def test_the_messaging_commands_take_a_user_room(school):
+    run(school, "tina", "room", "create", "lunch")
+    for words in (["post", "Pizza?"], ["follow"]):
+        refusal = run(school, "otto", *words, "--to", "@lunch", status=REFUSED)
+        assert "herald room join NAME" in refusal and "herald group" not in refusal
+    run(school, "otto", "room", "join", "lunch")
+    follower = school.follow("otto", "--to", "@lunch", "-n", "1")
+    school.post("tina", "--to", "8a", "Page 12.")
+    school.post("tina", "--to", "@lunch", "Pizza?")
+    assert said(follower) == ["tina: Pizza?"]
+    assert run(school, "otto", "rooms", "--to", "@lunch") == "to @lunch: 1 unread\n"
+    chat = school.chat("otto", "--to", "@lunch")
+    chat.wait("tina: Pizza")
+    chat.line("Sushi!")
+    chat.wait("otto: Sushi!")
+    assert [line.split(" ", 2)[2] for line in run(school, "tina", "history", "--to", "@lunch").splitlines()] == [
+        "tina: Pizza?", "otto: Sushi!"]
+
+
+@pytest.mark.long
+def test_a_group_whose_name_starts_with_an_at_sign_can_still_be_followed(school):
+    school.group("add", "@ops", "tina")
+    follower = school.follow("tina", "--to", "@ops", "-n", "1")
+    school.post("tina", "--to", "@ops", "Deployed.")
+    assert said(follower) == ["tina: Deployed."]
+
+
+@pytest.mark.long
+def test_history_shows_reactions_and_pins_only_on_a_terminal(school):
+    tina, carla = (Herald(url(school.server), login, school.secret) for login in ("tina", "carla"))
+    message = tina.publish("Pizza?", "7b")["id"]
+    tina.pin(message)
+    for user in (tina, carla):
+        user.react(message, "🍕")
+    assert run(school, "tina", "history").endswith("tina: Pizza?\n")
+    line = f"{herald()} history -u tina --password={school.secret}; read key"  # The window stays open.
+    window = school.start.keep(Window(school.home, line, columns=160, HERALD_SERVERS=school.servers()))
+    window.wait(r"Pizza\? \(pinned\) \[🍕 2\]")
+
+
+def test_a_user_who_tries_to_manage_a_group_is_pointed_to_user_rooms(school):
+    for words in (["add", "lunch"], ["remove", "8a", "otto"]):
+        refusal = run(school, "otto", "group", *words, status=REFUSED)
+        assert "user rooms" in refusal and "herald room --help" in refusal and "token" not in refusal
+
+
+@pytest.mark.parametrize("features", [None, ["presence"]])
+def test_a_server_without_user_rooms_is_named_as_the_cause(start, home, features):
+    older = start.keep(OlderServer(features))
+    done = herald_run(home, "room", "list", "-u", "ann", "--password", "any", "--server", older.address)
+    assert (done.returncode, done.stderr) == (
+        REFUSED, "herald: this server does not support user rooms; upgrade heraldd on every node\n")
