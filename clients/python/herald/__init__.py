@@ -312,7 +312,7 @@ class _Feed:
                  rooms: bool | str, **query: Any) -> None:
         self.client = client
         self.cursor = client.cursor = str(cursor)
-        self.optional = [name for name in (events.split(",") if isinstance(events, str) else events) if name]
+        self.optional = re.findall("[^,]+", events if isinstance(events, str) else ",".join(events))
         self.query = query | {"rooms": "all" if rooms == "all" else bool(rooms) or None, "heartbeat": heartbeat}
         self.silence = 2 * heartbeat + 1 if heartbeat else SILENCE_S
         self.retries = _Retries("subscribe")
@@ -359,6 +359,10 @@ class _Feed:
         if isinstance(fault, Refused) and not fault.later:
             raise fault
         return self.retries.delay(fault)
+
+
+def _given(**fields: Any) -> dict[str, Any]:
+    return {name: value for name, value in fields.items() if value is not None}
 
 
 def _all_pages(path: str, field: str, **query: Any) -> _Steps[list[Any]]:
@@ -459,9 +463,10 @@ class _Requests(_Client):
         found: UserRoom = yield "GET", (yield from _room_path(room)), None
         return found
 
-    def update_room(self, room: str, **changes: str | bool) -> _Steps[UserRoom]:
-        """Sets `name`, `private` or `archived`, as a moderator or an admin."""
-        changed: UserRoom = yield "PATCH", (yield from _room_path(room)), changes
+    def update_room(self, room: str, *, name: str | None = None, private: bool | None = None,
+                    archived: bool | None = None) -> _Steps[UserRoom]:
+        """Renames or archives a room, or makes it private, as a moderator or an admin."""
+        changed: UserRoom = yield "PATCH", (yield from _room_path(room)), _given(name=name, private=private, archived=archived)
         return changed
 
     def delete_room(self, room: str) -> _Steps[None]:
@@ -474,9 +479,9 @@ class _Requests(_Client):
         path = yield from _room_path(room)
         return (yield from _all_pages(f"{path}/members", "members", online=online or None, flagged=flagged or None))
 
-    def add_room_member(self, room: str, user: str, **flags: bool) -> _Steps[None]:
-        """Adds a user to a room. A moderator can also set a member's flags `muted` and `moderator`."""
-        yield "PUT", (yield from _member_path(room, user)), flags
+    def add_room_member(self, room: str, user: str, *, muted: bool | None = None, moderator: bool | None = None) -> _Steps[None]:
+        """Adds a user to a room. A moderator can also set a member's flags."""
+        yield "PUT", (yield from _member_path(room, user)), _given(muted=muted, moderator=moderator)
 
     def remove_room_member(self, room: str, user: str) -> _Steps[None]:
         """Removes a member, who can then return only if a moderator adds them."""
