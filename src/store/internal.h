@@ -7,16 +7,9 @@
 #include "store/directory/directory.h"
 #include "store/disk.h"
 #include "store/messages/messages.h"
-#include "store/statements.h"
+#include "store/rows.h"
 
 #include <sqlite3.h>
-
-enum statement {
-#define STATEMENT_ENUM(name, reads, sql) STATEMENT_##name,
-    STATEMENTS(STATEMENT_ENUM)
-#undef STATEMENT_ENUM
-        STATEMENT_END
-};
 
 struct store {
     sqlite3 *db;
@@ -67,46 +60,7 @@ void disk_note_files(struct store *store); // Call it once the database is open.
 bool disk_lost_files(const struct store *store);
 #define DISK_LOST_FILES "the database files were deleted, replaced or moved"
 
-// --- rows.c: one run of a statement -----------------------------------------------------------------------
-// Values are bound in the order of their numbers; failures stick, and row_next tells of them.
-struct row {
-    struct store *store;
-    sqlite3_stmt *statement;
-    int bound;
-    int rc;
-};
-
-// Prepares a statement unless it is prepared already, and returns SQLite's result code.
-int statement_prepare(struct store *store, enum statement which);
-struct row row_begin(struct store *store, enum statement which);
-void row_put_number(struct row *row, int64_t number);
-void row_put_natural(struct row *row, uint64_t number);
-void row_put_text(struct row *row, const char *text);
-void row_put_str(struct row *row, struct str text); // not NULL
-void row_put_bytes(struct row *row, const void *bytes, size_t len);
-void row_put_nothing(struct row *row);
-int row_next(struct row *row, struct err *err); // 1 there is a row, 0 no more, -1 failed
-void row_end(struct row *row);                  // also after a failure
-int row_run(struct row *row, struct err *err);  // for those that give no row; ends it. 0, -1
-
-uint64_t row_natural(struct row *row, int column);
-int64_t row_number(struct row *row, int column);
-// False: what is there does not fit, so it was not written by us (or memory is out: row_damaged tells).
-bool row_str(struct row *row, int column, struct str *to); // borrowed until row_next or row_end
-bool row_text(struct row *row, int column, char *to, size_t capacity);
-bool row_bytes(struct row *row, int column, void *to, size_t len);
-bool row_account(struct row *row, struct account *account); // ACCOUNT_COLUMNS and whether it has a secret
-void row_put_account(struct row *row, const struct account *account); // ACCOUNT_NAMES
-// Both for row_put_text and row_put_bytes: absent when there is none.
-void row_put_fold(struct row *row, const char *fold);
-void row_put_uuid(struct row *row, const struct uuid *uuid);
-int row_damaged(struct row *row, struct err *err); // -1: that a row could not be read
-
-int store_run(struct store *store, enum statement which, struct err *err); // without values or rows
-// One number from a text of SQL that is needed once, such as a pragma.
-int store_ask(struct store *store, const char *sql, int64_t *number, struct err *err);
-int store_exec(struct store *store, const char *sql, struct err *err);
-
+// --- journal.c ---------------------------------------------------------------------------------------------
 uint64_t epoch_next(uint64_t epoch, int64_t now_ms); // the time: one that no other server has begun
 
 // --- schema.c ---------------------------------------------------------------------------------------------

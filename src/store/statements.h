@@ -1,7 +1,8 @@
-// All prepared SQL statements, and the columns of an account. Only internal.h includes this file.
+// The list of all prepared SQL statements, and the columns of an account. Only rows.h includes this file.
 #pragma once
 
 #include "store/directory/attributes_sql.h"
+#include "store/directory/groups_sql.h"
 #include "store/directory/privacy_sql.h"
 #include "store/journal_sql.h"
 #include "store/messages/annotations_sql.h"
@@ -10,6 +11,7 @@
 #include "store/messages/user_rooms_sql.h"
 #include "store/messages/webhooks_sql.h"
 #include "store/send_cursors_sql.h"
+#include "store/signin/sessions_sql.h"
 #include "store/signin/signin_sql.h"
 
 // The fields of struct account that are columns of `accounts`, and of the stored responses in `requests`.
@@ -50,24 +52,17 @@ enum {
 #define ACCOUNT_VALUES            ACCOUNT_FIELDS(ACCOUNT_VALUE)
 #define ACCOUNT_ROW               ACCOUNT_COLUMNS "secret_hash IS NOT NULL, secret_key, secret_hash, fold FROM accounts "
 
-#define GROUP_COLUMNS                                                                                        \
-    "uuid, name, speakers, created_ms, modified_ms, created, version, members, live_only, past_all, "        \
-    "max_age_ms "
-#define GROUP_TABLES "groups LEFT JOIN rooms ON id = created "
-#define SESSION_ROW                                                                                          \
-    ACCOUNT_COLUMNS "secret_hash IS NOT NULL, id, kind, client, address, made_ms, lasts_ms, number, "        \
-                    "factors, mailed_to IS NOT NULL "                                                        \
-                    "FROM sessions JOIN accounts ON created = account "
-
 // A connection prepares each statement at its first use. The second column marks those that a reader may use.
 #define STATEMENTS(X)                                                                                        \
     ATTRIBUTE_STATEMENTS(X)                                                                                  \
+    GROUP_STATEMENTS(X)                                                                                      \
     JOURNAL_STATEMENTS(X)                                                                                    \
     MESSAGE_STATEMENTS(X)                                                                                    \
     ANNOTATION_STATEMENTS(X)                                                                                 \
     PREFERENCE_STATEMENTS(X)                                                                                 \
     PRIVACY_STATEMENTS(X)                                                                                    \
     SEND_CURSOR_STATEMENTS(X)                                                                                \
+    SESSION_STATEMENTS(X)                                                                                    \
     SIGNIN_STATEMENTS(X)                                                                                     \
     USER_ROOM_STATEMENTS(X)                                                                                  \
     WEBHOOK_STATEMENTS(X)                                                                                    \
@@ -129,58 +124,6 @@ enum {
     X(SEARCH_DROP, false, "DELETE FROM found WHERE rowid = ?1")                                              \
     X(SEARCH_TIDY, false, "INSERT INTO found (found, rank) VALUES ('merge', 64)") /* pages */                \
     X(ACCOUNT_OWNER, true, "SELECT created FROM accounts WHERE uuid = ?1")                                   \
-    X(GROUP_OWNER, true, "SELECT created FROM groups WHERE uuid = ?1")                                       \
-    X(GROUP, true, "SELECT " GROUP_COLUMNS "FROM " GROUP_TABLES "WHERE uuid = ?1")                           \
-    X(GROUP_NAMED, true, "SELECT " GROUP_COLUMNS "FROM " GROUP_TABLES "WHERE fold = ?1")                     \
-    X(GROUPS, true,                                                                                          \
-      "SELECT " GROUP_COLUMNS "FROM " GROUP_TABLES "WHERE created > ?1 ORDER BY created LIMIT ?2")           \
-    X(GROUPS_OF, true,                                                                                       \
-      "SELECT " GROUP_COLUMNS                                                                                \
-      ", joined, muted, moderator, restarted FROM membership JOIN groups ON created = grp "                  \
-      "LEFT JOIN rooms ON id = created "                                                                     \
-      "WHERE account = (SELECT created FROM accounts WHERE uuid = ?1) AND grp > ?2 ORDER BY grp LIMIT ?3")   \
-    X(GROUP_ADD, false,                                                                                      \
-      "INSERT INTO groups (created, version, uuid, name, fold, speakers, created_ms, modified_ms) "          \
-      "VALUES (?1, ?1, ?2, ?3, ?4, ?5, ?6, ?6) ON CONFLICT DO NOTHING")                                      \
-    X(GROUP_MODIFY, false,                                                                                   \
-      "UPDATE OR IGNORE groups SET version = ?2, name = ?3, fold = coalesce(?4, fold), speakers = ?5, "      \
-      "modified_ms = ?6 WHERE created = ?1")                                                                 \
-    X(GROUP_DELETE, false, "DELETE FROM groups WHERE created = ?1")                                          \
-    X(GROUP_EMPTY, false, "DELETE FROM membership WHERE grp = ?1")                                           \
-    X(GROUP_GROWS, false, "UPDATE groups SET members = members + ?2 WHERE created = ?1")                     \
-    X(MEMBERS, true,                                                                                         \
-      "SELECT " ACCOUNT_COLUMNS                                                                              \
-      "secret_hash IS NOT NULL, joined, muted, moderator, restarted FROM membership "                        \
-      "JOIN accounts ON created = account "                                                                  \
-      "WHERE grp = (SELECT created FROM groups WHERE uuid = ?1) AND joined > ?2 ORDER BY joined LIMIT ?3")   \
-    X(MEMBER, true,                                                                                          \
-      "SELECT joined, muted, moderator, restarted FROM membership WHERE account = ?1 AND grp = ?2")          \
-    X(MEMBER_COUNT, true, "SELECT count(*) FROM membership WHERE account = ?1 AND grp > 0")                  \
-    X(MEMBER_ADD, false,                                                                                     \
-      "INSERT INTO membership (account, grp, joined, muted, moderator, after_id) VALUES (?1, ?2, ?3, ?4, "   \
-      "?5, ?6) "                                                                                             \
-      "ON CONFLICT DO UPDATE SET muted = ?4, moderator = ?5")                                                \
-    X(MEMBER_REMOVE, false, "DELETE FROM membership WHERE account = ?1 AND grp = ?2")                        \
-    X(MEMBER_LEAVES, false,                                                                                  \
-      "UPDATE groups SET members = members - 1 WHERE created IN (SELECT grp FROM membership WHERE account "  \
-      "= ?1)")                                                                                               \
-    X(MEMBER_FORGET, false, "DELETE FROM membership WHERE account = ?1")                                     \
-    X(SESSION, true, "SELECT " SESSION_ROW "WHERE secret = ?1 AND NOT disabled")                             \
-    X(SESSIONS, true, "SELECT " SESSION_ROW "WHERE uuid = ?1 ORDER BY number")                               \
-    X(SESSION_ADD, false,                                                                                    \
-      "INSERT INTO sessions (id, secret, kind, account, client, address, made_ms, lasts_ms) "                \
-      "VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8) ON CONFLICT DO NOTHING")                                      \
-    X(SESSION_END, false, "DELETE FROM sessions WHERE id = ?1")                                              \
-    X(SESSIONS_MOST, false,                                                                                  \
-      "DELETE FROM sessions WHERE number IN (SELECT number FROM sessions WHERE account = ?1 AND kind = ?2 "  \
-      "ORDER BY number DESC LIMIT -1 OFFSET ?3)")                                                            \
-    X(SESSIONS_END, false, "DELETE FROM sessions WHERE account = ?1")                                        \
-    X(SESSION_OWNER, true, "SELECT admin FROM sessions JOIN accounts ON created = account WHERE id = ?1")    \
-    X(LINKS_END, false, "DELETE FROM sessions WHERE account = ?1 AND kind = ?2")                             \
-    X(LINKS_REVOKE, false, "DELETE FROM sessions WHERE client IN (?1, '') AND kind = ?2")                    \
-    X(SESSIONS_FORGET, false, "DELETE FROM sessions")                                                        \
-    X(SESSIONS_OVER, false, "DELETE FROM sessions WHERE until_ms <= ?1")                                     \
-    X(SESSIONS_BEGIN, false, "UPDATE sessions SET until_ms = ?1 + lasts_ms WHERE until_ms IS NULL")          \
     X(SETTING_PUT, false,                                                                                    \
       "INSERT INTO settings (key, version, modified_ms, value) VALUES (?1, ?2, ?3, ?4) "                     \
       "ON CONFLICT (key) DO UPDATE SET version = ?2, modified_ms = ?3, value = ?4")                          \
