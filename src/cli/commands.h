@@ -83,6 +83,9 @@
     X(credential, credential_run, "credential", NULL, NULL, "SUBCOMMAND", 1, -1,                             \
       "manage a user's second factors and app passwords",                                                    \
       "Only the user can add credentials. An admin can list and remove them.")                               \
+    X(webhook, webhook_run, "webhook", NULL, NULL, "SUBCOMMAND", 1, -1,                                      \
+      "manage incoming and outgoing webhooks",                                                               \
+      "The command needs an admin token, or an admin's --user and --password.")                              \
     X(token, user_token_run, "token", NULL, NULL, "LOGIN", 1, 1, "create an access token for a user",        \
       "The token is limited to messaging, and cannot send or read direct messages. The command needs an "    \
       "admin token created with --act-for.")                                                                 \
@@ -105,9 +108,6 @@
       "read. The default is the latest 100 messages, and with --json all of them. It needs --user.")         \
     X(message, message_run, "message", NULL, NULL, "SUBCOMMAND", 1, -1,                                      \
       "edit or delete stored room messages", "herald history shows the IDs of messages.")                    \
-    X(webhook, webhook_run, "webhook", NULL, NULL, "SUBCOMMAND", 1, -1,                                      \
-      "manage incoming and outgoing webhooks",                                                               \
-      "The command needs an admin token, or an admin's --user and --password.")                              \
     X(register, enter_register, "register", NULL, NULL, "[USER]", 0, 1,                                      \
       "create an account over the message stream",                                                           \
       "If you give no password, one is generated and printed once. --save stores it for later commands.")    \

@@ -2,6 +2,7 @@
 #include "cli/args.h"
 
 #include "cli/manage/api.h"
+#include "cli/manage/server_features.h"
 #include "render/plain.h"
 #include "wire/json_writer.h"
 #include "wire/webhook.h"
@@ -200,7 +201,10 @@ enum exits webhook_run(struct args *args) {
     }
     enum exits outcome;
     if (!api_open(&command.api, args, &outcome)) return outcome;
-    outcome = api_identify(&command.api, args->user, true) ? action->run(&command) : EXIT_USAGE;
+    outcome = api_identify(&command.api, args->user, true)
+                  ? server_features_require(&command.api, "webhooks", "webhooks")
+                  : EXIT_USAGE;
+    if (outcome == EXIT_DONE) outcome = action->run(&command);
     ask_fini(&command.ask);
     buf_wipe(&command.out);
     api_close(&command.api);
