@@ -73,7 +73,7 @@ function addDialog(herald, added) {
   const whole = form(
     [
       { name: "name", label: "Name", hint: "Letters, digits, dots, hyphens and underscores. The members of the room see it." },
-      make("fieldset", "form", make("legend", {}, "Type"), ...choices),
+      make("fieldset", {}, make("legend", {}, "Type"), ...choices),
       { name: "to", label: "Room", hint: "The name of a group, @general, or @ and the name of a user room." },
       { name: "as", label: "Post as", hint: "The username of a bot. A new bot is created if nobody has this username." },
       { name: "url", label: "URL", type: "url" },
@@ -130,7 +130,9 @@ async function details(herald, id, on) {
   whole.append(facts(webhook));
   if (webhook.direction === "outgoing")
     whole.append(
-      form([{ name: "url", label: "URL", type: "url", value: webhook.url }], "Save", ({ url }) => change({ url: url.trim() }, "Saved.")),
+      form([{ name: "url", label: "URL", type: "url", value: webhook.url }], "Save", ({ url }) =>
+        change({ url: url.trim() }, "Saved."),
+      ),
     );
   whole.append(
     make(
@@ -154,8 +156,13 @@ const listEntry = (webhook, current) =>
     make(
       "a",
       { href: address("webhooks", { open: webhook.name }), "aria-current": current ? "true" : undefined },
-      make("span", {}, name(webhook.name), webhook.to && make("span", "soft line", name(webhook.to))),
-      make("span", "soft", stateOf(webhook) && make("span", "mark", stateOf(webhook)), " ", TYPES[typeOf(webhook)][0]),
+      make(
+        "span",
+        {},
+        name(webhook.name),
+        make("span", "soft line", TYPES[typeOf(webhook)][0], webhook.to && " · ", webhook.to && name(webhook.to)),
+      ),
+      stateOf(webhook) && make("span", "mark", stateOf(webhook)),
     ),
   );
 
