@@ -37,6 +37,7 @@ fuzzers = [
   ['tls', net_tls],
   ['token', cluster],
   ['webauthn', auth],
+  ['webhook', http],
 ]
 
 fuzz_args = ['-fsanitize=fuzzer']

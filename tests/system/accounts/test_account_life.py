@@ -42,12 +42,13 @@ def post(site, author, room, text):
 @pytest.fixture
 def held(site):
     """A user who holds everything. The application admits the user only through the group."""
-    user, friend = add_user(site, first_name="Ida", last_name="de Wit"), add_user(site)
+    user, friend = add_user(site, first_name="Ida", last_name="de Wit", bot=True), add_user(site)
     group = site.add_group(user, friend)
     app = site.add_app(groups=[group["name"]])
     post(site, friend, f"to={group['name']}", "to the group")
     post(site, friend, f"with={user.login}", "in private")
     room = site.request("POST", "/v1/rooms", {"name": new_name(), "private": True}, user=user.basic).json["uuid"]
+    webhook = site.manage("POST", "/v1/webhooks", {"name": new_name(), "to": "@general", "as": user.login})
     authenticator = site.enrol(user)
     cookie, link = authenticator.cookie, site.link(user)
     assert reset(site, user.login)[1] == "queued"  # This request leaves the admin's link valid.
@@ -55,7 +56,7 @@ def held(site):
         user=user, friend=friend, group=group, room=room, app=app, cookie=cookie, codes=authenticator.recovery_codes,
         tokens=site.tokens(app, cookie, scope="openid offline_access"), passkey=site.add_passkey(user, cookie),
         app_password=site.add(user, cookie, "app_password", label="phone")["password"], link=link,
-        mailed_link=site.smtp.wait_link(user.email))
+        mailed_link=site.smtp.wait_link(user.email), webhook=webhook["url"].removeprefix(ADDRESS))
 
 
 def owner(site, held):
@@ -199,6 +200,12 @@ def probe_address(site, held):
     return kept_if(account.get("email") == held.user.email and account.get("email_verified"))
 
 
+def probe_webhook(site, held):
+    status = site.request("POST", held.webhook, b"an alert").status
+    assert status in (200, 403)
+    return kept_if(status == 200)
+
+
 def probe_messages(site, held, room, text):
     """Replaces the credentials of the login's owner in order to read, so it must come after the probes of credentials."""
     path, password = f"/v1/identities/{owner(site, held)['uuid']}", new_secret()
@@ -222,6 +229,7 @@ HOLDINGS = {
     "Passkeys": probe_passkey,
     "App passwords": probe_app_password,
     "Verified address": probe_address,
+    "Incoming webhooks": probe_webhook,
     "First and last name": lambda site, held: kept_if({"first_name", "last_name"} <= owner(site, held).keys()),
     "Authenticator app": probe_authenticator,
     "Direct messages": lambda site, held: probe_messages(site, held, f"with={held.friend.login}", "in private"),

@@ -234,3 +234,11 @@ def test_the_web_ui_works_in_a_browser(site, window):
     requested = "performance.getEntriesByType('resource').map(({ name }) => name)"
     window.wait(f"{requested}.some((url) => url.endsWith('/v1/servers'))")
     assert [url for url in window.run(f"return {requested}") if not url.startswith(site.url + "/")] == []
+
+
+def test_an_incoming_webhook_takes_its_largest_body_at_the_url_that_the_server_returned(site):
+    site.school.ask("POST", "/v1/identities", {"login": "monitoring", "bot": True})
+    url = site.school.ask("POST", "/v1/webhooks", {"name": "alerts", "to": "orders", "as": "monitoring"})["url"]
+    assert url.startswith(f"{site.url}/hooks/")
+    response = site.request("POST", url.removeprefix(site.url), b"x" * 256 * 1024)
+    assert (response.status, response.body) == (200, b"ok")

@@ -22,6 +22,7 @@ from herald_harness.replicas import await_equal_digests, await_equal_tables, rep
 from herald_harness.room_requests import path_of
 from herald_harness.server import version
 from herald_harness.survival import Surviving
+from herald_harness.webhooks import UNUSED_URL, add_incoming, listed
 
 pytestmark = [needs_etcd, pytest.mark.long]
 
@@ -269,6 +270,21 @@ def write_names(node, home):
     assert site.request("POST", "/v1/identities", body, Idempotency_Key=new_name("a key ") * 2).status == 201
 
 
+def refuse_webhooks(site):
+    webhook = {"name": "early", "url": UNUSED_URL, "to": site.add_group()["name"]}
+    for path, body in ("/v1/webhooks", webhook), ("/v1/identities", {"login": new_name(), "bot": True}):
+        response = site.request("POST", path, body, token=site.admin)
+        assert response.status == 503 and "runs Herald 0.1.0" in response.json["detail"], response
+
+
+def write_webhooks(site):
+    assert add_incoming(site).post(b"hello").status == 200
+    token, webhook = site.control("token_add", label="lost"), {"name": "paused", "url": UNUSED_URL, "to": site.add_group()["name"]}
+    assert site.request("POST", "/v1/webhooks", webhook, token=token["token"]).status == 201
+    site.control("token_revoke", id=token["id"])
+    assert listed(site, "paused")["paused"]
+
+
 FAMILIES = [write_accounts, write_settings, write_admin_tokens, write_groups, write_sessions, write_messages, write_applications,
             write_grants, write_suspension, write_credentials]
 
@@ -344,6 +360,7 @@ def test_old_and_new_nodes_write_every_family_of_change_and_keep_equal_databases
         if upgraded:
             refuse_application_with_capitals(Site(cluster.members[0], ADDRESS))
             refuse_application_extension(Site(cluster.members[0], ADDRESS))
+            refuse_webhooks(Site(cluster.members[0], ADDRESS))
             assert "runs Herald 0.1.0" in turn_off_public_stream(Site(cluster.members[0], ADDRESS)).json["detail"]
             assert "runs Herald 0.1.0" in add_short_app_password(cluster.members[0])[1].json["detail"]
             assert "runs Herald 0.1.0" in add_user_with_scrypt(Site(cluster.members[0], ADDRESS), "scrypt").json["detail"]
@@ -356,6 +373,7 @@ def test_old_and_new_nodes_write_every_family_of_change_and_keep_equal_databases
     assert all(node.lets_in(viewer.login, short.json["password"]) for node in cluster.members)
     write_application_extension(Site(cluster.members[2], ADDRESS))
     write_privacy(cluster.members[2])
+    write_webhooks(Site(cluster.members[2], ADDRESS))
     assert add_user_with_scrypt(Site(cluster.members[2], ADDRESS), "scrypt").status == 201
     assert let_in(cluster.members[2], ("scrypt", PASSWORD))
     write_names(cluster.members[2], home)

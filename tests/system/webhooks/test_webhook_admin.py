@@ -2,14 +2,18 @@
 
 import base64
 import json
+import os
+import subprocess
 from itertools import islice
+from pathlib import Path
 
 import pytest
-from herald_harness import Http, eventually, new_name
+from herald_harness import Deadline, Http, command, eventually, new_name
 from herald_harness.command import DONE, REFUSED, USAGE, herald_run, url
 from herald_harness.factors import Site
 from herald_harness.http import encode_request
 from herald_harness.places import WallClock
+from herald_harness.server import ROOT
 from herald_harness.webhooks import UNUSED_ORIGIN, UNUSED_URL, add_bot, add_incoming, listed
 
 WEBHOOKS = "/v1/webhooks"
@@ -43,7 +47,7 @@ def problem(site):
 
 
 def test_an_outgoing_webhook_is_added_changed_and_deleted(site):
-    body = outgoing(site, url="http://ida:hunter22@127.0.0.1:9/T0KEN?key=K3Y")
+    body = outgoing(site, url=UNUSED_ORIGIN.replace("://", "://ida:hunter22@") + "/T0KEN?key=K3Y")
     path, mark = f"{WEBHOOKS}/{body['name'].upper()}", site.server.log_length()
     added = site.manage("POST", WEBHOOKS, body)
     secret = added.pop("secret")
@@ -54,15 +58,15 @@ def test_an_outgoing_webhook_is_added_changed_and_deleted(site):
     assert site.request("POST", WEBHOOKS, body | {"name": body["name"].upper()}, token=site.admin).code == "webhook_taken"
 
     assert site.manage("PATCH", path, {"paused": True}) == added | {"paused": True, "paused_reason": "admin"}
-    assert site.manage("PATCH", path, {"url": "http://127.0.0.1:10/N3W"})["paused"] is True
-    assert site.manage("PATCH", path, {"paused": False}) == added | {"url": "http://127.0.0.1:10/N3W"}
+    assert site.manage("PATCH", path, {"url": f"{UNUSED_ORIGIN}/N3W"})["paused"] is True
+    assert site.manage("PATCH", path, {"paused": False}) == added | {"url": f"{UNUSED_ORIGIN}/N3W"}
     site.manage("DELETE", path)
     assert listed(site, body["name"]) is None
     for method, patch in ("PATCH", {"paused": True}), ("DELETE", None):
         assert site.request(method, path, patch, token=site.admin).code == "webhook_absent"
 
-    for line in (r'webhook_made .*token="a test" .*origin=http://127.0.0.1:9$', r"webhook_changed .*paused=admin$",
-                 r"webhook_changed .*origin=http://127.0.0.1:10$", r"webhook_changed .*paused=no$",
+    for line in (f'webhook_made .*token="a test" .*origin={UNUSED_ORIGIN}$', "webhook_changed .*paused=admin$",
+                 f"webhook_changed .*origin={UNUSED_ORIGIN}$", "webhook_changed .*paused=no$",
                  f"webhook_deleted .*webhook={body['name']}"):
         site.server.wait_log(line, after=mark)
     assert [text for text in (secret, "hunter22", "T0KEN", "K3Y", "N3W") if text in site.server.log_text()] == []
@@ -77,7 +81,8 @@ def test_mistakes_are_refused_with_their_field(site):
              ("to", {"to": "nowhere", "as": bot}), ("to", {"to": live["name"], "as": bot}), ("as", {"to": room, "as": "nobody"}),
              ("with", {"with": bot, "url": UNUSED_URL})]
     cases += [("url", {"to": room, "url": text}) for text in (
-        "", "127.0.0.1:9", "ftp://127.0.0.1:9/", "http://", f"{UNUSED_URL} x", f"{UNUSED_URL}#x", UNUSED_URL.ljust(2049, "x"))]
+        "", UNUSED_URL.removeprefix("http://"), UNUSED_URL.replace("http", "ftp"), "http://", f"{UNUSED_URL} x", f"{UNUSED_URL}#x",
+        UNUSED_URL.ljust(2049, "x"))]
     for field, body in cases:
         response = site.request("POST", WEBHOOKS, {"name": "refused"} | body, token=site.admin)
         assert (response.status, response.json["field"]) == (422, field), body
@@ -98,6 +103,7 @@ def test_only_admins_and_full_tokens_manage_webhooks(site):
         assert [site.request(*request, **credentials).status for request in requests] == [status] * 4
 
 
+@pytest.mark.long
 def test_giving_access_needs_a_recent_sign_in_and_ending_it_does_not(start, tmp_path):
     clock = WallClock(tmp_path)
     site = Site(start(env=clock.env))
@@ -162,6 +168,37 @@ def test_members_see_the_names_of_webhooks_and_only_admins_their_events(site):
     assert "webhooks" in site.request("GET", "/v1/features").json["features"]
 
 
+def test_a_private_room_needs_an_admin_who_is_a_member(site):
+    member, outsider, bot = site.add_admin(), site.add_admin(), add_bot(site)["login"]
+    room = site.request("POST", "/v1/rooms", {"name": new_name("room"), "private": True}, user=basic(member)).json
+    body = {"name": new_name("hook"), "to": room["to"], "as": bot}
+    path, others = f"{WEBHOOKS}/{body['name']}", ({"user": basic(outsider)}, {"token": site.admin})
+    for credentials in others:
+        for refused in body, outgoing(site, to=room["uuid"]):
+            response = site.request("POST", WEBHOOKS, refused, **credentials)
+            assert response.status == 403 and "who is a member" in response.json["detail"]
+    hook = site.request("POST", WEBHOOKS, body, user=basic(member)).json["url"].removeprefix(url(site.server))
+    assert site.request("POST", hook, b"hello").status == 200
+    assert site.request("GET", f"/v1/read?to={room['uuid']}", user=basic(member)).json["rooms"][0]["webhooks"] == [body["name"]]
+    for credentials in others:
+        assert [site.request("PATCH", path, {"paused": paused}, **credentials).status for paused in (True, False)] == [200, 403]
+    assert site.request("PATCH", path, {"paused": False}, user=basic(member)).status == 200
+
+
+def test_a_webhook_follows_its_user_room_and_not_the_name(site):
+    chief, name = site.add_admin(), new_name("room")
+    path = "/v1/rooms/" + site.request("POST", "/v1/rooms", {"name": name}, user=basic(chief)).json["uuid"]
+    added = site.manage("POST", WEBHOOKS, {"name": new_name("hook"), "to": f"@{name}", "as": add_bot(site)["login"]})
+    hook = added["url"].removeprefix(url(site.server))
+    site.manage("PATCH", path, {"name": f"{name}-2"})
+    assert site.request("POST", hook, b"renamed").status == 200 and listed(site, added["name"])["to"] == f"@{name}-2"
+    site.manage("PATCH", path, {"archived": True})
+    assert site.request("POST", hook, b"archived").status == 403
+    site.manage("DELETE", path)
+    assert site.request("POST", hook, b"deleted").code == "group_absent"
+
+
+@pytest.mark.long
 def test_a_server_has_at_most_200_webhooks(start):
     site = Site(start())
     body = {"to": site.add_group()["name"], "as": add_bot(site)["login"]}
@@ -188,6 +225,14 @@ def test_a_restore_pauses_outgoing_webhooks_and_says_so(start, tmp_path):
 
 # --- the command --------------------------------------------------------------------------------------------
 
+def test_the_first_example_of_the_manual_posts_twice(site, tmp_path):
+    script = (ROOT / "docs/webhooks.md").read_text().split("```sh\n")[1].split("```")[0]
+    env = command.command_environment(tmp_path, HERALD_TOKEN=site.admin, HERALD_SERVERS=url(site.server),
+                                      PATH=f"{Path(command.herald()).parent}:{os.environ['PATH']}")
+    done = subprocess.run(["bash", "-ec", script], env=env, capture_output=True, text=True, timeout=Deadline().seconds, check=False)
+    assert done.returncode == 0 and done.stdout.endswith("okok"), done
+
+
 def test_the_command_adds_lists_and_deletes_webhooks(site, tmp_path):
     room, bot, name, other = site.add_group()["name"], new_name("bot"), new_name("hook"), new_name("hook")
     done = herald(site, tmp_path, "webhook", "add", name, "--to", room, "--as", bot)
@@ -205,6 +250,7 @@ def test_the_command_adds_lists_and_deletes_webhooks(site, tmp_path):
     assert done.returncode == REFUSED and "herald webhook list" in done.stderr
 
 
+@pytest.mark.long
 def test_the_command_refuses_mistakes_and_then_creates_no_bot(site, tmp_path):
     hook, bot = add_incoming(site), new_name("bot")
     room = hook.group["name"]
@@ -219,6 +265,7 @@ def test_the_command_refuses_mistakes_and_then_creates_no_bot(site, tmp_path):
     assert site.request("GET", f"/v1/identities?login={bot}").status == 404
 
 
+@pytest.mark.long
 def test_an_import_spares_bots_and_an_export_keeps_them(start, tmp_path):
     site = Site(start())
     bot, leaver = add_bot(site), site.add_user()
