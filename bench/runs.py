@@ -19,7 +19,7 @@ import tempfile
 from backup import backup
 from cluster import cluster, replicas
 from identity import identity
-from rooms import client, reconnect, stored_rooms
+from rooms import client, push_fanout, reconnect, stored_rooms
 from shared.common import BUILD, QUIET, ROOT, Failed, build, describe, run_load, say, stoppable, urgency
 from shared.servers import heraldds
 from signin import forward_auth, sign_in
@@ -146,7 +146,7 @@ def main():
     words = sys.argv[1:]
     pages = {"backup": backup, "client": client, "cluster": cluster, "fanout": fanout, "forward": forward_auth,
              "identity": identity, "replicas": replicas, "reconnect": reconnect, "rooms": stored_rooms, "signin": sign_in,
-             "web": visits, "year": year_runs}
+             "push": push_fanout, "web": visits, "year": year_runs}
     if words and words[0] in pages:
         return pages[words[0]].main(words[1:])
     cut = words.index("--") if "--" in words else len(words)

@@ -5283,6 +5283,154 @@ paths:
           $ref: '#/components/responses/Problem'
         "503":
           $ref: '#/components/responses/Problem'
+  /v1/push:
+    get:
+      operationId: getPushKey
+      tags: [sessions]
+      summary: Get the key for push notifications
+      description: >-
+        Returns the server's public VAPID key, which a browser needs as `applicationServerKey`.
+      security: [{session: []}]
+      parameters:
+        - name: Herald-Clock
+          in: header
+          schema: {type: string}
+          description: "A database revision (EPOCH.CLOCK) from an earlier response. The server waits until it has reached this revision."
+        - name: Herald-Consistency
+          in: header
+          schema: {enum: [local, causal, linearizable]}
+          description: "The consistency level for reads."
+      responses:
+        "200":
+          description: OK.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/PushKey'}
+              example: {key: BP4z9KsN6nGRTbVYI_c7VJSPQTBtkgcy27mlmlMoZIIgDll6e3vCYLocInmYWAmS6TlzAC8wEqKK6PBru3jl7A8}
+        "400":
+          $ref: '#/components/responses/Problem'
+        "401":
+          $ref: '#/components/responses/Problem'
+        "403":
+          $ref: '#/components/responses/Problem'
+        "409":
+          $ref: '#/components/responses/Problem'
+        "429":
+          $ref: '#/components/responses/Problem'
+        "503":
+          $ref: '#/components/responses/Problem'
+    put:
+      operationId: subscribeToPush
+      tags: [sessions]
+      summary: Subscribe to push notifications
+      description: >-
+        Sets the push subscription of the calling session, which must have been created with `keep`. An endpoint belongs to the last session that sent it.
+      security: [{session: []}]
+      parameters:
+        - name: Herald-Clock
+          in: header
+          schema: {type: string}
+          description: "A database revision (EPOCH.CLOCK) from an earlier response. The server waits until it has reached this revision."
+        - name: Herald-Consistency
+          in: header
+          schema: {enum: [local, causal, linearizable]}
+          description: "The consistency level for reads."
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: '#/components/schemas/PushSubscription'}
+            example: {endpoint: 'https://push.example.org/send/JzLQ3raZ', keys: {auth: BTBZMqHH6r4Tts7J_aSIgg, p256dh: BCVxsr7N_eNgVRqvHtD0zTZsEc6-VV-JvLexhqUzORcxaOzi6-AYWXvTBHm4bjyPjs7Vd8pZGH6SRpkNtoIAiw4}}
+      responses:
+        "204":
+          description: No Content.
+        "400":
+          $ref: '#/components/responses/Problem'
+        "401":
+          $ref: '#/components/responses/Problem'
+        "403":
+          $ref: '#/components/responses/Problem'
+        "409":
+          $ref: '#/components/responses/Problem'
+        "411":
+          $ref: '#/components/responses/Problem'
+        "413":
+          $ref: '#/components/responses/Problem'
+        "415":
+          $ref: '#/components/responses/Problem'
+        "422":
+          $ref: '#/components/responses/Problem'
+        "429":
+          $ref: '#/components/responses/Problem'
+        "503":
+          $ref: '#/components/responses/Problem'
+    delete:
+      operationId: unsubscribeFromPush
+      tags: [sessions]
+      summary: Unsubscribe from push notifications
+      description: >-
+        Removes the push subscription of the calling session, if it has one.
+      security: [{session: []}]
+      parameters:
+        - name: Herald-Clock
+          in: header
+          schema: {type: string}
+          description: "A database revision (EPOCH.CLOCK) from an earlier response. The server waits until it has reached this revision."
+        - name: Herald-Consistency
+          in: header
+          schema: {enum: [local, causal, linearizable]}
+          description: "The consistency level for reads."
+      responses:
+        "204":
+          description: No Content.
+        "400":
+          $ref: '#/components/responses/Problem'
+        "401":
+          $ref: '#/components/responses/Problem'
+        "403":
+          $ref: '#/components/responses/Problem'
+        "429":
+          $ref: '#/components/responses/Problem'
+        "503":
+          $ref: '#/components/responses/Problem'
+  /v1/push/test:
+    post:
+      operationId: testPush
+      tags: [sessions]
+      summary: Send a test notification
+      description: >-
+        Sends a notification to the calling session's device at once, and reports the push service's response.
+      security: [{session: []}]
+      parameters:
+        - name: Herald-Clock
+          in: header
+          schema: {type: string}
+          description: "A database revision (EPOCH.CLOCK) from an earlier response. The server waits until it has reached this revision."
+        - name: Herald-Consistency
+          in: header
+          schema: {enum: [local, causal, linearizable]}
+          description: "The consistency level for reads."
+      responses:
+        "200":
+          description: OK.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/PushTest'}
+              example: {status: 201}
+        "400":
+          $ref: '#/components/responses/Problem'
+        "401":
+          $ref: '#/components/responses/Problem'
+        "403":
+          $ref: '#/components/responses/Problem'
+        "404":
+          $ref: '#/components/responses/Problem'
+        "409":
+          $ref: '#/components/responses/Problem'
+        "429":
+          $ref: '#/components/responses/Problem'
+        "503":
+          $ref: '#/components/responses/Problem'
 components:
   headers:
     Replayed:
@@ -6228,7 +6376,9 @@ components:
       type: object
       required: [features]
       properties:
-        features: {type: array, items: {type: string, x-extensible-enum: [presence, rooms, webhooks]}}
+        features:
+          type: array
+          items: {type: string, x-extensible-enum: [presence, rooms, push, webhooks]}
     PresenceEvent:
       description: A member has come online or gone offline. Sent only with `events=presence`.
       type: object
@@ -6427,6 +6577,31 @@ components:
         text: {type: string}
         blocks: {type: array, items: {type: object}}
         attachments: {type: array, items: {type: object}}
+    PushKey:
+      type: object
+      required: [key]
+      properties:
+        key: {type: string, description: An uncompressed P-256 point in base64url.}
+    PushSubscription:
+      description: The result of the browser's `PushSubscription.toJSON()`.
+      type: object
+      additionalProperties: false
+      required: [endpoint, keys]
+      properties:
+        endpoint: {type: string, maxLength: 2048, description: The option `push_origins` must permit it.}
+        expirationTime: {description: Has no effect. The push service reports an expired subscription.}
+        keys:
+          type: object
+          additionalProperties: false
+          required: [p256dh, auth]
+          properties:
+            p256dh: {type: string}
+            auth: {type: string}
+    PushTest:
+      type: object
+      properties:
+        status: {type: integer, maximum: 999, description: Absent if the push service did not respond.}
+        error: {type: string, description: Absent if the push service accepted the notification.}
     Problem:
       description: "An error with its cause and remedy (RFC 9457)."
       type: object
@@ -6456,6 +6631,7 @@ components:
             - group_absent
             - setting_absent
             - session_absent
+            - subscription_absent
             - activity_absent
             - app_absent
             - webhook_absent
@@ -6482,6 +6658,7 @@ components:
             - mail_off
             - not_mailable
             - mail_failed
+            - push_off
             - changes_gone
             - length_required
             - version_mismatch

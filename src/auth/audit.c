@@ -318,6 +318,10 @@ void audit_change(const struct change *change, const struct answer *answer, stru
     case CHANGE_GRANT_REFRESH:
     case CHANGE_RENEW:
     case CHANGE_RESERVE:
+    case CHANGE_PUSH_KEY:
+    case CHANGE_PUSH_SUBSCRIBE:
+    case CHANGE_PUSH_REMOVE:
+    case CHANGE_PUSH_REMIND:
     case CHANGE_RELEASE:
     case CHANGE_EPOCH:
     case CHANGE_IMPORT:

@@ -28,6 +28,7 @@
     X(MAIL_DEFERRED, "mail_deferred", "the mail server keeps deferring e-mails")                             \
     X(WEBHOOK_FAILING, "webhook_failing", "an outgoing webhook does not deliver its events")                 \
     X(WEBHOOK_PAUSED, "webhook_paused", "an outgoing webhook was paused")                                    \
+    X(PUSH, "push", "a push service does not accept notifications")                                          \
     X(CLOCK, "clock", "the system clock seems to be wrong")                                                  \
     X(CLOCK_SKEW, "clock_skew", "the clocks of the nodes differ")                                            \
     X(SETTINGS, "settings", "a setting has an invalid value")                                                \

@@ -150,6 +150,16 @@ static void check_origins(const struct config *config, struct complaints *compla
              "such as https://app.example.org, separated by commas");
 }
 
+static void check_push_origins(const struct config *config, struct complaints *complaints) {
+    char place[OPTION_PLACE_SIZE];
+    if (push_origins_are_valid(config->http.push_origins)) return;
+    option_place(config, OPTION_push_origins, place);
+    complain(complaints, place,
+             "push_origins contains an invalid origin; permitted: scheme, lowercase host and optional port, "
+             "such as "
+             "https://*.push.example.org, separated by commas");
+}
+
 static void check_ldap(const struct config *config, struct complaints *complaints) {
     char place[OPTION_PLACE_SIZE];
     struct dn_base base;
@@ -259,6 +269,7 @@ static void check_together(const struct config *config, struct complaints *compl
     if (config->http.listen.len > 0) check_exposed(config, OPTION_http, &config->http.listen, complaints);
     check_tls(config, complaints);
     check_origins(config, complaints);
+    check_push_origins(config, complaints);
     check_address(config, complaints);
     check_ldap(config, complaints);
     if (stream->tree.connect_count > 0 && !stream->tree.secret[0] && complaints->count == 0) {

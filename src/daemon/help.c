@@ -4,8 +4,9 @@
 
 #include <string.h>
 
-#define COLUMN 34 // where the second column of --help begins
-#define WIDTH  108
+#define COLUMN            34 // where the second column of --help begins
+#define WIDTH             108
+#define DEFAULT_SHOWN_MAX 64 // A longer default would not fit on its line.
 
 static void two_columns(struct buf *out, const char *left, const char *right) {
     size_t start = out->len;
@@ -27,7 +28,9 @@ void option_tell(const struct config *defaults, enum option_id id, struct buf *o
     struct buf value = {0};
     buf_append_text(out, option_of(id)->help);
     option_print(defaults, id, &value);
-    if (value.len > 0) {
+    if (value.len > DEFAULT_SHOWN_MAX) {
+        buf_append_text(out, " (see --print-config)");
+    } else if (value.len > 0) {
         buf_printf(out, " (%.*s", (int)value.len, value.data);
         append_range(out, option_of(id));
         buf_append_text(out, ")");

@@ -79,6 +79,11 @@ static const char *const more[OPTION_COUNT] = {
         "Give a group name, such as `teachers`. Among this server's clients, only unmuted members of the "
         "group can post to the public stream, and nobody can post as `anonymous`. Rooms have their own "
         "posting restrictions. Messages from federated servers are still delivered.",
+    [OPTION_push_origins] =
+        "Give origins such as `https://push.example.org`, separated by commas. In a host, `*` matches one or "
+        "more "
+        "lowercase letters, digits and hyphens. Users can make the server send requests to any path of these "
+        "origins, so list only push services. Give every node of a cluster the same list.",
     [OPTION_allow_origin] =
         "Give origins such as `https://app.example.org`, separated by commas. Browsers prevent pages of "
         "other origins from reading responses and from sending requests that need a preflight.",

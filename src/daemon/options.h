@@ -76,6 +76,8 @@
       "CA certificates (PEM) for the mail server")                                                           \
     X(mail_from, TEXT, smtp.from, "", "0", "254", NULL, RELOAD, SERVER,                                      \
       "sender's address for e-mail, such as herald@example.org")                                             \
+    X(push_origins, TEXT, http.push_origins, PUSH_ORIGINS_DEFAULT, "0", "1000", NULL, RELOAD, SERVER,        \
+      "permitted push services; empty: no push")                                                             \
     X(allow_origin, TEXT, http.allow_origin, "", "0", "1000", NULL, RELOAD, SERVER,                          \
       "origins that may call the HTTP API (CORS); *: any")                                                   \
     X(advertise, PLACE, stream.advertise, "", "0", "255", NULL, RESTART, SERVER,                             \

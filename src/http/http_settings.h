@@ -4,6 +4,7 @@
 #include "http/proto/cors.h"
 #include "net/networks.h"
 #include "net/sock.h"
+#include "notify/push_origins.h"
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -59,5 +60,6 @@ struct http_settings {
     bool counts_registrations;  // whether new accounts are rate limited per client address
     unsigned resets_per_client; // "forgot password" requests in ten minutes; 0 for no limit
     struct http_privacy privacy;
+    char push_origins[PUSH_ORIGINS_MAX + 1]; // the permitted push services; empty if push is off
     bool is_private; // The values of `privacy` are in force, because of the option or the setting.
 };

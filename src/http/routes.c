@@ -10,6 +10,7 @@
 #include "http/mail/mail_routes.h"
 #include "http/messaging/features.h"
 #include "http/messaging/history.h"
+#include "http/messaging/push_routes.h"
 #include "http/messaging/reactions.h"
 #include "http/messaging/user_room_routes.h"
 #include "http/oauth/oauth_routes.h"
@@ -286,7 +287,7 @@ static const struct api_section *const sections[] = {
     &core_api,        &backup_api,   &oauth_api,     &apps_api,       &link_check_api,
     &credentials_api, &mail_api,     &history_api,   &user_rooms_api, &read_markers_api,
     &preferences_api, &features_api, &reactions_api, &typing_api,     &status_api,
-    &privacy_api,     &forward_api,  &webhooks_api,  &incoming_api,
+    &privacy_api,     &forward_api,  &webhooks_api,  &incoming_api,   &push_api,
 };
 #define SECTIONS (sizeof sections / sizeof sections[0])
 

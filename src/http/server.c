@@ -15,6 +15,7 @@
 #include "http/routes.h"
 #include "http/server_private.h"
 #include "http/webhooks/incoming.h"
+#include "notify/push.h"
 #include "notify/sender.h"
 #include "notify/webhook_transport.h"
 #include "serve/workers.h"
@@ -75,11 +76,20 @@ static void on_member(void *context, int fd, const struct address *from) {
 
 // --- startup ----------------------------------------------------------------------------------------------
 
+static void configure_push(struct http_server *server) {
+    char home[HTTP_HOME_SIZE];
+    http_server_home(server, home);
+    push_configure(server->push, server->settings.push_origins, home);
+}
+
 static int start_sender(struct http_server *server, struct err *err) {
     server->sender = sender_open(server->on.directory, server->on.proposer, server->member, err);
     if (server->sender == NULL) return -1;
     server->webhooks = webhook_transport_open(server->sender, err);
     if (server->webhooks == NULL) return -1;
+    server->push = push_open(server->sender, err);
+    if (server->push == NULL) return -1;
+    configure_push(server);
     return sender_start(server->sender, err);
 }
 
@@ -172,6 +182,7 @@ int http_server_listen(struct http_server *server, struct listener *opened, stru
         opened != NULL ? opened : listener_open(server->on.loop, &settings->listen, on_accepted, server, err);
     if (server->listener == NULL) return -1;
     name_listener(server);
+    configure_push(server);
     if (opened == NULL)
         return listener_trust(server->listener, &settings->proxy_from, settings->request_timeout_ms, err);
     listener_redirect(opened, on_accepted, server);
@@ -202,6 +213,7 @@ void http_server_reload(struct http_server *server, const struct http_settings *
     privacy_apply(&server->when_private, &server->settings);
     member_note_url(server->member, settings->address);
     problem_monitor_reload(server->monitor);
+    configure_push(server);
     for (unsigned i = 0; i < server->workers_open; i++) worker_reload(&server->workers[i], &server->settings);
 }
 
@@ -260,6 +272,7 @@ void http_server_close(struct http_server *server) {
     mailer_close(server->mailer);
     sender_close(server->sender);
     webhook_transport_close(server->webhooks);
+    push_close(server->push);
     mail_limits_close(server->mail_limits);
     rate_table_close(server->webhook_posts);
     buf_free(&server->document);

@@ -37,6 +37,7 @@ struct http_server {
     struct mailer *mailer;
     struct sender *sender;
     struct webhook_transport *webhooks;
+    struct push *push;
     struct invitations *invitations;
     struct mail_limits *mail_limits;
     struct rate_table *webhook_posts; // limits the posts of each incoming webhook

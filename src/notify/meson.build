@@ -2,6 +2,12 @@ notify_lib = static_library('herald-notify',
   files(
     'cursor_saver.c',
     'mailer.c',
+    'push.c',
+    'push_message.c',
+    'push_origins.c',
+    'push_queue.c',
+    'push_request.c',
+    'push_select.c',
     'sender.c',
     'webhook_events.c',
     'webhook_health.c',
@@ -9,5 +15,5 @@ notify_lib = static_library('herald-notify',
     'webhook_transport.c',
   ),
   include_directories: src,
-  dependencies: [stream, net_http, net_post])
-notify = declare_dependency(link_with: notify_lib, include_directories: src, dependencies: [stream, net_http, net_post])
+  dependencies: [stream, render, net_http, net_post])
+notify = declare_dependency(link_with: notify_lib, include_directories: src, dependencies: [stream, render, net_http, net_post])

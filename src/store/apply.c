@@ -37,6 +37,10 @@ static apply_function *function_of(enum change_kind kind) {
     case CHANGE_MEMBER_REMOVE: return apply_member_remove;
     case CHANGE_SESSION_ADD: return apply_session_add;
     case CHANGE_SESSION_END: return apply_session_end;
+    case CHANGE_PUSH_KEY: return apply_push_key;
+    case CHANGE_PUSH_SUBSCRIBE: return apply_push_subscribe;
+    case CHANGE_PUSH_REMOVE: return apply_push_remove;
+    case CHANGE_PUSH_REMIND: return apply_push_remind;
     case CHANGE_MESSAGE: return apply_message;
     case CHANGE_EDIT: return apply_edit;
     case CHANGE_ERASE: return apply_erase;

@@ -30,6 +30,7 @@ static unsigned contents_of(enum change_kind kind) {
     case FAMILY_RESERVATION:
     case FAMILY_CURSOR:
     case FAMILY_SESSION:
+    case FAMILY_PUSH:
     case FAMILY_MESSAGE:
     case FAMILY_GRANT: break; // These have no events.
     }

@@ -19,6 +19,7 @@ static const char *const tables[] = {
     "SELECT * FROM membership ORDER BY account, grp",
     "SELECT * FROM sessions ORDER BY number",
     SIGNIN_DIGEST_QUERIES,
+    PUSH_DIGEST_QUERIES,
     ANNOTATIONS_DIGEST_QUERIES,
     USER_ROOMS_DIGEST_QUERIES,
     PREFERENCES_DIGEST_QUERIES,

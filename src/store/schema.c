@@ -12,6 +12,11 @@
 
 #define APPLICATION_ID 0x48524c44 // "HRLD", in the header of the file
 
+// C limits a string to 4,095 characters, so migration 13 has two parts.
+static int create_push_tables(struct store *store, struct err *err) {
+    return store_exec(store, PUSH_MIGRATION, err);
+}
+
 static const struct {
     int version;
     const char *sql;
@@ -337,8 +342,8 @@ static const struct {
          SEND_CURSORS_MIGRATION
          ANNOTATIONS_MIGRATION
          USER_ROOMS_MIGRATION
-         WEBHOOK_MIGRATION
-    },
+         WEBHOOK_MIGRATION,
+     create_push_tables},
     // clang-format on
 };
 static_assert(sizeof migrations / sizeof *migrations == STORE_SCHEMA_VERSION,

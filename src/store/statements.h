@@ -11,6 +11,7 @@
 #include "store/messages/user_rooms_sql.h"
 #include "store/messages/webhooks_sql.h"
 #include "store/send_cursors_sql.h"
+#include "store/signin/push_sql.h"
 #include "store/signin/sessions_sql.h"
 #include "store/signin/signin_sql.h"
 
@@ -61,6 +62,7 @@ enum {
     ANNOTATION_STATEMENTS(X)                                                                                 \
     PREFERENCE_STATEMENTS(X)                                                                                 \
     PRIVACY_STATEMENTS(X)                                                                                    \
+    PUSH_STATEMENTS(X)                                                                                       \
     SEND_CURSOR_STATEMENTS(X)                                                                                \
     SESSION_STATEMENTS(X)                                                                                    \
     SIGNIN_STATEMENTS(X)                                                                                     \

@@ -10,6 +10,7 @@
 
 #include "wire/coder.h"
 #include "wire/preference_change.h"
+#include "wire/push_change.h"
 #include "wire/send_cursor.h"
 #include "wire/user_room_change.h"
 #include "wire/webhook.h"
@@ -350,6 +351,10 @@ static void code_kind(struct coder *coder, struct change *change, bool secret, b
     case CHANGE_MEMBER_REMOVE: code_member(coder, change); break;
     case CHANGE_SESSION_ADD:
     case CHANGE_SESSION_END: code_session(coder, change); break;
+    case CHANGE_PUSH_KEY:
+    case CHANGE_PUSH_SUBSCRIBE:
+    case CHANGE_PUSH_REMOVE:
+    case CHANGE_PUSH_REMIND: push_change_code(coder, change); break;
     case CHANGE_MESSAGE:
     case CHANGE_EDIT:
     case CHANGE_ERASE:

@@ -49,6 +49,11 @@
     /* Adds a browser session, or a link that sets a password or verifies an address. */                     \
     X(SESSION_ADD,       17, "session_add",       SESSION,     4, ACCOUNTS, NO_EVENT, PLAIN)                 \
     X(SESSION_END,       18, "session_end",       SESSION,     4, ACCOUNTS, NO_EVENT, PLAIN)                 \
+    /* push_change.h describes the next four kinds. */                                                       \
+    X(PUSH_KEY,          70, "push_key",          PUSH,       11, ACCOUNTS, NO_EVENT, PLAIN)                 \
+    X(PUSH_SUBSCRIBE,    71, "push_subscribe",    PUSH,       11, ACCOUNTS, NO_EVENT, PLAIN)                 \
+    X(PUSH_REMOVE,       72, "push_remove",       PUSH,       11, ACCOUNTS, NO_EVENT, PLAIN)                 \
+    X(PUSH_REMIND,       73, "push_remind",       PUSH,       11, ACCOUNTS, NO_EVENT, PLAIN)                 \
     /* message_change.h describes the next five kinds. */                                                    \
     X(MESSAGE,           19, "message",           MESSAGE,     6, MESSAGES, NO_EVENT, BULKY)                 \
     X(EDIT,              20, "edit",              MESSAGE,     6, MESSAGES, NO_EVENT, BULKY)                 \
@@ -121,6 +126,7 @@ enum change_family {
     FAMILY_RESERVATION,
     FAMILY_CURSOR, // a position of the sender, on which no permission depends
     FAMILY_SESSION,
+    FAMILY_PUSH,
     FAMILY_MESSAGE,
     FAMILY_GRANT,
 };

@@ -168,6 +168,10 @@ const struct uuid *event_ends_connections(const struct logged *logged) {
     case CHANGE_SCOPED_TOKEN_ADD:
     case CHANGE_RENEW:
     case CHANGE_RESERVE:
+    case CHANGE_PUSH_KEY:
+    case CHANGE_PUSH_SUBSCRIBE:
+    case CHANGE_PUSH_REMOVE:
+    case CHANGE_PUSH_REMIND:
     case CHANGE_RELEASE:
     case CHANGE_EPOCH:
     case CHANGE_GROUP_ADD:

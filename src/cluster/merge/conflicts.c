@@ -130,6 +130,7 @@ static int change_is_there(struct look *look, const struct logged *logged) {
     case FAMILY_RESERVATION:
     case FAMILY_CURSOR:
     case FAMILY_SESSION:
+    case FAMILY_PUSH:
     case FAMILY_MESSAGE:
     case FAMILY_GRANT: break; // These have no events.
     }
@@ -441,6 +442,7 @@ static int look_up(struct store *store, const struct logged *logged, struct conf
     case FAMILY_RESERVATION:
     case FAMILY_CURSOR:
     case FAMILY_SESSION:
+    case FAMILY_PUSH:
     case FAMILY_MESSAGE:
     case FAMILY_GRANT: break; // These have no events.
     }

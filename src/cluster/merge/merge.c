@@ -476,6 +476,10 @@ int merge_advise(const struct merge *merge, const struct logged *logged, struct 
     case CHANGE_PIN:
     case CHANGE_UNPIN:
     case CHANGE_RESERVE:
+    case CHANGE_PUSH_KEY:
+    case CHANGE_PUSH_SUBSCRIBE:
+    case CHANGE_PUSH_REMOVE:
+    case CHANGE_PUSH_REMIND:
     case CHANGE_RELEASE:
     case CHANGE_SESSION_ADD:
     case CHANGE_SESSION_END:

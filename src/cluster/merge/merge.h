@@ -19,7 +19,7 @@
 // Sessions are not in the change log, so the cluster's sessions stay as they are. An e-mail address is merged
 // together with its verified flag.
 //
-// Room messages are merged last (merge_messages.h).
+// Push subscriptions (merge_push.h) and room messages (merge_messages.h) are merged last.
 //
 // A change that rule 3 rejects, or that no longer applies (such as a login that is now taken), is a conflict
 // (conflicts.h).

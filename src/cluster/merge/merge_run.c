@@ -4,6 +4,7 @@
 #include "base/clock.h"
 #include "cluster/merge/conflicts.h"
 #include "cluster/merge/merge_messages.h"
+#include "cluster/merge/merge_push.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -31,6 +32,8 @@ struct merger {
     bool unsure;                    // a write had an unknown outcome, so another pass is needed
     struct message_merge *messages; // NULL until the change log has been merged
     uint64_t messages_done, messages_refused;
+    uint64_t push_position;
+    bool push_merged; // The removals of push subscriptions come before the first message.
     size_t page_bytes;
     struct err message_failure; // why a change for a message failed; ERR_NONE if none did
 };
@@ -146,13 +149,20 @@ static bool want_message(const struct change *change, void *context) {
     return merger->asked < PAGE && merger->page_bytes < PAGE_BYTES;
 }
 
+static int next_page_of_tables(struct merger *merger) {
+    struct err *failure = &merger->message_failure;
+    if (merger->push_merged) return message_merge_step(merger->messages, want_message, merger, failure);
+    int more = merge_push_step(&merger->rolls, &merger->push_position, want_message, merger, failure);
+    merger->push_merged = more == 0;
+    return more < 0 ? -1 : 1;
+}
+
 // Processes the next page of room messages. A failure ends this attempt once no proposal is outstanding.
 static int merge_messages(struct merger *merger, struct err *err) {
     int more = -1;
     clear(merger);
     merger->page_bytes = 0;
-    if (merger->message_failure.code == ERR_NONE)
-        more = message_merge_step(merger->messages, want_message, merger, &merger->message_failure);
+    if (merger->message_failure.code == ERR_NONE) more = next_page_of_tables(merger);
     if (merger->open > 0) return 1;
     if (merger->message_failure.code == ERR_NONE)
         return more > 0 ? 1 : merging_keep(&merger->merging, true, err);

@@ -9,7 +9,14 @@
 static const struct {
     const char *name;
     uint8_t level;
-} features[] = {{"presence", 7}, {"rooms", BATCH_COLLABORATION}, {"webhooks", BATCH_COLLABORATION}};
+} features[] = {{"presence", 7},
+                {"rooms", BATCH_COLLABORATION},
+                {"push", BATCH_COLLABORATION},
+                {"webhooks", BATCH_COLLABORATION}};
+
+static bool is_turned_off(const struct http_worker *worker, const char *feature) {
+    return strcmp(feature, "push") == 0 && worker->settings.push_origins[0] == '\0';
+}
 
 static void list_features(struct call *call) {
     struct http_worker *worker = call->worker;
@@ -21,7 +28,7 @@ static void list_features(struct call *call) {
     struct json_writer json = json_begin(&worker->body);
     json_begin_array(&json, "features");
     for (size_t i = 0; i < sizeof features / sizeof *features; i++)
-        if (proposer_level(worker->proposer) >= features[i].level)
+        if (proposer_level(worker->proposer) >= features[i].level && !is_turned_off(worker, features[i].name))
             json_put_text(&json, NULL, features[i].name);
     json_end_array(&json);
     if (json_end(&json) != 0 || buf_append_text(&worker->header, "Cache-Control: no-cache\r\n") != 0)
@@ -51,7 +58,9 @@ static const char *const schemas[] = {
     "      type: object",
     "      required: [features]",
     "      properties:",
-    "        features: {type: array, items: {type: string, x-extensible-enum: [presence, rooms, webhooks]}}",
+    "        features:",
+    "          type: array",
+    "          items: {type: string, x-extensible-enum: [presence, rooms, push, webhooks]}",
     "    PresenceEvent:",
     "      description: A member has come online or gone offline. Sent only with `events=presence`.",
     "      type: object",

@@ -10,6 +10,7 @@
 #include "http/proto/http.h"
 #include "http/server_private.h"
 #include "http/signin/credentials.h"
+#include "notify/push.h"
 #include "notify/webhook_health.h"
 #include "notify/webhook_transport.h"
 #include "serve/conn_limits.h"
@@ -366,6 +367,7 @@ int metrics_write(struct http_server *server, struct http_worker *worker, struct
           write_visitors(server, out) | write_stream(server, out) | write_requests(server, out);
     rc |= mailer_write_metrics(server->mailer, out) | backups_write_metrics(&server->backups, out);
     rc |= write_webhooks(server, worker, out);
+    rc |= push_write_metrics(server->push, out);
     if (server->write_metrics != NULL) rc |= server->write_metrics(server->metrics_context, out);
     for (unsigned i = 0; i < METRICS_HISTOGRAM_COUNT; i++) rc |= write_histogram(server, i, out);
     for (unsigned i = 0; i < server->worker_count; i++)

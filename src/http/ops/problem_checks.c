@@ -12,6 +12,8 @@
 #include "store/backup/image.h"
 #include "store/disk.h"
 #include "store/messages/messages.h"
+#include "store/send_cursors.h"
+#include "store/signin/push_subscriptions.h"
 #include "wire/known_settings.h"
 
 #include <inttypes.h>
@@ -24,6 +26,7 @@
 #define CLUSTER_DELAY_MS 10000                // An election or the restart of a node takes less time.
 #define DEFERRAL_MS      (15 * 60 * 1000)     // Greylisting takes less time.
 #define HUNG_MS          10000                // No commit on a working disk takes this long.
+#define PUSH_OUTAGE_MS   10000                // A push has had four attempts by then.
 #define PROGRESS_MS      60000                // between two log lines about a removal
 #define CLOCK_LEAD_MS    10000
 #define EARLIEST_MS      INT64_C(1767225600000) // 1 January 2026, before the first release
@@ -293,6 +296,18 @@ void problem_checks_mail(struct problem_checks *checks) {
            "check the sending quota of the mail account, and the recipient's address");
 }
 
+// The coordinator notes a failing service in the cursor, so every node lists it.
+static void check_push(const struct problem_checks *checks) {
+    struct send_cursor cursor;
+    bool failing = store_push_any(checks->store, NULL) == 1 &&
+                   store_send_cursor(checks->store, &push_cursor_id, &cursor, NULL) == 1 &&
+                   cursor.failing_ms != 0 && clock_wall_ms() - cursor.failing_ms >= PUSH_OUTAGE_MS;
+    report(LISTED_PUSH, failing, failing ? cursor.error : "",
+           "allow outgoing HTTPS to this service, and set the option address to the server's public https:// "
+           "URL; "
+           "to turn push notifications off, set the option push_origins to an empty value");
+}
+
 static void check_connections(const struct problem_checks *checks) {
     char cause[80];
     unsigned limit = conn_limits_reached(checks->server->on.visitors);
@@ -326,6 +341,7 @@ void problem_checks_run(struct problem_checks *checks) {
     check_history(checks);
     check_clock(checks);
     check_connections(checks);
+    check_push(checks);
     check_nodes(checks);
     webhook_problems_check(checks->store);
     problem_checks_refresh(checks->server, checks->store);

@@ -22,6 +22,7 @@
     X(NO_GROUP, "group_absent", 404, "Group not found")                                                      \
     X(NO_SETTING, "setting_absent", 404, "Setting not found")                                                \
     X(NO_SESSION, "session_absent", 404, "Session not found")                                                \
+    X(NO_SUBSCRIPTION, "subscription_absent", 404, "Push subscription not found")                            \
     X(NO_ACTIVITY, "activity_absent", 404, "Message not found")                                              \
     X(NO_APP, "app_absent", 404, "Application not found")                                                    \
     X(NO_WEBHOOK, "webhook_absent", 404, "Webhook not found")                                                \
@@ -48,6 +49,7 @@
     X(MAIL_OFF, "mail_off", 409, "This server does not send e-mail")                                         \
     X(NOT_MAILABLE, "not_mailable", 409, "Cannot send this e-mail to the user")                              \
     X(MAIL_FAILED, "mail_failed", 409, "The e-mail was not sent")                                            \
+    X(PUSH_OFF, "push_off", 409, "This server does not send push notifications")                             \
     X(GONE, "changes_gone", 410, "The requested changes are no longer available")                            \
     X(LENGTH, "length_required", 411, "Content length required")                                             \
     X(VERSION, "version_mismatch", 412, "Version mismatch")                                                  \

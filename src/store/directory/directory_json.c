@@ -139,6 +139,7 @@ int change_write_fields(struct buf *out, uint64_t epoch, const struct logged *lo
     case FAMILY_RESERVATION:
     case FAMILY_CURSOR:
     case FAMILY_SESSION:
+    case FAMILY_PUSH:
     case FAMILY_MESSAGE:
     case FAMILY_GRANT: break; // These have no events.
     }

@@ -50,18 +50,32 @@ static int count_unread(struct store *store, uint64_t account, const struct room
     return more < 0 ? -1 : 0;
 }
 
+static int read_marker(struct store *store, uint64_t account, const struct room_view *view, uint64_t *id,
+                       struct err *err) {
+    int64_t marker = 0;
+    struct row row = row_begin(store, STATEMENT_MARKER);
+    row_put_natural(&row, account);
+    row_put_number(&row, view->number);
+    if (row_take_number(&row, &marker, err) < 0) return -1;
+    *id = (uint64_t)marker;
+    return 0;
+}
+
+int store_read_marker(struct store *store, const struct uuid *account, const struct room_view *view,
+                      uint64_t *id, struct err *err) {
+    uint64_t created;
+    *id = 0;
+    int found = uuid_owner(store, STATEMENT_ACCOUNT_OWNER, account, &created, err);
+    return found == 1 ? read_marker(store, created, view, id, err) : found;
+}
+
 int store_unread(struct store *store, const struct uuid *account, const struct room_view *view,
                  struct room_unread *unread, struct err *err) {
     uint64_t created;
-    int64_t marker = 0;
     *unread = (struct room_unread){0};
     int found = uuid_owner(store, STATEMENT_ACCOUNT_OWNER, account, &created, err);
     if (found != 1) return found;
-    struct row row = row_begin(store, STATEMENT_MARKER);
-    row_put_natural(&row, created);
-    row_put_number(&row, view->number);
-    if (row_take_number(&row, &marker, err) < 0) return -1;
-    unread->read = (uint64_t)marker;
+    if (read_marker(store, created, view, &unread->read, err) != 0) return -1;
     return count_unread(store, created, view, unread, err);
 }
 

@@ -103,6 +103,9 @@ struct room_unread {
 // Returns 0 or -1. The time does not depend on the size of the history.
 int store_unread(struct store *store, const struct uuid *account, const struct room_view *view,
                  struct room_unread *unread, struct err *err);
+// Reads only the marker, which is 0 if there is none. Returns 0 or -1.
+int store_read_marker(struct store *store, const struct uuid *account, const struct room_view *view,
+                      uint64_t *id, struct err *err);
 
 // Lists the markers that have advanced since history_state.markers was `after`, each with its new serial number.
 int store_markers_after(struct store *store, uint64_t after, unsigned limit,

@@ -86,6 +86,7 @@ int session_delete(struct store *store, const struct uuid *id, struct err *err) 
 }
 
 int sessions_end(struct store *store, uint64_t account, struct err *err) {
+    if (push_drop_account(store, account, err) != 0) return -1;
     if (store->meta.sessions == 0) return 0;
     struct row row = row_begin(store, STATEMENT_SESSIONS_END);
     row_put_natural(&row, account);
@@ -93,6 +94,7 @@ int sessions_end(struct store *store, uint64_t account, struct err *err) {
 }
 
 int sessions_age(struct store *store, struct err *err) {
+    if (push_lapse_expired(store, err) != 0) return -1;
     struct row over = row_begin(store, STATEMENT_SESSIONS_OVER);
     row_put_number(&over, store->meta.elapsed_ms);
     if (sessions_drop(store, &over, err) != 0 || once_age(store, err) != 0) return -1;
@@ -102,6 +104,7 @@ int sessions_age(struct store *store, struct err *err) {
 }
 
 int sessions_forget(struct store *store, struct err *err) {
+    if (push_lapse_all(store, err) != 0) return -1;
     store->changed |= store->meta.sessions > 0;
     store->meta.sessions = 0;
     return store_run(store, STATEMENT_SESSIONS_FORGET, err);

@@ -77,6 +77,13 @@ int grants_sign_out(struct store *store, const struct uuid *session, struct err 
 int grants_inherit(struct store *store, const struct uuid *from, const struct uuid *to, uint64_t account,
                    struct err *err);
 
+// --- push_subscriptions.c ----------------------------------------------------------------------------------
+apply_function apply_push_key, apply_push_subscribe, apply_push_remove, apply_push_remind;
+// Deleting a session removes its subscription. These two make subscriptions lapse instead, and must come first.
+int push_lapse_expired(struct store *store, struct err *err);
+int push_lapse_all(struct store *store, struct err *err);
+int push_drop_account(struct store *store, uint64_t account, struct err *err);
+
 // --- sessions.c --------------------------------------------------------------------------------------------
 // Finds a session, link or grant of an enabled account by its ID. Returns 1, 0 or -1.
 int session_by_id(struct store *store, const struct uuid *id, struct stored_session *session,

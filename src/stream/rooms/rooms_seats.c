@@ -245,6 +245,7 @@ static bool note_change(const struct logged *logged, void *context) {
     case FAMILY_RESERVATION:
     case FAMILY_CURSOR:
     case FAMILY_SESSION:
+    case FAMILY_PUSH:
     case FAMILY_MESSAGE:
     case FAMILY_GRANT: break; // These have no events.
     }

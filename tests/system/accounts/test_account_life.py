@@ -5,6 +5,7 @@ and a new column needs one in HOLDINGS. Each holding is probed for whoever has t
 the credentials and read the messages, but they only look up the links and the address."""
 
 import contextlib
+import sqlite3
 from types import SimpleNamespace
 
 import pytest
@@ -12,6 +13,7 @@ from herald_harness import new_name, new_secret
 from herald_harness.factors import ADDRESS, Site, cookie_of, credentials_of
 from herald_harness.mail_requests import add_user, reset
 from herald_harness.mail_server import MailServer
+from herald_harness.push import PushService
 from herald_harness.server import ROOT, Server
 
 
@@ -27,10 +29,11 @@ TABLE = read_table()
 
 @pytest.fixture(scope="module")
 def site(tmp_path_factory):
-    with contextlib.closing(MailServer(tmp_path_factory.mktemp("smtp"))) as smtp:
-        server = Server(tmp_path_factory.mktemp("life") / "data", address=ADDRESS, **smtp.options())
+    with contextlib.closing(MailServer(tmp_path_factory.mktemp("smtp"))) as smtp, PushService() as push:
+        server = Server(tmp_path_factory.mktemp("life") / "data", address=ADDRESS, push_origins=push.origin, **smtp.options())
         site = Site(server, ADDRESS)
         site.smtp, site.chief = smtp, site.add_admin()
+        site.push = push
         yield site
         server.finish()
 
@@ -51,12 +54,14 @@ def held(site):
     webhook = site.manage("POST", "/v1/webhooks", {"name": new_name(), "to": "@general", "as": user.login})
     authenticator = site.enrol(user)
     cookie, link = authenticator.cookie, site.link(user)
+    phone = site.push.device()
+    phone.server, phone.cookie = site.server, cookie_of(site.session(user, keep=True, code=authenticator.recovery_codes.pop()))
     assert reset(site, user.login)[1] == "queued"  # This request leaves the admin's link valid.
     return SimpleNamespace(
         user=user, friend=friend, group=group, room=room, app=app, cookie=cookie, codes=authenticator.recovery_codes,
         tokens=site.tokens(app, cookie, scope="openid offline_access"), passkey=site.add_passkey(user, cookie),
         app_password=site.add(user, cookie, "app_password", label="phone")["password"], link=link,
-        mailed_link=site.smtp.wait_link(user.email), webhook=webhook["url"].removeprefix(ADDRESS))
+        mailed_link=site.smtp.wait_link(user.email), webhook=webhook["url"].removeprefix(ADDRESS), phone=phone.subscribe())
 
 
 def owner(site, held):
@@ -165,6 +170,15 @@ def probe_grant(site, held):
     return kept_if(accepted)
 
 
+def probe_push(site, held):
+    """Also looks at the database, because a subscription that outlives its session would still get reminders."""
+    with contextlib.closing(sqlite3.connect(f"file:{site.server.directory}/state.db?mode=ro", uri=True)) as database:
+        rows = database.execute("SELECT 1 FROM push_subscriptions WHERE endpoint = ?", (held.phone.subscription["endpoint"],))
+        stored = rows.fetchone() is not None
+    assert held.phone.is_subscribed() == stored
+    return kept_if(stored)
+
+
 def probe_links(site, held):
     first, second = (site.request("POST", "/v1/links/check", {"link": link}).status for link in (held.link, held.mailed_link))
     assert first == second
@@ -224,6 +238,7 @@ def probe_user_rooms(site, held):
 
 HOLDINGS = {
     "Sessions": lambda site, held: kept_if(site.is_signed_in(held.cookie)),
+    "Push subscriptions": probe_push,
     "Grants": probe_grant,
     "Unused links": probe_links,
     "Passkeys": probe_passkey,

@@ -7,6 +7,7 @@
 // clang-format off
 #define BYTES(literal) {.ptr = (literal), .len = sizeof(literal) - 1}
 #define CREDENTIAL_ID  "credential-id-16"
+#define PUBLIC_KEY     "public-key-of-65-bytes..........................................."
 #define READ_MARKER    "account-id-of-16" "room-id-16-bytes" "\1" "\7\0\0\0\0\0\0\0"
 #define ROOM_FIELDS    "\x23\1" "actor-id-of-16-b" "\x13\0\0\0\0\0\0\0" "\2\0@R" "\2\0@r" "\1\0T"
 #define APP_SETTINGS   "\6\0" "account-id-of-16" "\1" "group-id-16bytes" "\4\0a:b\n" "\0\0"
@@ -207,6 +208,23 @@ const struct kind_sample kind_samples[] = {
      {.kind = CHANGE_CREDENTIAL_RESET, .at_ms = 1, .admin = {{0x26}}, .member = {{0x28}}, .credential = 0x13},
      "0326080100000000000000260000000000000000000000000000000028000000000000000000000000000000130000000000"
      "0000"},
+    {11, CHANGE_QUEUE_ACCOUNTS, AUDIENCE_NO_EVENT,
+     {.kind = CHANGE_PUSH_KEY, .at_ms = 1, .value = BYTES("private-key-of-32-bytes........." PUBLIC_KEY)},
+     "03460001000000000000000061000000707269766174652d6b65792d6f662d33322d62797465732e2e2e2e2e2e2e2e2e7075"
+     "626c69632d6b65792d6f662d36352d62797465732e2e2e2e2e2e2e2e2e2e2e2e2e2e2e2e2e2e2e2e2e2e2e2e2e2e2e2e2e2e"
+     "2e2e2e2e2e2e2e2e2e2e2e2e2e"},
+    {11, CHANGE_QUEUE_ACCOUNTS, AUDIENCE_NO_EVENT,
+     {.kind = CHANGE_PUSH_SUBSCRIBE, .at_ms = 1, .uuid = {{0x21}},
+      .value = BYTES("session-id-of-16" PUBLIC_KEY "auth-secret-0016" "\3\0a:b")},
+     "034700010000000000000000210000000000000000000000000000006600000073657373696f6e2d69642d6f662d31367075"
+     "626c69632d6b65792d6f662d36352d62797465732e2e2e2e2e2e2e2e2e2e2e2e2e2e2e2e2e2e2e2e2e2e2e2e2e2e2e2e2e2e"
+     "2e2e2e2e2e2e2e2e2e2e2e2e2e617574682d7365637265742d303031360300613a62"},
+    {11, CHANGE_QUEUE_ACCOUNTS, AUDIENCE_NO_EVENT,
+     {.kind = CHANGE_PUSH_REMOVE, .at_ms = 1, .uuid = {{0x21}}},
+     "03480001000000000000000021000000000000000000000000000000"},
+    {11, CHANGE_QUEUE_ACCOUNTS, AUDIENCE_NO_EVENT,
+     {.kind = CHANGE_PUSH_REMIND, .at_ms = 1, .uuid = {{0x21}}},
+     "03490001000000000000000021000000000000000000000000000000"},
     {6, CHANGE_QUEUE_ACCOUNTS, AUDIENCE_NO_EVENT,
      {.kind = CHANGE_GRANT_ADD, .at_ms = 1, .uuid = {{0x21}}, .member = {{0x28}}, .credential = 0x13,
       .lasts_ms = 0x0a0b, .created_from = "::1", .signin = {.app = {{0x2f}}, .session = {{0x2e}},

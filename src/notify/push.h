@@ -1,0 +1,41 @@
+// Web Push: the sender's transport for push notifications, and the test notification.
+//
+//   messages ──► push_select.h ──► push_queue.h ──► push_request.h ──► the push service of the device's browser
+//                 after 5 s         checks again     encrypts
+#pragma once
+
+#include "notify/push_request.h"
+#include "notify/sender.h"
+
+#define PUSH_TESTS_MAX 32 // test notifications in progress on one server
+
+struct push;
+// Adds the transport to a sender that has not started. Returns NULL if out of memory.
+struct push *push_open(struct sender *sender, struct err *err);
+void push_close(struct push *push); // Call it after sender_close. Accepts NULL.
+// Nothing is sent before the first call. Any thread may call this.
+void push_configure(struct push *push, const char *origins, const char *address);
+
+// Appends the metrics in the Prometheus format. Returns -1 if out of memory. Any thread may call this.
+int push_write_metrics(struct push *push, struct buf *out);
+
+// A test notification. Any node sends it at once, and does not retry it.
+struct push_test {
+    // The caller sets these fields and zeroes the others. `done` is posted to `home` with the result.
+    struct mail done;
+    struct mailbox *home;
+    void *context;
+    struct push_subscription subscription;
+
+    // The result is in post.status and post.error. With `busy`, nothing was sent because of a limit.
+    struct http_post post;
+    bool busy;
+
+    // These fields are private.
+    struct mail start;
+    struct push *push;
+    struct push_request request;
+    struct push_test *next;
+};
+// Borrows the test until `done` is delivered. Any thread may call this.
+void push_send_test(struct push *push, struct push_test *test);

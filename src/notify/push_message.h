@@ -1,0 +1,54 @@
+// Decides whether a stored message concerns a user, and writes the notification. The sender asks both when it selects
+// the recipients and before each attempt, so a push never shows what the user can no longer read.
+//
+// Functions return 1 for yes or found, 0 for no, and -1 on error, unless their comment says otherwise.
+#pragma once
+
+#include "render/activity.h"
+#include "store/messages/messages.h"
+#include "store/messages/room_preferences.h"
+
+#define PUSH_MESSAGE_AGE_MAX_MS (3600 * INT64_C(1000)) // An older message causes no push.
+
+struct push_message {
+    uint64_t id, clock; // These fields are as in struct stored_message.
+    int64_t room, at_ms;
+    struct uuid group, pair[2], author;
+    bool mentions_everyone;
+    struct buf mentioned; // the UUIDs of the mentioned accounts
+};
+// Returns the message without its mentions.
+struct push_message push_message_of(const struct stored_message *stored);
+bool push_message_is_direct(const struct push_message *message);
+
+// Keeps the message that was read last, so that it is parsed only once for all of its recipients. It starts as zeros.
+struct push_reader {
+    struct push_message message;
+    struct buf text; // one line that is safe to show
+    struct buf body, verbatim;
+    struct parser *parser;
+    struct activity_reader activity;
+};
+void push_reader_fini(struct push_reader *reader); // The reader stays usable.
+// Reads the current version of a message into reader->message and reader->text. Returns 0 if it was deleted.
+int push_reader_read(struct push_reader *reader, struct store *store, uint64_t id, struct err *err);
+
+// An account's state in one room.
+struct push_recipient {
+    struct uuid account;
+    struct room_view view;
+    enum notify_level level;
+    uint64_t read; // the read marker
+};
+// Returns 0 if the account cannot read the message's room, or wants no notifications from it.
+int push_recipient_find(struct push_recipient *recipient, struct store *store, const struct uuid *account,
+                        const struct push_message *message, struct err *err);
+// Returns whether a message of the recipient's room is readable, unread, and wanted at the recipient's level.
+int push_recipient_wants(const struct push_recipient *recipient, struct store *store,
+                         const struct push_message *message, struct err *err);
+
+// Replaces `out` with the payload for the reader's message. `address` is the issuer URL. Returns 0 or -1.
+int push_payload_of_message(struct buf *out, struct store *store, const struct push_reader *reader,
+                            const struct push_recipient *recipient, const char *address, struct err *err);
+// Does the same for a fixed text that belongs to no room. Returns -1 if out of memory.
+int push_payload_of_notice(struct buf *out, const char *tag, const char *text, const char *address);

@@ -1,0 +1,46 @@
+// The pushes that have been selected and not yet accepted by a push service. They exist only in the sender's memory.
+//
+//   offer ──► POSTED ── accepted, refused for good, or no longer wanted ──► FINISHED ──► freed
+//              ▲   │ network error, 429 or 5xx
+//              └─ WAITING (1 s, 2 s, 4 s and so on)
+//
+// A device has at most one entry for each room. An entry holds only a message ID, which a newer offer replaces. The
+// checks, the payload and the encryption happen when its request starts. Everything here belongs to the sender's
+// thread, except for the counters.
+#pragma once
+
+#include "notify/push_request.h"
+#include "notify/push_select.h"
+#include "notify/sender.h"
+
+#include <stdatomic.h>
+
+#define PUSH_QUEUE_MAX       100000u
+#define PUSH_PER_SERVICE_MAX 50000u // A dead service therefore leaves room for the other services.
+
+struct push_counters {
+    _Atomic uint64_t sent, failed, dropped; // accepted pushes, failed attempts, and pushes that were given up
+    _Atomic uint64_t pending;
+};
+
+struct push_queue {
+    // The owner sets these fields, and zeroes the others.
+    struct sender *sender;
+    struct push_signer *signer;
+    const struct push_settings *settings;
+
+    struct push_counters counters;
+    struct push_reader reader;
+    struct push_entry *entries;
+    struct push_service *services;
+    struct buf payload;
+};
+
+push_offer_callback push_queue_offer; // Its context is the queue.
+// Starts the retries that are due, and frees the finished entries that the selector at `position` cannot offer again.
+void push_queue_sweep(struct push_queue *queue, uint64_t position);
+bool push_queue_needs_sweep(const struct push_queue *queue);
+// Lowers cursor->position so that a restart repeats the pushes that await their first response. Sets the cursor's
+// status to that of the service that has been failing for the longest time.
+void push_queue_report(const struct push_queue *queue, struct send_cursor *cursor);
+void push_queue_clear(struct push_queue *queue); // Cancels all requests and frees all entries.

@@ -1,0 +1,33 @@
+// Builds the HTTP request that carries one push: the encrypted payload and the VAPID token (RFC 8292).
+#pragma once
+
+#include "net/http_post.h"
+#include "notify/push_origins.h"
+#include "store/signin/push_subscriptions.h"
+
+struct push_settings {
+    char origins[PUSH_ORIGINS_MAX + 1]; // the option push_origins
+    char address[256];                  // the issuer URL
+};
+
+// Keeps the parsed VAPID key, and a token for each push service, so that a push needs no signature of its own.
+struct push_signer;
+struct push_signer *push_signer_open(void);         // Returns NULL if out of memory.
+void push_signer_close(struct push_signer *signer); // Accepts NULL.
+
+// Owns the strings of a request. It starts as zeros.
+struct push_request {
+    struct buf url, authorization, body;
+};
+
+// Fills the URL, the headers and the body of `post`. Returns -1 on failure. The code ERR_INVALID means that
+// `push_origins` does not permit the endpoint. Call push_request_fini in either case.
+int push_request_build(struct push_request *request, struct http_post *post, struct push_signer *signer,
+                       struct store *store, const struct push_settings *settings,
+                       const struct push_device *device, struct str payload, struct err *err);
+void push_request_fini(struct push_request *request); // The request stays usable.
+
+// Returns whether a push service's status means that the subscription no longer exists.
+static inline bool push_status_is_gone(unsigned status) {
+    return status == 404 || status == 410;
+}

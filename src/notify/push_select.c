@@ -1,0 +1,191 @@
+// Selects the recipients of push notifications. See push_select.h.
+//
+// A page is examined room by room. A room's candidates are the users that its due messages mention and those who want
+// all of its messages, so an ordinary message in a large room costs no lookups for the other members.
+#include "notify/push_select.h"
+
+#include <assert.h>
+#include <stdlib.h>
+
+#define PAGE_ROWS  1000u
+#define PAGE_BYTES (512u << 10) // A page ends with the message that exceeds this size.
+
+// --- the delay ----------------------------------------------------------------------------------------------
+
+void push_selector_advance(struct push_selector *selector, uint64_t last_id, uint64_t now_ms) {
+    struct push_slot *slots = selector->slots;
+    while (selector->slot_count > 0 && slots[0].due_ms <= now_ms) {
+        selector->due_id = slots[0].last_id;
+        memmove(slots, slots + 1, --selector->slot_count * sizeof *slots);
+    }
+    struct push_slot *newest = selector->slot_count > 0 ? &slots[selector->slot_count - 1] : NULL;
+    if (last_id <= selector->position || last_id <= (newest != NULL ? newest->last_id : selector->due_id))
+        return;
+    if (newest != NULL && newest->due_ms > now_ms + PUSH_DELAY_MS) {
+        newest->last_id = last_id;
+        return;
+    }
+    assert(selector->slot_count < sizeof selector->slots / sizeof *slots);
+    slots[selector->slot_count++] = (struct push_slot){last_id, now_ms + PUSH_DELAY_MS + PUSH_SLOT_MS};
+}
+
+uint64_t push_selector_due_ms(const struct push_selector *selector) {
+    if (selector->position < selector->due_id) return 0;
+    return selector->slot_count > 0 ? selector->slots[0].due_ms : UINT64_MAX;
+}
+
+// --- one room -----------------------------------------------------------------------------------------------
+
+struct selection {
+    struct store *store;
+    struct push_reader *reader;
+    push_offer_callback *callback;
+    void *context;
+    struct err *err;
+    struct push_offer offer;
+    int64_t oldest_ms;
+    struct push_message *page; // an array of PAGE_ROWS
+    size_t count, bytes;
+};
+
+// The messages of one room, in the order of their IDs.
+struct room_page {
+    struct push_message *messages;
+    size_t count;
+    size_t due, parsed; // This many of the first messages are due, and have their mentions.
+};
+
+static int find_mentions(struct selection *selection, struct room_page *room, size_t count) {
+    const struct push_message *parsed = &selection->reader->message;
+    for (; room->parsed < count; room->parsed++) {
+        struct push_message *message = &room->messages[room->parsed];
+        int found = push_reader_read(selection->reader, selection->store, message->id, selection->err);
+        if (found < 0) return -1;
+        if (found == 0) continue;
+        message->mentions_everyone = parsed->mentions_everyone;
+        if (buf_append_str(&message->mentioned, buf_str(&parsed->mentioned)) != 0)
+            return err_set(selection->err, ERR_MEMORY, "out of memory");
+    }
+    return 0;
+}
+
+static int compare_uuids(const void *a, const void *b) {
+    return memcmp(a, b, sizeof(struct uuid));
+}
+
+// Fills `accounts` with sorted UUIDs, which may repeat.
+static int list_candidates(const struct selection *selection, const struct room_page *room,
+                           struct buf *accounts) {
+    const struct push_message *first = room->messages;
+    if (push_message_is_direct(first))
+        return buf_append(accounts, first->pair, sizeof first->pair) == 0
+                   ? 0
+                   : err_set(selection->err, ERR_MEMORY, "out of memory");
+    for (size_t i = 0; i < room->due; i++)
+        if (room->messages[i].mentions_everyone)
+            return store_push_accounts(selection->store, accounts, selection->err);
+    for (size_t i = 0; i < room->due; i++)
+        if (buf_append_str(accounts, buf_str(&room->messages[i].mentioned)) != 0)
+            return err_set(selection->err, ERR_MEMORY, "out of memory");
+    if (store_push_accounts_of_room(selection->store, &first->group, accounts, selection->err) != 0)
+        return -1;
+    if (accounts->len > 0)
+        qsort(accounts->data, accounts->len / sizeof(struct uuid), sizeof(struct uuid), compare_uuids);
+    return 0;
+}
+
+// Sets *id to the newest of the messages from index `from` to `to` that the recipient wants. Returns 1, 0 or -1.
+static int find_newest(const struct selection *selection, const struct push_recipient *recipient,
+                       const struct room_page *room, size_t from, size_t to, uint64_t *id) {
+    int wants = 0;
+    while (wants == 0 && to > from)
+        wants = push_recipient_wants(recipient, selection->store, &room->messages[--to], selection->err);
+    if (wants == 1) *id = room->messages[to].id;
+    return wants;
+}
+
+static bool make_offer(const struct push_subscription *subscription, void *context) {
+    struct selection *selection = context;
+    selection->offer.subscription = subscription;
+    selection->callback(&selection->offer, selection->context);
+    return true;
+}
+
+static int select_account(struct selection *selection, struct room_page *room, const struct uuid *account) {
+    struct push_offer *offer = &selection->offer;
+    struct push_recipient recipient;
+    int found = push_recipient_find(&recipient, selection->store, account, room->messages, selection->err);
+    if (found == 1) found = find_newest(selection, &recipient, room, 0, room->due, &offer->due_id);
+    if (found != 1) return found;
+    offer->room = room->messages[0].room;
+    offer->newest_id = offer->due_id;
+    if (find_mentions(selection, room, room->count) != 0 ||
+        find_newest(selection, &recipient, room, room->due, room->count, &offer->newest_id) < 0)
+        return -1;
+    return store_push_of_account(selection->store, account, make_offer, selection, selection->err) < 0 ? -1
+                                                                                                       : 0;
+}
+
+static int select_room(struct selection *selection, struct room_page *room) {
+    struct buf list = {0};
+    int rc = find_mentions(selection, room, room->due) == 0 ? list_candidates(selection, room, &list) : -1;
+    const struct uuid *accounts = (const struct uuid *)list.data;
+    for (size_t i = 0; rc == 0 && i < list.len / sizeof *accounts; i++)
+        if (i == 0 || !uuid_equal(&accounts[i], &accounts[i - 1]))
+            rc = select_account(selection, room, &accounts[i]);
+    buf_free(&list);
+    return rc;
+}
+
+// --- one page -----------------------------------------------------------------------------------------------
+
+static bool add_to_page(const struct stored_message *stored, void *context) {
+    struct selection *selection = context;
+    if (stored->at_ms >= selection->oldest_ms) selection->page[selection->count++] = push_message_of(stored);
+    selection->bytes += stored->body.len;
+    return selection->count < PAGE_ROWS && selection->bytes < PAGE_BYTES;
+}
+
+static int compare_by_room(const void *left, const void *right) {
+    const struct push_message *a = left, *b = right;
+    if (a->room != b->room) return a->room < b->room ? -1 : 1;
+    return (a->id > b->id) - (a->id < b->id);
+}
+
+static int select_rooms(struct selection *selection, uint64_t due_id) {
+    qsort(selection->page, selection->count, sizeof *selection->page, compare_by_room);
+    for (size_t next = 0; next < selection->count;) {
+        struct room_page room = {.messages = &selection->page[next]};
+        for (; next < selection->count && selection->page[next].room == room.messages[0].room; next++) {
+            room.count++;
+            room.due += selection->page[next].id <= due_id;
+        }
+        if (room.due > 0 && select_room(selection, &room) != 0) return -1;
+    }
+    return 0;
+}
+
+int push_select(struct push_selector *selector, struct store *store, struct push_reader *reader,
+                int64_t wall_ms, push_offer_callback *callback, void *context, struct err *err) {
+    if (selector->position >= selector->due_id) return 0;
+    struct message_query query = {
+        .position = selector->position, .kinds = MESSAGE_POSTED, .scan_max = PAGE_ROWS};
+    struct selection selection = {.store = store,
+                                  .reader = reader,
+                                  .callback = callback,
+                                  .context = context,
+                                  .err = err,
+                                  .offer.resume = selector->position,
+                                  .oldest_ms = wall_ms - PUSH_MESSAGE_AGE_MAX_MS,
+                                  .page = calloc(PAGE_ROWS, sizeof *selection.page)};
+    if (selection.page == NULL) return err_set(err, ERR_MEMORY, "out of memory");
+    int rc = store_messages_all(store, &query, add_to_page, &selection, err) < 0
+                 ? -1
+                 : select_rooms(&selection, selector->due_id);
+    if (rc == 0)
+        selector->position =
+            query.finished || query.position > selector->due_id ? selector->due_id : query.position;
+    for (size_t i = 0; i < selection.count; i++) buf_free(&selection.page[i].mentioned);
+    free(selection.page);
+    return rc;
+}

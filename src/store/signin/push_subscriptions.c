@@ -1,0 +1,208 @@
+// Stores push subscriptions. See push_subscriptions.h.
+#include "store/signin/push_subscriptions.h"
+
+#include "store/send_cursors.h"
+#include "store/signin/signin_private.h"
+#include "wire/preference_change.h"
+
+#include <assert.h>
+
+static_assert(PUSH_SUBSCRIPTIONS_MAX >= ACCOUNT_SESSIONS_MOST, "every session must be able to subscribe");
+
+const struct uuid push_cursor_id = {{'p', 'u', 's', 'h'}};
+
+static struct row begin_with_id(struct store *store, enum statement which, const struct uuid *id) {
+    struct row row = row_begin(store, which);
+    row_put_id(&row, id);
+    return row;
+}
+
+// --- reading ------------------------------------------------------------------------------------------------
+
+int store_push_key(struct store *store, struct push_key *key, struct err *err) {
+    struct row row = row_begin(store, STATEMENT_PUSH_KEY);
+    int found = row_next(&row, err);
+    if (found == 1 && !row_bytes(&row, 0, key, sizeof *key)) found = row_damaged(&row, err);
+    row_end(&row);
+    return found;
+}
+
+int store_push_any(struct store *store, struct err *err) {
+    struct row row = row_begin(store, STATEMENT_PUSH_ANY);
+    return row_exists(&row, err);
+}
+
+static int next_subscription(struct row *row, struct push_subscription *subscription, struct err *err) {
+    struct push_device *device = &subscription->device;
+    int found = row_next(row, err);
+    if (found != 1) return found;
+    *subscription = (struct push_subscription){.until_ms = row_number(row, 6),
+                                               .first_reminded_ms = row_number(row, 7),
+                                               .reminded_ms = row_number(row, 8)};
+    bool whole = row_id(row, 0, &subscription->id) && row_id(row, 1, &subscription->account) &&
+                 (subscription->until_ms == 0 || row_id(row, 2, &device->session)) &&
+                 row_text(row, 3, device->endpoint, sizeof device->endpoint) &&
+                 row_bytes(row, 4, device->public_key, sizeof device->public_key) &&
+                 row_bytes(row, 5, device->auth, sizeof device->auth);
+    return whole ? 1 : row_damaged(row, err);
+}
+
+static int find(struct store *store, enum statement which, const struct uuid *id,
+                struct push_subscription *subscription, struct err *err) {
+    struct row row = begin_with_id(store, which, id);
+    int found = next_subscription(&row, subscription, err);
+    row_end(&row);
+    return found;
+}
+
+int store_push_subscription(struct store *store, const struct uuid *id,
+                            struct push_subscription *subscription, struct err *err) {
+    return find(store, STATEMENT_PUSH_SUBSCRIPTION, id, subscription, err);
+}
+
+int store_push_of_session(struct store *store, const struct uuid *session,
+                          struct push_subscription *subscription, struct err *err) {
+    return find(store, STATEMENT_PUSH_OF_SESSION, session, subscription, err);
+}
+
+int store_push_of_account(struct store *store, const struct uuid *account,
+                          bool (*each)(const struct push_subscription *subscription, void *context),
+                          void *context, struct err *err) {
+    struct row row = begin_with_id(store, STATEMENT_PUSH_OF_ACCOUNT, account);
+    struct push_subscription subscription;
+    int count = 0, more;
+    while ((more = next_subscription(&row, &subscription, err)) == 1) {
+        count++;
+        if (!each(&subscription, context)) break;
+    }
+    row_end(&row);
+    return more < 0 ? -1 : count;
+}
+
+static int append_accounts(struct row *row, struct buf *accounts, struct err *err) {
+    struct uuid account;
+    int more;
+    do {
+        more = row_next(row, err);
+        if (more == 1 && !row_id(row, 0, &account)) more = row_damaged(row, err);
+        if (more == 1 && buf_append(accounts, &account, sizeof account) != 0)
+            more = err_set(err, ERR_MEMORY, "out of memory");
+    } while (more == 1);
+    row_end(row);
+    return more;
+}
+
+int store_push_accounts(struct store *store, struct buf *accounts, struct err *err) {
+    struct row row = row_begin(store, STATEMENT_PUSH_ACCOUNTS);
+    return append_accounts(&row, accounts, err);
+}
+
+int store_push_accounts_of_room(struct store *store, const struct uuid *room, struct buf *accounts,
+                                struct err *err) {
+    struct row row = begin_with_id(store, STATEMENT_PUSH_ACCOUNTS_OF_LEVEL, room);
+    row_put_number(&row, NOTIFY_ALL);
+    return append_accounts(&row, accounts, err);
+}
+
+int store_push_next_removed(struct store *store, uint64_t *position, struct uuid *id, struct err *err) {
+    struct row row = row_begin(store, STATEMENT_PUSH_REMOVED);
+    row_put_natural(&row, *position);
+    int found = row_next(&row, err);
+    if (found == 1 && !row_id(&row, 0, id)) found = row_damaged(&row, err);
+    if (found == 1) *position = row_natural(&row, 1);
+    row_end(&row);
+    return found;
+}
+
+// --- changes ------------------------------------------------------------------------------------------------
+
+// Runs a statement, and returns DONE if it has changed a row.
+static enum outcome change_row(struct row *row, enum outcome otherwise, struct err *err) {
+    if (row_run(row, err) != 0) return OUTCOME_FAILED;
+    return sqlite3_changes(row->store->db) > 0 ? OUTCOME_DONE : otherwise;
+}
+
+enum outcome apply_push_key(struct store *store, const struct change *change, struct answer *answer,
+                            struct err *err) {
+    (void)answer;
+    struct row row = row_begin(store, STATEMENT_PUSH_KEY_ADD);
+    row_put_bytes(&row, change->value.ptr, change->value.len);
+    return change_row(&row, OUTCOME_TAKEN, err);
+}
+
+// The cursor does not move while nobody is subscribed, so the first subscription starts it again.
+static int start_cursor(struct store *store, struct err *err) {
+    int any = store_push_any(store, err);
+    if (any != 0) return any < 0 ? -1 : 0;
+    return send_cursor_start(store, &push_cursor_id, store->history.last_id, err);
+}
+
+static int add_subscription(struct store *store, const struct uuid *id, uint64_t account,
+                            const struct push_device *device, struct err *err) {
+    struct row replace = begin_with_id(store, STATEMENT_PUSH_REPLACE, &device->session);
+    row_put_text(&replace, device->endpoint);
+    if (row_run(&replace, err) != 0) return -1;
+    struct row add = begin_with_id(store, STATEMENT_PUSH_ADD, id);
+    row_put_natural(&add, account);
+    row_put_id(&add, &device->session);
+    row_put_text(&add, device->endpoint);
+    row_put_bytes(&add, device->public_key, sizeof device->public_key);
+    row_put_bytes(&add, device->auth, sizeof device->auth);
+    if (row_run(&add, err) != 0) return -1;
+    struct row trim = row_begin(store, STATEMENT_PUSH_TRIM);
+    row_put_natural(&trim, account);
+    row_put_number(&trim, PUSH_SUBSCRIPTIONS_MAX);
+    return row_run(&trim, err);
+}
+
+enum outcome apply_push_subscribe(struct store *store, const struct change *change, struct answer *answer,
+                                  struct err *err) {
+    struct push_device device;
+    struct stored_session session;
+    struct account account;
+    (void)answer;
+    bool valid = push_device_decode(change->value, &device);
+    assert(valid); // change_decode has checked the value.
+    int found = session_by_id(store, &device.session, &session, &account, err);
+    if (found != 1 || session.kind != SESSION_BROWSER) return found < 0 ? OUTCOME_FAILED : OUTCOME_ABSENT;
+    struct row used = begin_with_id(store, STATEMENT_PUSH_ID_USED, &change->uuid);
+    found = row_exists(&used, err);
+    if (found != 0) return found < 0 ? OUTCOME_FAILED : OUTCOME_TAKEN;
+    return start_cursor(store, err) == 0 &&
+                   add_subscription(store, &change->uuid, account.created, &device, err) == 0
+               ? OUTCOME_DONE
+               : OUTCOME_FAILED;
+}
+
+enum outcome apply_push_remove(struct store *store, const struct change *change, struct answer *answer,
+                               struct err *err) {
+    (void)answer;
+    struct row row = begin_with_id(store, STATEMENT_PUSH_REMOVE, &change->uuid);
+    return change_row(&row, OUTCOME_ABSENT, err);
+}
+
+enum outcome apply_push_remind(struct store *store, const struct change *change, struct answer *answer,
+                               struct err *err) {
+    (void)answer;
+    struct row row = begin_with_id(store, STATEMENT_PUSH_REMIND, &change->uuid);
+    row_put_number(&row, change->at_ms);
+    return change_row(&row, OUTCOME_ABSENT, err);
+}
+
+// --- following sessions and accounts ------------------------------------------------------------------------
+
+int push_lapse_expired(struct store *store, struct err *err) {
+    struct row row = row_begin(store, STATEMENT_PUSH_LAPSE);
+    row_put_number(&row, store->meta.elapsed_ms);
+    return row_run(&row, err);
+}
+
+int push_lapse_all(struct store *store, struct err *err) {
+    return store_run(store, STATEMENT_PUSH_LAPSE_ALL, err);
+}
+
+int push_drop_account(struct store *store, uint64_t account, struct err *err) {
+    struct row row = row_begin(store, STATEMENT_PUSH_DROP_ACCOUNT);
+    row_put_natural(&row, account);
+    return row_run(&row, err);
+}
