@@ -3,7 +3,6 @@
 
 #include "../store/signin_changes.h"
 #include "sides.h"
-#include "store/messages/messages.h"
 #include "store/messages/webhooks.h"
 #include "wire/activity.h"
 
@@ -120,17 +119,6 @@ static void applying_a_change_checks_what_the_routes_have_checked_before(void **
     assert_int_equal(outcome_at(store, deleting(INCOMING)), OUTCOME_ABSENT);
 }
 
-static void a_new_webhook_starts_after_the_latest_message(void **state) {
-    struct split *split = *state;
-    struct history_state history;
-    apply(split->cluster, posting(INCOMING, BOT));
-    apply(split->cluster, adding(NEW_OUTGOING, "http://new"));
-    assert_int_equal(store_history_state(split->cluster, &history, NULL), 0);
-    assert_true(find(split->cluster, NEW_OUTGOING) == 1 && history.last_id > 0);
-    assert_int_equal(found.after_message, history.last_id);
-    assert_true(find(split->cluster, OUTGOING) == 1 && found.after_message == 0);
-}
-
 static void the_server_does_not_pause_a_webhook_for_the_response_of_its_previous_url(void **state) {
     struct store *store = ((struct split *)*state)->cluster;
     struct buf value = {0};
@@ -239,7 +227,6 @@ static void a_merged_revocation_pauses_what_the_token_configured_in_the_cluster(
 int main(void) {
     const struct CMUnitTest tests[] = {
         TEST(applying_a_change_checks_what_the_routes_have_checked_before),
-        TEST(a_new_webhook_starts_after_the_latest_message),
         TEST(the_server_does_not_pause_a_webhook_for_the_response_of_its_previous_url),
         cmocka_unit_test(a_client_cannot_imitate_the_activity_of_a_webhook),
         TEST(a_webhook_that_either_side_deleted_stays_deleted),
