@@ -15,6 +15,7 @@ const TABS = [
   { id: "people", title: "Users", load: () => import("./admin/users.js") },
   { id: "import", title: "Import", under: "people", load: () => import("./admin/import.js") },
   { id: "groups", title: "Groups", load: () => import("./admin/groups.js") },
+  { id: "rooms", title: "User rooms", under: "groups", load: () => import("./admin/user_rooms.js") },
   { id: "apps", title: "Applications", load: () => import("./admin/applications.js") },
   { id: "webhooks", title: "Webhooks", under: "apps", load: () => import("./admin/webhooks.js") },
   { id: "settings", title: "Settings", load: () => import("./admin/site.js") },

@@ -34,6 +34,24 @@ export const byName = new Intl.Collator(undefined, { numeric: true }).compare;
 /** @param {Person} a @param {Person} b */
 export const byLogin = (a, b) => byName(a.login, b.login);
 
+/**
+ * Creates the button of a row in a dialog. An error appears in that row, because the dialog would cover a toast.
+ * @param {string} text @param {string} subject Tells screen readers which row it is. @param {() => Promise<unknown>} act
+ */
+export function rowButton(text, subject, act) {
+  const wrong = make("p", { className: "wrong small", role: "alert" });
+  /** @param {Error} why */
+  const report = (why) => {
+    wrong.textContent = why.message;
+    one.after(wrong);
+    // Disabling the button has taken the focus from it.
+    one.disabled = false;
+    one.focus();
+  };
+  const one = button(text, () => (wrong.remove(), act().catch(report)), { "aria-label": `${text}: ${subject}` });
+  return one;
+}
+
 /** @param {HTMLAnchorElement | null} link */
 const opens = (link) => link?.hash.match(/open=[^&]*/)?.[0];
 

@@ -155,6 +155,15 @@ export class SessionClient extends Herald {
     this.#emit("change");
   }
 
+  // Returns whether every node has a feature. An older node lacks the route, and a failure counts as no.
+  /** @param {string} feature @returns {Promise<boolean>} */
+  supports(feature) {
+    return this.attempt("GET", "/v1/features").then(
+      ({ features }) => features.includes(feature),
+      () => false,
+    );
+  }
+
   // Returns the applications that the user may open.
   /** @returns {Promise<UserApp[]>} */
   async loadApps() {

@@ -175,6 +175,11 @@ export function account(page) {
   mayEditProfile(page.herald).then((allowed) => (fullName.hidden = !allowed));
   const myApps = entry("My applications", async () => void (location.hash = "my-apps"));
   myApps.classList.add("my-apps");
+  const blocked = entry("Blocked users…", async () =>
+    (await import("./blocked_users.js").catch(explainImport)).showBlockedUsers(page),
+  );
+  blocked.hidden = true;
+  page.herald.supports("rooms").then((yes) => (blocked.hidden = !yes));
   const menu = make(
     "div",
     { id: "account", popover: "auto", role: "group", "aria-label": "Your account" },
@@ -182,6 +187,7 @@ export function account(page) {
     fullName,
     entry("Change password…", newPassword),
     entry("Sessions…", whereSignedIn),
+    blocked,
     entry("Account security", async () => void (location.hash = "account")),
     appearance(),
     entry("Sign out", page.signOut),

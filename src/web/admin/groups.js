@@ -42,10 +42,19 @@ async function allMembers(herald, uuid) {
   return members;
 }
 
-// Returns a group's member list, with controls to add, mute and remove members and to appoint moderators.
-/** @param {Herald} herald @param {string} uuid @param {() => void} told Called after each change. */
-export function membersOf(herald, uuid, told) {
-  const path = `/v1/groups/${uuid}`,
+/**
+ * Returns the member list of a group or a user room, with controls to add, mute and remove members and to appoint moderators.
+ * @param {Herald} herald @param {string} path Its address in the API. @param {() => void} told Called after each change.
+ * @param {(login: string) => Promise<boolean>} [confirm] Asks before a member is removed.
+ */
+export function membersOf(
+  herald,
+  path,
+  told,
+  confirm = async (login) => confirmRemoval(login, await herald.request("GET", path)),
+) {
+  const [, , kind, uuid] = path.split("/"),
+    isGroup = kind === "groups",
     general = uuid === GENERAL;
   const changed = () => {
     told();
@@ -63,7 +72,7 @@ export function membersOf(herald, uuid, told) {
     inside,
     async (after) => {
       if (!after) {
-        read = await memberPage(herald, uuid, general ? "&flagged=true" : "");
+        read = await memberPage(herald, path, general ? "&flagged=true" : "");
         if (!read.next) read.members.sort(byLogin);
         shown = 0;
       }
@@ -75,15 +84,15 @@ export function membersOf(herald, uuid, told) {
         moderator = !!one.moderator;
       /** @param {{muted?: boolean, moderator?: boolean}} flags */
       const setFlags = async (flags) => {
-        if (general || (await isMember(herald, uuid, who))) return put(who, flags);
+        if (general || (await isMember(herald, path, who))) return put(who, flags);
         toast(name(login), " is no longer a member, so nothing was changed.");
         await changed();
       };
       const out = async () => {
-        if (!(await confirmRemoval(login, await herald.request("GET", path)))) return;
+        if (!(await confirm(login))) return;
         await herald.request("DELETE", `${path}/members/${who}`);
         await changed();
-        toast(name(login), " was removed from the group.");
+        toast(make("span", {}, name(login), isGroup ? " was removed from the group." : " was removed from the room."));
       };
       // Reloading the list replaces the pressed button, so its successor gets the focus.
       /** @param {string} text @param {string} action @param {() => Promise<unknown>} act */
@@ -103,7 +112,7 @@ export function membersOf(herald, uuid, told) {
         );
       return line(
         one,
-        make("a", { href: address("people", { group: general ? "" : uuid, open: who }) }, called(login)),
+        make("a", { href: address("people", { group: isGroup && !general ? uuid : "", open: who }) }, called(login)),
         make(
           "span",
           "actions",
@@ -195,7 +204,7 @@ async function generalRoom({ herald }, close) {
         "section",
         {},
         make("h3", {}, "Moderators and muted users"),
-        membersOf(herald, GENERAL, () => {}),
+        membersOf(herald, `/v1/groups/${GENERAL}`, () => {}),
         moderatorHint(),
       ),
       inRow(clearButton(herald, GENERAL, () => "General")),
@@ -291,7 +300,7 @@ async function group(page, uuid, on) {
       "section",
       {},
       make("div", "row spread", make("h3", {}, "Members"), make("button", { onclick: logins }, "Passwords or invitation links…")),
-      membersOf(herald, uuid, on.changed),
+      membersOf(herald, path, on.changed),
       moderatorHint(),
     ),
     make(
@@ -378,11 +387,12 @@ export const open = (root, page) => {
       ),
     );
   };
+  const userRooms = make("a", { href: "#rooms", hidden: true }, "User rooms");
   const look = columns(
     root,
     "Groups",
     "Each group has its own chat room. Only members can read it, so admins must join too.",
-    [button("New group", async () => create(""), { className: "main" })],
+    [userRooms, button("New group", async () => create(""), { className: "main" })],
     [find.whole],
     [body, groups.foot],
     close,
@@ -391,6 +401,7 @@ export const open = (root, page) => {
     shown: async (query) => {
       at.open = query.get("open") || "";
       groups.load();
+      herald.supports("rooms").then((yes) => (userRooms.hidden = !yes));
       if (at.open === GENERAL) await look(generalRoom(page, close), find.input);
       else await look(at.open ? group(page, at.open, { close, changed: groups.load }) : null, find.input);
     },

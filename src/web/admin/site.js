@@ -13,6 +13,7 @@ const KEYS = {
   name: "herald.name",
   general: "herald.general",
   direct: "herald.direct",
+  rooms: "herald.rooms",
   stream: "herald.public_stream",
   age: "herald.history.age",
   size: "herald.history.size",
@@ -36,6 +37,12 @@ const DIRECT = [
   ["shared", "Only between members of a group"],
   ["off", "Off"],
 ];
+/** @type {Choice[]} */
+const CREATORS = [
+  ["", "Default"],
+  ["anyone", "Every user"],
+  ["admins", "Only admins"],
+];
 
 // Converts a size such as "512MiB" to bytes. An empty or invalid one means the default.
 /** @param {string} text @returns {number} */
@@ -48,15 +55,16 @@ function bytesOf(text) {
 /** @param {AppPage} page @returns {Promise<[Values, string[]]>} */
 async function load({ herald, about }) {
   // The defaults of General and direct messages depend on the database's origin, so the server reports the values in force.
-  const [, now, general, direct, age, size, factor] = await Promise.all([
+  const [, now, general, direct, rooms, age, size, factor] = await Promise.all([
     herald.loadAbout(),
     herald.request("GET", "/v1/read"),
-    ...[KEYS.general, KEYS.direct, KEYS.age, KEYS.size, KEYS.factor].map((key) => readText(herald, key)),
+    ...[KEYS.general, KEYS.direct, KEYS.rooms, KEYS.age, KEYS.size, KEYS.factor].map((key) => readText(herald, key)),
   ]);
   const values = {
     name: about.site_name || "",
     general: now.general ? "on" : "off",
     direct: now.direct,
+    rooms,
     stream: now.public_stream === false ? "off" : "on",
     age,
     size: size === DEFAULT_SIZE ? "" : size,
@@ -141,6 +149,13 @@ function settingsForm(saved, status, save) {
     },
   );
   const direct = dropDown("direct", "Direct messages", DIRECT, saved.direct);
+  const rooms = dropDown(
+    "rooms",
+    "Who can create rooms",
+    CREATORS,
+    saved.rooms,
+    "By default every user can, unless direct messages are restricted or the site was upgraded from a release without user rooms.",
+  );
   const age = dropDown(
     "age",
     "Delete old messages",
@@ -167,6 +182,7 @@ function settingsForm(saved, status, save) {
         general: general.input.checked ? "on" : "off",
         stream: stream.input.checked ? "on" : "off",
         direct: direct.input.value,
+        rooms: rooms.input.value,
         age: age.input.value,
         size: size.input.value,
         factor: factor.input.checked ? "on" : "",
@@ -176,7 +192,7 @@ function settingsForm(saved, status, save) {
     form(
       [
         section("Site", title.whole),
-        section("Chat", general.whole, stream.whole, direct.whole),
+        section("Chat", general.whole, stream.whole, direct.whole, rooms.whole),
         section("Message history", age.whole, size.whole, status && usage(status.history)),
         section("Security", factor.whole),
       ],

@@ -126,7 +126,7 @@ export const open = (root, page) => {
   let first = null;
   const ask = async (/** @type {string} */ after) => {
     if (at.group) {
-      const { members, next } = await memberPage(herald, at.group, after);
+      const { members, next } = await memberPage(herald, `/v1/groups/${at.group}`, after);
       return { rows: members.filter((/** @type {Person} */ one) => begins(at.begins, one)).sort(byLogin), next };
     }
     const looked = at.begins.trim() && `&begins=${encodeURIComponent(at.begins)}`;

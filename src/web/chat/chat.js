@@ -12,7 +12,9 @@ import { RoomHeader } from "./chat_header.js";
 import { MemberList } from "./chat_members.js";
 import { iconButton } from "./chat_message.js";
 import { displayName } from "./chat_people.js";
+import { showProfile } from "./chat_profile.js";
 import { GENERAL, NO_ROOM, PUBLIC } from "./chat_room.js";
+import { loadRoomBrowser, roomMenuItems } from "./chat_room_menu.js";
 import { Search } from "./chat_search.js";
 import { countLabel, findConversation, Sidebar } from "./chat_sidebar.js";
 import { ChatState } from "./chat_state.js";
@@ -45,7 +47,7 @@ function requestedKey(query) {
 /** @param {Room} room */
 function whyUnavailable({ key, isPublic, isDirect }) {
   if (key === NO_ROOM)
-    return ["No conversation is open", "Rooms appear in your list of conversations when an admin adds you to them."];
+    return ["No conversation is open", "Rooms appear in your list of conversations when you join them or are added to them."];
   if (isPublic) return ["The public stream is off", "An admin has turned it off for this site."];
   return [
     "This conversation is not available",
@@ -131,7 +133,11 @@ class ChatView {
         if (this.#open?.available) this.#open.timeline.recover(gap);
         this.#open?.members.retry();
       },
-      membershipsChanged: () => this.#open?.members.reload(),
+      membershipsChanged: () => {
+        this.#open?.members.reload();
+        // The room list omits a direct conversation without messages, whose other user may just have been blocked.
+        if (this.#open?.room.isDirect && !this.#open.room.last) this.#state.lookUp(this.#open.room);
+      },
       memberChanged: (change) => this.#open?.members.apply(change),
       refused: ({ room, error, state }) => {
         const title = name(this.#state.room(room).title);
@@ -164,6 +170,7 @@ class ChatView {
         run: async (room) => (await loadNotificationDialogs()).chooseLevel(this.#state, room),
       },
     );
+    this.#header.add(...roomMenuItems(this.#state));
     this.#main.append(this.#header.element, this.#offline, this.#header.notice, this.#body);
     this.#menu.append(this.#menuCount);
     root.className = page.herald.me ? "chat" : "chat guest";
@@ -229,8 +236,9 @@ class ChatView {
       last = tabStorage(state.herald, "room"),
       id = Number(query.get("message")) || 0;
     this.#sidebar.render(this.#open?.room);
-    const remembered = this.#sidebar.order.find(({ key }) => key === last.get());
-    const room = state.room(me ? requestedKey(query) || ((remembered ?? this.#sidebar.order[0])?.key ?? NO_ROOM) : PUBLIC);
+    const { order } = this.#sidebar,
+      fallback = order.find(({ key }) => key === last.get()) ?? order.find((room) => state.isAvailable(room));
+    const room = state.room(me ? requestedKey(query) || (fallback?.key ?? NO_ROOM) : PUBLIC);
     last.set(room.key);
     this.#showDrawer(false);
     if (room !== this.#open?.room) this.#openRoom(room);
@@ -241,7 +249,7 @@ class ChatView {
     }
     const result = this.#search.returnedFrom;
     if (result || !wide.matches) this.#showPanel(result ? "search" : "");
-    if (room.isDirect && !room.info) state.lookUp(room);
+    if (room.isDirect && !room.info?.last) state.lookUp(room);
     if (this.#open?.available) this.#open.timeline.open(id);
     if (result) result.focus();
     else if (!hasTouchKeyboard() && !(id && this.#showsLinks)) this.#open?.composer?.focus();
@@ -254,7 +262,7 @@ class ChatView {
     if (this.#open?.room.isPublic || room.isPublic) this.#searchField.value = "";
     this.#closeRoom();
     const timeline = new Timeline(state, room, this, this.#changed),
-      members = new MemberList(state, room, this.#changed);
+      members = new MemberList(state, room, this, this.#changed);
     const composer =
       !state.herald.me || room.key === NO_ROOM
         ? null
@@ -285,7 +293,19 @@ class ChatView {
     );
     composer?.render();
     members.load();
+    if (!available && UUID.test(room.uuid) && !room.isDirect) this.#offerToJoin(room, unavailable);
     if (this.#panel !== "search" || room.isPublic) this.#showPanel(this.#defaultPanel());
+  }
+
+  // A room that the user is not in may be an open user room. If it is not, the server refuses the request and the notice stays.
+  /** @param {Room} room @param {HTMLElement} notice */
+  async #offerToJoin(room, notice) {
+    const { herald } = this.#state,
+      load = async () => notice.isConnected && herald.attempt("GET", `/v1/rooms/${room.uuid}`);
+    const found = await herald.persist(load, this.#closed.signal).catch(() => null);
+    room.knownName = found?.name ?? "";
+    this.#changed();
+    if (found && !found.joined) (await loadRoomBrowser()).offerToJoin(this.#state, found, notice);
   }
 
   #closeRoom() {
@@ -373,7 +393,7 @@ class ChatView {
       !open ||
       event.defaultPrevented ||
       isComposing(event) ||
-      document.querySelector("dialog[open], #me :focus, #room-menu:popover-open")
+      document.querySelector("dialog[open], #me :focus, .menu:popover-open")
     )
       return;
     if (shortcutLetter(event) === "k" && this.#state.herald.me) findConversation(this.#state, false);
@@ -395,7 +415,7 @@ class ChatView {
 
   /** @param {ChatUser} user */
   showProfile(user) {
-    this.#open?.members.showProfile(user);
+    if (this.#open) showProfile(this.#state, this.#open.room, this.#open.members, user);
   }
 
   /** @param {ChatMessage} message */
@@ -473,6 +493,7 @@ class ChatView {
       this.#header.render(open.room, open.members.presence(open.room.uuid));
       this.#renderTools(open.room, open.timeline.paused);
       this.#main.classList.toggle("covered", this.#panel !== "" && !wide.matches);
+      if (!open.available && !open.room.isDirect) this.#returnRefused(open.room);
       open.composer?.render();
       open.timeline.render();
       if (this.#panel === "members") open.members.render();
@@ -481,6 +502,14 @@ class ChatView {
     }
     this.#renderCounts();
     this.#renderDelay = Math.min(RENDER_MAX_MS, Math.max(RENDER_MIN_MS, (performance.now() - began) / RENDER_SHARE));
+  }
+
+  // A room that was deleted or left shows no messages, so the text of its refused messages returns to the composer.
+  /** @param {Room} room */
+  #returnRefused(room) {
+    const refused = this.#state.outbox.of(room.key).filter(({ state }) => state === "failed");
+    if (refused.length > 0) toast("Not sent, because you are no longer in this room. The text is back in the message field.");
+    for (const pending of refused.reverse()) this.takeBack(pending);
   }
 
   /** @param {Room} room @param {boolean} paused */

@@ -185,8 +185,10 @@ export class Composer {
         : info.muted
           ? "A moderator has muted you in this room. You can still read it."
           : isDirect
-            ? "You cannot send messages to this user."
-            : "This room is read-only for you.";
+            ? "You cannot send messages to this user. They have blocked you, their account is inactive, or the site forbids it."
+            : info.archived
+              ? "This room is archived, so it is read-only. A moderator can unarchive it."
+              : "This room is read-only for you.";
     if (this.#restriction.textContent !== reason) this.#restriction.textContent = reason;
     this.#restriction.hidden = allowed;
     this.#typists.textContent = this.#state.typing.describe(this.#room);

@@ -1,7 +1,8 @@
 // The header of the open conversation: its name, its topic and other details, and the menu that opens from the name.
+import { Menu } from "./chat_menu.js";
 import { iconButton } from "./chat_message.js";
 import { roomSymbol } from "./chat_sidebar.js";
-import { fill, icon, make, name, toast } from "../dom.js";
+import { fill, icon, make, name } from "../dom.js";
 
 /**
  * @typedef {object} MenuItem
@@ -29,7 +30,7 @@ function detailsOf({ info, isDirect, isPublic }, about, presence) {
   ];
 }
 
-// Returns the text that tells the members who else can read or write the room.
+// Returns the text that tells the members who can read or write the room.
 /** @param {Room} room @param {About} about */
 const audienceOf = ({ info, isGeneral }, about) =>
   [
@@ -37,13 +38,14 @@ const audienceOf = ({ info, isGeneral }, about) =>
       info &&
       about.registration === "open" &&
       "Registration is open, so anyone can create an account and read General.",
+    info?.blocked && "You have blocked this user, who cannot send you direct messages.",
     info?.webhooks?.length && `Webhooks connect this room to other services: ${info.webhooks.join(", ")}`,
   ]
     .filter(Boolean)
     .join(" ");
 
 export class RoomHeader {
-  /** @type {{item: MenuItem, button?: HTMLElement}[]} */
+  /** @type {{item: MenuItem, controls: HTMLElement[]}[]} */
   #items = [];
   /** @type {Room | undefined} */
   #room;
@@ -52,27 +54,26 @@ export class RoomHeader {
   #heading = make("h1");
   #symbol = make("span", "room-symbol");
   #details = make("p", "soft small cut-short");
-  #opener = make("button", { className: "bare", title: "Room menu", popovertarget: "room-menu" });
-  #menu = make("div", { id: "room-menu", popover: "auto", role: "group", "aria-label": "Room menu" });
+  #opener = make("button", { className: "bare", title: "Room menu" });
+  #menu = new Menu(this.#opener);
   #buttons = make("div", "chat-tools");
   notice = make("p", { className: "chat-notice names", hidden: true });
 
   /** @param {ChatState} state @param {Node} first Stands before the name. @param {Node[]} tools Stand at the end of the bar. */
   constructor(state, first, ...tools) {
     this.#state = state;
-    const title = make("div", "chat-title", this.#symbol, this.#heading, this.#menu, this.#details);
+    const title = make("div", "chat-title", this.#symbol, this.#heading, this.#menu.element, this.#details);
     this.element = make("header", "chat-header", first, title, this.#buttons, ...tools);
-    this.#opener.addEventListener("click", () => this.#fillMenu());
-    this.#opener.onkeydown = this.#menu.onkeydown = (event) => this.#pressed(event);
   }
 
   // Appends items to the menu.
   /** @param {MenuItem[]} items */
   add(...items) {
     for (const item of items) {
-      const button = item.symbol ? iconButton(item.symbol, item.label, () => this.#run(item)) : undefined;
-      this.#items.push({ item, button });
-      if (button) this.#buttons.append(button);
+      const run = () => this.#room && item.run(this.#room),
+        controls = [this.#menu.add(item.label, run)];
+      if (item.symbol) controls.push(this.#buttons.appendChild(iconButton(item.symbol, item.label, () => this.#menu.run(run))));
+      this.#items.push({ item, controls });
     }
   }
 
@@ -80,55 +81,21 @@ export class RoomHeader {
     this.#opener.focus();
   }
 
-  /** @param {MenuItem} item */
-  async #run(item) {
-    // A dialog returns the focus to the element that had it, which must not be inside the closed menu.
-    if (this.#menu.matches(":popover-open")) this.#opener.focus();
-    this.#menu.togglePopover(false);
-    try {
-      if (this.#room) await item.run(this.#room);
-    } catch (why) {
-      toast(/** @type {Error} */ (why).message);
-    }
-  }
-
-  #offered() {
-    return this.#items.filter(({ item }) => this.#room && item.offered(this.#room));
-  }
-
-  #fillMenu() {
-    this.#menu.style.setProperty("--left", `${this.#opener.getBoundingClientRect().left}px`);
-    this.#menu.style.setProperty("--top", `${this.element.getBoundingClientRect().bottom}px`);
-    fill(
-      this.#menu,
-      ...this.#offered().map(({ item }) => make("button", { className: "bare", onclick: () => this.#run(item) }, item.label)),
-    );
-  }
-
-  /** @param {KeyboardEvent} event */
-  #pressed(event) {
-    const step = { ArrowUp: -1, ArrowDown: 1 }[event.key],
-      stops = [this.#opener, ...this.#menu.querySelectorAll("button")];
-    if (!step || !this.#menu.matches(":popover-open")) return;
-    event.preventDefault();
-    stops.at((stops.findIndex((stop) => stop === event.target) + step) % stops.length)?.focus();
-  }
-
   /** @param {Room} room @param {string} presence The other user's presence, in a direct conversation. */
   render(room, presence) {
     const { herald, publicStream, publicGap } = this.#state,
       { key, title, info } = room;
     // An open menu must not act on another room than the one that it was opened for.
-    if (room !== this.#room) this.#menu.togglePopover(false);
+    if (room !== this.#room) this.#menu.close();
     this.#room = room;
-    const offered = this.#offered(),
+    const offered = this.#items.filter(({ item }) => item.offered(room)),
       isOff = room.isPublic && !publicStream;
     const details = isOff ? "" : detailsOf(room, herald.about, presence).filter(Boolean).join(" · "),
       notice = room.isPublic && !isOff ? publicGap : audienceOf(room, herald.about);
     const look = JSON.stringify([key, title, info?.private, info?.topic, details, notice, offered.map(({ item }) => item.label)]);
     if (look === this.#look) return;
     this.#look = look;
-    for (const entry of this.#items) if (entry.button) entry.button.hidden = !offered.includes(entry);
+    for (const entry of this.#items) for (const control of entry.controls) control.hidden = !offered.includes(entry);
     const label = make("span", "cut-short", name(title));
     fill(this.#opener, label, icon("expand"));
     // Inserting the button again would take the focus from it.

@@ -1,8 +1,8 @@
-// A room's member list with presence, and the profile of a user.
+// A room's member list with presence.
 import { called, shield } from "../avatar.js";
-import { displayName, isMember, memberPage } from "./chat_people.js";
+import { displayName, memberPage } from "./chat_people.js";
 import { GENERAL } from "./chat_room.js";
-import { box, button, closer, fill, inRow, make, name, pause, toast } from "../dom.js";
+import { button, fill, make, name, pause } from "../dom.js";
 
 // An older node sends no presence events, so presence is polled while the list is visible, until the first event arrives.
 const POLL_MS = 10_000;
@@ -14,11 +14,11 @@ const SHOWN_STEP = 100;
 const NO_GROUP = "00000000-0000-0000-0000-000000000001";
 const byName = new Intl.Collator(undefined, { numeric: true }).compare;
 
-/** @param {Herald} herald @param {string} group @param {string} filter @returns {Promise<ChatMember[]>} */
-async function fetchMembers(herald, group, filter) {
+/** @param {Herald} herald @param {string} path @param {string} filter @returns {Promise<ChatMember[]>} */
+async function fetchMembers(herald, path, filter) {
   const members = [];
   for (let after = ""; members.length < MEMBERS_MAX;) {
-    const page = await memberPage(herald, group, `${filter}${after}`);
+    const page = await memberPage(herald, path, `${filter}${after}`);
     members.push(...page.members);
     if (!page.next) break;
     after = `&after=${encodeURIComponent(page.next)}`;
@@ -60,13 +60,15 @@ export class MemberList {
   #timer;
   #state;
   #room;
+  #actions;
   #changed;
   element = make("div", "member-list");
 
-  /** @param {ChatState} state @param {Room} room @param {() => void} changed Asks for a call of render(). */
-  constructor(state, room, changed) {
+  /** @param {ChatState} state @param {Room} room @param {ChatActions} actions @param {() => void} changed Asks for a call of render(). */
+  constructor(state, room, actions, changed) {
     this.#state = state;
     this.#room = room;
+    this.#actions = actions;
     this.#changed = changed;
     this.#timer = setInterval(() => document.hidden || this.#poll(), POLL_MS);
   }
@@ -131,7 +133,7 @@ export class MemberList {
     if (room.isDirect) this.#count = room.info.members;
     else {
       try {
-        const all = (await fetchMembers(herald, room.uuid, "")).sort((a, b) => byName(displayName(a), displayName(b)));
+        const all = (await fetchMembers(herald, room.path, "")).sort((a, b) => byName(displayName(a), displayName(b)));
         for (const member of all) people.learn(member);
         this.members = all.filter(({ disabled }) => !disabled);
         this.#disabled = all.filter(({ disabled }) => disabled);
@@ -162,12 +164,12 @@ export class MemberList {
   // Presence is visible only within a room, so a direct conversation takes it from General.
   async loadPresence() {
     const { herald, general } = this.#state,
-      { info, isDirect, uuid } = this.#room;
+      { info, isDirect, path } = this.#room;
     if (!info || this.#problem || (isDirect && !general)) return;
     this.#presenceEvents.clear();
     this.#missedEvents = false;
     const online = await onlineFilter(herald)
-      .then((filter) => fetchMembers(herald, isDirect ? GENERAL : uuid, `&online=${filter}`))
+      .then((filter) => fetchMembers(herald, isDirect ? `/v1/groups/${GENERAL}` : path, `&online=${filter}`))
       .catch(() => null);
     this.#missedEvents ||= !online;
     const states = new Map([...(online ?? []).map(({ uuid }) => /** @type {const} */ ([uuid, true])), ...this.#presenceEvents]);
@@ -231,7 +233,7 @@ export class MemberList {
       {},
       make(
         "button",
-        { className: "member", "data-control": `user ${user.login}`, onclick: () => this.showProfile(user) },
+        { className: "member", "data-control": `user ${user.login}`, onclick: () => this.#actions.showProfile(user) },
         make("span", section === "Online" ? "presence online" : "presence", shield(user.login, user.name)),
         make("span", "cut-short", called(displayName(user))),
         this.#state.people.hasNamesake(user) && make("span", "soft small cut-short", name(`@${user.login}`)),
@@ -254,83 +256,10 @@ export class MemberList {
       "member-tools",
       // The button could not restore a rule that names a group, so only the room's settings change such a rule.
       !isGeneral &&
+        !info?.user_room &&
         [undefined, NO_GROUP].includes(info?.speakers) &&
         button(info?.speakers ? "Allow everyone to post" : "Make read-only", toggle, { "data-control": "speakers" }),
-      make("a", { href: `#groups?open=${uuid}` }, "Room settings"),
+      make("a", { href: `#${info?.user_room ? "rooms" : "groups"}?open=${uuid}` }, "Room settings"),
     );
-  }
-
-  /** @param {ChatUser} user */
-  showProfile(user) {
-    const { herald, direct } = this.#state,
-      { me } = herald,
-      room = this.#room,
-      own = user.uuid === me?.uuid;
-    const member = this.all.find(({ uuid }) => uuid === user.uuid),
-      status = make("span");
-    const drawStatus = () => {
-      const presence = member?.disabled ? "Account disabled" : this.presence(user.uuid);
-      Object.assign(status, {
-        textContent: presence,
-        hidden: !presence,
-        className: presence === "Online" ? "status online" : "status",
-      });
-    };
-    // Without access to General's member list, a moderator cannot see who is muted, so both actions are offered.
-    const moderates =
-      user.uuid && !own && !room.isDirect && room.info && (me?.admin || room.info.moderator) && (member || room.isGeneral);
-    /** @param {string} text @param {Record<string, boolean>} flags @param {string} result */
-    const change = (text, flags, result) =>
-      button(text, async () => {
-        const stillMember = room.isGeneral || (await isMember(herald, room.uuid, user.uuid));
-        if (stillMember) await herald.request("PUT", `/v1/groups/${room.uuid}/members/${user.uuid}`, flags);
-        dialog.close();
-        toast(name(displayName(user)), stillMember ? ` ${result}` : " is no longer a member, so nothing was changed.");
-        await this.load();
-      });
-    const message = () => {
-      dialog.close();
-      location.hash = `#stream?with=${user.uuid}`;
-    };
-    const send =
-      me &&
-      user.uuid &&
-      !own &&
-      direct !== "off" &&
-      !member?.disabled &&
-      make("button", { className: "main", onclick: message }, "Send message");
-    // Only the server knows whether the user still exists, and whether the setting herald.direct allows a conversation.
-    if (send)
-      herald.request("GET", `/v1/read?with=${user.uuid}`).then(
-        ({ rooms: [info] }) => (send.hidden = !info.can_post),
-        (why) => (send.hidden = [403, 404].includes(why.status)),
-      );
-    const dialog = box(
-      displayName(user),
-      shield(user.login, user.name),
-      make(
-        "p",
-        "profile-details",
-        user.login === "anonymous" ? "A guest without an account" : called(`@${user.login}`),
-        status,
-        member?.moderator && make("span", "role", "Moderator"),
-        member?.muted && make("span", "role", "Muted"),
-      ),
-      inRow(
-        send,
-        moderates && !member?.muted && change("Mute", { muted: true }, "is muted in this room."),
-        moderates && (!member || member.muted) && change("Unmute", { muted: false }, "can post again."),
-        moderates &&
-          me?.admin &&
-          (member?.moderator
-            ? change("Remove moderator", { moderator: false }, "is no longer a moderator.")
-            : change("Make moderator", { moderator: true }, "is now a moderator of this room.")),
-        closer("Close"),
-      ),
-    );
-    dialog.classList.add("profile");
-    dialog.setAttribute("closedby", "any");
-    drawStatus();
-    this.loadPresence().then(drawStatus);
   }
 }

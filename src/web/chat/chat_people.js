@@ -47,10 +47,13 @@ export const displayName = ({ name, login }) => name || login;
 export const matchesUser = ({ login, name }, text) =>
   [login, name, ...name.split(/\s+/)].some((word) => fold(word).startsWith(fold(text)));
 
-// Returns up to 1,000 members of a group, with the disabled ones marked. An older node refuses the parameter for that.
-/** @param {Herald} herald @param {string} group @param {string} query Further parameters, each after an ampersand. */
-export function memberPage(herald, group, query) {
-  const path = `/v1/groups/${group}/members?limit=1000${query}`;
+// Returns up to 1,000 members, with the disabled ones marked. An older node refuses the parameter for that.
+/**
+ * @param {Herald} herald @param {string} room The address of a group or a user room in the API.
+ * @param {string} query Further parameters, each after an ampersand.
+ */
+export function memberPage(herald, room, query) {
+  const path = `${room}/members?limit=1000${query}`;
   return herald.request("GET", `${path}&status=true`).catch((why) => {
     if (why.status !== 400) throw why;
     return herald.request("GET", path);
@@ -58,11 +61,11 @@ export function memberPage(herald, group, query) {
 }
 
 // Call this before changing a member's flags, because that request would also add a user who has been removed meanwhile.
-/** @param {Herald} herald @param {string} group @param {string} user */
-export async function isMember(herald, group, user) {
+/** @param {Herald} herald @param {string} room @param {string} user */
+export async function isMember(herald, room, user) {
   for (let after = ""; ;) {
     /** @type {{members: Person[], next: string | null}} */
-    const { members, next } = await memberPage(herald, group, after);
+    const { members, next } = await memberPage(herald, room, after);
     if (members.some(({ uuid }) => uuid === user)) return true;
     if (!next) return false;
     after = `&after=${encodeURIComponent(next)}`;

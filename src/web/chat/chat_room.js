@@ -1,5 +1,5 @@
-// One conversation: General, a group's room, a direct conversation or the public stream. It knows its unread count and its
-// newest messages, but nothing about the DOM.
+// One conversation: General, a group's room, a user room, a direct conversation or the public stream. It knows its unread count
+// and its newest messages, but nothing about the DOM.
 import { read } from "./activity.js";
 
 export const GENERAL = "ffffffff-ffff-ffff-ffff-ffffffffffff";
@@ -50,6 +50,10 @@ export class Room {
   hasActivity = false;
   /** @type {Set<number>} The IDs of the messages that are known to mention the user. */
   mentions = new Set();
+  // The name of a user room that the user can see without being a member.
+  knownName = "";
+  // Whether one of the user's groups has the same name as this user room.
+  resemblesGroup = false;
   #me;
 
   /** @param {string} key @param {Me | null} me */
@@ -68,7 +72,19 @@ export class Room {
   get title() {
     if (this.isPublic) return "Public stream";
     if (this.key === NO_ROOM) return "Chat";
-    return this.info ? this.info.name || "Deleted user" : "Unavailable room";
+    if (this.resemblesGroup && this.info) return `@${this.info.name}`;
+    return this.info ? this.info.name || "Deleted user" : this.knownName || "Unavailable room";
+  }
+
+  // The address of the user room or the group in the API.
+  get path() {
+    return `/v1/${this.info?.user_room ? "rooms" : "groups"}/${this.uuid}`;
+  }
+
+  // Whether the user may moderate the room, as its moderator or as an admin. A user room suspends a muted moderator.
+  get isModerator() {
+    const { info } = this;
+    return Boolean(info && !this.isDirect && (this.#me?.admin || (info.moderator && !(info.user_room && info.muted))));
   }
 
   // Whether the room may have earlier messages that the user cannot read.

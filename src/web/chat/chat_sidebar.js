@@ -1,9 +1,11 @@
 // The list of conversations, and the dialog that finds a room or a user by name.
 import { shield } from "../avatar.js";
 import { draftOf, Suggestions, userChoice } from "./chat_composer.js";
+import { Menu } from "./chat_menu.js";
 import { iconButton } from "./chat_message.js";
 import { fold, matchesUser } from "./chat_people.js";
 import { NO_ROOM, PUBLIC, UNREAD_MAX } from "./chat_room.js";
+import { loadRoomBrowser } from "./chat_room_menu.js";
 import { arrange } from "./chat_timeline.js";
 import { box, closer, fill, icon, inRow, make, name } from "../dom.js";
 
@@ -15,13 +17,15 @@ const byName = new Intl.Collator(undefined, { numeric: true }).compare;
 /** @param {number} count */
 export const countLabel = (count) => (count >= UNREAD_MAX ? "99+" : `${count}`);
 
-/** @param {boolean} [isPrivate] */
-export const privacySymbol = (isPrivate) =>
-  isPrivate ? make("span", { className: "lock", role: "img", "aria-label": "Private" }, icon("lock")) : icon("hash");
+/** @param {{private?: boolean, archived?: boolean} | null} room */
+export function statusSymbol(room) {
+  const [symbol, label] = room?.archived ? ["archive", "Archived"] : ["lock", room?.private && "Private"];
+  return label ? make("span", { className: "room-status", role: "img", "aria-label": label }, icon(symbol)) : icon("hash");
+}
 
 /** @param {Room} room */
 export function roomSymbol({ isPublic, isDirect, info }) {
-  if (!isDirect) return isPublic ? icon("globe") : privacySymbol(info?.private);
+  if (!isDirect) return isPublic ? icon("globe") : statusSymbol(info);
   return shield(info?.name ? (info.with ?? "") : "anonymous", info?.name);
 }
 
@@ -43,6 +47,9 @@ export class Sidebar {
   #direct = make("ul");
   #public = make("ul");
   #publicSection = make("section", {}, this.#public);
+  #add = iconButton("add", "Add rooms", () => {});
+  /** @type {HTMLElement[]} The items of the menu that need user rooms on every node. */
+  #roomItems = [];
   #groupSection;
   #directSection;
 
@@ -53,17 +60,7 @@ export class Sidebar {
     this.#groupSection = make(
       "section",
       {},
-      make(
-        "div",
-        "sidebar-heading",
-        make("h2", {}, "Rooms"),
-        me?.admin &&
-          make(
-            "a",
-            { className: "icon-button", href: "#groups", title: "Manage rooms", "aria-label": "Manage rooms" },
-            icon("add"),
-          ),
-      ),
+      make("div", "sidebar-heading", make("h2", {}, "Rooms"), this.#add, this.#addMenu()),
       this.#groups,
     );
     this.#directSection = make(
@@ -93,17 +90,36 @@ export class Sidebar {
     );
   }
 
+  #addMenu() {
+    const state = this.#state,
+      { herald } = state,
+      menu = new Menu(this.#add);
+    this.#roomItems.push(menu.add("Browse rooms", async () => (await loadRoomBrowser()).browse(state)));
+    const create = menu.add("Create a room", async () => (await loadRoomBrowser()).create(state));
+    if (herald.me?.admin) {
+      this.#roomItems.push(menu.add("Manage user rooms", () => (location.hash = "rooms")));
+      menu.add("Manage groups", () => (location.hash = "groups"));
+    }
+    create.hidden = true;
+    // No event reports a change of the right to create rooms, so the menu asks each time.
+    this.#add.onclick = async () => {
+      const list = state.features.has("rooms") && (await herald.request("GET", "/v1/rooms?limit=1").catch(() => null));
+      create.hidden = !list?.can_create;
+    };
+    return menu.element;
+  }
+
   /** @param {Room | undefined} current */
   render(current) {
-    const { rooms, herald, outbox, direct: policy } = this.#state;
+    const { rooms, herald, outbox, features, direct: policy } = this.#state;
     /** @param {Room} room */
     const hasUnsent = (room) => draftOf(herald, room).get() !== null || outbox.of(room.key).some(({ state }) => state !== "sent");
-    // A room that the user has left stays listed while it holds unsent text.
+    // A room that the user has left stays listed while it holds unsent text. An archived room is reached through the dialogs.
     const listed = [...rooms.values()].filter(
       (room) =>
         !room.isPublic &&
         room.key !== NO_ROOM &&
-        (room === current || hasUnsent(room) || (room.info && (!room.isDirect || room.last))),
+        (room === current || hasUnsent(room) || (room.info && (room.isDirect ? room.last : !room.info.archived || room.unread))),
     );
     const groups = listed
       .filter((room) => !room.isDirect)
@@ -123,7 +139,9 @@ export class Sidebar {
         members.map((room) => this.#entry(room, room === current, room !== current && hasUnsent(room))),
       );
     }
-    this.#groupSection.hidden = groups.length === 0 && !herald.me?.admin;
+    for (const item of this.#roomItems) item.hidden = !features.has("rooms");
+    this.#add.hidden = !features.has("rooms") && !herald.me?.admin;
+    this.#groupSection.hidden = groups.length === 0 && this.#add.hidden;
     this.#directSection.hidden = policy === "off" && direct.length === 0;
     this.#publicSection.hidden = stream.length === 0;
     this.order = [...groups, ...direct, ...stream];
@@ -137,7 +155,17 @@ export class Sidebar {
       this.#entries.set(room, (entry = { link, item: make("li", {}, link), look: "" }));
     }
     const { title, unread, unreadMentions: mentions, hasActivity, level } = room,
-      look = JSON.stringify([title, room.info?.private, unread, mentions, hasActivity, level, current, unsent]);
+      look = JSON.stringify([
+        title,
+        room.info?.private,
+        room.info?.archived,
+        unread,
+        mentions,
+        hasActivity,
+        level,
+        current,
+        unsent,
+      ]);
     if (look === entry.look) return entry.item;
     entry.look = look;
     entry.link.ariaCurrent = current ? "page" : null;

@@ -4,7 +4,7 @@ import { SharedConnection } from "./chat_connection.js";
 import { EVERYONE, mentions } from "./chat_format.js";
 import { Marks } from "./chat_marks.js";
 import { Outbox } from "./chat_outbox.js";
-import { People } from "./chat_people.js";
+import { fold, People } from "./chat_people.js";
 import { merge, PUBLIC, Room, roomKey, roomQuery, toMessage, UNREAD_MAX } from "./chat_room.js";
 import { Typing } from "./chat_typing.js";
 import { pause } from "../dom.js";
@@ -203,6 +203,9 @@ export class ChatState {
     const listed = new Set(rooms.map((info) => this.#describe(info)));
     // The list omits direct conversations without messages, such as one that the user has just opened.
     for (const room of this.rooms.values()) if (!listed.has(room) && (!room.isDirect || direct === "off")) room.info = null;
+    // A user must not be able to create a room that passes for a group's room.
+    const groups = new Set(rooms.filter((info) => info.group && !info.user_room).map(({ name }) => fold(name)));
+    for (const room of listed) room.resemblesGroup = Boolean(room.info?.user_room && groups.has(fold(room.info.name)));
     [this.general, this.direct, this.publicStream] = [general, direct, publicStream];
     if (!this.loaded) this.#lastAtStart = Math.max(0, ...rooms.map(({ last }) => last));
     const memberships = JSON.stringify(

@@ -619,6 +619,7 @@ function introduction({ isPublic, isDirect, isGeneral, info }) {
   if (isDirect) return "Only the two of you can see this conversation.";
   if (!info?.history) return "This room keeps no history. Members see only the messages that arrive while they are connected.";
   if (isGeneral) return "Every user can see this room.";
+  if (info.user_room && !info.private) return "Every user can join this room and read its history.";
   return `Only members can see this room.${info.past === "joined" ? " You see the messages that were sent since you joined." : ""}`;
 }
 

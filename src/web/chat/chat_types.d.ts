@@ -49,6 +49,10 @@ interface RoomInfo extends RoomFields {
   blocked?: true;
 }
 
+// What the dialogs need to know of a room. Both an entry of GET /v1/read and a user room provide it.
+type RoomSummary = { uuid: string; name: string } & Pick<RoomInfo, "to" | "user_room" | "private" | "topic" | "webhooks">;
+type UserRoom = import("../herald.js").UserRoom;
+
 // A message as the API returns it. Only stored messages have an `id`, and only room messages have an `author`.
 interface WireMessage extends RoomFields {
   activity: Activity;

@@ -254,7 +254,7 @@ def test_nothing_is_offered_until_every_node_has_the_feature(team, chat):
     chat.type(FIELD, "typing")
     chat.click("[title='Room menu']")
     assert chat.actions("Mixed") == ["Reply", "Copy"] and team.proxy.count("POST /v1/typing") == 0
-    assert chat.run("return document.querySelector('#room-menu').innerText") == "View members"
+    assert chat.run("return document.querySelector('.chat-title .menu').innerText") == "View members"
     # A second tab finds the feature. The first tab has the subscription, which must now ask for the new events.
     chat.run("window.fetch = upgraded")
     first = chat.ask("GET", "/window")

@@ -40,11 +40,11 @@ def test_the_room_menu_works_by_keyboard(chat):
     chat.visit("ann", "7b")
     chat.run("document.querySelector('[title=\"Room menu\"]').focus()")
     chat.keys("Enter", "Down")
-    chat.find("#room-menu :focus")
+    chat.find(".menu :focus")
     look(chat, "room-menu-phone")
     assert chat.beyond() + chat.barriers() == []
     chat.keys("Escape")
     chat.find("[title='Room menu']:focus")
-    assert not chat.run("return document.querySelector('#room-menu').checkVisibility()")
+    assert not chat.run("return document.querySelector('.chat-title .menu').checkVisibility()")
     chat.keys("Enter", "Down", "Enter")
     chat.find("[title='Close members']:focus")

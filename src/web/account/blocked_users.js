@@ -1,0 +1,45 @@
+// Blocking and unblocking a user, and the list of blocked users.
+import { called, shield } from "../avatar.js";
+import { box, closer, inRow, make, name, toast } from "../dom.js";
+import { list, rowButton } from "../list.js";
+import { confirmAction } from "../panel.js";
+
+const EFFECT =
+  "Blocked users cannot send you direct messages or add you to rooms. You still see their messages in rooms that you share.";
+
+/** @param {Herald} herald @param {ChatUser} user @param {boolean} blocked @param {() => void} changed */
+export async function setBlocked(herald, user, blocked, changed) {
+  const shown = user.name || user.login;
+  if (blocked && !(await confirmAction(`Block ${shown}?`, [EFFECT], "Block user"))) return;
+  await (blocked ? herald.block(user.uuid) : herald.unblock(user.uuid));
+  toast(make("span", {}, name(shown), blocked ? " is blocked." : " is no longer blocked."));
+  changed();
+}
+
+/** @param {Page} page */
+export function showBlockedUsers({ herald }) {
+  const rows = make("ul", "choices"),
+    close = closer("Close");
+  // A private directory hides the names of users who share no room with the blocker.
+  /** @param {{uuid: string, login?: string, name?: string}} user */
+  const row = ({ uuid, login = "", name: fullName = login ? "" : "Unknown user" }) =>
+    make(
+      "li",
+      {},
+      shield(login || "anonymous", fullName),
+      make("div", "grow", called(fullName || login), make("span", "soft small line", called(login ? `@${login}` : uuid))),
+      rowButton("Unblock", login || uuid, async () => {
+        await herald.unblock(uuid);
+        close.focus();
+        await users.load();
+      }),
+    );
+  const users = list(
+    rows,
+    async () => ({ rows: await herald.blocks(), next: null }),
+    row,
+    (count) => [!count && "You have not blocked anyone. To block a user, click their name in the chat."],
+  );
+  box("Blocked users", make("p", "soft", EFFECT), make("div", "choices-box", rows, users.foot), inRow(close));
+  users.load();
+}

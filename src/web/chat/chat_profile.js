@@ -1,0 +1,119 @@
+// The profile of a user, with the actions that the viewer may take: writing, blocking and moderating.
+import { called, shield } from "../avatar.js";
+import { displayName, isMember } from "./chat_people.js";
+import { loadBlocks, loadRoomDialogs } from "./chat_room_menu.js";
+import { box, button, closer, inRow, make, name, toast } from "../dom.js";
+
+/** @typedef {{state: ChatState, room: Room, members: import("./chat_members.js").MemberList, user: ChatUser, close: () => void}} Profile */
+
+/** @param {Profile} profile @param {ChatMember | undefined} member @returns {Content} */
+function moderation({ state: { herald }, room, members, user, close }, member) {
+  if (!room.isModerator) return [];
+  const { path } = room,
+    isUserRoom = room.info?.user_room;
+  /** @param {string} result */
+  const report = (result) => {
+    close();
+    toast(make("span", {}, name(displayName(user)), ` ${result}`));
+    return members.load();
+  };
+  /** @param {string} text @param {Record<string, boolean>} flags @param {string} result */
+  const change = (text, flags, result) =>
+    button(text, async () => {
+      const stillMember = room.isGeneral || (await isMember(herald, path, user.uuid));
+      if (stillMember) await herald.request("PUT", `${path}/members/${user.uuid}`, flags);
+      await report(stillMember ? result : "is no longer a member, so nothing was changed.");
+    });
+  const remove = async () => {
+    close();
+    if (!(await (await loadRoomDialogs()).confirmRemoval(displayName(user), { name: room.title }))) return;
+    await herald.removeRoomMember(room.uuid, user.uuid);
+    await report("was removed from this room.");
+  };
+  const removal = isUserRoom && button("Remove from room…", remove);
+  // A private directory hides the member list of a user room, whose moderators can then only remove users.
+  if (!member && !room.isGeneral) return [members.all.length === 0 && removal];
+  // Without access to General's member list, a moderator cannot see who is muted, so both actions are offered.
+  return [
+    !member?.muted && change("Mute", { muted: true }, "is muted in this room."),
+    (!member || member.muted) && change("Unmute", { muted: false }, "can post again."),
+    (herald.me?.admin || isUserRoom) &&
+      (member?.moderator
+        ? change("Remove moderator", { moderator: false }, "is no longer a moderator.")
+        : change("Make moderator", { moderator: true }, "is now a moderator of this room.")),
+    removal,
+  ];
+}
+
+/** @param {Profile} profile */
+function sendButton({ state: { herald }, user, close }) {
+  const open = () => {
+    close();
+    location.hash = `#stream?with=${user.uuid}`;
+  };
+  const send = make("button", { className: "main", onclick: open }, "Send message");
+  // Only the server knows whether the user still exists, and whether the setting herald.direct allows a conversation.
+  herald.request("GET", `/v1/read?with=${user.uuid}`).then(
+    ({ rooms: [info] }) => (send.hidden = !info.can_post),
+    (why) => (send.hidden = [403, 404].includes(why.status)),
+  );
+  return send;
+}
+
+// The button appears once it is known whether the user is blocked.
+/** @param {Profile} profile */
+function blockButton({ state, user, close }) {
+  let blocked = false;
+  const toggle = async () => {
+    close();
+    await (await loadBlocks()).setBlocked(state.herald, user, !blocked, () => state.refresh());
+  };
+  const block = button("", toggle, { hidden: true });
+  state.herald.blocks().then(
+    (users) => {
+      blocked = users.some(({ uuid }) => uuid === user.uuid);
+      Object.assign(block, { textContent: blocked ? "Unblock" : "Block…", hidden: false });
+    },
+    () => {},
+  );
+  return block;
+}
+
+/** @param {ChatState} state @param {Room} room @param {Profile["members"]} members @param {ChatUser} user */
+export function showProfile(state, room, members, user) {
+  const { me } = state.herald,
+    isOther = me && user.uuid && user.uuid !== me.uuid,
+    profile = { state, room, members, user, close: () => dialog.close() };
+  const member = members.all.find(({ uuid }) => uuid === user.uuid),
+    status = make("span");
+  const drawStatus = () => {
+    const presence = member?.disabled ? "Account disabled" : members.presence(user.uuid);
+    Object.assign(status, {
+      textContent: presence,
+      hidden: !presence,
+      className: presence === "Online" ? "status online" : "status",
+    });
+  };
+  const dialog = box(
+    displayName(user),
+    shield(user.login, user.name),
+    make(
+      "p",
+      "profile-details",
+      user.login === "anonymous" ? "A guest without an account" : called(`@${user.login}`),
+      status,
+      member?.moderator && make("span", "role", "Moderator"),
+      member?.muted && make("span", "role", "Muted"),
+    ),
+    inRow(
+      isOther && state.direct !== "off" && !member?.disabled && sendButton(profile),
+      ...(isOther ? moderation(profile, member) : []),
+      isOther && state.features.has("rooms") && blockButton(profile),
+      closer("Close"),
+    ),
+  );
+  dialog.classList.add("profile");
+  dialog.setAttribute("closedby", "any");
+  drawStatus();
+  members.loadPresence().then(drawStatus);
+}

@@ -1,0 +1,126 @@
+// Finding, creating, joining and leaving user rooms.
+import { memberCount } from "./chat_header.js";
+import { cleanName, nameField, topicField } from "./chat_room_dialogs.js";
+import { statusSymbol } from "./chat_sidebar.js";
+import { box, closer, fill, form, inRow, make, name, reopen } from "../dom.js";
+import { list, rowButton, search } from "../list.js";
+import { confirmAction } from "../panel.js";
+import { tabStorage } from "../session.js";
+
+const PAGE_SIZE = 50;
+
+// Opens a room that the user has just joined or created. Its description is loaded first, so that it does not appear unavailable.
+/** @param {ChatState} state @param {string} uuid @param {HTMLDialogElement} [dialog] */
+async function enter(state, uuid, dialog) {
+  const room = state.room(`room=${uuid}`);
+  await state.lookUp(room);
+  state.refresh();
+  dialog?.close();
+  location.hash = room.href;
+}
+
+/** @param {ChatState} state @param {string} uuid @param {HTMLDialogElement} [dialog] */
+async function join(state, uuid, dialog) {
+  await state.herald.joinRoom(uuid);
+  await enter(state, uuid, dialog);
+}
+
+/** @param {ChatState} state @param {string} [suggested] */
+export function create(state, suggested = "") {
+  const hint = "Only its members can find a private room. You cannot change this later.",
+    fields = [nameField(suggested), topicField(""), { name: "private", label: "Private", type: "checkbox", hint }];
+  /** @param {Record<string, any>} values */
+  const send = async (values) => {
+    const { uuid } = await state.herald.createRoom(cleanName(values.name), {
+      topic: values.topic.trim(),
+      private: values.private,
+    });
+    await enter(state, uuid, dialog);
+  };
+  const dialog = box("Create a room", form(fields, "Create room", send, closer("Cancel")));
+}
+
+/** @param {UserRoom} room */
+const summary = ({ members, archived, topic }) => [
+  memberCount(members),
+  archived && " · Archived",
+  topic && " · ",
+  topic && name(topic),
+];
+
+/** @param {ChatState} state */
+export function browse(state) {
+  const rows = make("ul", "choices");
+  /** @param {string} after */
+  const page = async (after) => {
+    const text = cleanName(field.input.value),
+      found = await state.herald.request(
+        "GET",
+        `/v1/rooms?limit=${PAGE_SIZE}${text && `&q=${encodeURIComponent(text)}`}${after}`,
+      );
+    creator.hidden = !found.can_create;
+    return { rows: found.rooms, next: found.next };
+  };
+  /** @param {UserRoom} room */
+  const row = (room) =>
+    make(
+      "li",
+      {},
+      statusSymbol(room),
+      make(
+        "div",
+        "grow",
+        make("a", { href: `#stream?room=${room.uuid}`, onclick: () => dialog.close() }, name(room.name)),
+        make("p", "soft small", ...summary(room)),
+      ),
+      room.joined
+        ? make("span", "soft", "Joined")
+        : !room.archived && rowButton("Join", room.name, () => join(state, room.uuid, dialog)),
+    );
+  const rooms = list(rows, page, row, (count) => [!count && (field.input.value.trim() ? "No matching rooms." : "No rooms yet.")]);
+  const field = search("Search rooms", "Name…", rows, rooms.load);
+  const startCreating = () => {
+    dialog.close();
+    create(state, cleanName(field.input.value));
+  };
+  const creator = make("button", { onclick: startCreating, hidden: true }, "Create a room");
+  const dialog = box("Browse rooms", field.whole, make("div", "choices-box", rows, rooms.foot), inRow(creator, closer("Close")));
+  dialog.classList.add("finder");
+  rooms.load();
+}
+
+// Replaces the notice that a room is not available with an offer to join it.
+/** @param {ChatState} state @param {UserRoom} room @param {HTMLElement} place */
+export function offerToJoin(state, room, place) {
+  const explanation = room.archived
+    ? "This room is archived, and you are not a member."
+    : room.private
+      ? "This room is private. As an admin you can join it, which its members will see."
+      : "You are not a member of this room. Join it to read and write messages.";
+  place.className = "chat-unavailable room-offer";
+  fill(
+    place,
+    make("h2", {}, name(room.name)),
+    make("p", "soft", ...summary(room)),
+    make("p", {}, explanation),
+    !room.archived && form([make("span")], "Join room", () => join(state, room.uuid)),
+  );
+}
+
+/** @param {ChatState} state @param {Room} room */
+export async function leave(state, room) {
+  const consequence = room.info?.private
+    ? "The room is private, so you can return only if a member adds you."
+    : "You can join it again later.";
+  const role = room.info?.moderator && " You will no longer be a moderator.";
+  if (!(await confirmAction(`Leave ${room.title}?`, [consequence, role], "Leave room", Boolean(room.info?.private)))) return;
+  await state.herald.leaveRoom(room.uuid);
+  room.info = null;
+  state.refresh();
+  // Another room opens, unless the user has already gone elsewhere.
+  const current = tabStorage(state.herald, "room");
+  if (current.get() !== room.key) return;
+  current.set(null);
+  history.pushState(null, "", "#stream");
+  reopen();
+}

@@ -1,0 +1,167 @@
+// The dialogs that show and change one room. The room menu and the admin page for user rooms share them.
+// Each takes the room as it was last read, and a function to call after a change. Requests name the room by its UUID.
+import { called, shield } from "../avatar.js";
+import { displayName, matchesUser } from "./chat_people.js";
+import { box, closer, form, inRow, make, name, toast } from "../dom.js";
+import { list, rowButton, search } from "../list.js";
+import { confirmAction } from "../panel.js";
+
+// The number of users that "Add people" suggests.
+const SUGGESTED = 8;
+
+/** @typedef {(herald: Herald, room: RoomSummary, changed: () => void) => void} RoomDialog */
+
+/** @param {string} value @returns {Field} */
+export const nameField = (value) => ({ name: "name", label: "Name", value, hint: "For example, lunch or project-x" });
+
+/** @param {string} value @returns {Field} */
+export const topicField = (value) => ({
+  name: "topic",
+  label: "Topic (optional)",
+  value,
+  required: false,
+  dir: "auto",
+  spellcheck: true,
+  autocapitalize: "sentences",
+});
+
+// Users often type the symbol that stands before a room's name.
+/** @param {string} typed */
+export const cleanName = (typed) => typed.trim().replace(/^[@#]/, "");
+
+/**
+ * Opens a dialog that saves one field.
+ * @param {string} title @param {Field} field @param {(value: string) => Promise<unknown>} save @param {() => void} changed
+ */
+function editField(title, field, save, changed) {
+  /** @param {Record<string, string>} values */
+  const send = async (values) => {
+    await save(values[field.name]);
+    dialog.close();
+    changed();
+  };
+  const dialog = box(title, form([field], "Save", send, closer("Cancel")));
+  dialog.querySelector("input")?.select();
+}
+
+/** @type {RoomDialog} */
+export const editTopic = (herald, { uuid, topic = "" }, changed) =>
+  editField("Edit topic", topicField(topic), (text) => herald.setTopic({ to: uuid }, text.trim()), changed);
+
+/** @type {RoomDialog} */
+export function rename(herald, room, changed) {
+  const field = { ...nameField(room.name), hint: "Links keep working. The old name stays reserved until an admin releases it." };
+  editField("Rename room", field, (text) => herald.updateRoom(room.uuid, { name: cleanName(text) }), changed);
+}
+
+/** @type {RoomDialog} */
+export async function makePrivate(herald, room, changed) {
+  const consequence = "Only its members will find the room, and they can add other users. This cannot be undone.";
+  if (!(await confirmAction(`Make ${room.name} private?`, [consequence], "Make private"))) return;
+  await herald.updateRoom(room.uuid, { private: true });
+  changed();
+}
+
+/** @type {RoomDialog} */
+export async function archive(herald, room, changed) {
+  const consequence =
+    "The room becomes read-only and leaves the sidebar. Its members can still read and search it, and a moderator can unarchive it.";
+  if (!(await confirmAction(`Archive ${room.name}?`, [consequence], "Archive", false))) return;
+  await herald.updateRoom(room.uuid, { archived: true });
+  changed();
+}
+
+/** @type {RoomDialog} */
+export async function unarchive(herald, room, changed) {
+  await herald.updateRoom(room.uuid, { archived: false });
+  toast(make("span", {}, name(room.name), " is no longer archived."));
+  changed();
+}
+
+// Asks before a member is removed. Resolves to false if the moderator cancels.
+/** @param {string} member @param {{name: string}} room */
+export const confirmRemoval = (member, room) =>
+  confirmAction(`Remove ${member} from ${room.name}?`, ["They can return only if a moderator adds them."], "Remove from room");
+
+/** @param {RoomSummary} room */
+function audience({ to, user_room: isUserRoom, private: isPrivate }) {
+  if (!isUserRoom) return to === "@general" ? "Every user" : "The members of the group. Admins add and remove them.";
+  return isPrivate ? "Only its members. The room is private." : "Every user can find and join this room.";
+}
+
+/** @type {RoomDialog} */
+export function showDetails(_, room) {
+  const facts = {
+    Topic: room.topic ? name(room.topic) : "None",
+    "Who can read it": audience(room),
+    "Address for programs": room.to && make("code", { translate: false }, room.to),
+    Webhooks: room.webhooks?.length && name(room.webhooks.join(", ")),
+  };
+  const rows = Object.entries(facts).flatMap(([term, value]) => (value ? [make("dt", {}, term), make("dd", {}, value)] : []));
+  box(
+    room.name,
+    make("dl", "room-facts", ...rows),
+    room.webhooks?.length &&
+      make("p", "soft small", "A webhook lets another service post here, or sends it this room’s messages."),
+    inRow(closer("Close")),
+  );
+}
+
+// Returns the users whose names start with `text`. If the directory is private, the user's direct conversations supply them.
+/** @param {Herald} herald @param {string} text @returns {Promise<ChatUser[]>} */
+async function findUsers(herald, text) {
+  try {
+    const query = `limit=${SUGGESTED}${text && `&begins=${encodeURIComponent(text)}`}`;
+    /** @type {{identities: Person[]}} */
+    const { identities } = await herald.request("GET", `/v1/identities?${query}`);
+    return identities.filter((user) => !user.disabled && user.uuid !== herald.me?.uuid);
+  } catch (why) {
+    if (/** @type {Refused} */ (why).status !== 403) throw why;
+    /** @type {{rooms: RoomInfo[]}} */
+    const { rooms } = await herald.request("GET", "/v1/read");
+    return rooms
+      .flatMap(({ peer, with: login, name }) => (peer && login && name ? { uuid: peer, login, name } : []))
+      .filter((user) => matchesUser(user, text));
+  }
+}
+
+/** @type {RoomDialog} */
+export async function addPeople(herald, room, changed) {
+  // Without the list, members are offered too, and adding them changes nothing.
+  const members = new Set((await herald.roomMembers(room.uuid).catch(() => [])).map(({ uuid }) => uuid)),
+    rows = make("ul", "choices");
+  /** @param {ChatUser} user */
+  const row = (user) => {
+    const add = async () => {
+      await herald.addRoomMember(room.uuid, user.uuid);
+      members.add(user.uuid);
+      item.lastChild?.replaceWith(make("span", "soft", "Added"));
+      field.input.select();
+      field.input.focus();
+      changed();
+    };
+    const item = make(
+      "li",
+      {},
+      shield(user.login, user.name),
+      make("div", "grow", called(displayName(user)), make("span", "soft small line", called(`@${user.login}`))),
+      members.has(user.uuid) ? make("span", "soft", "Member") : rowButton("Add", user.login, add),
+    );
+    return item;
+  };
+  const users = list(
+    rows,
+    async () => ({ rows: await findUsers(herald, field.input.value.trim().replace(/^@/, "")), next: null }),
+    row,
+    (count) => [!count && "No matching users."],
+  );
+  const field = search("Search users", "Name…", rows, users.load);
+  box(
+    `Add people to ${room.name}`,
+    make("p", "soft", "New members can read the room’s whole history."),
+    field.whole,
+    make("div", "choices-box", rows, users.foot),
+    inRow(closer("Done")),
+  ).classList.add("finder");
+  users.load();
+}

@@ -1,0 +1,46 @@
+// The items of the room menu that manage a room or block a user. Their dialogs are loaded on first use.
+import { explainImport } from "../dom.js";
+
+export const loadRoomDialogs = () => import("./chat_room_dialogs.js").catch(explainImport);
+export const loadRoomBrowser = () => import("./chat_room_browser.js").catch(explainImport);
+export const loadBlocks = () => import("../account/blocked_users.js").catch(explainImport);
+
+/** @param {ChatState} state @returns {import("./chat_header.js").MenuItem[]} */
+export function roomMenuItems(state) {
+  const { herald } = state;
+  /**
+   * @param {string} label @param {(info: RoomInfo, room: Room) => unknown} applies
+   * @param {(room: Room, info: RoomInfo) => Promise<unknown>} run
+   */
+  const item = (label, applies, run) => ({
+    label,
+    offered: (/** @type {Room} */ room) => state.features.has("rooms") && room.info && applies(room.info, room),
+    run: (/** @type {Room} */ room) => room.info && run(room, room.info),
+  });
+  /** @param {"showDetails" | "addPeople" | "editTopic" | "rename" | "makePrivate" | "archive" | "unarchive"} dialog */
+  const open = (dialog) => async (/** @type {Room} */ room, /** @type {RoomInfo} */ info) =>
+    (await loadRoomDialogs())[dialog](herald, { ...info, uuid: room.uuid }, () => state.refresh());
+  /** @param {boolean} blocked */
+  const block = (blocked) => async (/** @type {Room} */ room, /** @type {RoomInfo} */ info) =>
+    (await loadBlocks()).setBlocked(herald, { uuid: room.uuid, name: room.title, login: info.with ?? "" }, blocked, () =>
+      state.lookUp(room),
+    );
+  /** @param {RoomInfo} info @param {Room} room */
+  const manages = (info, room) => info.user_room && room.isModerator && !info.archived;
+  return [
+    item("Room details", (_, room) => !room.isDirect, open("showDetails")),
+    item("Add people…", (info) => info.user_room && !info.archived, open("addPeople")),
+    item("Edit topic…", (info, room) => room.isModerator && !info.archived, open("editTopic")),
+    item("Rename…", manages, open("rename")),
+    item("Make private…", (info, room) => manages(info, room) && !info.private, open("makePrivate")),
+    item("Archive…", manages, open("archive")),
+    item("Unarchive", (info, room) => info.archived && room.isModerator, open("unarchive")),
+    item(
+      "Leave room…",
+      (info) => info.user_room,
+      async (room) => (await loadRoomBrowser()).leave(state, room),
+    ),
+    item("Block user…", (info, room) => room.isDirect && info.name && !info.blocked, block(true)),
+    item("Unblock user", (info) => info.blocked, block(false)),
+  ];
+}
