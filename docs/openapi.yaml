@@ -4123,7 +4123,7 @@ paths:
     put:
       operationId: putRoomMember
       tags: [rooms]
-      summary: Join a user room, or add or change a member
+      summary: Join a user room, or set a member
       description: >-
         Users can join an open room, and members can add the users to whom they may send direct messages. Only moderators and admins can send a body, or add a user who was removed.
       security: [{account: []}, {session: []}, {admin: []}, {accessToken: []}]

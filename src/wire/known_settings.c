@@ -21,7 +21,7 @@ static const struct known_setting table[] = {
     {"herald.setup", KNOWN_LINE, false, 0, 256, "a line of UTF-8 text of up to 256 bytes", ""},
     {"herald.general", KNOWN_SWITCH, false, 0, 0, "on or off", "on"},
     {"herald.direct", KNOWN_DIRECT, false, 0, 0, "anyone, shared or off", "anyone"},
-    {ROOM_CREATORS_SETTING, KNOWN_CREATORS, false, 0, 0, "anyone or admins", "anyone"},
+    {"herald.rooms", KNOWN_CREATORS, false, 0, 0, "anyone or admins", "anyone"},
     {"herald.public_stream", KNOWN_SWITCH, false, 0, 0, "on or off", "on"},
     {"herald.history.size", KNOWN_SIZE, true, 64 * KIB, INT64_MAX,
      "a size of at least 64KiB and below 8388608TiB, such as 500MB or 4.5GiB", "1GiB"},

@@ -35,7 +35,7 @@ static const struct route routes[] = {
      .gives = "200 MemberPage,404"},
     {METHOD_PUT, MEMBER, WHO_KNOWN, TAKES_JSON, JSON_MAX, .prepare = user_rooms_put_member, WRITE,
      .limited = true, .optional_body = true, .operation = "putRoomMember",
-     .summary = "Join a user room, or add or change a member",
+     .summary = "Join a user room, or set a member",
      .about =
          "Users can join an open room, and members can add the users to whom they may send direct messages. "
          "Only moderators and admins can send a body, or add a user who was removed.",
