@@ -454,7 +454,7 @@ static int look_up(struct store *store, const struct logged *logged, struct conf
 static bool list_one(const struct logged *logged, void *context) {
     struct listing *listing = context;
     struct conflict conflict = {.logged = logged};
-    // Only the control socket lists conflicts, and it has the rights of an admin, who may see every user room.
+    // Only the control socket lists conflicts. It has the rights of an admin, so it may see every user room.
     if (change_is_quiet(logged->kind) && !change_is_of_user_room(logged->kind)) return true;
     if (look_up(listing->had, logged, &conflict.had, &listing->values[0], listing->err) != 0 ||
         look_up(listing->has, logged, &conflict.has, &listing->values[1], listing->err) != 0)

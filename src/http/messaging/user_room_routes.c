@@ -107,8 +107,8 @@ static const char *const schemas[] = {
     "      type: object",
     "      required: [names, next]",
     "      properties:",
-    "        names: {type: array, items: {type: object, required: [name], properties: {name: {type: "
-    "string}}}}",
+    ("        names: {type: array, items: {type: object, required: [name], properties: {name: {type: "
+     "string}}}}"),
     "        next: {type: [string, 'null']}",
     NULL,
 };
