@@ -333,7 +333,12 @@ static int advise_member(const struct merge *merge, const struct logged *logged,
 
 // --- topics and blocks --------------------------------------------------------------------------------------
 
-// A topic that the cluster has changed since the split stays. The list of conflicts does not show topics.
+// The list of conflicts shows neither topics nor blocks, so a change that can no longer apply is not proposed.
+static bool was_deleted(const struct merge *merge, const struct uuid *uuid) {
+    return merge_has_ended(&merge->ends, &(struct logged){.uuid = *uuid});
+}
+
+// A topic that the cluster has changed since the split stays.
 static int advise_topic(const struct merge *merge, const struct logged *logged, struct change *change,
                         struct buf *value, struct err *err) {
     struct room_topic had, has;
@@ -341,7 +346,7 @@ static int advise_topic(const struct merge *merge, const struct logged *logged, 
         store_room_topic(merge->has, &logged->group, &has, err) != 0)
         return -1;
     if (had.version != logged->clock || strcmp(had.text, has.text) == 0) return MERGE_NOTHING;
-    if (has.version > merge->shared) return MERGE_NOTHING;
+    if (has.version > merge->shared || was_deleted(merge, &logged->group)) return MERGE_NOTHING;
     if (buf_append_text(value, had.text) != 0) return err_set(err, ERR_MEMORY, "out of memory");
     *change = (struct change){
         .kind = CHANGE_TOPIC_PUT, .at_ms = logged->at_ms, .machine = true, .uuid = logged->group};
@@ -351,6 +356,7 @@ static int advise_topic(const struct merge *merge, const struct logged *logged, 
 
 static int advise_block(const struct merge *merge, const struct logged *logged, struct change *change,
                         struct err *err) {
+    if (was_deleted(merge, &logged->member) || was_deleted(merge, &logged->group)) return MERGE_NOTHING;
     int blocked = store_blocks(merge->had, &logged->member, &logged->group, err);
     if (blocked != 1) return blocked < 0 ? -1 : MERGE_NOTHING;
     *change = (struct change){.kind = CHANGE_BLOCK_ADD,

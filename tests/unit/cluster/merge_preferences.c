@@ -94,7 +94,9 @@ static bool merge_one(const struct logged *logged, void *context) {
 }
 
 static void merge(struct split *split) {
+    assert_int_equal(merge_ends_read(&split->merge.ends, split->cluster, split->merge.shared, NULL), 0);
     assert_true(store_history(split->abandoned, split->merge.shared, 100, merge_one, split, NULL) > 0);
+    merge_ends_free(&split->merge.ends);
 }
 
 static void a_block_on_either_side_survives_the_merge(void **state) {
@@ -121,6 +123,18 @@ static void a_topic_is_merged_unless_the_cluster_has_changed_it_and_a_level_is_n
     assert_topic(split->cluster, TEAM, "second");
     assert_topic(split->cluster, CHOIR, "theirs");
     assert_int_equal(level_of(split->cluster, ANN, TEAM, false), NOTIFY_DEFAULT);
+}
+
+// A rejected proposal would count as a conflict, which the list of conflicts does not show.
+static void nothing_is_proposed_for_a_room_or_an_account_that_the_cluster_has_deleted(void **state) {
+    struct split *split = *state;
+    apply(split->abandoned, setting_topic(TEAM, "topic"));
+    apply(split->abandoned, by(ANN, CHANGE_BLOCK_ADD, BOB, STR("")));
+    apply(split->abandoned, by(BOB, CHANGE_BLOCK_REMOVE, ANN, STR("")));
+    apply(split->abandoned, by(BOB, CHANGE_BLOCK_ADD, ANN, STR("")));
+    apply(split->cluster, change_of(CHANGE_GROUP_DELETE, TEAM));
+    apply(split->cluster, from_machine(change_of(CHANGE_DELETE, BOB)));
+    merge(split);
 }
 
 static void deleting_a_group_or_an_account_removes_its_rows(void **state) {
@@ -168,6 +182,7 @@ int main(void) {
     const struct CMUnitTest tests[] = {
         SPLIT(a_block_on_either_side_survives_the_merge),
         SPLIT(a_topic_is_merged_unless_the_cluster_has_changed_it_and_a_level_is_not),
+        SPLIT(nothing_is_proposed_for_a_room_or_an_account_that_the_cluster_has_deleted),
         SPLIT(deleting_a_group_or_an_account_removes_its_rows),
         SPLIT(blocks_and_levels_stop_at_their_limits),
     };
