@@ -15,7 +15,7 @@
 //              ABSENT      The room does not exist, the author is not a member, General is off, or the author
 //                          may not write to the other account.
 //              MUTED       The author is muted or not a speaker, the room is archived (with answer.refusal), or the
-//                          other account has blocked the author.
+//                          other account has blocked the author (answer.whose is that account).
 //              LIVE_ONLY
 //              FULL        The author has started DIRECT_ROOMS_MAX conversations.
 //            With `admin`, that token publishes on behalf of .author, who need not be a member. FORBIDDEN: the

@@ -50,7 +50,7 @@ static enum outcome refuse(struct answer *answer, enum outcome outcome, const ch
     return outcome;
 }
 
-// A user can always remove their own reaction, except in an archived room.
+// Every reader of the message can remove their own reaction, except in an archived room.
 static enum outcome permit(struct store *store, enum change_kind kind, const struct target *target,
                            struct answer *answer, struct err *err) {
     const struct room_view *view = &target->view;
@@ -60,6 +60,10 @@ static enum outcome permit(struct store *store, enum change_kind kind, const str
     int blocked = view->ref.direct ? store_blocks(store, &view->ref.uuid, account, err) : 0;
     if (blocked != 0) return blocked < 0 ? OUTCOME_FAILED : OUTCOME_FORBIDDEN;
     int allowed = kind == CHANGE_REACT ? !view->muted : store_view_may_post(store, account, view, err);
+    if (allowed == 0 && view->ref.direct)
+        return refuse(
+            answer, OUTCOME_MUTED,
+            "you cannot change pins here, because this user no longer accepts direct messages from you");
     return allowed < 0 ? OUTCOME_FAILED : allowed == 1 ? OUTCOME_DONE : OUTCOME_MUTED;
 }
 
@@ -199,13 +203,20 @@ int annotations_remove_account(struct store *store, const struct change *deletio
     static const enum statement removals[] = {
         STATEMENT_REACTIONS_OF_ACCOUNT_DROP, STATEMENT_REACTIONS_OF_ACCOUNT_UNCOUNT,
         STATEMENT_REACTIONS_OF_ACCOUNT_DELETE, STATEMENT_REACTION_TOTAL_DELETE};
+    // The notices get the IDs after `start`. No ID may be below its time, because subscribers can resume from a time.
+    uint64_t start = deletion->at_ms > 0 ? (uint64_t)deletion->at_ms * 1000 : 0;
+    if (start > MESSAGE_TIME_MAX_US) start = MESSAGE_TIME_MAX_US;
+    if (start < store->history.last_id) start = store->history.last_id;
     struct row row = row_begin(store, STATEMENT_REACTIONS_OF_ACCOUNT_ANNOUNCE);
     row_put_number(&row, account);
-    row_put_natural(&row, store->history.last_id); // The notices get the IDs that follow it.
+    row_put_natural(&row, start);
     row_put_number(&row, deletion->at_ms);
     if (row_run(&row, err) != 0) return -1;
-    store->history.last_id += (uint64_t)sqlite3_changes(store->db);
-    store->history_changed = true;
+    uint64_t notices = (uint64_t)sqlite3_changes(store->db);
+    if (notices > 0) {
+        store->history.last_id = start + notices;
+        store->history_changed = true;
+    }
     for (size_t i = 0; i < sizeof removals / sizeof *removals; i++)
         if (run_with_number(store, removals[i], account, err) != 0) return -1;
     return 0;

@@ -115,6 +115,7 @@ static enum outcome check_author(struct store *store, const struct change *chang
                                  struct room_access *access, struct answer *answer, struct err *err) {
     enum outcome outcome = room_may_post(store, change, room, user, access, err);
     if (outcome == OUTCOME_MUTED && access->view.archived) answer->refusal = ROOM_IS_ARCHIVED;
+    if (outcome == OUTCOME_MUTED && room->direct) answer->whose = room->uuid;
     return outcome;
 }
 

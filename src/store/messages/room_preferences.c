@@ -72,7 +72,7 @@ enum outcome apply_topic_put(struct store *store, const struct change *change, s
         find_room(store, change, &(struct room_ref){.uuid = change->uuid}, admin, &access, err);
     if (outcome != OUTCOME_DONE) return outcome;
     if (!admin && (!access.view.moderator || access.view.muted)) {
-        answer->refusal = "only a moderator of the room or an admin can change its topic";
+        answer->refusal = "only an admin, or a moderator who is not muted, can change the topic of a room";
         return OUTCOME_FORBIDDEN;
     }
     if (access.view.archived && !change->machine) {
@@ -123,6 +123,11 @@ enum outcome apply_notify_put(struct store *store, const struct change *change, 
 
 int store_blocks(struct store *store, const struct uuid *account, const struct uuid *other, struct err *err) {
     struct row row = begin_with(store, STATEMENT_BLOCK, account, other);
+    return row_take_number(&row, &(int64_t){0}, err);
+}
+
+int store_is_blocked(struct store *store, const struct uuid *account, struct err *err) {
+    struct row row = begin_with(store, STATEMENT_BLOCKED, account, NULL);
     return row_take_number(&row, &(int64_t){0}, err);
 }
 

@@ -24,6 +24,8 @@ int store_notify_level(struct store *store, const struct uuid *account, const st
 
 // Returns 1 if `account` has blocked `other`.
 int store_blocks(struct store *store, const struct uuid *account, const struct uuid *other, struct err *err);
+// Returns 1 if any user has blocked `account`.
+int store_is_blocked(struct store *store, const struct uuid *account, struct err *err);
 // Lists the accounts that `account` has blocked.
 int store_blocked_accounts(struct store *store, const struct uuid *account,
                            bool (*each)(const struct account *blocked, void *context), void *context,

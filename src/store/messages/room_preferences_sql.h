@@ -40,6 +40,7 @@
     X(NOTIFY_LEVELS_OF_ACCOUNT_DELETE, false,                                                                \
       "DELETE FROM notify_levels WHERE account = ?1 OR (room = ?1 AND direct = 1)")                          \
     X(BLOCK, true, "SELECT 1 FROM blocks WHERE account = ?1 AND blocked = ?2")                               \
+    X(BLOCKED, true, "SELECT 1 FROM blocks WHERE blocked = ?1 LIMIT 1")                                      \
     X(BLOCKS, true,                                                                                          \
       "SELECT " ACCOUNT_ROW "WHERE uuid IN (SELECT blocked FROM blocks WHERE account = ?1) ORDER BY fold")   \
     X(BLOCK_COUNT, false, "SELECT count(*) FROM blocks WHERE account = ?1")                                  \

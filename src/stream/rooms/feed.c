@@ -29,6 +29,7 @@ struct broadcast {
     enum room_scope scope;
     uint64_t row;                       // the ID of the event's row, or 0
     struct delivery *plain, *annotated; // See delivery_create.
+    bool checks_blocks;                 // Some user has blocked the typist, so each subscriber needs a query.
 };
 
 static void release_deliveries(struct broadcast *broadcast) {
@@ -53,11 +54,13 @@ static struct delivery *create_delivery(struct broadcast *broadcast, bool annota
 }
 
 // A subscriber that has fallen behind gets no `typing`, which would be stale and is not worth a `missed`.
-static bool wants_typing(const struct room_subscription *subscription, const struct uuid *typist) {
+static bool wants_typing(const struct room_subscription *subscription, const struct broadcast *broadcast) {
+    const struct uuid *typist = &broadcast->event.author;
     const struct room_filter *filter = &subscription->filter;
     return filter->events & ROOM_WANTS_TYPING && !subscription_is_full(subscription) &&
            !uuid_equal(&filter->account, typist) &&
-           store_blocks(subscription->feed->seats.store, &filter->account, typist, NULL) == 0;
+           (!broadcast->checks_blocks ||
+            store_blocks(subscription->feed->seats.store, &filter->account, typist, NULL) == 0);
 }
 
 static void offer(struct broadcast *broadcast, struct room_subscription *subscription) {
@@ -65,7 +68,7 @@ static void offer(struct broadcast *broadcast, struct room_subscription *subscri
     bool wants_updates = subscription->filter.events & ROOM_WANTS_UPDATED;
     if (!room_filter_selects(&subscription->filter, &broadcast->room, broadcast->scope) ||
         (kind == ROOM_EVENT_UPDATED && !wants_updates) ||
-        (kind == ROOM_EVENT_TYPING && !wants_typing(subscription, &broadcast->event.author)))
+        (kind == ROOM_EVENT_TYPING && !wants_typing(subscription, broadcast)))
         return;
     // A new message needs no lookup. If it has a reaction already, its update notice follows.
     bool annotated = wants_updates && (kind == ROOM_EVENT_UPDATED || kind == ROOM_EVENT_EDITED);
@@ -94,6 +97,8 @@ static void fan_out(struct room_feed *feed, const struct room_event *event, cons
     struct broadcast broadcast = {.feed = feed, .event = *event, .room.uuid = audience->group, .row = row};
     broadcast.room.direct = uuid_is_nil(&audience->group);
     broadcast.scope = seats_scope(&feed->seats, &broadcast.room);
+    broadcast.checks_blocks =
+        event->kind == ROOM_EVENT_TYPING && store_is_blocked(feed->seats.store, &event->author, NULL) != 0;
     if (room_is_general(&audience->group)) {
         for (struct room_subscription *each = feed->all; feed->general && each != NULL; each = each->next_all)
             offer(&broadcast, each);

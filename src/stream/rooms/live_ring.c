@@ -61,11 +61,11 @@ enum live_result live_ring_receive(struct live_ring *ring, uint32_t link, struct
                                .origin = OTHER_ORIGIN,
                                .sequence = message->sequence,
                                .at_ms = message->at_ms};
-    if (reel_append(ring->reel, &frame) == REEL_BUSY) return LIVE_BUSY;
-    *latest = message->sequence;
     // The user's next request may reach this node, and falls into the same interval.
     if (header.typing)
         (void)typing_throttle_admit(&ring->typing, &header.author, &header.room, clock_monotonic_ms());
+    if (reel_append(ring->reel, &frame) == REEL_BUSY) return LIVE_BUSY;
+    *latest = message->sequence;
     return LIVE_APPENDED;
 }
 

@@ -61,6 +61,8 @@ static void report(const struct pending_request *pending) {
         .key = pending->key,
         .name = {message->origin[0] != '\0' ? str_of(message->origin) : STR(MESSAGE_ORIGIN), message->id},
         .repeated = outcome == OUTCOME_REPEATED};
+    // An edit does not name its room, so only the answer shows that the room is direct.
+    if (outcome == OUTCOME_MUTED && !uuid_is_nil(&proposal->answer.whose)) result.status = PUBLISH_BLOCKED;
     result.reason =
         outcome == OUTCOME_LIVE_ONLY                                   ? NOW_LIVE_ONLY
         : outcome == OUTCOME_MUTED && proposal->answer.refusal != NULL ? proposal->answer.refusal
@@ -172,7 +174,7 @@ static struct target check_in_database(struct shard *shard, const struct sender 
     int found = request->to.ptr != NULL ? store_room_named(seats->store, request->to, room, NULL)
                                         : store_peer_named(seats->store, request->with, room, NULL);
     if (found == 1) target.outcome = store_may_post(seats->store, change, &view, NULL);
-    if (target.outcome == OUTCOME_DONE)
+    if (target.outcome == OUTCOME_DONE || target.outcome == OUTCOME_MUTED)
         found = room_is_reachable(seats->store, &change->message.author, &view,
                                   shard->settings.private_directory, NULL);
     if (found == 1 && sender->no_direct && view.is_private) found = 0;

@@ -3,12 +3,14 @@
 from urllib.request import Request, urlopen
 
 import pytest
+from herald_harness import control
 from herald_harness.clock import patience
 from herald_harness.http import basic
 from herald_harness.names import new_id
 from herald_harness.room_delivery import post, posted, request
 from herald_harness.rooms import Pupil, School
 from herald_harness.sse import Reader
+from herald_harness.user_rooms import UserRoom, access_token
 
 UNKNOWN = "11111111-1111-4111-8111-111111111111"
 
@@ -53,6 +55,37 @@ def test_moderators_and_admins_set_the_topic_and_members_are_notified(start, sch
     assert "topic" not in entry(school, "y", "to=7b")
 
 
+def test_the_topic_of_a_user_room_needs_an_unmuted_moderator_and_no_archive(start, school):
+    room = UserRoom.create(school, "x", "lunch", "y", private=True)
+
+    def set_topic(login, topic):
+        return request(school, login, "PUT", f"/v1/topic?{room.to}", {"topic": topic})
+    member = subscribe(start, school, "y")
+    assert (set_topic("y", "Mine").code, set_topic("z", "Mine").code) == ("forbidden", "group_absent")
+    assert set_topic("x", "Pizza").status == 204
+    assert member.event() == ("changed", "rooms")
+    assert room.put("x", "y", moderator=True, muted=True).status == 204
+    assert "muted" in set_topic("y", "Mine").json["detail"]
+    assert room.change("x", archived=True).status == 200
+    assert "archived" in set_topic("x", "Soup").json["detail"]
+    assert entry(school, "y", room.to)["topic"] == "Pizza"
+
+
+def test_limited_tokens_reach_neither_private_rooms_nor_blocks(school):
+    private = UserRoom.create(school, "x", "secret", private=True).to
+    backend = control(school.server, command="scoped_token_add", label="app", act_for="7b", scopes=["act-as"])["token"]
+    token = access_token(school, "x", backend)
+
+    def status(token, method, path, body=None):
+        return request(school, None, method, path, body, token=token).status
+    assert [status(token, "PUT", f"/v1/topic?{room}", {"topic": "t"}) for room in ("to=7b", private)] == [204, 404]
+    for room, expected in ("to=7b", 204), (private, 404), ("with=y", 403):
+        assert status(token, "PUT", f"/v1/notify?{room}", {"notify": "all"}) == expected
+    other = f"/v1/blocks/{school['y'].uuid}"
+    assert status(token, "GET", "/v1/blocks") == status(token, "PUT", other) == status(token, "DELETE", other) == 403
+    assert status(backend, "PUT", "/v1/topic?to=7b", {"topic": "t"}) == 403
+
+
 def test_invalid_topics_and_levels_are_refused(school):
     for topic in ("x" * 256, "é" * 128, "two\nlines", "a\x00b", "a\x85b", 7, None):
         assert request(school, "x", "PUT", "/v1/topic?to=7b", {"topic": topic}, check=False).status == 422, topic
@@ -81,7 +114,7 @@ def test_a_blocked_user_cannot_write_or_edit_until_unblocked(start, school):
     assert block(school, "x", "y").status == 204
     assert post(school, "y", "with=x", 2).code == "blocked"
     assert post(school, "y", "with=x", 2, idempotency_key=new_id()).code == "blocked"
-    assert request(school, "y", "PUT", f"/v1/activities/log.rooms/{earlier}", {"n": 3}).status == 403
+    assert request(school, "y", "PUT", f"/v1/activities/log.rooms/{earlier}", {"n": 3}).code == "blocked"
     tcp = start.keep(Pupil(school.server, school["y"]))
     tcp.send({"command": "ROOM_MESSAGE", "with": "x", "username": "y", "secret": school["y"].secret, "activity": {"n": 4}})
     tcp.is_refused("blocked")
@@ -112,10 +145,12 @@ def test_a_block_stops_a_first_message_and_survives_disabling_and_renaming(schoo
     assert request(school, "x", "GET", "/v1/blocks").json == {"blocks": []}
 
 
-def test_the_list_of_blocks_does_not_open_a_private_directory(start):
+def test_a_block_does_not_open_a_private_directory(start):
     school = School(start("--directory", "admin"), {}, "x", "y")
     assert block(school, "x", "y").status == 204
     assert request(school, "x", "GET", "/v1/blocks").json == {"blocks": [{"uuid": school["y"].uuid}]}
+    for key in {}, {"idempotency_key": new_id()}:
+        assert post(school, "y", "with=x", 1, **key).code == post(school, "y", "with=nobody", 1, **key).code == "identity_absent"
 
 
 def test_preferences_stay_out_of_the_change_feed_and_a_repeat_changes_nothing(school):

@@ -46,6 +46,12 @@ def typing(school, login, room, **more):
     return request(school, login, "POST", f"/v1/typing?{room}", **more)
 
 
+def set_preferences(school, login, blocked):
+    return (request(school, None, "PUT", "/v1/topic?to=7b", {"topic": "Exams"}, token=school.token),
+            request(school, login, "PUT", "/v1/notify?to=7b", {"notify": "all"}),
+            request(school, login, "PUT", f"/v1/blocks/{school[blocked].uuid}"))
+
+
 def done(*answers):
     assert [answer.status for answer in answers] == [204] * len(answers), answers
 
@@ -169,7 +175,9 @@ def test_readers_react_and_only_users_who_may_post_pin_and_type(school):
     assert [typing(school, "z", room).code for room in ("to=7b", "with=nobody", "")] == [
         "group_absent", "identity_absent", "parameter_invalid"]
     school.set("herald.direct", "off")
-    assert (pin(school, "y", direct).code, typing(school, "y", "with=x").code) == ("not_a_speaker", "identity_absent")
+    refused = pin(school, "y", direct)
+    assert (refused.code, typing(school, "y", "with=x").code) == ("not_a_speaker", "identity_absent")
+    assert "direct messages" in refused.json["detail"]
     for credentials, status in ({}, 401), ({"token": school.token}, 403):
         assert react(school, None, message, **credentials).status == typing(school, None, "to=7b", **credentials).status == status
 
@@ -235,16 +243,26 @@ def test_a_reaction_lists_twenty_users_and_forgets_deleted_accounts(start):
     assert event[1]["reactions"] == [reaction(school, THUMB, *logins[1:21], count=21)]
 
 
-def test_reactions_and_pins_survive_a_crash_and_a_restore(start, school, home, tmp_path):
+def test_annotations_and_preferences_survive_a_crash_and_a_restore(start, school, home, tmp_path):
     message = post(school, "x", "to=7b")
-    done(react(school, "y", message), pin(school, "y", message))
+    place = subscribe(start, school, "y").place
+    done(react(school, "y", message), pin(school, "y", message), *set_preferences(school, "y", "x"))
     school.server.kill()
     restarted = start(data=school.server.directory)
     backup = herald_run(home, "backup", tmp_path / "backup", HERALD_SERVERS=url(restarted), HERALD_TOKEN=school.token)
     assert backup.returncode == 0, backup
     assert herald_run(home, "restore", tmp_path / "backup", "--data", tmp_path / "restored").returncode == 0
-    [stored] = history(school, "y", "pinned=true", server=start(data=tmp_path / "restored"))
+    restored = start(data=tmp_path / "restored")
+    [stored] = history(school, "y", "pinned=true", server=restored)
     assert stored["reactions"] == [reaction(school, THUMB, "y", me=True)]
+    for since in {"place": place}, {"query": f"?to=7b&events=updated&since={message}"}:
+        reader = subscribe(start, school, "y", server=restored, **since)
+        while (event := reader.event())[0] == "missed":
+            pass
+        assert (event[0], event[1]["id"], event[1]["pinned"]) == ("updated", message, True)
+    [room] = request(school, "y", "GET", "/v1/read?to=7b", server=restored).json["rooms"]
+    assert (room["topic"], room["notify"]) == ("Exams", "all")
+    assert typing(school, "x", "with=y", server=restored).code == "blocked"
 
 
 def test_typing_reaches_the_other_members_once_and_is_not_replayed(start, school):
@@ -307,21 +325,26 @@ def test_updates_and_typing_cross_the_nodes_of_a_cluster(start, cluster):
 
 @needs_etcd
 @pytest.mark.long
-def test_an_older_node_pauses_reactions_pins_and_typing(start, tmp_path, monkeypatch):
+def test_an_older_node_pauses_reactions_pins_typing_and_preferences(start, tmp_path, monkeypatch):
     current = binary()
     monkeypatch.setenv("HERALDD", str(earlier(LEVEL_6)))
     cluster = Cluster.of_three(start, tmp_path)
     cluster.await_ready()
     monkeypatch.setenv("HERALDD", str(current))
     upgrade(cluster, 0)
-    school = School(cluster.members[0], {"7b": ["x"]})
+    school = School(cluster.members[0], {"7b": ["x", "y"]})
     message = post(school, "x", "to=7b")
-    for answer in react(school, "x", message), pin(school, "x", message), typing(school, "x", "to=7b"):
+
+    def write_all():
+        return (react(school, "x", message), pin(school, "x", message), typing(school, "x", "to=7b"),
+                *set_preferences(school, "x", "y"))
+    for answer in write_all():
         assert answer.status == 503 and "upgrade" in answer.json["detail"], answer
+    assert "rooms" not in request(school, None, "GET", "/v1/features").json["features"]
     for number in 1, 2:
         upgrade(cluster, number)
     eventually(lambda: "rooms" in request(school, None, "GET", "/v1/features").json["features"], "every node is upgraded")
-    done(react(school, "x", message), pin(school, "x", message), typing(school, "x", "to=7b"))
+    done(*write_all())
     cluster.await_same()
 
 

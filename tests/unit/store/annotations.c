@@ -245,6 +245,24 @@ static void deleting_an_account_removes_its_reactions_and_keeps_its_pins(void **
     expect(store, annotating(CHANGE_REACT, ANN, first, "x"), OUTCOME_CREDENTIAL);
 }
 
+// A subscriber that resumes from a time starts at the ID of that time.
+static void the_notices_of_a_deleted_account_have_ids_of_that_time(void **state) {
+    struct store *store = store_of(state);
+    struct change deletion = change_of(CHANGE_DELETE, ANN);
+    react(store, ANN, post(store, BOB, ROOM, "a"), "x");
+    deletion.at_ms = NOW_US / 1000 + HOUR;
+    done(store, deletion);
+    assert_true(ask(store, "SELECT notice FROM annotations") >= deletion.at_ms * 1000);
+    assert_stream(store, "a update:0 ");
+
+    // Older nodes give out no ID for a deletion, so an account without reactions must not use one.
+    uint64_t last_id = history_of(store).last_id;
+    deletion = change_of(CHANGE_DELETE, BOB);
+    deletion.at_ms = NOW_US / 1000 + 2 * HOUR;
+    done(store, deletion);
+    assert_int_equal(history_of(store).last_id, last_id);
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         CHAT_TEST(each_change_replaces_the_notice_and_a_repeat_does_not),
@@ -259,6 +277,7 @@ int main(void) {
         CHAT_TEST(expiry_hides_notices_at_once_and_then_removes_annotations),
         CHAT_TEST(reactions_count_towards_the_work_of_one_removal_step),
         CHAT_TEST(deleting_an_account_removes_its_reactions_and_keeps_its_pins),
+        CHAT_TEST(the_notices_of_a_deleted_account_have_ids_of_that_time),
     };
     return cmocka_run_group_tests_name("annotations", tests, NULL, NULL);
 }
