@@ -27,7 +27,8 @@ static void check_body(struct str body, enum slack_media media) {
     struct err err = {0};
     if (slack_to_text(body, media, &text, &err) == 0) {
         if (text.len == 0 || text.len > body.len || !text_is_utf8(buf_str(&text))) abort();
-        if (memchr(" \t\r\n", text.data[text.len - 1], 4) != NULL) abort();
+        char last = text.data[text.len - 1];
+        if (last != '\0' && strchr(" \t\r\n", last) != NULL) abort();
         check_activity(buf_str(&text));
     } else if (err.code != ERR_INVALID || !text_is_utf8(str_of(err.text))) {
         abort();

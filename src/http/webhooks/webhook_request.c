@@ -90,7 +90,7 @@ static bool take_room(struct call *call, const struct value *value, struct uuid 
     int found = store_room_named(store, value_text(value), &ref, &err);
     if (found == 1) found = webhook_find_room(store, &ref.uuid, &room, &err);
     if (found < 0) return fail(call, &err);
-    if (found == 0)
+    if (found != 1)
         return refuse(
             call, "to",
             "there is no such room; give the name of a group, @general, or @ and the name of a user room");
@@ -109,7 +109,7 @@ static bool take_bot(struct call *call, const struct value *value, struct uuid *
     int found = store_peer_named(store, value_text(value), &ref, &err);
     if (found == 1) found = store_find_uuid(store, &ref.uuid, &account, NULL, &err);
     if (found < 0) return fail(call, &err);
-    if (found == 0) return refuse(call, "as", "no account has this login; create it as a bot first");
+    if (found != 1) return refuse(call, "as", "no account has this login; create it as a bot first");
     *uuid = account.uuid;
     if (webhook_may_post_as(&account)) return true;
     call_problem(

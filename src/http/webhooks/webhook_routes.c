@@ -42,8 +42,8 @@ static const struct openapi_parameter parameters[] = {
 
 static const char *const schemas[] = {
     "    NewWebhook:",
-    "      description: An incoming webhook has `to` and `as`. An outgoing one has `url`, and `to` or "
-    "`accounts`.",
+    ("      description: An incoming webhook has `to` and `as`. An outgoing one has `url`, and `to` or "
+     "`accounts`."),
     "      type: object",
     "      additionalProperties: false",
     "      required: [name]",

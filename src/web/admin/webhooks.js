@@ -36,7 +36,8 @@ function showSecret(webhook) {
 }
 
 /**
- * Adds a webhook, and its bot if no account has that login. The server checks the bot last, so a refused webhook leaves no bot behind.
+ * Adds a webhook, and its bot if no account has that login. The server checks the bot last,
+ * so a refused webhook leaves no bot behind.
  * @param {Herald} herald @param {Record<string, string | boolean>} fields @returns {Promise<Webhook>}
  */
 async function addWebhook(herald, fields) {
@@ -107,7 +108,10 @@ function facts(webhook) {
   return make("dl", "values", ...rows.flatMap(([title, value]) => (value ? [make("dt", {}, title), make("dd", {}, value)] : [])));
 }
 
-/** @param {Herald} herald @param {string} id The name of the webhook. @param {{close: () => void, changed: () => Promise<void>}} on */
+/**
+ * @param {Herald} herald @param {string} id The name of the webhook.
+ * @param {{close: () => void, changed: () => Promise<void>}} on
+ */
 async function details(herald, id, on) {
   const webhook = (await allWebhooks(herald)).find((one) => one.name.toLowerCase() === id.toLowerCase());
   if (!webhook) throw new Refused(404, { detail: "No webhook has this name." }, 0);

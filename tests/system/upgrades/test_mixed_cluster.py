@@ -279,7 +279,8 @@ def refuse_webhooks(site):
 
 def write_webhooks(site):
     assert add_incoming(site).post(b"hello").status == 200
-    token, webhook = site.control("token_add", label="lost"), {"name": "paused", "url": UNUSED_URL, "to": site.add_group()["name"]}
+    token = site.control("token_add", label="lost")
+    webhook = {"name": "paused", "url": UNUSED_URL, "to": site.add_group()["name"]}
     assert site.request("POST", "/v1/webhooks", webhook, token=token["token"]).status == 201
     site.control("token_revoke", id=token["id"])
     assert listed(site, "paused")["paused"]

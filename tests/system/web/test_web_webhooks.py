@@ -108,7 +108,7 @@ def test_an_outgoing_webhook_is_added_and_changed_and_every_screen_is_accessible
     begin_adding(window, name)
     check_screen(window, "add")
     tick(window, "Outgoing: accounts")
-    window.wait("!document.querySelector('[name=to]').checkVisibility() && !document.querySelector('[name=as]').checkVisibility()")
+    window.wait("!Array.from(document.querySelectorAll('[name=to], [name=as]')).some((one) => one.checkVisibility())")
     window.keys("Up", "Tab", room["name"], "Tab", UNUSED_URL, "Enter")
     window.reads("Signing secret")
     check_screen(window, "secret")

@@ -46,7 +46,8 @@ def test_a_post_is_stored_as_a_note_of_the_bot(hook):
 
 def test_a_subscriber_receives_the_post(hook):
     with Http(hook.site.server) as http:
-        http.send(encode_request("GET", f"/v1/activities?to={hook.group['name']}", user=(hook.reader.login, hook.reader.password)))
+        path = f"/v1/activities?to={hook.group['name']}"
+        http.send(encode_request("GET", path, user=(hook.reader.login, hook.reader.password)))
         assert http.head().status == 200
         assert is_ok(hook.post(b"live from the webhook"))
         while b"live from the webhook" not in http.chunk():
@@ -66,10 +67,10 @@ def test_messages_in_the_shapes_of_common_tools_are_readable(hook):
         "title": "[FIRING:1] Disk full", "title_link": "https://grafana.example.org/alerting/list", "color": "#D63232",
         "text": "**Firing**\n\nValue: A=97\nLabels:\n - instance = db1\n", "fallback": "[FIRING:1] Disk full",
         "footer": "Grafana v11.0.0", "footer_icon": "https://grafana.example.org/icon.png", "ts": 1798500000}]}
-    gitlab = {"username": "", "fallback": "Ida pushed", "attachments": [{"text": "<https://git.example.org/c/1a2b|1a2b>: Fix a &lt; b",
-                                                                         "color": "#345"}],
+    gitlab = {"username": "", "fallback": "Ida pushed",
+              "attachments": [{"text": "<https://git.example.org/c/1a2b|1a2b>: Fix a &lt; b", "color": "#345"}],
               "text": "Ida pushed to branch <https://git.example.org/b/main|main> of <https://git.example.org/shop|shop>"}
-    kuma = {"text": "Uptime Kuma Alert", "channel": "#ops", "icon_emoji": ":warning:", "attachments": [{"color": "#e01e5a", "blocks": [
+    kuma = {"text": "Uptime Kuma Alert", "channel": "#ops", "attachments": [{"color": "#e01e5a", "blocks": [
         {"type": "header", "text": {"type": "plain_text", "text": "Uptime Kuma Alert"}},
         {"type": "section", "fields": [{"type": "mrkdwn", "text": "*Message*\n[Shop] [Down] timeout"},
                                        {"type": "mrkdwn", "text": "*Time (UTC)*\n2026-12-29 10:00:00"}]},
@@ -78,9 +79,10 @@ def test_messages_in_the_shapes_of_common_tools_are_readable(hook):
     assert is_ok(hook.post(grafana)) and is_ok(hook.post(kuma))
     assert is_ok(hook.post(urlencode({"payload": json.dumps(gitlab)}).encode(), content_type=FORM))
     assert hook.texts() == [
-        "[FIRING:1] Disk full (https://grafana.example.org/alerting/list)\n**Firing**\n\nValue: A=97\nLabels:\n - instance = db1\n"
-        "Grafana v11.0.0",
-        "Uptime Kuma Alert\n*Message*\n[Shop] [Down] timeout\n*Time (UTC)*\n2026-12-29 10:00:00\nVisit site (https://shop.example.org)",
+        "[FIRING:1] Disk full (https://grafana.example.org/alerting/list)\n"
+        "**Firing**\n\nValue: A=97\nLabels:\n - instance = db1\nGrafana v11.0.0",
+        "Uptime Kuma Alert\n*Message*\n[Shop] [Down] timeout\n*Time (UTC)*\n2026-12-29 10:00:00\n"
+        "Visit site (https://shop.example.org)",
         "Ida pushed to branch main (https://git.example.org/b/main) of shop (https://git.example.org/shop)\n"
         "1a2b (https://git.example.org/c/1a2b): Fix a < b"]
 
@@ -114,7 +116,8 @@ def test_alertmanager_posts_one_readable_message(hook, tmp_path):
         alertmanager.fire(labels={"alertname": "DiskFull", "instance": "db1"}, annotations={"summary": "The disk is 97% full"})
         eventually(lambda: alertmanager.logged("flushing") >= 6, "six group intervals have passed")
         assert (alertmanager.logged("Notify success"), alertmanager.logged("failed")) == (1, 0)
-    assert hook.texts() == ["[FIRING:1]  (DiskFull db1) (http://alerts.example.org/#/alerts?receiver=herald)\nThe disk is 97% full"]
+    assert hook.texts() == [
+        "[FIRING:1]  (DiskFull db1) (http://alerts.example.org/#/alerts?receiver=herald)\nThe disk is 97% full"]
 
 
 def test_a_body_without_text_or_with_a_mistake_is_refused(hook):

@@ -81,8 +81,8 @@ def test_mistakes_are_refused_with_their_field(site):
              ("to", {"to": "nowhere", "as": bot}), ("to", {"to": live["name"], "as": bot}), ("as", {"to": room, "as": "nobody"}),
              ("with", {"with": bot, "url": UNUSED_URL})]
     cases += [("url", {"to": room, "url": text}) for text in (
-        "", UNUSED_URL.removeprefix("http://"), UNUSED_URL.replace("http", "ftp"), "http://", f"{UNUSED_URL} x", f"{UNUSED_URL}#x",
-        UNUSED_URL.ljust(2049, "x"))]
+        "", UNUSED_URL.removeprefix("http://"), UNUSED_URL.replace("http", "ftp"), "http://", f"{UNUSED_URL} x",
+        f"{UNUSED_URL}#x", UNUSED_URL.ljust(2049, "x"))]
     for field, body in cases:
         response = site.request("POST", WEBHOOKS, {"name": "refused"} | body, token=site.admin)
         assert (response.status, response.json["field"]) == (422, field), body
@@ -97,8 +97,8 @@ def test_mistakes_are_refused_with_their_field(site):
 def test_only_admins_and_full_tokens_manage_webhooks(site):
     hook = add_incoming(site)
     scoped = site.control("scoped_token_add", label="backups", scopes=["backup"])["token"]
-    requests = [("GET", WEBHOOKS, None), ("POST", WEBHOOKS, outgoing(site)), ("PATCH", f"{WEBHOOKS}/{hook.name}", {"paused": True}),
-                ("DELETE", f"{WEBHOOKS}/{hook.name}", None)]
+    requests = [("GET", WEBHOOKS, None), ("POST", WEBHOOKS, outgoing(site)),
+                ("PATCH", f"{WEBHOOKS}/{hook.name}", {"paused": True}), ("DELETE", f"{WEBHOOKS}/{hook.name}", None)]
     for credentials, status in ({}, 401), ({"user": basic(hook.reader)}, 403), ({"token": scoped}, 403):
         assert [site.request(*request, **credentials).status for request in requests] == [status] * 4
 
@@ -203,7 +203,8 @@ def test_a_server_has_at_most_200_webhooks(start):
     site = Site(start())
     body = {"to": site.add_group()["name"], "as": add_bot(site)["login"]}
     with Http(site.server) as http:
-        responses = [http.post(WEBHOOKS, body | {"name": f"hook{number}"}, token=site.admin, check=False) for number in range(201)]
+        responses = [http.post(WEBHOOKS, body | {"name": f"hook{number}"}, token=site.admin, check=False)
+                     for number in range(201)]
     assert [response.status for response in responses] == [201] * 200 + [409]
     assert responses[-1].code == "full" and "200" in responses[-1].json["detail"]
 
@@ -218,7 +219,8 @@ def test_a_restore_pauses_outgoing_webhooks_and_says_so(start, tmp_path):
     assert not listed(site, body["name"])["paused"]
     site.server = start(data=tmp_path / "restored")
     assert listed(site, body["name"])["paused_reason"] == "restored" and hook.post(b"restored").status == 200
-    assert herald(site, tmp_path, "webhook", "list").stdout.splitlines()[1].endswith("paused: the database was restored from a backup")
+    lines = herald(site, tmp_path, "webhook", "list").stdout.splitlines()
+    assert lines[1].endswith("paused: the database was restored from a backup")
     assert herald(site, tmp_path, "webhook", "resume", body["name"]).stdout == f"resumed {body['name']}\n"
     assert not listed(site, body["name"])["paused"]
 
@@ -229,7 +231,8 @@ def test_the_first_example_of_the_manual_posts_twice(site, tmp_path):
     script = (ROOT / "docs/webhooks.md").read_text().split("```sh\n")[1].split("```")[0]
     env = command.command_environment(tmp_path, HERALD_TOKEN=site.admin, HERALD_SERVERS=url(site.server),
                                       PATH=f"{Path(command.herald()).parent}:{os.environ['PATH']}")
-    done = subprocess.run(["bash", "-ec", script], env=env, capture_output=True, text=True, timeout=Deadline().seconds, check=False)
+    done = subprocess.run(["bash", "-ec", script], env=env, capture_output=True, text=True, timeout=Deadline().seconds,
+                          check=False)
     assert done.returncode == 0 and done.stdout.endswith("okok"), done
 
 
