@@ -1,13 +1,17 @@
 """Stored room messages on three real nodes that are killed, partitioned, replaced and restored.
 
 No acknowledged message is lost, doubled or reordered, none reaches a non-member, no deleted message comes back, and all
-nodes return the same history. HERALD_SEED repeats the faults of a run."""
+nodes return the same history. In user rooms, a webhook's receiver also gets every message in order. HERALD_SEED repeats
+the faults of a run."""
 
+import copy
+import dataclasses
+import math
 import shutil
 import time
 
 import pytest
-from herald_harness import Http
+from herald_harness import Http, eventually
 from herald_harness.cluster import Cluster, needs_etcd
 from herald_harness.cluster_admin import remove
 from herald_harness.command import herald_run
@@ -16,7 +20,10 @@ from herald_harness.faults import Spread
 from herald_harness.later import later
 from herald_harness.message_story import Story
 from herald_harness.network import network
+from herald_harness.receiver import HANG, Receiver
 from herald_harness.survival import Surviving
+from herald_harness.user_room_record import CHANNELS, OPEN, PRIVATE
+from herald_harness.user_room_story import UserRoomStory
 
 pytestmark = needs_etcd
 
@@ -112,6 +119,82 @@ def test_messages_survive_a_kill_and_a_partition(start, tmp_path):
 @pytest.mark.long
 def test_messages_survive_every_kind_of_fault(start, tmp_path):
     tell(start, tmp_path, [kill, kill, kill_all, partition, partition, restart_ten_times, replace_disk, restore])
+
+
+# --- user rooms, reactions and a webhook ----------------------------------------------------------------------------
+
+
+def coordinator(cluster):
+    return cluster.number_of(cluster.status()["coordinator"])
+
+
+def leaks(record):
+    """Yields sightings that each reveal one room through one channel to a user who was not a member."""
+    for channel in CHANNELS:
+        for room in (OPEN, PRIVATE):
+            real = next(one for one in record.sightings if (one.login, one.channel) == ("guest", channel)
+                        and room in dict(record.reveals(one)))
+            yield dataclasses.replace(real, login="outsider")
+            # guest sees it before joining.
+            yield dataclasses.replace(real, seen=record.periods["guest", OPEN][0].adding)
+            # guest sees what has happened since leaving. The story ends while guest is not a member.
+            removed = record.periods["guest", PRIVATE][-1].removed
+            if real.requested > -math.inf:
+                yield dataclasses.replace(real, requested=removed, seen=math.inf)
+            else:
+                late = [one for one in record.sightings if (one.login, one.channel) == ("stay", channel)
+                        and room in dict(record.reveals(one))][-1]
+                yield dataclasses.replace(late, login="guest")
+
+
+def doctored(record):
+    """Yields the finding that the checker must report, and the fields of the record that differ."""
+    sightings, deliveries = record.sightings, record.deliveries
+    for leak in leaks(record):
+        yield f"leaked: {leak.login} .* through {leak.channel}:", {"sightings": [leak, *sightings]}
+    key, body = deliveries[1]
+    others = [one for one in deliveries if one[0] != key]
+    foreign = copy.deepcopy(body)
+    foreign["data"]["id"] = record.ids(PRIVATE)[0]
+    yield "lost: the receiver", {"deliveries": others}
+    yield "reordered: the receiver", {"deliveries": [*others, (key, body)]}
+    yield "doubled: messages and webhook-ids", {"deliveries": [*deliveries, ("another", body)]}
+    yield "leaked: the receiver", {"deliveries": [*deliveries, ("another", foreign)]}
+    yield "invented: the receiver", {"deliveries": [*deliveries, ("another", {"type": "missed"})]}
+    event = next(one for one in sightings if (one.login, one.channel) == ("stay", "sse room") and one.data.get("to") == "@lunch")
+    rest = [one for one in sightings if one is not event]
+    yield "lost: the sse subscriber", {"sightings": rest}
+    yield "reordered: the sse subscriber", {"sightings": [*rest, event]}
+    yield "doubled: the sse subscriber", {"sightings": [*sightings, event]}
+    yield "lost: websocket lacks the reactions", {"sightings": [one for one in sightings if one.channel != "websocket updated"]}
+    yield "unproven: ", {"sightings": [one for one in sightings if one.channel != "search"]}
+
+
+@pytest.mark.long
+def test_user_rooms_leak_nothing_and_a_webhook_loses_nothing_when_the_coordinator_is_killed(start, tmp_path):
+    cluster, receiver = Cluster.of_three(start, tmp_path), start.keep(Receiver())
+    story = start.keep(UserRoomStory(cluster, new_dice(), receiver))
+    story.carry_on()
+    for interrupts_delivery in (True, False):
+        number = coordinator(cluster)
+        if interrupts_delivery:
+            receiver.replies.append(HANG)
+            eventually(lambda: not receiver.replies, "a delivery waits for its response")
+        kill(story, number)  # guest leaves during the first outage, and returns during the second.
+        cluster.await_ready()
+        receiver.release()
+        if interrupts_delivery:
+            story.carry_on()
+            story.carry_on()
+    story.carry_on()
+    story.check()
+    cluster.stop()
+
+    record = story.record
+    assert len(record.deliveries) > len(record.delivered()), "the next coordinator did not repeat the interrupted delivery"
+    for finding, fields in doctored(record):
+        with pytest.raises(AssertionError, match=finding):
+            dataclasses.replace(record, **fields).check()
 
 
 # --- the checker finds servers that are broken on purpose -----------------------------------------------------------
