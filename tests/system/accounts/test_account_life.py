@@ -39,7 +39,9 @@ def site(tmp_path_factory):
 
 
 def post(site, author, room, text):
-    assert site.request("POST", f"/v1/activities?{room}", {"text": text}, user=author.basic).status == 202
+    response = site.request("POST", f"/v1/activities?{room}", {"text": text}, user=author.basic)
+    assert response.status == 202, response
+    return response.json["id"]
 
 
 @pytest.fixture
@@ -48,8 +50,10 @@ def held(site):
     user, friend = add_user(site, first_name="Ida", last_name="de Wit", bot=True), add_user(site)
     group = site.add_group(user, friend)
     app = site.add_app(groups=[group["name"]])
-    post(site, friend, f"to={group['name']}", "to the group")
+    message = post(site, friend, f"to={group['name']}", "to the group")
     post(site, friend, f"with={user.login}", "in private")
+    for path in f"/v1/activities/log.rooms/{message}/reactions/%F0%9F%91%8D", f"/v1/blocks/{friend.uuid}":
+        assert site.request("PUT", path, user=user.basic).status == 204
     room = site.request("POST", "/v1/rooms", {"name": new_name(), "private": True}, user=user.basic).json["uuid"]
     webhook = site.manage("POST", "/v1/webhooks", {"name": new_name(), "to": "@general", "as": user.login})
     authenticator = site.enrol(user)
@@ -236,6 +240,17 @@ def probe_user_rooms(site, held):
     return kept_if(any(member["uuid"] == owner(site, held)["uuid"] and member.get("moderator") for member in members))
 
 
+def probe_reactions(site, held):
+    [message] = site.request("GET", f"/v1/messages?to={held.group['name']}", user=held.friend.basic).json["messages"]
+    return kept_if(any(owner(site, held)["uuid"] in reaction["users"] for reaction in message.get("reactions", [])))
+
+
+def probe_blocks(site, held):
+    response = site.request("POST", f"/v1/activities?with={held.user.login}", {"text": "blocked?"}, user=held.friend.basic)
+    assert response.status == 202 or response.code == "blocked", response
+    return kept_if(response.status != 202)
+
+
 HOLDINGS = {
     "Sessions": lambda site, held: kept_if(site.is_signed_in(held.cookie)),
     "Push subscriptions": probe_push,
@@ -250,6 +265,8 @@ HOLDINGS = {
     "Direct messages": lambda site, held: probe_messages(site, held, f"with={held.friend.login}", "in private"),
     "Group history": lambda site, held: probe_messages(site, held, f"to={held.group['name']}", "to the group"),
     "User rooms": probe_user_rooms,
+    "Reactions": probe_reactions,
+    "Blocks": probe_blocks,
 }
 
 
