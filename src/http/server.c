@@ -77,9 +77,12 @@ static void on_member(void *context, int fd, const struct address *from) {
 // --- startup ----------------------------------------------------------------------------------------------
 
 static void configure_push(struct http_server *server) {
+    struct push_settings settings = {.private_directory = server->settings.directory == DIRECTORY_ADMIN};
     char home[HTTP_HOME_SIZE];
     http_server_home(server, home);
-    push_configure(server->push, server->settings.push_origins, home);
+    str_copy(str_of(home), settings.address, sizeof settings.address);
+    str_copy(str_of(server->settings.push_origins), settings.origins, sizeof settings.origins);
+    push_configure(server->push, &settings);
 }
 
 static int start_sender(struct http_server *server, struct err *err) {

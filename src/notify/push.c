@@ -28,10 +28,9 @@ struct push {
     uint64_t sweep_ms;
 };
 
-void push_configure(struct push *push, const char *origins, const char *address) {
+void push_configure(struct push *push, const struct push_settings *settings) {
     pthread_mutex_lock(&push->lock);
-    str_copy(str_of(origins), push->configured.origins, sizeof push->configured.origins);
-    str_copy(str_of(address), push->configured.address, sizeof push->configured.address);
+    push->configured = *settings;
     pthread_mutex_unlock(&push->lock);
 }
 

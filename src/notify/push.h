@@ -13,8 +13,8 @@ struct push;
 // Adds the transport to a sender that has not started. Returns NULL if out of memory.
 struct push *push_open(struct sender *sender, struct err *err);
 void push_close(struct push *push); // Call it after sender_close. Accepts NULL.
-// Nothing is sent before the first call. Any thread may call this.
-void push_configure(struct push *push, const char *origins, const char *address);
+// Call it before sender_start, and whenever a setting changes. Any thread may call this.
+void push_configure(struct push *push, const struct push_settings *settings);
 
 // Appends the metrics in the Prometheus format. Returns -1 if out of memory. Any thread may call this.
 int push_write_metrics(struct push *push, struct buf *out);

@@ -5,6 +5,7 @@
 #include "render/activity_text.h"
 #include "render/mention.h"
 #include "render/plain.h"
+#include "store/directory/directory.h"
 #include "wire/json_writer.h"
 
 #include <stdio.h>
@@ -183,6 +184,19 @@ static int write_payload(struct buf *out, const struct notification *notificatio
     return written ? 0 : -1;
 }
 
+// As in the history, a private directory hides the full names of all but correspondents and members of groups.
+static int find_author(struct store *store, const struct push_message *message,
+                       const struct push_settings *settings, struct account *author, struct err *err) {
+    struct membership membership;
+    int found = store_find_uuid(store, &message->author, author, NULL, err);
+    if (found == 0) *author = (struct account){.name = "Deleted user"};
+    if (found == 1 && settings->private_directory && !push_message_is_direct(message)) {
+        found = store_membership(store, &message->group, &message->author, &membership, err);
+        if (found == 0) author->name[0] = '\0';
+    }
+    return found < 0 ? -1 : 0;
+}
+
 // Names the author and the room as the web UI does.
 static int write_title(struct buf *title, const struct account *author, const struct room_view *view) {
     const char *name = author->name[0] != '\0' ? author->name : author->login;
@@ -194,17 +208,16 @@ static int write_title(struct buf *title, const struct account *author, const st
 #define URL_SIZE 384 // for an issuer URL of 255 bytes and the fragment
 
 int push_payload_of_message(struct buf *out, struct store *store, const struct push_reader *reader,
-                            const struct push_recipient *recipient, const char *address, struct err *err) {
+                            const struct push_recipient *recipient, const struct push_settings *settings,
+                            struct err *err) {
     const struct room_ref *room = &recipient->view.ref;
     char uuid[UUID_TEXT_SIZE], tag[sizeof "room=" + UUID_TEXT_SIZE], url[URL_SIZE];
     struct account author;
     struct buf title = {0};
-    int found = store_find_uuid(store, &reader->message.author, &author, NULL, err);
-    if (found < 0) return -1;
-    if (found == 0) author = (struct account){.name = "Deleted user"};
+    if (find_author(store, &reader->message, settings, &author, err) != 0) return -1;
     uuid_format(&room->uuid, uuid);
     (void)snprintf(tag, sizeof tag, "%s=%s", room->direct ? "with" : "room", uuid);
-    (void)snprintf(url, sizeof url, "%s/#stream?%s", address, tag);
+    (void)snprintf(url, sizeof url, "%s/#stream?%s", settings->address, tag);
     bool written =
         write_title(&title, &author, &recipient->view) == 0 &&
         write_payload(out, &(struct notification){cut(buf_str(&title), TITLE_MAX), buf_str(&reader->text),

@@ -4,6 +4,7 @@
 // Functions return 1 for yes or found, 0 for no, and -1 on error, unless their comment says otherwise.
 #pragma once
 
+#include "notify/push_settings.h"
 #include "render/activity.h"
 #include "store/messages/messages.h"
 #include "store/messages/room_preferences.h"
@@ -47,8 +48,10 @@ int push_recipient_find(struct push_recipient *recipient, struct store *store, c
 int push_recipient_wants(const struct push_recipient *recipient, struct store *store,
                          const struct push_message *message, struct err *err);
 
-// Replaces `out` with the payload for the reader's message. `address` is the issuer URL. Returns 0 or -1.
+// Replaces `out` with the payload for the reader's message. Returns 0 or -1.
 int push_payload_of_message(struct buf *out, struct store *store, const struct push_reader *reader,
-                            const struct push_recipient *recipient, const char *address, struct err *err);
-// Does the same for a fixed text that belongs to no room. Returns -1 if out of memory.
+                            const struct push_recipient *recipient, const struct push_settings *settings,
+                            struct err *err);
+// Does the same for a fixed text that belongs to no room. `address` is the issuer URL.
+// Returns -1 if out of memory.
 int push_payload_of_notice(struct buf *out, const char *tag, const char *text, const char *address);

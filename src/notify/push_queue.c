@@ -151,8 +151,8 @@ static int write_payload(const struct push_entry *entry, struct store *store,
     }
     if (entry->key.room == REMINDER_ROOM) return write_reminder(entry, subscription, err);
     if (has_lapsed(subscription)) return 0; // The next message causes a reminder.
-    return push_payload_of_message(&queue->payload, store, &queue->reader, &recipient,
-                                   queue->settings->address, err) == 0
+    return push_payload_of_message(&queue->payload, store, &queue->reader, &recipient, queue->settings,
+                                   err) == 0
                ? 1
                : -1;
 }

@@ -2,13 +2,8 @@
 #pragma once
 
 #include "net/http_post.h"
-#include "notify/push_origins.h"
+#include "notify/push_settings.h"
 #include "store/signin/push_subscriptions.h"
-
-struct push_settings {
-    char origins[PUSH_ORIGINS_MAX + 1]; // the option push_origins
-    char address[256];                  // the issuer URL
-};
 
 // Keeps the parsed VAPID key, and a token for each push service, so that a push needs no signature of its own.
 struct push_signer;

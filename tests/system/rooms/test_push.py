@@ -5,6 +5,7 @@ import json
 import re
 import sqlite3
 import time
+from urllib.parse import urlsplit
 
 import pytest
 from herald_harness.clock import eventually
@@ -136,6 +137,21 @@ def test_everyone_user_rooms_long_texts_and_the_end_of_a_session(start, service)
     assert 4092 < len(longest.body) <= 4096
     assert re.fullmatch(r'"\\u202e(😀"é)+(😀"?)?…', json.loads(phones["long"].decrypt(longest).decode())["body"])
     assert query(school.server, "SELECT count(endpoint) FROM push_subscriptions") == 3
+
+
+@pytest.mark.long
+def test_incoming_webhooks_notify_and_a_private_directory_hides_full_names(start, service):
+    server = start("--directory", "admin", push_origins=service.origin)
+    school = School(server, {"team": ["ann", "bo"], "alerts": ["bo"]})
+    school.change("ann", name="Ann Lee")
+    school.ask("POST", "/v1/identities", {"login": "monitor", "bot": True})
+    webhook = school.ask("POST", "/v1/webhooks", {"name": "alerts", "to": "alerts", "as": "monitor"})
+    [phone] = subscribe(school, service, "bo")
+    assert request(school, None, "POST", urlsplit(webhook["url"]).path, {"text": "@bo The disk is full"}).status == 200
+    say(school, "ann", "to=team", "@bo")
+    say(school, "ann", "to=@general", "@bo")
+    assert sorted((push["title"], push["body"]) for push in phone.wait(3)) == [
+        ("Ann Lee in team", "@bo"), ("ann in General", "@bo"), ("monitor in alerts", "@bo The disk is full")]
 
 
 @pytest.mark.long

@@ -270,6 +270,10 @@ def write_names(node, home):
     assert site.request("POST", "/v1/identities", body, Idempotency_Key=new_name("a key ") * 2).status == 201
 
 
+def request_push_key(site):
+    return site.send(site.sign_in(site.add_user()), "GET", "/v1/push")
+
+
 def refuse_webhooks(site):
     webhook = {"name": "early", "url": UNUSED_URL, "to": site.add_group()["name"]}
     for path, body in ("/v1/webhooks", webhook), ("/v1/identities", {"login": new_name(), "bot": True}):
@@ -362,6 +366,7 @@ def test_old_and_new_nodes_write_every_family_of_change_and_keep_equal_databases
             refuse_application_with_capitals(Site(cluster.members[0], ADDRESS))
             refuse_application_extension(Site(cluster.members[0], ADDRESS))
             refuse_webhooks(Site(cluster.members[0], ADDRESS))
+            assert "runs Herald 0.1.0" in request_push_key(Site(cluster.members[0], ADDRESS)).json["detail"]
             assert "runs Herald 0.1.0" in turn_off_public_stream(Site(cluster.members[0], ADDRESS)).json["detail"]
             assert "runs Herald 0.1.0" in add_short_app_password(cluster.members[0])[1].json["detail"]
             assert "runs Herald 0.1.0" in add_user_with_scrypt(Site(cluster.members[0], ADDRESS), "scrypt").json["detail"]
@@ -375,6 +380,7 @@ def test_old_and_new_nodes_write_every_family_of_change_and_keep_equal_databases
     write_application_extension(Site(cluster.members[2], ADDRESS))
     write_privacy(cluster.members[2])
     write_webhooks(Site(cluster.members[2], ADDRESS))
+    assert request_push_key(Site(cluster.members[2], ADDRESS)).status == 200
     assert add_user_with_scrypt(Site(cluster.members[2], ADDRESS), "scrypt").status == 201
     assert let_in(cluster.members[2], ("scrypt", PASSWORD))
     write_names(cluster.members[2], home)
