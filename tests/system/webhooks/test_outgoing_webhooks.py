@@ -114,6 +114,7 @@ def test_only_deliveries_cause_writes_and_they_do_not_advance_the_revision(site,
     assert site.metrics()["herald_clock"] == revision
 
 
+@pytest.mark.long
 def test_a_user_room_has_message_events_but_no_account_events(site, receiver):
     site.add("accounts", receiver.url("/accounts"), accounts=True)
     room = site.request("POST", "/v1/rooms", {"name": "lunch"})
@@ -181,6 +182,7 @@ def test_the_manual_s_receiver_accepts_a_signature_and_rejects_another_secret(st
 # --- gaps -----------------------------------------------------------------------------------------------------------------
 
 
+@pytest.mark.long
 def test_a_bulk_deletion_sends_missed_between_the_remaining_events(site, receiver):
     site.add("hook", receiver.url(), to="team")
     site.pause("hook")
@@ -327,6 +329,7 @@ def test_three_rejections_skip_a_message_event_but_no_other_event(site, receiver
     site.await_problem(None)
 
 
+@pytest.mark.long
 def test_a_hanging_receiver_delays_no_other_webhook_and_no_shutdown(site, receiver):
     receiver.decide = lambda request: HANG if request.path == "/slow" else None
     for number in range(40):
@@ -370,6 +373,7 @@ def test_a_receiver_that_is_far_behind_is_reported_until_it_has_caught_up(start,
     site.await_error("hook", None)
 
 
+@pytest.mark.long
 def test_tls_1_2_is_accepted_and_certificates_are_verified(start, tmp_path):
     trusted, newer, unknown, misnamed = (start.keep(Receiver(tls=tmp_path, **options)) for options in (
         {}, {"tls_version": ssl.TLSVersion.TLSv1_3}, {}, {"names": "DNS:other.test"}))
@@ -423,13 +427,17 @@ def test_after_a_crash_only_the_unconfirmed_event_is_repeated(start, site, recei
 @pytest.mark.long
 def test_a_restored_server_sends_nothing_until_it_is_resumed(start, site, receiver, home, tmp_path):
     site.add("hook", receiver.url(), to="team")
+    site.add("accounts", receiver.url("/accounts"), accounts=True)
     site.post("before the backup")
     site.await_saved("hook")
     assert herald_run(home, "backup", tmp_path / "backup", "--server", url(site.server), HERALD_TOKEN=site.token).returncode == 0
     assert herald_run(home, "restore", tmp_path / "backup", "--data", tmp_path / "trial").returncode == 0
     site.server = start(data=tmp_path / "trial")
     site.post("after the restore")
-    site.await_problem("the webhook hook is paused because the database was restored from a backup")
+    site.change("bob", name="Bob")
+    site.await_error("hook", "the database was restored from a backup")
     assert len(receiver.requests) == 1
     site.resume("hook")
-    assert summary(receiver.wait(2)) == ["created before the backup", "created after the restore"]
+    site.resume("accounts")
+    assert summary(receiver.wait(2, "/hook")) == ["created before the backup", "created after the restore"]
+    assert summary(receiver.wait(2, "/accounts")) == ["missed removed", "modify"]  # Changes after the backup may be lost.
