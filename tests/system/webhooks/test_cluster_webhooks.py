@@ -6,6 +6,7 @@ import time
 import pytest
 from herald_harness import eventually
 from herald_harness.cluster import Cluster, needs_etcd
+from herald_harness.cluster_admin import recover
 from herald_harness.outgoing_webhooks import Site, summary
 from herald_harness.receiver import HANG, Receiver
 from herald_harness.replicas import await_equal_tables
@@ -112,3 +113,19 @@ def test_a_cluster_with_a_failing_webhook_writes_nothing_for_its_retries(start, 
     for node in nodes.living():
         site.server = node
         site.await_problem("the webhook hook is failing because the receiver responded with status 500")
+
+
+def test_after_a_recovery_the_waiting_account_events_are_followed_by_missed(start, nodes):
+    receiver, site = start.keep(Receiver()), Site(nodes.members[0])
+    site.add("hook", receiver.url(), accounts=True)
+    site.pause("hook")
+    site.change("alice", name="Before")
+    nodes.kill(1)
+    nodes.kill(2)
+    recover(nodes, 0)
+    nodes.await_ready()
+    site.change("bob", name="After")
+    site.resume("hook")
+    requests = receiver.wait(3)
+    assert summary(requests) == ["modify", "missed removed", "modify"]
+    assert [one.json["data"].get("name") for one in requests] == ["Before", None, "After"]

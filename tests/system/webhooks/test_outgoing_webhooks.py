@@ -440,4 +440,4 @@ def test_a_restored_server_sends_nothing_until_it_is_resumed(start, site, receiv
     site.resume("hook")
     site.resume("accounts")
     assert summary(receiver.wait(2, "/hook")) == ["created before the backup", "created after the restore"]
-    assert summary(receiver.wait(2, "/accounts")) == ["missed removed", "modify"]  # Changes after the backup may be lost.
+    assert summary(receiver.wait(1, "/accounts")) == ["modify"]
