@@ -136,7 +136,9 @@ static int watch_socket(CURL *handle, curl_socket_t fd, int what, void *context,
         if (watched != NULL) unwatch(watched);
     } else if (watched != NULL) {
         sock_want(watched->sock, wanted);
-    } else if ((watched = calloc(1, sizeof *watched)) != NULL) {
+    } else {
+        watched = calloc(1, sizeof *watched);
+        if (watched == NULL) return 0;
         watched->poster = poster;
         watched->sock = sock_open(poster->loop, fd, wanted, on_ready, watched, NULL);
         if (watched->sock == NULL) {

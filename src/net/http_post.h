@@ -21,14 +21,14 @@ struct http_post {
     const char *url;                            // It can contain a secret, so it appears in no error.
     const char *headers[HTTP_POST_HEADERS + 1]; // "Name: value"; ends with NULL
     struct str body;
-    // Set it for bursts. The request then waits until fewer than HTTP_POST_PER_ORIGIN such requests run to its
-    // origin. Other requests start at once, so the caller must limit their number.
-    bool queued;
     // This optional function is called when a queued request's turn has come, and may replace the URL's path, the
     // headers and the body. If it returns false, the request ends without `done`. It may then free the request.
     bool (*prepare)(struct http_post *post);
     void (*done)(struct http_post *post); // It may free the request, and start or cancel any request.
     void *context;
+    // Set it for bursts. The request then waits until fewer than HTTP_POST_PER_ORIGIN such requests run to its
+    // origin. Other requests start at once, so the caller must limit their number.
+    bool queued;
 
     // The result. Only the status of a response is used.
     unsigned status; // 0 if no response arrived

@@ -321,12 +321,13 @@ struct sender *sender_open(const char *directory, struct proposer *proposer, str
     }
     *sender = (struct sender){
         .proposer = proposer, .member = member, .stop.deliver = on_stop, .retry_ms = SENDER_NEVER};
-    if ((sender->store = store_open_reader(directory, err)) && (sender->loop = loop_open(err)) &&
-        (sender->mailbox = mailbox_open(sender->loop, sender, err)) &&
-        (sender->poll = timer_open(sender->loop, advance, sender, err)) &&
-        (sender->due = timer_open(sender->loop, advance, sender, err)) &&
-        (sender->poster = http_poster_open(sender->loop, err)))
-        return sender;
+    sender->store = store_open_reader(directory, err);
+    if (sender->store != NULL) sender->loop = loop_open(err);
+    if (sender->loop != NULL) sender->mailbox = mailbox_open(sender->loop, sender, err);
+    if (sender->mailbox != NULL) sender->poll = timer_open(sender->loop, advance, sender, err);
+    if (sender->poll != NULL) sender->due = timer_open(sender->loop, advance, sender, err);
+    if (sender->due != NULL) sender->poster = http_poster_open(sender->loop, err);
+    if (sender->poster != NULL) return sender;
     sender_close(sender);
     return NULL;
 }

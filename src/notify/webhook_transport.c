@@ -77,7 +77,7 @@ static void skip_event(struct endpoint *endpoint) {
 }
 
 static void propose_pause(struct endpoint *endpoint) {
-    struct change change = {0};
+    struct change change = {.kind = CHANGE_WEBHOOK_MODIFY};
     struct buf value = {0};
     if (webhook_pause_change(&change, &value, &endpoint->webhook.uuid, endpoint->webhook.version,
                              WEBHOOK_PAUSED_GONE, clock_wall_ms()) == 0)

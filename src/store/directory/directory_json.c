@@ -63,7 +63,7 @@ int identity_write(struct buf *out, const struct account *account, const struct 
 
 // --- events of the change feed ------------------------------------------------------------------------------
 
-#define ATTRIBUTE_FIELD(field, ...) {1u << (CHANGE_SETS_ATTRIBUTE_SHIFT + USER_##field), #field, true},
+#define ATTRIBUTE_FIELD(field, ...) {#field, 1u << (CHANGE_SETS_ATTRIBUTE_SHIFT + USER_##field), true},
 
 static int write_account(struct buf *out, const struct logged *logged, bool own) {
     char uuid[UUID_TEXT_SIZE];
@@ -73,12 +73,12 @@ static int write_account(struct buf *out, const struct logged *logged, bool own)
         rc |= buf_append_text(out, ",\"name\":") | value_write_text(out, logged->name);
     if (logged->kind != CHANGE_MODIFY) return rc;
     static const struct {
-        unsigned bit;
         const char *name;
+        unsigned bit;
         bool public; // Otherwise only the account itself and admins see it.
-    } fields[] = {{CHANGE_SETS_LOGIN, "login", true},        {CHANGE_SETS_NAME, "name", true},
-                  {CHANGE_SETS_SECRET, "password", true},    {CHANGE_SETS_EMAIL, "email", false},
-                  {CHANGE_SETS_DISABLED, "disabled", false}, {CHANGE_SETS_ADMIN, "admin", false},
+    } fields[] = {{"login", CHANGE_SETS_LOGIN, true},        {"name", CHANGE_SETS_NAME, true},
+                  {"password", CHANGE_SETS_SECRET, true},    {"email", CHANGE_SETS_EMAIL, false},
+                  {"disabled", CHANGE_SETS_DISABLED, false}, {"admin", CHANGE_SETS_ADMIN, false},
                   USER_ATTRIBUTES(ATTRIBUTE_FIELD)};
     static_assert(CHANGE_SETS_ACCOUNT == 63, "name the new account field in the change feed");
     const char *before = ",\"sets\":[";

@@ -110,7 +110,7 @@ def test_only_deliveries_cause_writes_and_they_do_not_advance_the_revision(site,
         site.post("elsewhere", "to=@general")
         site.post(text)
         site.await_saved("hook")
-    eventually(lambda: writes() == before + 8, lambda: f"five messages, one webhook and two cursors are {writes() - before} writes")
+    eventually(lambda: writes() == before + 8, lambda: f"5 messages, 1 webhook and 2 cursors are {writes() - before} writes")
     assert site.metrics()["herald_clock"] == revision
 
 
@@ -159,7 +159,7 @@ def test_account_events_carry_the_change_feed_s_event_and_the_current_identity(s
 
 
 def test_the_manual_s_receiver_accepts_a_signature_and_rejects_another_secret(start, site, tmp_path):
-    fetched = subprocess.run([ROOT / "tests" / "house" / "npm-tool", "standardwebhooks"], capture_output=True, text=True, check=False)
+    fetched = subprocess.run([ROOT / "tests/house/npm-tool", "standardwebhooks"], capture_output=True, text=True, check=False)
     if fetched.returncode != 0:
         pytest.skip(f"standardwebhooks is unavailable: {fetched.stderr.strip()[-500:]}")
     (tmp_path / "node_modules").mkdir()
@@ -170,7 +170,8 @@ def test_the_manual_s_receiver_accepts_a_signature_and_rejects_another_secret(st
     secret = site.add("right", f"http://127.0.0.1:{port}/", to="team")
     site.add("wrong", f"http://127.0.0.1:{port}/", to="team")
     with (tmp_path / "output").open("w") as output:
-        node = subprocess.Popen(["node", "receiver.mjs"], cwd=tmp_path, stdout=output, env=os.environ | {"WEBHOOK_SECRET": secret})
+        node = subprocess.Popen(["node", "receiver.mjs"], cwd=tmp_path, stdout=output,
+                                env=os.environ | {"WEBHOOK_SECRET": secret})
     start.keep(SimpleNamespace(close=lambda: (node.kill(), node.wait())))
     eventually(lambda: "listening" in (tmp_path / "output").read_text(), "the example listens")
     site.request("POST", "/v1/activities?to=team", {"type": "Create", "object": {"type": "Note", "content": "Grüße 👋"}})
