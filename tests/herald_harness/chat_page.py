@@ -18,6 +18,14 @@ COUNTS = """Object.fromEntries(Array.from(document.querySelectorAll('.sidebar li
     [one.querySelector('.room-name').textContent, parseInt(one.querySelector('.count')?.textContent ?? 0)]))"""
 SET_HIDDEN = """Object.defineProperty(document, 'hidden', { value: arguments[0], configurable: true });
                 document.dispatchEvent(new Event('visibilitychange'));"""
+# Replaces the desktop's notifications with a list, in every page that the tab loads afterwards.
+RECORD_NOTIFICATIONS = """
+    window.notified = [];
+    window.Notification = class {
+        static permission = "granted";
+        constructor(title, { body }) { notified.push(Object.assign(this, { title, body })); }
+        close() { this.closed = true; }
+    };"""
 NAMES = {"ann": "Ann Lee", "bob": "Bob Stone", "mara": "Mara Keller", "root": "Rita Root"}
 
 

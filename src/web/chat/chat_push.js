@@ -91,10 +91,7 @@ async function unsubscribe(herald) {
 }
 
 /** @param {Error} why */
-const explain = (why) =>
-  why instanceof Refused && why.field === "endpoint"
-    ? `The server does not accept this browser's push service. Show this to an admin: ${why.message}`
-    : why.message;
+const explain = (why) => (why instanceof Refused ? `The server has refused this device: ${why.message}` : why.message);
 
 // Turns push notifications on. Resolves to the reason why that failed, or to an empty string.
 /** @param {SessionClient} herald */

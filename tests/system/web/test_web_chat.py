@@ -7,16 +7,8 @@ import struct
 import pytest
 from herald_harness import Http, eventually
 from herald_harness.browser import Driver
-from herald_harness.chat_page import FIELD, ROW, Chat, Team
+from herald_harness.chat_page import FIELD, RECORD_NOTIFICATIONS, ROW, Chat, Team
 
-# Replaces the desktop's notifications with a list, in every page that the tab loads afterwards.
-RECORD_NOTIFICATIONS = """
-    window.notified = [];
-    window.Notification = class {
-        static permission = "granted";
-        constructor(title, { body }) { notified.push(Object.assign(this, { title, body })); }
-        close() { this.closed = true; }
-    };"""
 # Lets the next published message reach the server, but loses the response.
 LOSE_ONE_RESPONSE = """
     const real = fetch;
@@ -401,6 +393,7 @@ def test_a_hidden_tab_notifies_of_mentions_and_direct_messages(team, browse):
     ann.shows("psst")
 
 
+@pytest.mark.long
 def test_a_window_without_input_for_three_minutes_marks_nothing_as_read(team, browse):
     ann = browse(team).visit("ann", "7b")
     ann.run("const now = Date.now; window.idle = 170_000; Date.now = () => now() + idle")

@@ -90,6 +90,7 @@ def test_reactions_are_counted_named_and_toggled(team, chat):
     chips(chat, "Dinner?", "🍕 3*", "🎉 1*")
 
 
+@pytest.mark.long
 def test_a_pin_marks_the_message_and_the_panel_leads_to_it(team, chat):
     old = team.post("bob", "7b", "The door code")
     last = team.post("bob", "7b", *(f"chatter {number}" for number in range(60)))

@@ -1,0 +1,340 @@
+"""Push notifications and notification levels in the web UI, in Chromium.
+
+The browser reaches no push service. A stub of PushManager.subscribe() returns a subscription at a service on loopback, and the
+DevTools protocol hands the payloads that this service has decrypted to the real service worker."""
+
+import json
+from contextlib import closing
+
+import pytest
+from herald_harness import eventually, reserve_port
+from herald_harness.admin_page import look, open_account_menu
+from herald_harness.browser import Driver
+from herald_harness.chat_page import RECORD_NOTIFICATIONS, Chat, Team
+from herald_harness.proxies import SUB_PATH, Proxy
+from herald_harness.push import PushService, vapid_of
+
+# `calls` lists the subscriptions, each as its server key in base64url, and their ends.
+STUB_SUBSCRIBE = """
+    window.calls = [];
+    if (window.PushManager) PushManager.prototype.subscribe = async ({ applicationServerKey: key, userVisibleOnly }) => {
+        if (window.unreachable || !userVisibleOnly) throw new DOMException("push service error", "AbortError");
+        calls.push(key.toBase64({ alphabet: "base64url", omitPadding: true }));
+        return (window.subscription = {
+            options: { applicationServerKey: key.buffer },
+            toJSON: () => (%s),
+            unsubscribe: async () => calls.push("unsubscribe"),
+        });
+    };"""
+SHOWN = """return navigator.serviceWorker.getRegistration().then((worker) => worker?.getNotifications() ?? [])
+    .then((all) => all.map(({ title, body }) => [title, body ?? ""]))"""
+SCOPES = "return navigator.serviceWorker.getRegistrations().then((all) => all.map(({ scope }) => scope))"
+# Holds back the page's own notifications that wait for a push, so that a test decides when the wait is over.
+HOLD_FALLBACK = """const real = setTimeout; window.held = [];
+    window.setTimeout = (action, ms) => (ms === 15_000 ? -held.push(action) : real(action, ms));"""
+# These two scripts run in the service worker. Only a real click may open a window, so its address is reported instead.
+REPORT_SHOWN = """registration.showNotification = (...values) =>
+        ServiceWorkerRegistration.prototype.showNotification.apply(registration, values).then(() => report("shown"));
+    report("listening");"""
+CLICK = """clients.openWindow = report;
+    registration.getNotifications()
+        .then(([notification]) => dispatchEvent(new NotificationEvent("notificationclick", { notification })));"""
+PUSHES = "This device notifies you even while the page is closed."
+
+
+class Browser(Chat):
+    """A browser that has its own device at the push service."""
+
+    def __init__(self, window, team):
+        super().__init__(window, team)
+        self.device = team.service.device()
+        self.prepare(STUB_SUBSCRIBE % json.dumps(self.device.subscription))
+        # With the permission that the tests grant beforehand, the switch would already be on.
+        self.prepare("if (origin !== 'null') localStorage.notifications ??= 'off'")
+        self.tell("ServiceWorker.enable")
+
+    def prepare(self, script):
+        self.tell("Page.addScriptToEvaluateOnNewDocument", source=script)
+
+    def permit(self, setting="granted"):
+        self.tell("Browser.setPermission", permission={"name": "notifications"}, setting=setting)
+        return self
+
+    def switch_on(self, outcome=PUSHES):
+        self.click(".sidebar-footer")
+        self.click("[role=switch]")
+        self.reads(outcome)
+        return self
+
+    def deliver(self, payload):
+        """Returns once the worker has shown the push. Chromium forgets a notification if it is listed while it appears."""
+        self.in_worker(REPORT_SHOWN)
+        self.wait("reports.includes('listening')")
+        # Only an event names the registration, and the driver passes on no events. A new profile starts with the number 0.
+        self.tell("ServiceWorker.deliverPushMessage", origin=self.team.address, registrationId="0",
+                  data=payload if isinstance(payload, str) else json.dumps(payload))
+        self.wait("reports.includes('shown')")
+
+    def shows_notifications(self, *wanted):
+        eventually(lambda: sorted(self.run(SHOWN)) == sorted(wanted), lambda: f"the notifications {wanted}, and not {self.run(SHOWN)}")
+
+    def in_worker(self, script):
+        """Starts a script in the service worker. What it passes to report() appears in the page's list `reports`."""
+        self.run("""window.reports = [];
+            (window.channel ??= new BroadcastChannel('test')).onmessage = ({ data }) => reports.push(data)""")
+        self.tell("ServiceWorker.startWorker", scopeURL=self.team.address)
+        script = f"self.report = (what) => new BroadcastChannel('test').postMessage(what); {script}"
+        worker, = eventually(lambda: [one for one in self.tell("Target.getTargets")["targetInfos"]
+                                      if one["url"] == f"{self.team.address}sw.js"], "the worker runs")
+        session = self.tell("Target.attachToTarget", targetId=worker["targetId"])["sessionId"]
+        command = {"id": 1, "method": "Runtime.evaluate", "params": {"expression": script}}
+        self.tell("Target.sendMessageToTarget", sessionId=session, message=json.dumps(command))
+
+    def is_subscribed(self):
+        """Asks the server about the browser's session."""
+        return self.run("return fetch('v1/push/test', { method: 'POST' }).then(({ ok }) => ok)")
+
+
+@pytest.fixture(scope="module")
+def driver():
+    with Driver() as one:
+        yield one
+
+
+@pytest.fixture
+def service(start):
+    return start.keep(PushService())
+
+
+def new_team(start, service, **options):
+    team = Team(start(**{"push_origins": service.origin} | options))
+    team.service = service
+    return team
+
+
+@pytest.fixture
+def team(start, service):
+    return new_team(start, service)
+
+
+@pytest.fixture
+def window(driver):
+    with closing(driver.open("about:blank", notifications=True)) as window:
+        yield window
+        assert not [line for line in window.log() if "Uncaught" in line or "Content Security Policy" in line]
+
+
+@pytest.fixture
+def ann(window, team):
+    return Browser(window, team).permit()
+
+
+def test_the_service_worker_shows_a_push_from_the_server_until_the_user_signs_out(ann):
+    ann.visit("ann", "7b", keep=True).switch_on().press("Send a test notification")
+    ann.reads("The test was sent.")
+    push, = ann.device.wait()
+    assert ann.run("return calls") == [vapid_of(ann.device.requests()[0])[0]]
+    ann.deliver(push)
+    ann.shows_notifications([push["title"], push["body"]])
+    ann.press("Close")
+    open_account_menu(ann)
+    ann.press("Sign out")
+    ann.wait("calls.at(-1) === 'unsubscribe'")
+    eventually(lambda: ann.run(SCOPES) == [], "the worker is removed")
+
+
+@pytest.mark.long
+def test_a_message_notifies_once_and_a_click_opens_its_room(team, ann):
+    ann.prepare(HOLD_FALLBACK)
+    ann.visit("ann", "7b", keep=True).switch_on().press("Close")
+    ann.run(RECORD_NOTIFICATIONS + "navigator.serviceWorker.addEventListener('message', () => (window.reported = true));")
+    team.post("bob", "ann", "psst")
+    team.post("bob", "10a", "@ann, this push gets lost")
+    ann.deliver(next(push for push in ann.device.wait(2) if push["body"] == "psst"))
+    ann.shows_notifications(["Bob Stone", "psst"])
+    ann.wait("window.reported && held.length === 2")
+    assert ann.run("return notified") == []
+    assert ann.run("held.forEach((show) => show()); return notified.map(({ title }) => title)") == ["Bob Stone in 10a"]
+    assert ann.run("return caches.keys()") == []
+    ann.in_worker(CLICK)
+    ann.shows("psst")
+    ann.shows_notifications()
+    ann.log()  # The browser refuses to focus a window without a real click.
+
+
+@pytest.mark.long
+def test_a_notification_is_replaced_and_closes_when_its_message_is_read_or_deleted(team, ann):
+    ann.visit("ann", "7b", keep=True).switch_on().press("Close")
+    direct, _ = team.post("bob", "ann", "regretted"), team.post("bob", "10a", "@ann, first")
+    for push in ann.device.wait(2):
+        ann.deliver(push)
+    ann.shows_notifications(["Bob Stone", "regretted"], ["Bob Stone in 10a", "@ann, first"])
+    team.request("bob", "DELETE", f"/v1/activities/log.rooms/{direct['id']}")
+    second = team.post("bob", "10a", "@ann, second")
+    ann.deliver(ann.device.wait(3)[2])
+    ann.shows_notifications(["Bob Stone in 10a", "@ann, second"])
+    team.request("ann", "PUT", "/v1/read?to=10a", {"id": second["id"]})
+    ann.shows_notifications()
+    ann.deliver("not JSON")
+    ann.shows_notifications(["New message", ""])
+
+
+@pytest.mark.long
+def test_a_click_opens_a_closed_page_under_a_proxy_s_path(start, driver, service, tmp_path):
+    port = reserve_port()
+    proxy = start.keep(Proxy("nginx", SUB_PATH, port, tmp_path))
+    (tmp_path / "herald.conf").write_text(proxy.herald_conf())
+    team = Team(start("-c", tmp_path / "herald.conf", http=f"127.0.0.1:{port}", push_origins=service.origin), proxy.url + "/")
+    team.service = service
+    with closing(driver.open("about:blank", notifications=True, any_certificate=True)) as window:
+        ann = Browser(window, team).permit().visit("ann", "7b", keep=True).switch_on()
+        assert ann.run(SCOPES) == [team.address]
+        # This document is within the worker's scope, but it is not the web UI.
+        ann.go(f"{team.address}health/live")
+        team.post("bob", "ann", "psst")
+        ann.deliver(ann.device.wait()[0] | {"url": f"https://elsewhere.invalid/#stream?{team.key('bob')}"})
+        ann.shows_notifications(["Bob Stone", "psst"])
+        ann.in_worker(CLICK)
+        assert ann.wait("reports[0]") == f"{team.address}#stream?{team.key('bob')}"
+
+
+@pytest.mark.long
+def test_the_subscription_is_sent_at_every_start_and_renewed_for_another_key(team, ann):
+    key, = ann.visit("ann", "7b", keep=True).switch_on().run("return calls")
+    ann.run("return fetch('v1/push', { method: 'DELETE' }).then(() => {})")
+    assert not ann.is_subscribed()
+    ann.reload()
+    eventually(ann.is_subscribed, "the subscription is sent again")
+    ann.ready().run("subscription.options.applicationServerKey = new ArrayBuffer(65)")
+    team.ask("DELETE", f"/v1/identities/{team['ann'].uuid}/sessions")
+    ann.type("dialog [name=password]", team["ann"].secret + "\ue007")
+    ann.wait("calls.length === 3")
+    assert ann.run("return calls") == [key, "unsubscribe", key]
+    eventually(ann.is_subscribed, "the new session has the subscription")
+    ann.switch_on("Get notified of mentions and direct messages.")
+    assert not ann.is_subscribed() and ann.run("return calls.at(-1)") == "unsubscribe" and ann.run(SCOPES) == []
+
+
+@pytest.mark.long
+def test_the_next_user_of_a_browser_does_not_inherit_the_subscription(team, ann):
+    ann.visit("ann", "7b", keep=True).switch_on().go("about:blank")
+    ann.tell("Network.clearBrowserCookies")
+    ann.visit("bob", "7b", keep=True)
+    eventually(lambda: ann.run(SCOPES) == [], "the worker is removed")
+    assert ann.run("return calls") == [] and not ann.is_subscribed()
+
+
+@pytest.mark.long
+def test_the_page_reports_that_push_has_stopped_working(ann):
+    ann.visit("ann", "7b", keep=True).switch_on().permit("denied").reload()
+    ann.reads("Push notifications were turned off on this device. Your browser blocks notifications")
+    assert not ann.is_subscribed()
+
+
+@pytest.mark.long
+def test_each_obstacle_in_the_browser_is_explained(team, ann):
+    ann.permit("denied").visit("ann", "7b").switch_on("Your browser blocks notifications from this site.")
+    ann.wait("!document.querySelector('[role=switch]').checked")
+    ann.press("Close")
+    ann.permit().click(".sidebar-footer")
+    ann.reads("sign in again with “Keep me signed in”")
+    ann.reads("only while a tab is open")
+    ann.press("Close")
+    # This is Safari on an iPhone, before the page is installed.
+    ann.run("delete window.Notification; navigator.standalone = false")
+    ann.switch_on("Choose Share, then Add to Home Screen")
+    assert ann.run("return calls") == []
+    team.address = team.address.replace("127.0.0.1", "plain.test")
+    ann.visit("ann", "7b", keep=True).switch_on("Browsers allow notifications only over HTTPS.")
+
+
+@pytest.mark.long
+def test_failures_of_the_push_service_are_explained_and_can_be_retried(team, ann):
+    ann.visit("ann", "7b", keep=True).run("window.unreachable = true")
+    ann.switch_on("The browser could not register with its push service.")
+    ann.run("unreachable = false")
+    ann.press("Turn on push notifications")
+    ann.reads(PUSHES)
+    team.service.statuses[ann.device.path] = 403
+    ann.press("Send a test notification")
+    ann.wait("/could not deliver the test: .*403/.test(document.querySelector('dialog [role=alert]').textContent)")
+
+
+@pytest.mark.long
+def test_an_endpoint_that_the_server_refuses_is_explained(start, service, window):
+    other = start.keep(PushService())
+    ann = Browser(window, new_team(start, service, push_origins=other.origin)).permit().visit("ann", "7b", keep=True)
+    ann.switch_on("The server has refused this device:").reads("push_origins")
+    assert ann.run("return calls.at(-1)") == "unsubscribe"
+
+
+@pytest.mark.long
+def test_a_server_without_push_offers_only_the_page_s_own_notifications(start, service, window):
+    ann = Browser(window, new_team(start, service, push_origins="")).permit().visit("ann", "7b", keep=True)
+    ann.switch_on("only while a tab is open")
+    assert "push" not in ann.text().lower() and "Send a test" not in ann.text() and ann.run("return calls") == []
+
+
+def choose_level(chat, level):
+    chat.click("[title='Room menu']")
+    chat.press("Notification preferences")
+    chat.click(f"[name=level][value={level}]")
+    chat.press("Save")
+    chat.wait("!document.querySelector('dialog')")
+
+
+@pytest.mark.long
+def test_the_page_s_own_alerts_obey_the_level_of_each_room(team, ann):
+    team.post("ann", "bob", "hello")
+    ann.visit("ann", "10a").run(RECORD_NOTIFICATIONS + "localStorage.setItem('notifications', 'on')")
+    for room, level, mark in ("10a", "all", "Notifies of all messages"), ("General", "none", "Notifications are off"), \
+            ("bob", "mentions", "Notifies of mentions"):
+        ann.enter(room)
+        choose_level(ann, level)
+        ann.find(f".sidebar [aria-current] [title='{mark}']")
+    ann.enter("7b")
+    for room, text in ("General", "@ann, in vain"), ("ann", "plain"), ("ann", "@all"), ("10a", "anything"):
+        team.post("bob", room, text)
+    assert ann.wait("notified.at(-1)?.body === 'anything' && notified.map(({ body }) => body)") == ["@all", "anything"]
+    ann.counts(General=1, _10a=1, Bob_Stone=2)
+    ann.wait("document.title.startsWith('(3)')")
+    team.request("ann", "PUT", "/v1/notify?to=@general", {"notify": "mentions"})
+    ann.wait("document.title.startsWith('(4)') && !document.querySelector('.silent')")
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("width, dark", [(360, False), (360, True), (1440, False), (1440, True)])
+def test_the_dialogs_work_by_keyboard_fit_the_screen_and_pass_axe(team, ann, width, dark):
+    team.request("ann", "PUT", "/v1/notify?to=10a", {"notify": "none"})
+    team.post("bob", "10a", "quiet")
+    ann.look(width, 700, dark)
+    ann.visit("ann", "7b", keep=True)
+
+    def check(screen):
+        look(ann, f"{screen}-{width}{'-dark' * dark}")
+        assert not (problems := ann.beyond() + ann.barriers()), "\n".join(problems)
+    ann.click("[title='Room menu']")
+    ann.press("Notification preferences")
+    ann.find("[value=mentions]:checked:focus")
+    ann.keys("Up")
+    check("notification-level")
+    ann.keys("Enter")
+    ann.find("[title='Room menu']:focus")
+    if width == 360:
+        ann.click(".chat-menu")
+    ann.find("[title='Notifies of all messages']")
+    check("sidebar-levels")
+    ann.type(".sidebar-footer", "\ue007")
+    ann.find("[role=switch]:focus")
+    ann.keys("Space")
+    ann.reads(PUSHES)
+    ann.keys("Tab", "Enter")
+    ann.reads("The test was sent.")
+    check("notifications")
+    ann.keys("Shift+Tab", "Space")
+    ann.reads("Get notified")
+    ann.permit("denied").keys("Space")
+    ann.reads("Your browser blocks")
+    check("notifications-blocked")
+    ann.keys("Escape")
+    ann.find(".sidebar-footer:focus")
