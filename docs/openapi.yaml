@@ -6588,8 +6588,8 @@ components:
       additionalProperties: false
       required: [endpoint, keys]
       properties:
-        endpoint: {type: string, maxLength: 2048, description: The option `push_origins` must permit it.}
-        expirationTime: {description: Has no effect. The push service reports an expired subscription.}
+        endpoint: {type: string, maxLength: 2048, description: See the option `push_origins`.}
+        expirationTime: {description: Has no effect. The push service reports the expiry.}
         keys:
           type: object
           additionalProperties: false
@@ -6600,8 +6600,8 @@ components:
     PushTest:
       type: object
       properties:
-        status: {type: integer, maximum: 999, description: Absent if the push service did not respond.}
-        error: {type: string, description: Absent if the push service accepted the notification.}
+        status: {type: integer, maximum: 999, description: Absent without a response.}
+        error: {type: string, description: Absent if the notification was accepted.}
     Problem:
       description: "An error with its cause and remedy (RFC 9457)."
       type: object

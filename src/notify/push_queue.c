@@ -3,6 +3,7 @@
 
 #include "base/clock.h"
 
+#include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>
 #define HASH_NONFATAL_OOM 1
@@ -255,11 +256,13 @@ static void free_entry(struct push_queue *queue, struct push_entry *entry) {
     http_post_cancel(&entry->post);
     push_request_fini(&entry->request);
     entry->service->entries--;
+    assert(queue->entries != NULL && (entry == queue->entries) == (entry->hh.prev == NULL));
     HASH_DEL(queue->entries, entry);
     free(entry);
 }
 
 static void free_service(struct push_queue *queue, struct push_service *service) {
+    assert(queue->services != NULL && (service == queue->services) == (service->hh.prev == NULL));
     HASH_DEL(queue->services, service);
     free(service);
 }

@@ -119,6 +119,8 @@ def test_everyone_user_rooms_long_texts_and_the_end_of_a_session(start, service)
     say(school, "ann", "to=late", "@all before you joined")
     school.put("outsider", "late")
     assert request(school, "ann", "POST", "/v1/activities?to=live", note("@all live")).status == 202
+    for _ in range(2):  # The sender reads the later messages on another page.
+        say(school, "ann", "to=late", "x" * 300_000)
     say(school, "ann", "with=long", '"\u202e' + '😀"é' * 3000)
     last = say(school, "ann", "to=@general", "@all lunch")
     assert phones["signed_out"].request("DELETE", "/v1/sessions/self").status == 204
