@@ -254,6 +254,17 @@ static void audit_setting(const struct change *change, struct audit what) {
                  L_STR("key", change->setting), L_STR("nearest", nearest));
 }
 
+static void audit_link(const struct change *change, struct audit what) {
+    what.uuid = &change->member;
+    if (change->session == SESSION_LINK) audit(AUDIT_link_made, &what);
+}
+
+// A moderator's change of a topic is not audited.
+static void audit_topic(const struct change *change, const struct answer *answer, struct audit what) {
+    if (!uuid_is_nil(&change->admin) || !uuid_is_nil(&change->person))
+        audit_group(AUDIT_topic_changed, change, answer, what);
+}
+
 void audit_change(const struct change *change, const struct answer *answer, struct audit what) {
     switch (change->kind) {
     case CHANGE_CREATE: audit_account(AUDIT_account_made, change, answer, what); break;
@@ -273,10 +284,7 @@ void audit_change(const struct change *change, const struct answer *answer, stru
     case CHANGE_SCOPED_TOKEN_ADD:
     case CHANGE_TOKEN_REVOKE: audit_token(change, what); break;
     case CHANGE_KEYS_ADD: audit_keys(change, what); break;
-    case CHANGE_SESSION_ADD:
-        what.uuid = &change->member;
-        if (change->session == SESSION_LINK) audit(AUDIT_link_made, &what);
-        break;
+    case CHANGE_SESSION_ADD: audit_link(change, what); break;
     case CHANGE_APP_ADD: audit_app(AUDIT_app_made, change, answer, what); break;
     case CHANGE_APP_MODIFY: audit_app(AUDIT_app_changed, change, answer, what); break;
     case CHANGE_APP_SECRET: audit_app(AUDIT_app_secret_replaced, change, answer, what); break;
@@ -295,10 +303,7 @@ void audit_change(const struct change *change, const struct answer *answer, stru
     case CHANGE_ROOM_MEMBER_SET: audit_user_room(AUDIT_room_member_set, change, answer, what); break;
     case CHANGE_ROOM_MEMBER_LEAVE:
     case CHANGE_ROOM_MEMBER_REMOVE: audit_user_room(AUDIT_room_member_removed, change, answer, what); break;
-    case CHANGE_TOPIC_PUT:
-        if (!uuid_is_nil(&change->admin) || !uuid_is_nil(&change->person))
-            audit_group(AUDIT_topic_changed, change, answer, what);
-        break;
+    case CHANGE_TOPIC_PUT: audit_topic(change, answer, what); break;
     // The code that proposes these kinds audits them, because the change does not say why it was made.
     case CHANGE_SESSION_END:
     case CHANGE_GRANT_ADD:
