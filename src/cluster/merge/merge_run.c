@@ -5,6 +5,7 @@
 #include "cluster/merge/conflicts.h"
 #include "cluster/merge/merge_messages.h"
 #include "cluster/merge/merge_push.h"
+#include "cluster/merge/merge_user_rooms.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -32,19 +33,22 @@ struct merger {
     bool unsure;                    // a write had an unknown outcome, so another pass is needed
     struct message_merge *messages; // NULL until the change log has been merged
     uint64_t messages_done, messages_refused;
+    // These stages follow the change log, in this order.
+    enum { STAGE_PRIVATE_ROOMS, STAGE_PUSH, STAGE_MESSAGES } stage;
+    struct private_room_scan private_rooms;
     uint64_t push_position;
-    bool push_merged; // The removals of push subscriptions come before the first message.
     size_t page_bytes;
     struct err message_failure; // why a change for a message failed; ERR_NONE if none did
 };
 
 static void take_message(struct merger *merger, const struct proposal *answered) {
     enum outcome outcome = answered->answer.outcome;
+    bool is_message = answered->change.kind == CHANGE_IMPORT && answered->change.value.len > 0;
     if (outcome == OUTCOME_FAILED || outcome == OUTCOME_UNKNOWN)
         merger->message_failure = answered->err;
-    else if (answered->change.value.len > 0 && outcome == OUTCOME_DONE)
+    else if (is_message && outcome == OUTCOME_DONE)
         merger->messages_done++;
-    else if (answered->change.value.len > 0 && outcome != OUTCOME_REPEATED)
+    else if (is_message && outcome != OUTCOME_REPEATED)
         merger->messages_refused++;
 }
 
@@ -151,9 +155,13 @@ static bool want_message(const struct change *change, void *context) {
 
 static int next_page_of_tables(struct merger *merger) {
     struct err *failure = &merger->message_failure;
-    if (merger->push_merged) return message_merge_step(merger->messages, want_message, merger, failure);
-    int more = merge_push_step(&merger->rolls, &merger->push_position, want_message, merger, failure);
-    merger->push_merged = more == 0;
+    if (merger->stage == STAGE_MESSAGES)
+        return message_merge_step(merger->messages, want_message, merger, failure);
+    int more = merger->stage == STAGE_PUSH
+                   ? merge_push_step(&merger->rolls, &merger->push_position, want_message, merger, failure)
+                   : merge_private_rooms_step(&merger->rolls, &merger->private_rooms, clock_wall_ms(),
+                                              want_message, merger, failure);
+    if (more == 0) merger->stage++;
     return more < 0 ? -1 : 1;
 }
 

@@ -7,6 +7,8 @@
 
 #include <string.h>
 
+#define STEP_ROWS 2000u
+
 // One event, with its objects in the abandoned database (`had`) and in the cluster's (`has`). Missing objects are zero.
 struct comparison {
     const struct merge *merge;
@@ -57,7 +59,7 @@ static int may_rename(struct comparison *room) {
     return taken < 0 ? -1 : taken == 0 || owner == room->has.created;
 }
 
-// A name that is taken stays out of the change, because its refusal would keep the room open (rule 1).
+// A name that is taken stays out of the change, because the cluster would refuse the rest along with it.
 static int advise_modification(struct comparison *room) {
     const struct user_room *had = &room->had, *has = &room->has;
     bool undisputed = has->version <= room->merge->shared;
@@ -152,4 +154,72 @@ int merge_advise_user_room(const struct merge *merge, const struct logged *logge
                               .member = logged->member,
                               .value = buf_str(value)};
     return advice;
+}
+
+// --- rooms that the abandoned side made private --------------------------------------------------------------
+
+struct private_room_step {
+    const struct merge *merge;
+    struct private_room_scan *scan;
+    int64_t now_ms;
+    merge_emit *emit;
+    void *context;
+    struct err *err;
+    int rc;
+    struct user_room had, has; // `had` stays zero until the step has found such a room.
+};
+
+static bool find_private_room(const struct user_room *room, const struct room_member *member, void *context) {
+    struct private_room_step *step = context;
+    (void)member;
+    if (room->created <= step->merge->shared && room->private_since > step->merge->shared)
+        step->had = *room;
+    else
+        step->scan->room = room->created;
+    return step->had.created == 0;
+}
+
+// Returns false if the step must end.
+static bool emit_change(struct private_room_step *step, enum change_kind kind, struct uuid member,
+                        const struct user_room_change *fields) {
+    struct buf value = {0};
+    struct change change = {
+        .kind = kind, .at_ms = step->now_ms, .machine = true, .uuid = step->had.uuid, .member = member};
+    if (user_room_change_encode(fields, &value) != 0)
+        step->rc = err_set(step->err, ERR_MEMORY, "out of memory");
+    change.value = buf_str(&value);
+    bool continues = step->rc == 0 && step->emit(&change, step->context);
+    buf_free(&value);
+    return continues;
+}
+
+static bool check_newcomer(const struct account *account, const struct membership *membership,
+                           void *context) {
+    struct private_room_step *step = context;
+    struct room_member there;
+    step->scan->member = membership->joined;
+    if (membership->joined > step->has.private_since) return true; // A member has added the user.
+    step->rc = store_room_member(step->merge->had, &step->had.uuid, &account->uuid, &there, step->err);
+    if (step->rc != 0 || there.joined != 0) return step->rc == 0;
+    return emit_change(step, CHANGE_ROOM_MEMBER_LEAVE, account->uuid, &(struct user_room_change){0});
+}
+
+int merge_private_rooms_step(const struct merge *merge, struct private_room_scan *scan, int64_t now_ms,
+                             merge_emit *emit, void *context, struct err *err) {
+    struct private_room_step step = {
+        .merge = merge, .scan = scan, .now_ms = now_ms, .emit = emit, .context = context, .err = err};
+    const struct user_room_query query = {.all = true, .part = "", .after = scan->room, .limit = STEP_ROWS};
+    int count = store_user_rooms(merge->had, &query, find_private_room, &step, err);
+    if (count <= 0 || step.had.created == 0) return count < 0 ? -1 : count > 0;
+    count = store_user_room(merge->has, &step.had.uuid, &step.has, err);
+    if (count == 1 &&
+        step.has.private_since == 0) // The cluster has refused the change along with a new name.
+        (void)emit_change(&step, CHANGE_USER_ROOM_MODIFY, (struct uuid){0},
+                          &(struct user_room_change){.sets = USER_ROOM_SETS_PRIVATE, .is_private = true});
+    else if (count == 1)
+        count = store_room_members(merge->has, &step.had.uuid,
+                                   scan->member > merge->shared ? scan->member : merge->shared, STEP_ROWS,
+                                   check_newcomer, &step, err);
+    if (count == 0) *scan = (struct private_room_scan){.room = step.had.created};
+    return count < 0 || step.rc != 0 ? -1 : 1;
 }

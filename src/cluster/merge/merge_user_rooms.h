@@ -4,12 +4,23 @@
 //     them. A user who has left a room on one side leaves it, unless the user has joined again on the cluster's side.
 //  2. A room that the abandoned side created keeps its moderators. If its name is taken in the cluster, the room is a
 //     conflict, and neither its members nor its messages are merged.
-//  3. Joining an open room is a conflict if the cluster has made the room private.
+//  3. Joining an open room does not count if the other side has made the room private. A user who joined it on the
+//     abandoned side is a conflict, and a user who joined it in the cluster leaves it.
 //  4. The release of a reserved name is not merged.
 #pragma once
 
 #include "cluster/merge/merge.h"
+#include "cluster/merge/merge_messages.h"
 
 // Like merge_advise, for the families USER_ROOM and ROOM_MEMBER. `change` must be zeroed.
 int merge_advise_user_room(const struct merge *merge, const struct logged *logged, struct change *change,
                            struct buf *value, struct err *err);
+
+struct private_room_scan {
+    uint64_t room;   // The `created` of the last finished room in the abandoned database, or 0.
+    uint64_t member; // The `joined` of the last examined member of the next room in the cluster, or 0.
+};
+// Applies rule 3 to the rooms that the abandoned side made private. Members read the whole past of a room, so this must
+// finish after the change log and before the first message. It works like message_merge_step.
+int merge_private_rooms_step(const struct merge *merge, struct private_room_scan *scan, int64_t now_ms,
+                             merge_emit *emit, void *context, struct err *err);

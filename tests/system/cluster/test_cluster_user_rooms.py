@@ -34,6 +34,7 @@ def test_rooms_members_and_removals_of_both_sides_of_a_partition_are_merged(star
         for login in ("bob", "cy"):
             change_member(other, plot, "ann", "PUT", login)
         publish(alone, school["bob"], "shared", plot.to)
+        closed = create(other, school, "ann", "closed")
         cluster.await_same()
         cluster.cut_off(0)
         cluster.goes_on(0)
@@ -43,6 +44,9 @@ def test_rooms_members_and_removals_of_both_sides_of_a_partition_are_merged(star
         publish(alone, school["ann"], "minority", plot.to)
         publish(alone, school["ann"], "lost", doomed.to)
         school.ask("DELETE", doomed.path)
+        assert settled(alone, school["ann"], "PATCH", closed.path, {"private": True}, key="close")[0] == 200
+        publish(alone, school["ann"], "private now", closed.to)
+        change_member(other, closed, "dee", "PUT", "dee")
         new = create(alone, school, "dee", "new", private=True, topic="Plans")
         change_member(alone, new, "dee", "PUT", "bob")
         publish(alone, school["bob"], "in the new room", new.to)
@@ -54,6 +58,8 @@ def test_rooms_members_and_removals_of_both_sides_of_a_partition_are_merged(star
         for server in cluster.members:
             await_texts(server, school["ann"], ["shared", "minority"], plot.to)
             await_texts(server, school["dee"], ["in the new room"], new.to)
+            await_texts(server, school["ann"], ["private now"], closed.to)
+            assert closed.get("dee", server=server).status == 404
             assert texts(server, school["bob"], winner.to) == []
             assert plot.members(server) == {"ann": {"moderator"}}
             assert new.members(server) == {"dee": {"moderator"}, "bob": set()}

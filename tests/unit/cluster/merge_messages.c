@@ -1,6 +1,7 @@
 // Merging the room messages of an abandoned database into the cluster's.
 #include "cluster/merge/merge_messages.h"
 
+#include "../store/user_room_changes.h"
 #include "base/atomic_file.h"
 #include "base/clock.h"
 #include "cluster/merge/merge.h"
@@ -10,7 +11,7 @@
 
 #include <inttypes.h>
 
-enum { ANN = 1, BOB = 2, CAT = 4, DAN = 5, EVE = 6, TEAM = 10, CLUB = 11 };
+enum { ANN = 1, BOB = 2, CAT = 4, DAN = 5, EVE = 6, TEAM = 10, CLUB = 11, PLOT = 12, CHAT = 13 };
 
 static struct sides sides;
 static struct store *alone, *cluster; // the writers of the abandoned database and of the cluster's
@@ -325,6 +326,64 @@ static void room_options_and_dismissals_are_merged_but_appointments_are_conflict
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
+static bool can_read(unsigned account, unsigned room) {
+    struct uuid reader = uuid_of(account);
+    struct room_ref ref = {.uuid = uuid_of(room)};
+    return store_room_view(cluster, &reader, &ref, &(struct room_view){0}, NULL) == 1;
+}
+
+static void users_who_joined_a_room_that_the_other_side_made_private_leave_it_first(void **state) {
+    enum { CROWD = 100, CROWD_END = 400 }; // They fill more than one page of the merge.
+    struct merger_sum sum;
+    (void)state;
+    apply(cluster, creating_room(ANN, CHAT, "chat", false));
+    apply(cluster, creating_room(ANN, PLOT, "plot", false));
+    apply(cluster, joining_room(PLOT, BOB));
+    split();
+    apply(alone, joining_room(PLOT, DAN));
+    apply(alone, flagging_room(PLOT, USER_ROOM_SETS_PRIVATE));
+    post(alone, PLOT, ANN, "secret");
+    assert_int_equal(store_begin(cluster, NULL), 0);
+    for (unsigned account = CROWD; account < CROWD_END; account++) {
+        char login[16];
+        (void)snprintf(login, sizeof login, "user%u", account);
+        struct change changes[] = {change_creating(login, account), joining_room(PLOT, account)};
+        for (size_t i = 0; i < 2; i++)
+            assert_int_equal(store_apply(cluster, &changes[i], &(struct answer){0}, NULL), OUTCOME_DONE);
+    }
+    assert_int_equal(store_commit(cluster, NULL), 0);
+    apply(cluster, joining_room(PLOT, DAN));
+    apply(cluster, joining_room(PLOT, CAT));
+    apply(cluster, joining_room(CHAT, CAT));
+    rejoin();
+    assert_int_equal(attempt_merge(0, &sum), -1);
+    assert_false(can_read(CAT, PLOT));
+    for (unsigned account = CROWD; account < CROWD_END; account++) assert_false(can_read(account, PLOT));
+
+    // A user whom a member adds to the private room stays, also if the merge starts again.
+    apply(cluster, about_member(CHANGE_ROOM_MEMBER_SET, BOB, PLOT, EVE));
+    assert_int_equal(attempt_merge(UINT32_MAX, &sum), 0);
+    assert_reads(BOB, PLOT, "secret ");
+    assert_true(can_read(DAN, PLOT) && can_read(EVE, PLOT) && can_read(CAT, CHAT));
+}
+
+static void a_room_becomes_private_although_the_cluster_refuses_the_rest_of_that_change(void **state) {
+    (void)state;
+    apply(cluster, creating_room(ANN, PLOT, "plot", false));
+    for (unsigned i = 0; i < FORMER_ROOM_NAMES_MAX; i++)
+        apply(cluster, renaming_room(PLOT, (char[]){(char)('a' + i), '\0'}));
+    split();
+    apply(alone, changing_room(CHANGE_ROOM_NAME_RELEASE, 0, 0, 0, named("plot")));
+    apply(alone, renaming_room(PLOT, "one too many"));
+    apply(alone, flagging_room(PLOT, USER_ROOM_SETS_PRIVATE));
+    post(alone, PLOT, ANN, "secret");
+    apply(cluster, joining_room(PLOT, CAT));
+    struct merger_sum sum = merge();
+    assert_true(sum.left == 1 && sum.messages == 1);
+    struct change joins = joining_room(PLOT, CAT);
+    assert_int_equal(try_apply(cluster, &joins), OUTCOME_ABSENT);
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         TEST(the_messages_of_both_sides_are_ordered_by_time),
@@ -335,6 +394,8 @@ int main(void) {
         TEST(messages_that_the_cluster_has_expired_do_not_come_back),
         TEST(an_interrupted_merge_continues_without_duplicates),
         TEST(room_options_and_dismissals_are_merged_but_appointments_are_conflicts),
+        TEST(users_who_joined_a_room_that_the_other_side_made_private_leave_it_first),
+        TEST(a_room_becomes_private_although_the_cluster_refuses_the_rest_of_that_change),
     };
     assert_int_equal(secret_init(NULL), 0);
     return cmocka_run_group_tests_name("merging room messages", tests, NULL, NULL);
