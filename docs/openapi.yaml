@@ -6336,7 +6336,7 @@ components:
         private: {type: boolean}
         archived: {type: boolean}
         topic: {type: string, description: Present only if the room has a topic.}
-        notify: {enum: [all, mentions, none], description: Present only if the user has chosen a level.}
+        notify: {enum: [all, mentions, none], description: Present only if the user has set it.}
         blocked: {type: boolean, description: Present only if the user has blocked the other user.}
     Conversations:
       type: object
@@ -6561,7 +6561,9 @@ components:
         secret: {type: string, description: An outgoing webhook has it only when it was just created.}
         created_at: {$ref: '#/components/schemas/Time'}
         paused: {type: boolean}
-        paused_reason: {type: string, x-extensible-enum: [admin, gone, revoked, restored, merged]}
+        paused_reason:
+          type: string
+          x-extensible-enum: [admin, gone, revoked, restored, merged, private]
         error: {type: [string, 'null'], description: Why the webhook does not work.}
         failing_since: {$ref: '#/components/schemas/Time'}
         skipped: {type: integer, description: The number of events that were skipped. Omitted if 0.}

@@ -19,6 +19,7 @@ static const struct {
     [WEBHOOK_PAUSED_REVOKED] = {"revoked", "the admin or token that configured it lost its rights"},
     [WEBHOOK_PAUSED_RESTORED] = {"restored", "the database was restored from a backup"},
     [WEBHOOK_PAUSED_MERGED] = {"merged", "it was created while the cluster was split"},
+    [WEBHOOK_PAUSED_PRIVATE] = {"private", "its room is private, and no member configured it"},
 };
 
 const char *webhook_pause_name(enum webhook_pause pause) {

@@ -32,6 +32,7 @@ enum webhook_pause {
     WEBHOOK_PAUSED_REVOKED = 3,  // The token or admin that last configured it lost its rights.
     WEBHOOK_PAUSED_RESTORED = 4, // The database was restored from a backup.
     WEBHOOK_PAUSED_MERGED = 5,   // It was created on the abandoned side of a split.
+    WEBHOOK_PAUSED_PRIVATE = 6,  // Its room is private, and the admin who last configured it is not a member.
     WEBHOOK_PAUSE_END,
 };
 // These take a value other than WEBHOOK_ACTIVE. They return its name in the API, and its cause as a clause.

@@ -255,8 +255,7 @@ static const char *const schemas[] = {
     "        private: {type: boolean}",
     "        archived: {type: boolean}",
     "        topic: {type: string, description: Present only if the room has a topic.}",
-    "        notify: {enum: [all, mentions, none], description: Present only if the user has chosen a "
-    "level.}",
+    "        notify: {enum: [all, mentions, none], description: Present only if the user has set it.}",
     "        blocked: {type: boolean, description: Present only if the user has blocked the other user.}",
     "    Conversations:",
     "      type: object",

@@ -2,6 +2,7 @@
 #include "store/messages/messages_private.h"
 #include "store/messages/room_preferences.h"
 #include "store/messages/user_rooms.h"
+#include "store/messages/webhooks_private.h"
 #include "wire/user_room_change.h"
 
 #include <assert.h>
@@ -299,20 +300,21 @@ static enum outcome add_room(struct room_edit *edit) {
 static enum outcome modify_room(struct room_edit *edit) {
     const struct user_room_change *fields = &edit->fields;
     bool renames = fields->sets & USER_ROOM_SETS_NAME, sets_private = fields->sets & USER_ROOM_SETS_PRIVATE;
-    uint64_t private_since = edit->room.private_since;
+    struct user_room *room = &edit->room;
     if (!moderates(edit))
         return refuse(edit, OUTCOME_FORBIDDEN, "only a moderator of the room or an admin can change it");
-    if (sets_private && !fields->is_private && private_since != 0) return OUTCOME_VERSION;
-    if (sets_private && fields->is_private && private_since == 0) private_since = next_revision(edit);
+    if (sets_private && !fields->is_private && room->private_since != 0) return OUTCOME_VERSION;
+    if (sets_private && fields->is_private && room->private_since == 0)
+        room->private_since = next_revision(edit);
     enum outcome outcome = renames ? exchange_names(edit) : OUTCOME_DONE;
     if (outcome != OUTCOME_DONE) return outcome;
     struct row row = row_begin(edit->store, STATEMENT_USER_ROOM_MODIFY);
-    row_put_natural(&row, edit->room.created);
+    row_put_natural(&row, room->created);
     row_put_natural(&row, next_revision(edit));
     row_put_fold(&row, renames ? fields->name.name : "");
     row_put_fold(&row, renames ? fields->name.fold : "");
-    row_put_natural(&row, private_since);
-    row_put_number(&row, fields->sets & USER_ROOM_SETS_ARCHIVED ? fields->archived : edit->room.archived);
+    row_put_natural(&row, room->private_since);
+    row_put_number(&row, fields->sets & USER_ROOM_SETS_ARCHIVED ? fields->archived : room->archived);
     return outcome_of(row_run(&row, edit->err));
 }
 
@@ -343,10 +345,13 @@ enum outcome apply_user_room(struct store *store, const struct change *change, s
     enum outcome outcome = find_room(&edit);
     if (outcome != OUTCOME_DONE) return outcome;
     switch (change->kind) {
-    case CHANGE_USER_ROOM_MODIFY: return modify_room(&edit);
     case CHANGE_USER_ROOM_DELETE: return delete_room(&edit);
     case CHANGE_ROOM_MEMBER_SET: return set_member(&edit);
-    case CHANGE_ROOM_MEMBER_LEAVE: return leave(&edit);
-    default: return remove_member(&edit);
+    case CHANGE_USER_ROOM_MODIFY: outcome = modify_room(&edit); break;
+    case CHANGE_ROOM_MEMBER_LEAVE: outcome = leave(&edit); break;
+    default: outcome = remove_member(&edit); break;
     }
+    // The last three kinds can leave a private room with a webhook that sends its messages to a non-member.
+    if (outcome != OUTCOME_DONE || edit.room.private_since == 0) return outcome;
+    return outcome_of(webhooks_follow_private_room(store, &edit.room.uuid, err));
 }

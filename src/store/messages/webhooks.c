@@ -190,6 +190,14 @@ int webhooks_follow_account(struct store *store, const struct account *before, c
     return loses_rights ? webhooks_revoke(store, &before->uuid, err) : 0;
 }
 
+int webhooks_follow_private_room(struct store *store, const struct uuid *room, struct err *err) {
+    struct row row = row_begin(store, STATEMENT_WEBHOOKS_OF_OUTSIDERS_PAUSE);
+    row_put_id(&row, room);
+    row_put_number(&row, WEBHOOK_PAUSED_PRIVATE);
+    row_put_natural(&row, store->meta.clock + 1);
+    return row_run(&row, err);
+}
+
 int webhooks_pause_restored(struct store *store, struct err *err) {
     if (run_with_number(store, STATEMENT_WEBHOOKS_RESTORE, WEBHOOK_PAUSED_RESTORED, err) != 0) return -1;
     return sqlite3_changes(store->db);

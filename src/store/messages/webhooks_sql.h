@@ -39,4 +39,9 @@
     X(WEBHOOK_DELETE, false, "DELETE FROM webhooks WHERE created = ?1")                                      \
     X(WEBHOOKS_REVOKE, false,                                                                                \
       "UPDATE webhooks SET pause = ?2, version = ?3 WHERE configured_by = ?1 AND bot IS NULL AND pause = 0") \
+    X(WEBHOOKS_OF_OUTSIDERS_PAUSE, false,                                                                    \
+      "UPDATE webhooks SET pause = ?2, version = ?3 WHERE room = ?1 AND bot IS NULL AND pause = 0 "          \
+      "AND NOT EXISTS (SELECT 1 FROM accounts a, user_rooms u, user_room_members m "                         \
+      "WHERE a.uuid = configured_by AND u.uuid = ?1 AND m.account = a.created AND m.room = u.id "            \
+      "AND m.joined > 0)")                                                                                   \
     X(WEBHOOKS_RESTORE, false, "UPDATE webhooks SET pause = ?1 WHERE bot IS NULL AND pause = 0")

@@ -185,6 +185,27 @@ def test_a_private_room_needs_an_admin_who_is_a_member(site):
     assert site.request("PATCH", path, {"paused": False}, user=basic(member)).status == 200
 
 
+def test_an_outgoing_webhook_of_a_private_room_is_paused_unless_its_admin_is_a_member(site):
+    member, outsider = site.add_admin(), site.add_admin()
+    room = site.request("POST", "/v1/rooms", {"name": new_name("room")}, user=basic(member)).json
+    path = f"/v1/rooms/{room['uuid']}"
+    names = [site.request("POST", WEBHOOKS, outgoing(site, to=room["uuid"]), **credentials).json["name"]
+             for credentials in ({"user": basic(member)}, {"user": basic(outsider)}, {"token": site.admin})]
+
+    def reasons():
+        return [listed(site, name).get("paused_reason") for name in names]
+
+    site.manage("PUT", f"{path}/members/{outsider.uuid}")
+    site.manage("DELETE", f"{path}/members/{outsider.uuid}")
+    assert reasons() == [None, None, None]
+    site.manage("PATCH", path, {"private": True})
+    assert reasons() == [None, "private", "private"]
+    site.manage("DELETE", f"{path}/members/{member.uuid}")
+    assert reasons() == ["private"] * 3
+    for name in names:
+        site.manage("DELETE", f"{WEBHOOKS}/{name}")
+
+
 def test_a_webhook_follows_its_user_room_and_not_the_name(site):
     chief, name = site.add_admin(), new_name("room")
     path = "/v1/rooms/" + site.request("POST", "/v1/rooms", {"name": name}, user=basic(chief)).json["uuid"]
