@@ -1,5 +1,5 @@
-// Turns requests into changes of user rooms, and reports their outcomes. Applying a change decides whether the client
-// may make it (wire/user_room_change.h), so a node that is behind cannot grant or refuse anything wrongly.
+// Turns requests into changes of user rooms, and reports their outcomes. Applying a change checks the client's rights
+// in the room (wire/user_room_change.h), so a node that is behind cannot grant or refuse them wrongly.
 #include "http/messaging/user_room_routes.h"
 
 #include "base/clock.h"

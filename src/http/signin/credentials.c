@@ -276,12 +276,13 @@ static bool asks_for_itself(const struct call *call) {
     return false;
 }
 
+// The target must be a group or General. A user room has routes of its own.
 static bool is_moderator(const struct call *call) {
     struct room_view view;
     return call->asker == ASKER_ACCOUNT &&
            store_room_view(worker_store(call->worker), &call->account.uuid,
                            &(struct room_ref){.uuid = call->target}, &view, NULL) == 1 &&
-           view.moderator;
+           view.moderator && !view.user_room;
 }
 
 static bool may(const struct call *call) {

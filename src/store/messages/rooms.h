@@ -63,9 +63,10 @@ int store_peer_named(struct store *store, struct str with, struct room_ref *room
 int store_room_view(struct store *store, const struct uuid *account, const struct room_ref *room,
                     struct room_view *view, struct err *err);
 
-// Each scope includes the previous one, and lists its rooms in the order given here.// Finds a room other than a direct one without checking any permission. The view allows all of its messages.
+// Finds a room other than a direct one without checking any permission. The view allows all of its messages.
 int store_whole_room(struct store *store, const struct uuid *uuid, struct room_view *view, struct err *err);
 
+// Each scope includes the previous one, and lists its rooms in the order given here.
 enum room_scope {
     ROOMS_GROUPS,     // the account's groups
     ROOMS_NOT_DIRECT, // General if it is on, the groups, and the account's open user rooms

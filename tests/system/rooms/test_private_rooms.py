@@ -139,6 +139,7 @@ def test_a_user_room_is_no_group_and_stays_out_of_the_change_feed(start):
     for actor, path in ((None, "/v1/groups"), ("ann", "/v1/groups"), (None, f"/v1/identities/{school['ann'].uuid}/groups")):
         assert [group["name"] for group in ask_as(school, actor, "GET", path).json["groups"]] == ["7b"]
     assert ask_as(school, None, "PUT", f"/v1/groups/{lunch.uuid}/members/{school['bob'].uuid}", {}).code == "group_absent"
+    assert ask_as(school, "ann", "PUT", f"/v1/groups/{lunch.uuid}/members/{school['bob'].uuid}", {"muted": True}).status == 403
     assert not control(school.server, command="token_add", label="app", act_for="@lunch")["ok"]
     school.change_group("7b", history=False)  # Only the cache of memberships checks a message that is not stored.
     tcp = start.keep(Subscriber(school.server, school["ann"], rooms="all"))

@@ -97,6 +97,7 @@ def test_every_protocol_delivers_a_user_room_but_not_to_clients_that_ask_only_fo
     assert groups.event()[1]["to"] == resumed.event()[1]["to"] == "7b"
 
 
+@pytest.mark.long
 def test_members_receive_presence_and_membership_events(start, school):
     lunch = UserRoom.create(school, "ann", "lunch")
     watcher = start.keep(Reader(school.server, f"?{lunch.to}&events=presence,members",
@@ -120,6 +121,7 @@ def test_members_receive_presence_and_membership_events(start, school):
     assert next_about_cy() == ("members", False)
 
 
+@pytest.mark.long
 def test_the_list_is_searched_and_paged_and_has_only_the_private_rooms_of_the_user(school):
     for name in ("Team Lunch", "Über", "c++"):
         UserRoom.create(school, "ann", name)
@@ -132,6 +134,7 @@ def test_the_list_is_searched_and_paged_and_has_only_the_private_rooms_of_the_us
     assert refusal(ask_as(school, "bob", "GET", "/v1/rooms?all=true")) == (403, "forbidden")
 
 
+@pytest.mark.long
 def test_invalid_bodies_are_refused_and_a_retry_creates_one_room(school):
     for name in ("", "@", "@@x", " x", "a  b", "x" * 64, "a\nb", "gener\u0430l"):
         assert create(school, "ann", name).json["field"] == "name", name
@@ -203,6 +206,7 @@ def test_only_moderators_manage_a_room_and_a_mute_or_a_removal_cannot_be_evaded(
     assert refusal(lunch.put("bob", "bob", muted=False)) == (403, "forbidden")
 
 
+@pytest.mark.long
 def test_a_room_whose_moderators_are_gone_waits_for_an_admin_to_appoint_one(school):
     lunch = UserRoom.create(school, "ann", "lunch", "bob", "cy")
     assert lunch.put("ann", "bob", moderator=True).status == 204
@@ -215,6 +219,7 @@ def test_a_room_whose_moderators_are_gone_waits_for_an_admin_to_appoint_one(scho
     assert lunch.change("cy", name="ours").status == 200
 
 
+@pytest.mark.long
 def test_an_archived_room_is_read_only(start, school):
     lunch = UserRoom.create(school, "ann", "lunch", "bob")
     path = f"/v1/activities/log.rooms/{posted(school, 'ann', lunch.to, 1)['id']}"
@@ -234,6 +239,7 @@ def test_an_archived_room_is_read_only(start, school):
     posted(school, "bob", lunch.to, 2)
 
 
+@pytest.mark.long
 def test_members_add_only_the_users_to_whom_they_may_send_direct_messages(school):
     plot = UserRoom.create(school, "ann", "plot", "cy", private=True)
     assert ask_as(school, "dee", "PUT", f"/v1/blocks/{school['cy'].uuid}").status == 204
@@ -249,6 +255,7 @@ def test_members_add_only_the_users_to_whom_they_may_send_direct_messages(school
     assert refusal(ask_as(school, None, "PUT", f"{plot.path}/members/{nobody}")) == (404, "identity_absent")
 
 
+@pytest.mark.long
 def test_the_setting_decides_who_creates_rooms(school):
     def may_create(name):
         allowed = ask_as(school, "ann", "GET", "/v1/rooms").json["can_create"]
@@ -286,6 +293,7 @@ def test_a_private_directory_hides_member_lists_and_leaves_creation_to_admins(st
     assert ask_as(school, "ann", "GET", f"/v1/messages?{lunch.to}").json["authors"] == {}
 
 
+@pytest.mark.long
 def test_rooms_survive_a_crash_and_a_restore(start, school, tmp_path):
     plot = UserRoom.create(school, "ann", "lunch", "bob", "cy", private=True)
     posted(school, "bob", plot.to, 1)
@@ -300,6 +308,7 @@ def test_rooms_survive_a_crash_and_a_restore(start, school, tmp_path):
     assert refusal(create(school, "dee", "lunch")) == (409, "room_taken")
 
 
+@pytest.mark.long
 def test_only_the_actions_of_admins_are_audited(school):
     plot = UserRoom.create(school, "ann", "plot", "bob", private=True)
     assert plot.put("ann", "bob", muted=True).status == 204 and plot.get("ann", "/members").status == 200
