@@ -8,6 +8,7 @@ const LEVELS = [
   ["mentions", "Mentions", "Only your name, @all and replies to you notify you."],
   ["none", "Nothing", "Unread messages are counted only in the list of conversations."],
 ];
+const TEST_SENT = "The test was sent. If it does not appear, check the notification settings of your device.";
 
 /** @param {ChatState} state @param {Room} room */
 export function chooseLevel(state, room) {
@@ -41,8 +42,7 @@ class DeviceDialog {
   #status = make("p", { className: "soft", role: "status" });
   #problem = make("p", { className: "wrong", role: "alert" });
   #retry = make("button", { onclick: () => this.#run(() => turnPushOn(this.#state.herald)) }, "Turn on push notifications");
-  #test = make("button", { onclick: () => this.#run(() => this.#sendTest()) }, "Send a test notification");
-  #sent = make("p", { role: "status" });
+  #test = make("button", { onclick: () => this.#run(() => this.#sendTest(), TEST_SENT) }, "Send a test notification");
 
   /** @param {ChatState} state @param {() => void} changed */
   constructor(state, changed) {
@@ -52,22 +52,23 @@ class DeviceDialog {
     box(
       "Notifications",
       make("label", "tick", this.#switch, "Notifications on this device"),
-      make("div", {}, this.#status, this.#sent),
+      this.#status,
       this.#problem,
       inRow(this.#retry, this.#test, closer("Close")),
     );
   }
 
   // The controls are not disabled meanwhile, because they would lose the focus.
-  /** @param {() => Promise<string>} task Resolves to a problem, or to an empty string. */
-  async #run(task) {
+  /** @param {() => Promise<string>} task Resolves to a problem, or to an empty string. @param {string} [success] */
+  async #run(task, success) {
     if (this.#busy) return;
     this.#busy = true;
-    this.#sent.textContent = this.#problem.textContent = "";
+    this.#problem.textContent = "";
     this.#status.textContent = "Please wait…";
     const problem = await task().catch((why) => why.message);
     this.#busy = false;
     this.#draw(problem);
+    if (success && !problem) this.#status.textContent = success;
     this.#changed();
   }
 
@@ -86,7 +87,6 @@ class DeviceDialog {
       { status, error } = await herald.request("POST", "/v1/push/test");
     if (error || status >= 300)
       return `The server could not deliver the test: ${error ?? `the push service responded with ${status}`}`;
-    this.#sent.textContent = "The test was sent. If it does not appear, check the notification settings of your device.";
     return "";
   }
 
