@@ -1371,7 +1371,7 @@ paths:
         - name: rooms
           in: query
           schema: {enum: [true, false, all], default: false}
-          description: "With `true`, also receive the messages of the user's groups. `all` adds General and direct messages."
+          description: "With `true`, also receive the messages of the user's groups. `all` adds General, user rooms and direct messages."
         - name: to
           in: query
           schema: {type: string}
@@ -1543,7 +1543,7 @@ paths:
         - name: rooms
           in: query
           schema: {enum: [true, false, all], default: false}
-          description: "With `true`, also receive the messages of the user's groups. `all` adds General and direct messages."
+          description: "With `true`, also receive the messages of the user's groups. `all` adds General, user rooms and direct messages."
         - name: to
           in: query
           schema: {type: string}

@@ -56,9 +56,9 @@ struct herald_options {
     // Hear the user's rooms, too, and speak there (herald_publish_to). The session then logs in only at servers that have rooms, and
     // of those only where the roll is that of its first one; `since` NULL counts as "". Not for anonymous.
     int rooms;
-    // Each of the following implies `rooms`. `to` (a group, or "@general") or `with` (a user) subscribes to that room only.
+    // Each of the following implies `rooms`. `to` (a group, "@general" or "@NAME") or `with` (a user) subscribes to that room only.
     const char *to, *with;
-    int all_rooms; // also receive General and direct messages
+    int all_rooms; // also receive General, user rooms and direct messages
     int updates;   // also report HERALD_EDITED, HERALD_MARKED_READ and HERALD_ROOMS_CHANGED
 };
 

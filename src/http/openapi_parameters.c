@@ -65,7 +65,8 @@ const struct openapi_parameter core_parameters[] = {
     {"with", "query", "{type: string}", "The login or UUID of the other user of a direct conversation."},
     {"as", "query", "{type: string}", "The login or UUID of the user for whom an admin token publishes."},
     {"rooms", "query", "{enum: [true, false, all], default: false}",
-     "With `true`, also receive the messages of the user's groups. `all` adds General and direct messages."},
+     "With `true`, also receive the messages of the user's groups. `all` adds General, user rooms and direct "
+     "messages."},
     {"heartbeat", "query", "{type: integer, minimum: 1, maximum: 60}",
      "The server sends a heartbeat that scripts can see after this many seconds of silence."},
     {"lastEventId", "query", "{type: string}",

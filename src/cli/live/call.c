@@ -10,6 +10,7 @@
 #include "cli/local/saved.h"
 #include "cli/signals.h"
 #include "client/where.h"
+#include "wire/message_change.h"
 #include "wire/room.h"
 
 #include <errno.h>
@@ -156,15 +157,14 @@ static bool find_since(struct live_call *call, struct buf *since) {
     return buf_append(since, "", 1) == 0;
 }
 
-// A group is filtered out of all the user's groups, so that the command can wait until the user joins it. The
-// server itself resolves a name that starts with "@", which may be General, a user room or a group.
+// A group or user room is filtered out of the user's rooms, so that the command can wait until the user joins it.
 static enum exits open_tcp(struct live_call *call, struct args *args, const struct call_plan *plan,
                            const char *since) {
     const char *servers[ARGS_SERVERS];
     char error[512];
-    bool is_group = args->to && args->to[0] != '@';
+    bool filters = plan->hears && args->to && strcmp(args->to, GENERAL_ALIAS) != 0;
     bool all_rooms = args_listed(args, CLI_OPTION_all_rooms) != NULL;
-    if (plan->hears && is_group) call->room.args = args;
+    if (filters) call->room = (struct room_watch){.args = args, .all_rooms = args->to[0] == '@'};
     for (size_t i = 0; i < args->server_count; i++) servers[i] = args->servers[i];
     struct herald_options options = {
         .size = sizeof options,
@@ -183,9 +183,9 @@ static enum exits open_tcp(struct live_call *call, struct args *args, const stru
                            : HERALD_TLS_OFF,
         .ca_file = args->ca,
         .since = since,
-        .to = plan->hears && !is_group ? args->to : NULL,
+        .to = plan->hears && !filters ? args->to : NULL,
         .with = plan->hears ? args->with : NULL,
-        .all_rooms = all_rooms,
+        .all_rooms = all_rooms || call->room.all_rooms,
         .updates = args->to || args->with || all_rooms,
     };
     call->session = herald_open(&options, error, sizeof error);
@@ -386,8 +386,7 @@ void call_leave(struct live_call *call, uint64_t patience_ms) {
 static void advise_refused(const struct live_call *call, const char *text) {
     const struct args *args = call->args;
     if (!call->logged_in && (args->with || args->to) && strstr(text, "with that name"))
-        say("%s", args->to && args->to[0] == '@' ? ROOM_JOIN_ADVICE
-                                                 : "herald rooms --user LOGIN lists a user's rooms");
+        say("herald rooms --user LOGIN lists a user's rooms");
     else if (call->logged_in && (strstr(text, "may not speak") || strstr(text, ROOM_STREAM_OFF)))
         // These refusals have no error code.
         say("posting to the public stream is restricted; to post to one of your rooms: herald %s -u USER "

@@ -220,8 +220,7 @@ static const char *log_in(struct chat *chat, struct live_call *call) {
     for (;;) {
         while (call_next(call, &event)) {
             if (event.kind == HERALD_ENDED) return event.text;
-            if (event.kind == HERALD_LOGGED_IN)
-                return call->room.absent ? "you are not a member of a group with that name" : NULL;
+            if (event.kind == HERALD_LOGGED_IN) return call->room.absent ? room_absence(&call->room) : NULL;
         }
         int number = call_wait(call, &wait) & CALL_SIGNAL ? signals_take(call->signals) : 0;
         if (number == SIGWINCH) screen_enter(&chat->screen);

@@ -16,6 +16,7 @@
 #define FRESH_MS  60000u      // cache lifetime of group names, which can change
 #define TOLD_MOST (64u << 10) // bytes of room names remembered to avoid repeated notices
 #define LIST      "herald group list --user LOGIN lists a user's groups"
+#define JOIN      "herald room list shows the user rooms, and herald room join NAME joins one"
 
 static bool is_this(const struct args *args, struct str room) {
     struct login name, own;
@@ -113,13 +114,28 @@ static const struct value *get_groups(struct api *api, const char *user) {
     return value_member(get(api, path, (struct str){0}), "groups");
 }
 
-// Finds the room's group by its known UUID, otherwise by name. Returns NULL if the user is not a member.
+// The following two functions read an entry of the user's groups or, with all_rooms, of GET /v1/read. A direct
+// conversation has neither field.
+static struct str name_of(const struct room_watch *room, const struct value *entry) {
+    return value_member_text(entry, room->all_rooms ? "to" : "name");
+}
+
+static struct str uuid_of(const struct room_watch *room, const struct value *entry) {
+    return value_member_text(entry, room->all_rooms ? "group" : "uuid");
+}
+
+const char *room_absence(const struct room_watch *room) {
+    return room->all_rooms ? "you are not a member of a room with that name"
+                           : "you are not a member of a group with that name";
+}
+
+// Finds the room by its known UUID, otherwise by name. Returns NULL if the user is not a member.
 static const struct value *find_own(const struct room_watch *room, const struct value *groups) {
     struct value_walk walk = value_walk(groups);
     const struct value *group, *named = NULL;
     while ((group = value_next(&walk))) {
-        if (str_equal_text(value_member_text(group, "uuid"), room->uuid)) return group;
-        if (is_this(room->args, value_member_text(group, "name"))) named = group;
+        if (room->uuid[0] && str_equal_text(uuid_of(room, group), room->uuid)) return group;
+        if (is_this(room->args, name_of(room, group))) named = group;
     }
     return named;
 }
@@ -130,14 +146,14 @@ static void take_groups(struct room_watch *room, const struct value *groups) {
     struct login renamed;
     if (!own && !room->absent)
         (void)snprintf(room->news, sizeof room->news,
-                       "you are not a member of a group with that name, so you receive no messages until you "
-                       "are added; " LIST);
+                       "%s, so you receive no messages until you are added; %s", room_absence(room),
+                       room->all_rooms ? JOIN : LIST);
     room->absent = !own;
     if (!own) return;
     while ((group = value_next(&walk)))
-        if (group != own) add_name(&room->others, value_member_text(group, "name"));
-    (void)str_copy(value_member_text(own, "uuid"), room->uuid, sizeof room->uuid);
-    struct str name = value_member_text(own, "name");
+        if (group != own) add_name(&room->others, name_of(room, group));
+    (void)str_copy(uuid_of(room, own), room->uuid, sizeof room->uuid);
+    struct str name = name_of(room, own);
     if (is_this(room->args, name) || group_name_parse(name, &renamed, NULL)) return;
     (void)snprintf(room->news, sizeof room->news, "%s was renamed to %s", room->args->to, renamed.name);
     room->name = renamed;
@@ -147,7 +163,10 @@ static void take_groups(struct room_watch *room, const struct value *groups) {
 // Refreshes the user's groups. Returns false if the HTTP API cannot be used for that.
 static bool look(struct room_watch *room) {
     struct room_api *http = room_api_open(room->args, ASK_MS);
-    const struct value *groups = http ? get_groups(&http->api, room->args->user) : NULL;
+    const struct value *groups = !http ? NULL
+                                 : room->all_rooms
+                                     ? value_member(get(&http->api, "/v1/read", STR("")), "rooms")
+                                     : get_groups(&http->api, room->args->user);
     bool known = http != NULL;
     buf_truncate(&room->others, 0);
     if (value_kind(groups) == VALUE_ARRAY) take_groups(room, groups);
@@ -184,8 +203,9 @@ bool room_is_origin(const char *origin) {
 void room_sift(struct room_watch *room, struct herald_event *event) {
     const struct args *args = room->args;
     if (event->kind == HERALD_LOGGED_IN && !room->stale_ms && !look(room))
-        (void)snprintf(room->news, sizeof room->news,
-                       "cannot check your group membership through this address; " LIST);
+        (void)snprintf(room->news, sizeof room->news, "%s",
+                       room->all_rooms ? "cannot check your membership through this address; " JOIN
+                                       : "cannot check your group membership through this address; " LIST);
     if (event->kind == HERALD_LEFT_OUT && strcmp(event->code, "group_absent") == 0 && room->uuid[0] &&
         !room->absent && is_this(args, str_of(event->room)))
         (void)look(room);
@@ -201,7 +221,7 @@ void room_sift(struct room_watch *room, struct herald_event *event) {
 
 const char *room_cure(const struct herald_event *left_out) {
     bool is_user_room = left_out->room[0] == '@' && strcmp(left_out->room, GENERAL_ALIAS) != 0;
-    if (is_user_room) return strcmp(left_out->code, "group_absent") == 0 ? ROOM_JOIN_ADVICE : NULL;
+    if (is_user_room) return strcmp(left_out->code, "group_absent") == 0 ? JOIN : NULL;
     if (strcmp(left_out->code, "group_absent") == 0) return LIST;
     if (strcmp(left_out->code, "not_a_speaker") == 0 && !strstr(left_out->text, ROOM_STREAM_OFF))
         return "an admin can allow posting with herald group unmute or herald group speakers";

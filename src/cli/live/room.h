@@ -7,15 +7,15 @@
 
 #include <stdbool.h>
 
-#define ROOM_MISSED      "some messages of this room may have been missed"
-#define ROOM_JOIN_ADVICE "herald room list shows the user rooms, and herald room join NAME joins one"
+#define ROOM_MISSED "some messages of this room may have been missed"
 
 // The messaging protocol does not report room membership, and a message names its room by the current name of
 // the room's group. So the user's groups are looked up over HTTP, if possible: at the first login, and when
 // an unknown room name arrives that may be this room's new name. If the lookup cannot decide, the user is
 // notified of that name.
-struct room_watch {            // initialize to zero, except for args
+struct room_watch {            // initialize to zero, except for args and all_rooms
     struct args *args;         // args->to is updated when the group is renamed
+    bool all_rooms;            // The session has all rooms, because "@NAME" can be a user room.
     struct login name;         // the new name after a rename
     char uuid[UUID_TEXT_SIZE]; // the group's UUID; empty until it is looked up
     bool absent;               // the lookup found that the user is not a member
@@ -30,6 +30,8 @@ void room_watch_fini(struct room_watch *room);
 // this room become HERALD_PLACE (a position update without a message), so that the resume position is still
 // saved. May block on an HTTP lookup for several seconds, or up to --timeout.
 void room_sift(struct room_watch *room, struct herald_event *event);
+
+const char *room_absence(const struct room_watch *room); // Returns the words for room->absent.
 
 bool room_is_origin(const char *origin); // Returns true if the origin in a message's ID is that of rooms.
 

@@ -61,14 +61,18 @@ def test_the_command_takes_a_saved_password_or_a_token(school):
 
 def test_the_messaging_commands_take_a_user_room(school):
     run(school, "tina", "room", "create", "lunch")
-    for words in (["post", "Pizza?"], ["follow"]):
-        refusal = run(school, "otto", *words, "--to", "@lunch", status=REFUSED)
-        assert "herald room join NAME" in refusal and "herald group" not in refusal
-    run(school, "otto", "room", "join", "lunch")
+    refusal = run(school, "otto", "post", "Pizza?", "--to", "@lunch", status=REFUSED)
+    assert "herald room join NAME" in refusal and "herald group" not in refusal
     follower = school.follow("otto", "--to", "@lunch", "-n", "1")
-    school.post("tina", "--to", "8a", "Page 12.")
+    tina = Herald(url(school.server), "tina", school.secret)
+    tina.add_room_member("lunch", "otto")
+    tina.publish("Page 12.", "8a")
+    tina.publish("Hello, all.", "@general")
+    tina.publish("Hello, Otto.", with_="otto")
     school.post("tina", "--to", "@lunch", "Pizza?")
     assert said(follower) == ["tina: Pizza?"]
+    notices = "\n".join(follower.err)
+    assert notices.count("herald room join NAME") == 1 and "is not shown" not in notices
     assert run(school, "otto", "rooms", "--to", "@lunch") == "to @lunch: 1 unread\n"
     chat = school.chat("otto", "--to", "@lunch")
     chat.wait("tina: Pizza")
@@ -79,11 +83,24 @@ def test_the_messaging_commands_take_a_user_room(school):
 
 
 @pytest.mark.long
-def test_a_group_whose_name_starts_with_an_at_sign_can_still_be_followed(school):
+@pytest.mark.parametrize("knows_api", [True, False])
+def test_follow_waits_for_a_group_whose_name_starts_with_an_at_sign(school, knows_api):
     school.group("add", "@ops", "tina")
-    follower = school.follow("tina", "--to", "@ops", "-n", "1")
+    follower = school.follow("otto", "--to", "@ops", "-n", "1", *(() if knows_api else ("--server", school.server.address)))
+    school.group("add", "@ops", "otto")
     school.post("tina", "--to", "@ops", "Deployed.")
     assert said(follower) == ["tina: Deployed."]
+
+
+@pytest.mark.long
+def test_follow_continues_when_a_user_room_is_renamed(school):
+    tina = Herald(url(school.server), "tina", school.secret)
+    tina.create_room("lunch")
+    follower = school.follow("tina", "--to", "@lunch", "-n", "1")
+    tina.update_room("lunch", name="dinner")
+    tina.publish("Pizza?", "@dinner")
+    assert said(follower) == ["tina: Pizza?"]
+    assert any("@lunch was renamed to @dinner" in line for line in follower.err)
 
 
 @pytest.mark.long
