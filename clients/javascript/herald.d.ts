@@ -88,7 +88,7 @@ export class Herald {
      * If `to` is not an object, the promise also waits until a subscription that covers the room has delivered the message. An
      * activity with an `id` and a `published` time is then skipped if the subscription's replay has an exact copy of it.
      * @param {string | Activity} what
-     * @param {string | (Room & PublishOptions)} [to] A room, or a group's name or UUID. Omit it for a public message.
+     * @param {string | (Room & PublishOptions)} [to] A room, or its name or UUID. Omit it for a public message.
      * @param {PublishOptions} [options]
      * @returns {Promise<Receipt>}
      */

@@ -561,13 +561,13 @@ class Stream {
   }
 
   /**
-   * Returns whether this subscription receives the messages of a room, or public messages if `to` is undefined.
+   * Returns whether this subscription receives the messages of a group or General, or public messages if `to` is undefined.
    * @param {string} [to]
    */
   covers(to) {
     const on = this.#on;
     if (this.#hasOneRoom) return false;
-    return to === undefined || Boolean(on.room && (on.rooms || !/^(@.*|[f-]{36})$/i.test(to)));
+    return to === undefined || Boolean(on.room && (on.rooms || !/^(@general|[f-]{36})$/i.test(to)));
   }
 
   get #hasOneRoom() {
@@ -817,6 +817,7 @@ class Pending {
   accepted = false; // The server has it, and only its delivery to this client is outstanding.
   mayBePublished = false; // An attempt has ended without a response from the server.
   awaitsEcho = false; // A subscription was going to deliver it when it was sent.
+  needsAllRooms = false; // It may be in a user room, which a subscription delivers only if it also delivers General.
   /** @type {"" | "id" | "copy"} What arrived during the last POST: a message with the same `id`, or an exact copy. */
   echo = "";
   /** @type {Receipt} */
@@ -924,6 +925,8 @@ class Outbox {
   streams = new Set();
   /** @type {Map<string, string>} Maps the queue of a room's name to the queue of its UUID. */
   #aliases = new Map();
+  /** @type {Map<string, Promise<boolean>>} Whether the room of a queue is a user room. */
+  #userRooms = new Map();
   /** @type {Pending | null} The recent POST that other rooms wait for, which keeps the order of all calls on a good network. */
   #leading = null;
   #signedOut = false;
@@ -1116,8 +1119,9 @@ class Outbox {
    */
   #echoSource(message) {
     if (message.target) return undefined;
+    const to = message.needsAllRooms ? GENERAL : message.to;
     const usable = [...this.streams].filter(
-      (stream) => stream.covers(message.to) && (!stream.failure || (message.needsReplay && isTransient(stream.failure))),
+      (stream) => stream.covers(to) && (!stream.failure || (message.needsReplay && isTransient(stream.failure))),
     );
     return usable.find((stream) => stream.replayEnded) ?? usable[0];
   }
@@ -1216,6 +1220,30 @@ class Outbox {
     Object.assign(message, { accepted: true, receipt });
     this.#reported = "";
     if (message.echo || !message.awaitsEcho || repeated) this.#resolve(message);
+    else this.#checkForUserRoom(message);
+  }
+
+  /**
+   * Stops an accepted message from waiting for a subscription that has only groups. A UUID or a name with an "@" can stand for a
+   * group or a user room, so the server is asked once for each room. If it does not answer, the message does not wait either.
+   * @param {Pending} message
+   */
+  async #checkForUserRoom(message) {
+    const { to = "", queue } = message;
+    if (!to.startsWith("@") && !UUID.test(to)) return;
+    const lookup =
+      this.#userRooms.get(queue) ??
+      this.#herald.request("GET", `/v1/read?${queryOf({ to })}`).then(
+        (page) => Boolean(page?.rooms?.[0]?.user_room),
+        (why) => {
+          const isOlderServer = why instanceof Refused && why.status === 404 && why.code !== "group_absent";
+          if (!isOlderServer) this.#userRooms.delete(queue);
+          return !isOlderServer;
+        },
+      );
+    this.#userRooms.set(queue, lookup);
+    message.needsAllRooms = await lookup;
+    this.#schedule();
   }
 
   /** @param {Pending} message @param {any} why @param {Me | null} me The user when the attempt began. */
@@ -1409,7 +1437,7 @@ export class Herald {
    * If `to` is not an object, the promise also waits until a subscription that covers the room has delivered the message. An
    * activity with an `id` and a `published` time is then skipped if the subscription's replay has an exact copy of it.
    * @param {string | Activity} what
-   * @param {string | (Room & PublishOptions)} [to] A room, or a group's name or UUID. Omit it for a public message.
+   * @param {string | (Room & PublishOptions)} [to] A room, or its name or UUID. Omit it for a public message.
    * @param {PublishOptions} [options]
    * @returns {Promise<Receipt>}
    */

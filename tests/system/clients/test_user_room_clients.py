@@ -101,10 +101,6 @@ def test_javascript_manages_user_rooms(setup):
         await bob.leaveRoom("lunch");
         assert.equal((await ann.getRoom("lunch")).members, 1);
 
-        // A subscription to the user's groups does not deliver a user room's message, so publish() must not wait for it.
-        await ann.subscribe({ room() {} }).ready;
-        assert.ok((await ann.publish("Pizza?", "@lunch")).id);
-
         await ann.setTopic({ to: "@lunch" }, "When?");
         await ann.setNotify({ to: "@lunch" }, "none");
         const { topic, notify } = (await ann.rooms()).find(({ to }) => to === "@lunch");
@@ -117,6 +113,30 @@ def test_javascript_manages_user_rooms(setup):
         await admin.deleteRoom(secret.uuid);
         await assert.rejects(ann.getRoom("secret"), { status: 404 });
     """, token=setup.token)
+
+
+@pytest.mark.parametrize("websocket", [False, pytest.param(True, marks=pytest.mark.long)], ids=["sse", "websocket"])
+def test_javascript_waits_only_for_an_echo_that_will_come(setup, websocket):
+    """A subscription to the user's groups delivers a group called @ops, but no user room."""
+    setup.add_group("@ops", "ann")
+    setup.node("""
+        // The subscription's data arrives later than any response, so a promise that does not wait for it resolves first.
+        const { fetch } = globalThis;
+        const delay = (data, next) => new Promise((later) => setTimeout(later, 150)).then(() => next.enqueue(data));
+        globalThis.fetch = async (url, options) => {
+          const response = await fetch(url, options);
+          if (response.headers.get("content-type") !== "text/event-stream") return response;
+          return new Response(response.body.pipeThrough(new TransformStream({ transform: delay })), response);
+        };
+        const ann = await signedIn("ann"), received = [];
+        const { uuid } = await ann.createRoom("lunch");
+        await ann.subscribe({ websocket, room: ({ id }) => received.push(id) }).ready;
+        const echoes = async (to) => { const { id } = await ann.publish("Hello.", to); return received.includes(id); };
+        assert.deepEqual([await echoes("@ops"), await echoes("@lunch"), await echoes(uuid)], [true, false, false]);
+        await ann.subscribe({ websocket, rooms: "all", room: ({ id }) => received.push(id) }).ready;
+        assert.ok(await echoes(uuid));
+        assert.deepEqual(errors, []);
+    """, websocket=websocket)
 
 
 @pytest.mark.parametrize("websocket", [pytest.param(False, marks=pytest.mark.long), True], ids=["sse", "websocket"])
@@ -148,6 +168,7 @@ def test_javascript_receives_reactions_pins_and_typing(setup, websocket):
     """, websocket=websocket)
 
 
+@pytest.mark.long
 def test_the_new_events_are_not_requested_from_a_server_without_user_rooms(start, setup, caplog):
     older = start.keep(OlderServer(["presence"]))
     with Herald(older.address).subscribe(rooms="all", events=["members", "typing"]):
