@@ -55,10 +55,10 @@ class Membership:
 class Lines:
     """A logged-in TCP connection. Every failure raises OSError."""
 
-    def __init__(self, server: Server, person: Person, since: str | None = None) -> None:
+    def __init__(self, server: Server, person: Person, since: str | None = None, **fields: str) -> None:
         self.sock = socket.create_connection((server.host, server.port), ATTEMPT_SECONDS)
         self.file = self.sock.makefile("rb")
-        login = {"command": "LOGIN", "username": person.login, "secret": person.secret, "since": since}
+        login = {"command": "LOGIN", "username": person.login, "secret": person.secret, "since": since} | fields
         self.login = json.dumps(login).encode() + TABS
 
     def __enter__(self) -> "Lines":

@@ -1,10 +1,11 @@
-"""The story of message_story.py, and beside it an open and a private user room with reactions, typing and a webhook.
+"""The story of message_story.py, and beside it an open and a private user room with reactions, typing, webhooks and push.
 
     ann moderates; bob publishes to both rooms ────────────┐
     stay is a member throughout; guest comes and goes ─────┼──► Record (user_room_record.py)
-    outsider is never a member; a receiver gets @lunch ────┘
+    outsider is never a member; each room has a webhook ───┘
 
-stay, guest and outsider each subscribe over SSE and a WebSocket, and try every read at every node."""
+stay, guest and outsider each subscribe over SSE, a WebSocket and TCP, and have a phone that every message mentions.
+guest and outsider also try every read at every node."""
 
 import base64
 import contextlib
@@ -20,10 +21,12 @@ from typing import Any
 
 from .clock import eventually
 from .cluster import Cluster, ask
-from .message_story import ATTEMPT_SECONDS, PACE_SECONDS, Membership, Sent, Story
+from .http import control
+from .message_story import ATTEMPT_SECONDS, PACE_SECONDS, Lines, Membership, Sent, Story
 from .names import new_id, new_secret
+from .push import PushService
 from .receiver import Receiver
-from .room_requests import history, path_of, request
+from .room_requests import history, path_of, request, settled
 from .rooms import Person
 from .server import Server
 from .sse import Reader
@@ -39,11 +42,28 @@ def _authorization(person: Person) -> str:
     return "Basic " + base64.b64encode(f"{person.login}:{person.secret}".encode()).decode()
 
 
+def _note(text: str) -> Any:
+    return {"type": "Note", "content": f"{text} needle @all " + " ".join(f"@{login}" for login in WATCHERS)}
+
+
 def _sse_events(server: Server, person: Person, cursor: str) -> Iterator[Event]:
     with contextlib.closing(Reader(server, QUERY + cursor, Authorization=_authorization(person))) as reader:
         yield "start", None, reader.begun().place if not cursor else ""
         while event := reader.event():
             yield *event, reader.place
+
+
+def _event_of_line(line: Any) -> Event:
+    name = next((name for name in ("updated", "typing") if name in line), "")
+    kind = name or ("edited" if "edited" in line else "room" if line.get("command") == "ROOM_BROADCAST" else "other")
+    return kind, line.get(name, line), line.get("cursor", "")
+
+
+def _tcp_events(server: Server, person: Person, cursor: str) -> Iterator[Event]:
+    with Lines(server, person, cursor or None, rooms="all") as lines:
+        lines.log_in()
+        while True:
+            yield _event_of_line(lines.receive())
 
 
 def _websocket_events(server: Server, person: Person, cursor: str) -> Iterator[Event]:
@@ -52,14 +72,14 @@ def _websocket_events(server: Server, person: Person, cursor: str) -> Iterator[E
             contextlib.closing(WebSocket(server, QUERY + cursor, Authorization=_authorization(person))) as socket:
         while socket.status == 101:
             opcode, payload = socket.frame()
-            line = json.loads(payload) if opcode == TEXT else {}
-            name = next((name for name in ("updated", "typing") if name in line), "")
-            kind = name or ("room" if line.get("command") == "ROOM_BROADCAST" else "other")
-            yield kind, line.get(name, line), line.get("cursor", "")
+            yield _event_of_line(json.loads(payload) if opcode == TEXT else {})
+
+
+EVENTS = {"sse": _sse_events, "websocket": _websocket_events, "tcp": _tcp_events}
 
 
 class UserRoomStory(Story):
-    def __init__(self, cluster: Cluster, dice: random.Random, receiver: Receiver) -> None:
+    def __init__(self, cluster: Cluster, dice: random.Random, receiver: Receiver, service: PushService) -> None:
         super().__init__(cluster, dice)
         self.record, self.receiver = Record(), receiver
         self.departures = 0
@@ -68,7 +88,13 @@ class UserRoomStory(Story):
             self.record.rooms[room] = self._insist(self.school["ann"], "POST", "/v1/rooms", body)["uuid"]
             for login in ("bob", "stay"):
                 self._add(self.school["ann"], self.school[login], room)
-        self.school.ask("POST", "/v1/webhooks", {"name": "story", "url": receiver.url(), "to": self.record.rooms[OPEN]})
+        # Only an admin who is a member can add a private room's webhook.
+        assert control(self.school.server, command="admin_add", login="stay")["ok"]
+        self.await_caught_up(self.school.server)
+        for room, uuid in self.record.rooms.items():
+            body = {"name": room, "url": receiver.url(f"/{room}"), "to": uuid}
+            assert settled(self.school.server, self.school["stay"], "POST", "/v1/webhooks", body, new_id())[0] == 201
+        self.phones = {login: service.subscribe(self.school.server, self.school[login].user) for login in WATCHERS}
         cluster.await_all_on()
         self.positions = {(login, transport): "" for login in WATCHERS for transport in TRANSPORTS}
         self.subscribers += [self._start(functools.partial(self._watch, transport), login) for login, transport in self.positions]
@@ -98,12 +124,12 @@ class UserRoomStory(Story):
                 return
             text = f"{room}-{number}"
             sent = self.record.sent[text] = Sent(time.monotonic(), 0)
-            if receipt := self._insist(person, "POST", f"/v1/activities?to=@{room}", {"content": f"{text} needle"}, dice):
+            if receipt := self._insist(person, "POST", f"/v1/activities?to=@{room}", _note(text), dice):
                 sent.id, sent.acknowledged = receipt["id"], time.monotonic()
 
     def _watch(self, transport: str, person: Person, dice: random.Random) -> None:
         """Moves to another node when the connection fails, and now and then without a reason."""
-        events, key = _sse_events if transport == "sse" else _websocket_events, (person.login, transport)
+        events, key = EVENTS[transport], (person.login, transport)
         for server in self._nodes(dice, math.inf):
             with contextlib.suppress(OSError, http.client.HTTPException):
                 for name, data, cursor in itertools.islice(events(server, person, self.positions[key]), dice.randrange(50, 400)):
@@ -147,17 +173,37 @@ class UserRoomStory(Story):
     def _members_got(self, event: str, room: str, **fields: Any) -> bool:
         wanted = (fields | {"group": self.record.rooms[room]}).items()
         return all(any(wanted <= data.items() for data in self.record.events(login, f"{transport} {event}"))
-                   for login in self._members() for transport in TRANSPORTS)
+                   for login in self._members() for transport, events in TRANSPORTS.items() if event in events)
 
     def _acknowledged_in(self, room: str, since: float = -math.inf) -> list[int]:
         return [sent.id for text, sent in list(self.record.sent.items())
                 if sent.id and sent.began > since and text.startswith(room)]
 
-    def _await_new_message(self, room: str) -> None:
+    def _await_new_message(self, room: str) -> int:
         now = time.monotonic()
         self._await(lambda: self._acknowledged_in(room, now), f"a message to @{room} is acknowledged")
         message = self._acknowledged_in(room, now)[0]
         self._await(lambda: self._members_got("room", room, id=message), f"lost: the members receive {message} in @{room}")
+        return message
+
+    def _edit(self, room: str, message: int) -> None:
+        text = next(text for text, sent in list(self.record.sent.items()) if sent.id == message)
+        activity = _note(text) | {"summary": "edited"}
+        self.record.edits[message] = time.monotonic()
+        self._insist(self.school["bob"], "PUT", path_of(["log.rooms", message]), activity)
+        self._await(lambda: self._members_got("edited", room, activity=activity | {"authenticated_user": "bob"}),
+                    f"lost: the members learn of an edit in @{room}")
+
+    def _collect_pushes(self) -> None:
+        for login, phone in self.phones.items():
+            for one in phone.requests()[len(self.record.events(login, "push")):]:
+                self.record.sightings.append(Sighting(login, "push", json.loads(phone.decrypt(one)), one.at))
+
+    def _got_push(self, login: str, room: str, message: int = 0) -> bool:
+        """Returns whether the user has got a push for the room's `message`, or for a later one."""
+        self._collect_pushes()
+        return any(push["tag"] == f"room={self.record.rooms[room]}" and push["id"] >= message
+                   for push in self.record.events(login, "push"))
 
     def _react(self, room: str) -> None:
         """Chooses among all messages, so that some reactions concern a message that a former member has seen."""
@@ -189,6 +235,7 @@ class UserRoomStory(Story):
         for room, uuid in self.record.rooms.items():
             reads += [("history", f"/v1/messages?limit=2&to={uuid}"), ("search", f"/v1/messages?limit=2&q=needle&to=@{room}"),
                       ("read", f"/v1/read?to={uuid}"), ("rooms", f"/v1/rooms/{uuid}")]
+        reads.append(("members", f"/v1/rooms/{self.record.rooms[PRIVATE]}/members"))
         headers = {"Authorization": _authorization(person), "Herald-Consistency": "linearizable"}
 
         def answered(channel: str, path: str) -> bool:
@@ -196,6 +243,7 @@ class UserRoomStory(Story):
             status, response = ask(server, "GET", path, None, headers)
             assert status in (200, 404, 503), f"GET {path} returns {status} {response}"
             if status == 200:
+                response |= {"of": path} if channel == "members" else {}  # The list does not name its room.
                 self.record.sightings.append(Sighting(person.login, channel, response, time.monotonic(), requested))
             return status != 503
         for channel, path in reads:
@@ -209,9 +257,11 @@ class UserRoomStory(Story):
         else:
             self._guest_comes()
         for room in self.record.rooms:
-            self._await_new_message(room)
+            self._edit(room, self._await_new_message(room))
             self._react(room)
         self._type()
+        for room in self.record.rooms:  # A push takes five seconds, so only guest's first visit waits for one.
+            self._await(functools.partial(self._got_push, "guest", room), f"guest gets a push for @{room}")
         for server in self.cluster.living():
             for login in ("guest", "outsider"):
                 self._read_everything(server, self.school[login])
@@ -228,15 +278,18 @@ class UserRoomStory(Story):
             assert reacted == {one: [(EMOJI, 1)] for one in self.record.ids(room) if one in self.record.reactions}, \
                 f"lost: the reactions in @{room} are {reacted}"
 
-    def _receiver_has(self, message: int) -> bool:
-        self.record.deliveries = [(one.headers["webhook-id"], one.json) for one in self.receiver.sent_to()]
-        return message in self.record.delivered()
+    def _receiver_has(self, room: str, message: int) -> bool:
+        self.record.deliveries[room] = [(one.headers["webhook-id"], one.json) for one in self.receiver.sent_to(f"/{room}")]
+        return message in self.record.delivered(room)
 
     def check(self) -> None:
         super().check()
         for server in self.cluster.living():
             self._check_user_room_history(server)
-        self._await(lambda: self._receiver_has(self.record.ids(OPEN)[-1]), "lost: the receiver gets the last message")
+        for room in self.record.rooms:
+            last = self.record.ids(room)[-1]
+            self._await(functools.partial(self._receiver_has, room, last), f"lost: the receiver of @{room} gets the last message")
+            self._await(functools.partial(self._got_push, "stay", room, last), f"lost: stay gets the last push for @{room}")
         self.record.check()
 
     def pause(self) -> None:

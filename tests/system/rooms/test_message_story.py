@@ -4,7 +4,6 @@ No acknowledged message is lost, doubled or reordered, none reaches a non-member
 nodes return the same history. In user rooms, a webhook's receiver also gets every message in order. HERALD_SEED repeats
 the faults of a run."""
 
-import copy
 import dataclasses
 import math
 import shutil
@@ -20,9 +19,10 @@ from herald_harness.faults import Spread
 from herald_harness.later import later
 from herald_harness.message_story import Story
 from herald_harness.network import network
+from herald_harness.push import PushService
 from herald_harness.receiver import HANG, Receiver
 from herald_harness.survival import Surviving
-from herald_harness.user_room_record import CHANNELS, OPEN, PRIVATE
+from herald_harness.user_room_record import CHANNELS, OPEN, PRIVATE, Sighting
 from herald_harness.user_room_story import UserRoomStory
 
 pytestmark = needs_etcd
@@ -121,7 +121,7 @@ def test_messages_survive_every_kind_of_fault(start, tmp_path):
     tell(start, tmp_path, [kill, kill, kill_all, partition, partition, restart_ten_times, replace_disk, restore])
 
 
-# --- user rooms, reactions and a webhook ----------------------------------------------------------------------------
+# --- user rooms, reactions, webhooks and push -----------------------------------------------------------------------
 
 
 def coordinator(cluster):
@@ -149,18 +149,19 @@ def leaks(record):
 
 def doctored(record):
     """Yields the finding that the checker must report, and the fields of the record that differ."""
-    sightings, deliveries = record.sightings, record.deliveries
+    sightings = record.sightings
     for leak in leaks(record):
         yield f"leaked: {leak.login} .* through {leak.channel}:", {"sightings": [leak, *sightings]}
-    key, body = deliveries[1]
-    others = [one for one in deliveries if one[0] != key]
-    foreign = copy.deepcopy(body)
-    foreign["data"]["id"] = record.ids(PRIVATE)[0]
-    yield "lost: the receiver", {"deliveries": others}
-    yield "reordered: the receiver", {"deliveries": [*others, (key, body)]}
-    yield "doubled: messages and webhook-ids", {"deliveries": [*deliveries, ("another", body)]}
-    yield "leaked: the receiver", {"deliveries": [*deliveries, ("another", foreign)]}
-    yield "invented: the receiver", {"deliveries": [*deliveries, ("another", {"type": "missed"})]}
+    members = Sighting("outsider", "members", {"of": f"/v1/rooms/{record.rooms[PRIVATE]}/members"}, math.inf)
+    yield "leaked: outsider .* through members:", {"sightings": [members, *sightings]}
+    for room, other_room in ((OPEN, PRIVATE), (PRIVATE, OPEN)):
+        deliveries = record.deliveries[room]
+        key, body = deliveries[0]
+        others = [one for one in deliveries if one[0] != key]
+        for finding, altered in {"lost": others, "reordered": [*others, (key, body)], "doubled": [*deliveries, ("another", body)],
+                                 "leaked": [*deliveries, record.deliveries[other_room][0]],
+                                 "invented": [*deliveries, ("another", {"type": "missed"})]}.items():
+            yield f"{finding}: the receiver of @{room}", {"deliveries": record.deliveries | {room: altered}}
     event = next(one for one in sightings if (one.login, one.channel) == ("stay", "sse room") and one.data.get("to") == "@lunch")
     rest = [one for one in sightings if one is not event]
     yield "lost: the sse subscriber", {"sightings": rest}
@@ -172,8 +173,14 @@ def doctored(record):
 
 @pytest.mark.long
 def test_user_rooms_leak_nothing_and_a_webhook_loses_nothing_when_the_coordinator_is_killed(start, tmp_path):
-    cluster, receiver = Cluster.of_three(start, tmp_path), start.keep(Receiver())
-    story = start.keep(UserRoomStory(cluster, new_dice(), receiver))
+    receiver, service = start.keep(Receiver()), start.keep(PushService())
+
+    class Pushing(Cluster):
+        def _options(self):
+            return super()._options() | {"push_origins": service.origin}
+
+    cluster = Pushing.of_three(start, tmp_path)
+    story = start.keep(UserRoomStory(cluster, new_dice(), receiver, service))
     story.carry_on()
     for interrupts_delivery in (True, False):
         number = coordinator(cluster)
@@ -191,7 +198,8 @@ def test_user_rooms_leak_nothing_and_a_webhook_loses_nothing_when_the_coordinato
     cluster.stop()
 
     record = story.record
-    assert len(record.deliveries) > len(record.delivered()), "the next coordinator did not repeat the interrupted delivery"
+    keys = [(room, key) for room, deliveries in record.deliveries.items() for key, _ in deliveries]
+    assert len(keys) > len(set(keys)), "the next coordinator did not repeat the interrupted delivery"
     for finding, fields in doctored(record):
         with pytest.raises(AssertionError, match=finding):
             dataclasses.replace(record, **fields).check()
