@@ -2,6 +2,7 @@
 #include "store/messages/webhooks.h"
 
 #include "store/messages/messages_private.h"
+#include "store/messages/user_rooms.h"
 #include "store/messages/webhooks_private.h"
 #include "store/send_cursors.h"
 #include "store/signin/signin_private.h"
@@ -107,6 +108,14 @@ static enum outcome check_limit(struct store *store, struct answer *answer, stru
     return refuse_with(answer, OUTCOME_FULL, "the limit is 200 webhooks; delete one first");
 }
 
+// The route has checked that the admin is a member of a private room, but the room may have changed since.
+static int recheck_room(struct store *store, const struct uuid *uuid, struct err *err) {
+    struct user_room room;
+    int found = store_user_room(store, uuid, &room, err);
+    if (found != 1) return found;
+    return room.private_since != 0 ? webhooks_follow_private_room(store, uuid, err) : 0;
+}
+
 enum outcome apply_webhook_add(struct store *store, const struct change *change, struct answer *answer,
                                struct err *err) {
     struct webhook_settings settings;
@@ -130,6 +139,7 @@ enum outcome apply_webhook_add(struct store *store, const struct change *change,
     bool taken = sqlite3_changes(store->db) == 0;
     uint64_t position = uuid_is_nil(&settings.room) ? store->meta.clock + 1 : store->history.last_id;
     if (rc == 0 && !taken && settings.outgoing) rc = send_cursor_start(store, &change->uuid, position, err);
+    if (rc == 0 && !taken) rc = recheck_room(store, &settings.room, err);
     secret_wipe(&settings, sizeof settings);
     return rc != 0 ? OUTCOME_FAILED : taken ? OUTCOME_TAKEN : OUTCOME_DONE;
 }
@@ -148,7 +158,7 @@ static int modify_webhook(struct store *store, const struct change *change, cons
     row_put_uuid(&row, repoints || resumes ? author_of(change) : &webhook->configured_by);
     row_put_number(&row, update.sets_pause ? update.pause : before->pause);
     row_put_text(&row, repoints ? update.url : before->url);
-    return row_run(&row, err);
+    return row_run(&row, err) == 0 ? recheck_room(store, &before->room, err) : -1;
 }
 
 enum outcome apply_webhook_change(struct store *store, const struct change *change, struct answer *answer,

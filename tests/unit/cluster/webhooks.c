@@ -1,12 +1,12 @@
 // Webhooks follow their changes, and a merge after a split never brings back a deleted one or lets a new one send.
 #include "cluster/merge/merge.h"
 
-#include "../store/signin_changes.h"
+#include "../store/user_room_changes.h"
 #include "sides.h"
 #include "store/messages/webhooks.h"
 #include "wire/activity.h"
 
-enum { ANN = 1, TOKEN = 3, BOT = 10, INCOMING = 20, OUTGOING, NEW_INCOMING, NEW_OUTGOING, NEW_BOT };
+enum { ANN = 1, TOKEN = 3, BOT = 10, INCOMING = 20, OUTGOING, NEW_INCOMING, NEW_OUTGOING, NEW_BOT, LUNCH };
 
 struct split {
     struct sides sides;
@@ -135,6 +135,20 @@ static void the_server_does_not_pause_a_webhook_for_the_response_of_its_previous
     buf_free(&value);
 }
 
+// The route checks the membership, but the room can become private before the change is applied.
+static void
+an_outsider_cannot_add_or_resume_the_webhook_of_a_room_that_has_just_become_private(void **state) {
+    struct store *store = ((struct split *)*state)->cluster;
+    struct webhook_settings settings = {.outgoing = true, .room = id_of(LUNCH), .url = "http://new"};
+    struct buf value = {0};
+    apply(store, creating_room(ANN, LUNCH, "lunch", true));
+    assert_int_equal(webhook_settings_encode(&settings, &value), 0);
+    apply(store, with_value(CHANGE_WEBHOOK_ADD, NEW_OUTGOING, &value));
+    assert_true(find(store, NEW_OUTGOING) == 1 && found.settings.pause == WEBHOOK_PAUSED_PRIVATE);
+    apply(store, pausing(NEW_OUTGOING, WEBHOOK_ACTIVE));
+    assert_true(find(store, NEW_OUTGOING) == 1 && found.settings.pause == WEBHOOK_PAUSED_PRIVATE);
+}
+
 static void a_client_cannot_imitate_the_activity_of_a_webhook(void **state) {
     (void)state;
     struct parser *parser = parser_open(1024, 8);
@@ -228,6 +242,7 @@ int main(void) {
     const struct CMUnitTest tests[] = {
         TEST(applying_a_change_checks_what_the_routes_have_checked_before),
         TEST(the_server_does_not_pause_a_webhook_for_the_response_of_its_previous_url),
+        TEST(an_outsider_cannot_add_or_resume_the_webhook_of_a_room_that_has_just_become_private),
         cmocka_unit_test(a_client_cannot_imitate_the_activity_of_a_webhook),
         TEST(a_webhook_that_either_side_deleted_stays_deleted),
         TEST(new_bots_and_webhooks_are_merged_and_an_outgoing_one_starts_paused),
