@@ -160,6 +160,11 @@ bool line_changes_owner(const struct list_record *record, struct str name, struc
     return line_renames(record, name) && (has_other_email(record, email) || disabled) && gains_access;
 }
 
+bool line_takes_over_bot(const struct list_record *record, struct str name, struct str email) {
+    return find_field(record, ",\"bot\":true") == NULL &&
+           (line_renames(record, name) || has_other_email(record, email));
+}
+
 int line_former_login(const struct list_record *record, unsigned number, struct login *former) {
     struct login login;
     char text[LOGIN_MAX_BYTES + 32];

@@ -46,6 +46,9 @@ bool line_enables(const struct list_record *record, bool enable_listed);
 // `gains_access` is true if the line adds the account to a group or enables it.
 bool line_changes_owner(const struct list_record *record, struct str name, struct str email, bool disabled,
                         bool gains_access);
+// Returns true if an update seems to give a bot to a person, as whom the bot's webhooks would then post. `name` and
+// `email` describe the bot.
+bool line_takes_over_bot(const struct list_record *record, struct str name, struct str email);
 
 bool line_is_admin(const struct list_record *record); // the line asks for an admin account
 

@@ -47,8 +47,9 @@ bool existing_changes_owner(const struct import *import, const struct value *ide
                             const struct slot *slot) {
     bool gains_access =
         existing_gains_group(import, identity, slot) || existing_is_enabled(import, identity, slot);
-    return line_changes_owner(&slot->record, value_member_text(identity, "name"),
-                              value_member_text(identity, "email"), is_disabled(identity), gains_access);
+    struct str name = value_member_text(identity, "name"), email = value_member_text(identity, "email");
+    if (value_is_true(value_member(identity, "bot"))) return line_takes_over_bot(&slot->record, name, email);
+    return line_changes_owner(&slot->record, name, email, is_disabled(identity), gains_access);
 }
 
 // Applications link accounts by verified address. If the name changes and the password stays, the address could

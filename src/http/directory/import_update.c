@@ -116,12 +116,14 @@ int import_groups_to_leave(struct store *store, const struct import_options *opt
 
 struct import_plan import_plan(const struct import_options *options, const struct list_record *record,
                                const struct account *account, bool gains_group) {
-    bool renames = line_renames(record, str_of(account->name));
+    struct str name = str_of(account->name), email = str_of(account->email);
+    bool renames = line_renames(record, name);
     bool enables = account->disabled && line_enables(record, options->enable_listed);
     struct import_plan plan = {
         .disabled = record->disabled || (account->disabled && !enables),
-        .new_owner = line_changes_owner(record, str_of(account->name), str_of(account->email),
-                                        account->disabled, gains_group || enables),
+        .new_owner = account->bot
+                         ? line_takes_over_bot(record, name, email)
+                         : line_changes_owner(record, name, email, account->disabled, gains_group || enables),
     };
     // Applications link accounts by verified address. If the name changes and the password stays, the address
     // could belong to somebody other than the person who knows that password.
