@@ -6566,7 +6566,7 @@ components:
           x-extensible-enum: [admin, gone, revoked, restored, merged, private]
         error: {type: [string, 'null'], description: Why the webhook does not work.}
         failing_since: {$ref: '#/components/schemas/Time'}
-        skipped: {type: integer, description: The number of events that were skipped. Omitted if 0.}
+        skipped: {type: integer, format: int64, description: Counts skipped events. Omitted if 0.}
     Webhooks:
       type: object
       required: [webhooks]
@@ -6577,8 +6577,8 @@ components:
       type: object
       properties:
         text: {type: string}
-        blocks: {type: array, items: {type: object}}
-        attachments: {type: array, items: {type: object}}
+        blocks: {type: array, items: {type: object, description: A Slack block.}}
+        attachments: {type: array, items: {type: object, description: A Slack attachment.}}
     PushKey:
       type: object
       required: [key]

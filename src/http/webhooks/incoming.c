@@ -10,7 +10,9 @@
 #include "http/webhooks/slack.h"
 #include "store/messages/webhooks.h"
 
+#include <assert.h>
 #include <stdlib.h>
+#include <string.h>
 #include <strings.h>
 
 #define UNKNOWN_SECRET                                                                                       \
@@ -109,6 +111,17 @@ static enum step_result step_convert(struct call *call) {
                   "as JSON, the message exceeds max_message or 1 MiB; send a shorter one");
 }
 
+// A message's key is scoped to its author. The senders of webhooks that share a bot know nothing of each other's keys, so
+// the key starts with the webhook's UUID.
+static void set_key(struct change *change, struct str key) {
+    char scoped[sizeof change->uuid.bytes + sizeof change->request.key];
+    if (key.len == 0) return;
+    assert(key.len < sizeof change->request.key);
+    memcpy(scoped, change->uuid.bytes, sizeof change->uuid.bytes);
+    memcpy(scoped + sizeof change->uuid.bytes, key.ptr, key.len);
+    message_change_set_key(change, (struct str){scoped, sizeof change->uuid.bytes + key.len});
+}
+
 static enum step_result step_build_change(struct call *call) {
     const struct post *post = call->kept;
     struct str key;
@@ -119,7 +132,7 @@ static enum step_result step_build_change(struct call *call) {
     change->message.room.uuid = post->webhook.settings.room;
     change->message.author = post->bot.uuid;
     change->value = buf_str(&post->activity);
-    message_change_set_key(change, key);
+    set_key(change, key);
     return STEP_DONE;
 }
 
@@ -183,8 +196,8 @@ static const char *const schemas[] = {
     "      type: object",
     "      properties:",
     "        text: {type: string}",
-    "        blocks: {type: array, items: {type: object}}",
-    "        attachments: {type: array, items: {type: object}}",
+    "        blocks: {type: array, items: {type: object, description: A Slack block.}}",
+    "        attachments: {type: array, items: {type: object, description: A Slack attachment.}}",
     NULL,
 };
 

@@ -22,6 +22,7 @@ bool webhook_prepare_delete(struct call *call);
 struct webhook_room {
     char to[LOGIN_MAX_BYTES + 1]; // what the parameter `to` calls the room
     bool live_only, is_private;
+    const char *obstacle; // why the room stores no new messages, or NULL
 };
 // Describes a room regardless of its members. Returns 1, 0 if it does not exist, or -1.
 int webhook_find_room(struct store *store, const struct uuid *uuid, struct webhook_room *room,

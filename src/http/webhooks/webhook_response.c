@@ -3,25 +3,35 @@
 
 #include "http/call_answer.h"
 #include "http/server.h"
+#include "store/messages/rooms.h"
 #include "store/messages/user_rooms.h"
 #include "store/send_cursors.h"
 
 #include <stdio.h>
+
+static int find_general(struct store *store, struct webhook_room *room, struct err *err) {
+    struct room_settings settings;
+    if (store_room_settings(store, &settings, err) != 0) return -1;
+    if (!settings.general) room->obstacle = "its room is turned off";
+    return 1;
+}
 
 int webhook_find_room(struct store *store, const struct uuid *uuid, struct webhook_room *room,
                       struct err *err) {
     struct group group;
     struct user_room user_room;
     *room = (struct webhook_room){.to = GENERAL_ALIAS};
-    if (room_is_general(uuid)) return 1;
+    if (room_is_general(uuid)) return find_general(store, room, err);
     int found = store_group(store, uuid, &group, err);
     if (found == 1) {
         room->live_only = group.room.live_only;
+        if (room->live_only) room->obstacle = "its room no longer stores messages";
         return str_copy(str_of(group.name), room->to, sizeof room->to);
     }
     if (found == 0) found = store_user_room(store, uuid, &user_room, err);
     if (found != 1) return found;
     room->is_private = user_room.private_since != 0;
+    if (user_room.archived) room->obstacle = "its room is archived";
     return str_copy(str_of(user_room.name), room->to, sizeof room->to);
 }
 
@@ -34,10 +44,9 @@ struct listing {
     struct err err;
 };
 
-static int put_room(struct listing *listing, const struct uuid *uuid) {
-    struct webhook_room room;
-    int found = webhook_find_room(worker_store(listing->call->worker), uuid, &room, &listing->err);
-    json_put_text(&listing->json, "to", found == 1 ? room.to : NULL);
+static int put_room(struct listing *listing, const struct uuid *uuid, struct webhook_room *room) {
+    int found = webhook_find_room(worker_store(listing->call->worker), uuid, room, &listing->err);
+    json_put_text(&listing->json, "to", found == 1 ? room->to : NULL);
     json_put_uuid(&listing->json, "group", uuid);
     return found;
 }
@@ -60,13 +69,14 @@ static int put_delivery(struct listing *listing, const struct uuid *uuid, struct
 static void put_fields(struct listing *listing, const struct webhook *webhook) {
     const struct webhook_settings *settings = &webhook->settings;
     struct json_writer *json = &listing->json;
+    struct webhook_room room = {0};
     int has_room = 1, has_bot = 1;
     json_put_text(json, "name", webhook->name);
     json_put_text(json, "direction", settings->outgoing ? "outgoing" : "incoming");
     if (uuid_is_nil(&settings->room))
         json_put_bool(json, "accounts", true);
     else
-        has_room = put_room(listing, &settings->room);
+        has_room = put_room(listing, &settings->room, &room);
     if (settings->outgoing)
         json_put_text(json, "url", settings->url);
     else
@@ -77,7 +87,7 @@ static void put_fields(struct listing *listing, const struct webhook *webhook) {
         json_put_text(json, "paused_reason", webhook_pause_name(settings->pause));
     struct send_cursor cursor;
     int has_cursor = put_delivery(listing, &webhook->uuid, &cursor);
-    const char *error = cursor.error[0] != '\0' ? cursor.error : NULL;
+    const char *error = cursor.error[0] != '\0' ? cursor.error : room.obstacle;
     if (settings->pause > WEBHOOK_PAUSED_BY_ADMIN) error = webhook_pause_cause(settings->pause);
     if (has_bot == 0) error = "its bot is disabled, was deleted or has become an admin";
     if (has_room == 0) error = "its room was deleted";

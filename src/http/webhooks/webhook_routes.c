@@ -78,7 +78,7 @@ static const char *const schemas[] = {
     "          x-extensible-enum: [admin, gone, revoked, restored, merged, private]",
     "        error: {type: [string, 'null'], description: Why the webhook does not work.}",
     "        failing_since: {$ref: '#/components/schemas/Time'}",
-    "        skipped: {type: integer, description: The number of events that were skipped. Omitted if 0.}",
+    "        skipped: {type: integer, format: int64, description: Counts skipped events. Omitted if 0.}",
     "    Webhooks:",
     "      type: object",
     "      required: [webhooks]",

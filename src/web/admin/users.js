@@ -109,7 +109,7 @@ async function exportAll(herald) {
   if (verified.includes("yes")) rows.forEach((row, at) => row.push(verified[at]));
   if (parts.slice(1).flat().some(Boolean)) rows.forEach((row, at) => row.push(...parts[at]));
   sheet("people.csv", rows).click();
-  toast("Saved people.csv. It leaves out passwords, admin permissions, mutes, posting restrictions and empty groups.");
+  toast("Saved people.csv. It leaves out passwords, admin permissions, bot flags, mutes, posting restrictions and empty groups.");
 }
 
 /** @type {Tab} */

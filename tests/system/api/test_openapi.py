@@ -93,7 +93,7 @@ def test_response_schemas_permit_unknown_fields(published):
 
 def test_request_schemas_refuse_unknown_fields_except_in_messages_and_passkeys(published):
     schemas = published["components"]["schemas"]
-    exempt = [schemas["Activity"], *mappings(published, schemas["Passkey"])]
+    exempt = [schemas["Activity"], *mappings(published, [schemas["SlackMessage"], schemas["Passkey"]])]
     objects = [schema for schema in parts(published, "requestBody") if schema.get("type") == "object" and schema not in exempt]
     assert objects and not [schema for schema in objects if schema.get("additionalProperties") is not False]
 

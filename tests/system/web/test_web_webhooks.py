@@ -66,6 +66,7 @@ def post(server, url, text):
         return http.post(urlsplit(url).path, {"text": text}).status
 
 
+@pytest.mark.long
 def test_an_incoming_webhook_is_added_paused_and_deleted_by_keyboard(window, server):
     name, bot = new_name("alerts"), new_name("bot")
     begin_adding(window, name)

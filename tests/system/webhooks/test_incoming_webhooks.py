@@ -3,7 +3,8 @@
 import json
 import time
 from contextlib import closing
-from urllib.parse import urlencode
+from dataclasses import replace
+from urllib.parse import urlencode, urlsplit
 
 import pytest
 from herald_harness import Http, eventually, new_name, reserve_port
@@ -155,6 +156,15 @@ def test_a_retry_with_a_key_is_stored_once(hook):
     assert hook.texts() == ["once"]
 
 
+def test_webhooks_that_share_a_bot_do_not_share_keys(site, hook):
+    second = site.manage("POST", "/v1/webhooks", {"name": new_name("hook"), "to": hook.group["uuid"], "as": hook.bot["uuid"]})
+    for key, text in ("7", b"passed"), ("8", b"failed"):
+        assert is_ok(hook.post(b"passed", idempotency_key=key))
+        assert is_ok(replace(hook, url=second["url"]).post(text, idempotency_key=key))
+    assert hook.texts() == ["passed", "passed", "passed", "failed"]
+
+
+@pytest.mark.long
 def test_each_webhook_takes_600_posts_a_minute(site, hook):
     started = time.monotonic()
     with Http(site.server) as http:
@@ -200,16 +210,27 @@ def test_the_room_is_checked_at_every_post(site, hook):
     site.manage("PUT", f"/v1/groups/{speakers['uuid']}/members/{hook.bot['uuid']}", {})
     site.manage("PATCH", path, {"name": new_name("renamed")})
     assert is_ok(hook.post(b"renamed"))
+    assert listed(site, hook.name)["error"] is None
     site.manage("PATCH", path, {"history": False})
     assert refusal(response := hook.post(b"live only")) == (403, "forbidden") and "history" in response.json["detail"]
-    assert hook.texts() == ["renamed"]
+    assert hook.texts() == ["renamed"] and listed(site, hook.name)["error"] == "its room no longer stores messages"
     site.manage("DELETE", path)
     assert refusal(hook.post(b"deleted")) == (404, "group_absent")
     assert (listed(site, hook.name)["to"], listed(site, hook.name)["error"]) == (None, "its room was deleted")
 
 
+def test_the_list_shows_that_general_is_turned_off(site):
+    added = site.manage("POST", "/v1/webhooks", {"name": new_name("hook"), "to": "@general", "as": add_bot(site)["login"]})
+    assert added["error"] is None
+    site.manage("PUT", "/v1/settings/herald.general", b"off")
+    assert refusal(site.request("POST", urlsplit(added["url"]).path, b"off")) == (404, "group_absent")
+    assert listed(site, added["name"])["error"] == "its room is turned off"
+    site.manage("DELETE", "/v1/settings/herald.general")
+
+
 def test_only_an_admin_creates_a_bot_and_no_account_becomes_one(site):
     bot, user = add_bot(site), site.add_user()
+    assert site.request("GET", "/v1/read", user=(bot["login"], "")).status == 401
     assert bot["bot"] is True
     for _ in range(2):  # The second lookup comes from the account cache.
         assert site.request("GET", f"/v1/identities?login={bot['login']}").json["bot"] is True
@@ -221,6 +242,7 @@ def test_only_an_admin_creates_a_bot_and_no_account_becomes_one(site):
         assert site.request("POST", "/v1/identities", body, token=site.admin, idempotency_key=key).json["bot"] is True
 
 
+@pytest.mark.long
 def test_a_private_server_stores_a_post_before_it_responds_and_logs_no_secret(start):
     server = start(private="yes", log_level="debug")
     hook = add_incoming(Provider(server))

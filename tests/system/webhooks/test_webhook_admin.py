@@ -132,6 +132,7 @@ def test_an_admin_who_loses_the_rights_pauses_the_outgoing_webhooks(site, method
     site.manage("DELETE", f"{WEBHOOKS}/{own['name']}")
 
 
+@pytest.mark.long
 def test_revoking_a_token_pauses_its_webhooks_and_reports_a_problem(site):
     token, body = site.control("token_add", label="leaked"), outgoing(site, url=f"{UNUSED_URL}/T0KEN")
     site.manage("POST", WEBHOOKS, body)
@@ -215,6 +216,7 @@ def test_a_webhook_follows_its_user_room_and_not_the_name(site):
     assert site.request("POST", hook, b"renamed").status == 200 and listed(site, added["name"])["to"] == f"@{name}-2"
     site.manage("PATCH", path, {"archived": True})
     assert site.request("POST", hook, b"archived").status == 403
+    assert listed(site, added["name"])["error"] == "its room is archived"
     site.manage("DELETE", path)
     assert site.request("POST", hook, b"deleted").code == "group_absent"
 
@@ -230,6 +232,7 @@ def test_a_server_has_at_most_200_webhooks(start):
     assert responses[-1].code == "full" and "200" in responses[-1].json["detail"]
 
 
+@pytest.mark.long
 def test_a_restore_pauses_outgoing_webhooks_and_says_so(start, tmp_path):
     site = Site(start())
     hook, body = add_incoming(site), outgoing(site)
@@ -257,6 +260,7 @@ def test_the_first_example_of_the_manual_posts_twice(site, tmp_path):
     assert done.returncode == 0 and done.stdout.endswith("okok"), done
 
 
+@pytest.mark.long
 def test_the_command_adds_lists_and_deletes_webhooks(site, tmp_path):
     room, bot, name, other = site.add_group()["name"], new_name("bot"), new_name("hook"), new_name("hook")
     done = herald(site, tmp_path, "webhook", "add", name, "--to", room, "--as", bot)
@@ -303,3 +307,23 @@ def test_an_import_spares_bots_and_an_export_keeps_them(start, tmp_path):
         assert herald(site, tmp_path, "export", tmp_path / name).returncode == DONE
         assert herald(other, home, "import", tmp_path / name).returncode == DONE
         assert [one["login"] for one in other.manage("GET", "/v1/identities")["identities"] if "bot" in one] == [bot["login"]]
+
+
+@pytest.mark.long
+def test_an_import_does_not_give_a_bot_to_a_person(site, tmp_path):
+    hook, file = add_incoming(site), tmp_path / "people.csv"
+    login = hook.bot["login"]
+    for text in f"login,name\n{login},Bo Jenkins\n", f"login,email\n{login},bo@example.org\n":
+        file.write_text(text)
+        done = herald(site, tmp_path, "import", file, "--update")
+        assert done.returncode != DONE and "another person" in done.stderr, done
+        response = site.request("POST", "/v1/import?update=true", text.encode(), token=site.admin, content_type="text/csv")
+        assert b"another person" in response.body, response
+    assert site.manage("GET", f"/v1/identities/{hook.bot['uuid']}") == hook.bot
+
+    file.write_text(f"login,name,bot\n{login},Jenkins,yes\n")
+    assert herald(site, tmp_path, "import", file, "--update", "--columns", "login=login,name=name,bot=bot").returncode == DONE
+    assert site.manage("GET", f"/v1/identities/{hook.bot['uuid']}")["name"] == "Jenkins"
+    file.write_text(f"login,name\n{login},Bo Jenkins\n")
+    assert herald(site, tmp_path, "import", file, "--reassign").returncode == DONE
+    assert "bot" not in site.manage("GET", f"/v1/identities?login={login}") and hook.post(b"as a person").status == 403
