@@ -9,12 +9,11 @@
 #include "base/text.h"
 #include "net/loop.h"
 
-#define HTTP_POST_TIMEOUT_MS 10000 // for a whole request, without its time in the queue
-#define HTTP_POST_RESPONSE_MAX                                                                               \
-    (64u << 10)                  // The connection is closed after this many bytes of a response body.
-#define HTTP_POST_PER_ORIGIN 32u // concurrent requests with `queued` to one scheme, host and port
-#define HTTP_POST_HEADERS    8
-#define HTTP_POST_ERROR_SIZE 128
+#define HTTP_POST_TIMEOUT_MS   10000       // for a whole request, without its time in the queue
+#define HTTP_POST_RESPONSE_MAX (64u << 10) // A longer response body closes the connection.
+#define HTTP_POST_PER_ORIGIN   32u         // concurrent requests with `queued` to one scheme, host and port
+#define HTTP_POST_HEADERS      8
+#define HTTP_POST_ERROR_SIZE   128
 
 struct http_post {
     // The request. The caller owns the strings. They and this struct must stay valid until `done` or http_post_cancel.
@@ -47,8 +46,8 @@ struct http_poster;
 struct http_poster *http_poster_open(struct loop *loop, struct err *err);
 // Calls `done` for each pending request with the error "the server is stopping". Accepts NULL.
 void http_poster_close(struct http_poster *poster);
-unsigned
-http_poster_running(const struct http_poster *poster); // the number of requests that have left the queue
+// Returns the number of requests that have left the queue.
+unsigned http_poster_running(const struct http_poster *poster);
 // While the poster is paused, queued requests do not start.
 void http_poster_pause(struct http_poster *poster, bool paused);
 

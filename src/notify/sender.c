@@ -1,6 +1,7 @@
 // The sender's thread and its states. See sender.h.
 #include "notify/sender.h"
 
+#include "auth/audit.h"
 #include "base/clock.h"
 #include "base/log.h"
 #include "base/log_backoff.h"
@@ -42,10 +43,10 @@ struct sender {
     struct store *store;
     struct watch *watch; // NULL unless the sender is active
     enum { DORMANT, CATCHING_UP, ACTIVE, STOPPING } state;
-    uint64_t term,
-        epoch; // The state belongs to this term as the coordinator, and to this epoch of the database.
-    uint64_t
-        access_version; // proposer_access_version when the transports were last asked whether they are used
+    // The state belongs to this term as the coordinator, and to this epoch of the database.
+    uint64_t term, epoch;
+    // The result of proposer_access_version when the transports were last asked whether they are used.
+    uint64_t access_version;
     bool woken, committed, reconfigured; // the reasons for the next step
     uint64_t again_ms, commit_ms;        // when a transport wants a step; the earliest step for a commit
     uint64_t retry_ms;                   // when to repeat a failed step, or SENDER_NEVER
@@ -85,8 +86,10 @@ static int submit(struct sender *sender, const struct change *change,
 
 static void on_proposed(struct proposal *proposal, void *context) {
     struct sender *sender = context;
-    sender->reconfigured =
-        true; // The next poll acts on it, so that a refused change is not repeated at once.
+    if (proposal->answer.outcome == OUTCOME_DONE)
+        audit_change(&proposal->change, &proposal->answer, (struct audit){0});
+    // The next poll acts on the flag, so that a refused change is not repeated at once.
+    sender->reconfigured = true;
     free(proposal);
 }
 

@@ -81,6 +81,6 @@ int sender_load_cursor(struct sender *sender, const struct uuid *id, struct send
                        struct err *err);
 // Has a cursor saved within a second. Each such second costs one write, so do not call it for an unchanged cursor.
 void sender_save_cursor(struct sender *sender, const struct send_cursor *cursor);
-// Proposes a copy of a change and of its `value`, and sets its time. The result is not reported: a step with
+// Proposes a copy of a change and of its `value`, sets its time, and audits it. The result is not reported: a step with
 // `reconfigured` follows it, in which the database shows whether the change took effect.
 void sender_propose(struct sender *sender, const struct change *change);

@@ -31,6 +31,7 @@ struct reading {
 
 static struct json_writer begin_body(struct reading *reading, const char *type) {
     int64_t at_ms = reading->event->at_ms;
+    reading->event->type = type;
     buf_truncate(reading->body, 0);
     struct json_writer json = json_begin(reading->body);
     json_put_text(&json, "type", type);

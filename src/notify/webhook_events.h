@@ -10,6 +10,7 @@
 #define WEBHOOK_ID_SIZE 96
 
 struct webhook_event {
+    const char *type; // a static string
     uint64_t position;
     int64_t at_ms; // when it happened; 0 for `missed`
     bool may_skip; // It is a message event.

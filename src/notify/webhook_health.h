@@ -5,8 +5,8 @@
 #include "store/store.h"
 
 #define WEBHOOK_FAILING_MS 10000 // A shorter failure, such as a receiver's restart, is not reported.
-#define WEBHOOK_SKIPPED_MS                                                                                   \
-    86400000 // A skipped event is reported for this long, or until an admin resumes the webhook.
+// A skipped event is reported for this long, or until an admin resumes the webhook.
+#define WEBHOOK_SKIPPED_MS 86400000
 
 struct webhook_health {
     unsigned failing, paused;

@@ -3,10 +3,14 @@
 
 #include "base/clock.h"
 
+bool webhook_is_rejection(unsigned status) {
+    return status == 400 || status == 413 || status == 422;
+}
+
 static enum webhook_verdict verdict_of(struct webhook_retry *retry, unsigned status, bool may_skip) {
     if (status >= 200 && status < 300) return WEBHOOK_DELIVERED;
     if (status == 410) return WEBHOOK_GONE;
-    if (may_skip && (status == 400 || status == 413 || status == 422)) retry->rejections++;
+    if (may_skip && webhook_is_rejection(status)) retry->rejections++;
     return retry->rejections >= WEBHOOK_REJECTIONS_MAX ? WEBHOOK_SKIP : WEBHOOK_RETRY;
 }
 

@@ -4,6 +4,9 @@
 //   410                  the webhook is paused
 //   400, 413 or 422      the third such response skips a message event; otherwise as below
 //   anything else        the event is sent again after 1 s, 2 s, 4 s and so on, up to 5 minutes, without end
+//
+// `missed` is never skipped. Many receivers respond with 400 to a wrong signature, and such a receiver would otherwise
+// lose every message instead of one.
 #pragma once
 
 #include <stdbool.h>
@@ -19,5 +22,7 @@ struct webhook_retry {   // It starts as zeros.
 
 enum webhook_verdict { WEBHOOK_DELIVERED, WEBHOOK_RETRY, WEBHOOK_SKIP, WEBHOOK_GONE };
 
+// Returns true for a status with which a receiver refuses the content of an event.
+bool webhook_is_rejection(unsigned status);
 // `status` is 0 if no response arrived. Every verdict except WEBHOOK_RETRY resets `retry`.
 enum webhook_verdict webhook_retry_judge(struct webhook_retry *retry, unsigned status, bool may_skip);

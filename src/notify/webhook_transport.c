@@ -65,6 +65,17 @@ static void update_cursor(struct endpoint *endpoint, uint64_t position, const ch
     sender_save_cursor(endpoint->transport->sender, cursor);
 }
 
+// A receiver that rejects a type of event blocks its webhook, so the error names that type.
+static void note_failure(struct endpoint *endpoint) {
+    const struct http_post *post = &endpoint->post;
+    char error[SEND_ERROR_SIZE];
+    bool blocks = !endpoint->event.may_skip && webhook_is_rejection(post->status);
+    if (blocks)
+        (void)snprintf(error, sizeof error, "%.48s to the event %.32s, which is never skipped", post->error,
+                       endpoint->event.type);
+    update_cursor(endpoint, endpoint->cursor.position, blocks ? error : post->error);
+}
+
 // The cursor stays before a skipped event until its `missed` is delivered, so a crash cannot hide the gap.
 static void skip_event(struct endpoint *endpoint) {
     log_warn(L_MSG("skipped an event that a webhook's receiver rejects"),
@@ -96,7 +107,7 @@ static void on_response(struct http_post *post) {
         bool behind = event->at_ms != 0 && endpoint->sent_ms - event->at_ms > BEHIND_MS;
         update_cursor(endpoint, event->position, behind ? BEHIND : "");
     } else {
-        update_cursor(endpoint, endpoint->cursor.position, post->error);
+        note_failure(endpoint);
     }
     if (verdict == WEBHOOK_SKIP) skip_event(endpoint);
     if (verdict == WEBHOOK_GONE) propose_pause(endpoint);

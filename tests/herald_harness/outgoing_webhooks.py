@@ -56,12 +56,18 @@ class Site(School):
             return [one["cause"] for one in problems if one["name"].startswith("webhook")]
         eventually(lambda: causes() == ([cause] if cause else []), lambda: f"{causes()} is {cause}", 60)
 
+    def _select_cursor(self, name: str, value: str) -> Any:
+        query = f"SELECT {value} FROM webhooks w JOIN send_cursors ON id = uuid WHERE name = ?"
+        with contextlib.closing(sqlite3.connect(f"file:{self.server.directory}/state.db?mode=ro", uri=True)) as database:
+            return database.execute(query, [name]).fetchall()[0][0]
+
+    def saved_position(self, name: str) -> int:
+        return int(self._select_cursor(name, "position"))
+
     def await_saved(self, name: str) -> None:
         """Waits until the webhook's cursor in the database has reached the newest message of its room."""
-        query = ("SELECT position = (SELECT max(m.id) FROM messages m JOIN rooms r ON r.id = m.room WHERE group_uuid = w.room) "
-                 "FROM webhooks w JOIN send_cursors ON id = uuid WHERE name = ?")
-        with contextlib.closing(sqlite3.connect(f"file:{self.server.directory}/state.db?mode=ro", uri=True)) as database:
-            eventually(lambda: database.execute(query, [name]).fetchall()[0][0], f"the cursor of {name} is saved")
+        reached = "position = (SELECT max(m.id) FROM messages m JOIN rooms r ON r.id = m.room WHERE group_uuid = w.room)"
+        eventually(lambda: self._select_cursor(name, reached), f"the cursor of {name} is saved")
 
     def metrics(self, node: Server | None = None) -> dict[str, float]:
         with Http(node or self.server) as http:

@@ -129,3 +129,37 @@ def test_after_a_recovery_the_waiting_account_events_are_followed_by_missed(star
     requests = receiver.wait(3)
     assert summary(requests) == ["modify", "missed removed", "modify"]
     assert [one.json["data"].get("name") for one in requests] == ["Before", None, "After"]
+
+
+def test_both_sides_of_a_split_send_and_the_merge_adds_missed(start, tmp_path):
+    nodes, receiver = Cluster(start, tmp_path), start.keep(Receiver())
+    site = Site(nodes.found(survive="5s"))
+    site.add("hook", receiver.url(), to="team")
+    site.add("accounts", receiver.url("/accounts"), accounts=True)
+    site.pause("accounts")
+    nodes.grow(3)
+    nodes.await_voters(3)
+    nodes.await_same()
+    nodes.kill(1)
+    nodes.kill(2)
+    site.server.wait_log(msg="no quorum within the survive timeout: this node continues on its own", seconds=60)
+    nodes.await_ready()
+    site.post("alone")
+    site.change("alice", name="Alone")
+    site.await_saved("hook")
+
+    nodes.kill(0)
+    for number in (1, 2):
+        nodes.back(number)
+    nodes.await_ready()
+    site.server = nodes.members[1]
+    site.post("majority")
+    site.await_saved("hook")
+
+    nodes.back(0, survive="5s").wait_log("merged the changes", seconds=90)
+    site.post("after")
+    site.await_saved("hook")
+    assert list(dict.fromkeys(summary(receiver.requests))) == [
+        "created alone", "created majority", "missed removed", "created after"]
+    site.resume("accounts")
+    assert summary(receiver.wait(2, "/accounts")) == ["missed removed", "modify"]

@@ -102,15 +102,17 @@ def test_only_deliveries_cause_writes_and_they_do_not_advance_the_revision(site,
     def writes():
         return site.metrics()['herald_proposals_total{outcome="done"}']
 
+    site.add_group("other", "alice")
     before = writes()
     site.post("without a webhook")
+    site.add("quiet", receiver.url(), to="other")
     site.add("hook", receiver.url(), to="team")
-    revision = site.metrics()["herald_clock"]
+    revision, position = site.metrics()["herald_clock"], site.saved_position("quiet")
     for text in ("first", "second"):
-        site.post("elsewhere", "to=@general")
         site.post(text)
         site.await_saved("hook")
-    eventually(lambda: writes() == before + 8, lambda: f"5 messages, 1 webhook and 2 cursors are {writes() - before} writes")
+    assert site.saved_position("quiet") == position  # A change of it would have been saved with the other cursor.
+    eventually(lambda: writes() == before + 7, lambda: f"3 messages, 2 webhooks and 2 cursors are {writes() - before} writes")
     assert site.metrics()["herald_clock"] == revision
 
 
@@ -304,6 +306,7 @@ def test_410_pauses_the_webhook_until_an_admin_resumes_it(site, receiver):
     metrics = site.metrics()
     assert metrics["herald_webhooks_paused"] == metrics['herald_webhook_requests_total{result="failed"}'] == 1
     assert len(receiver.requests) == 1
+    site.server.wait_log("event=webhook_changed webhook=hook .*paused=gone")
     site.resume("hook")
     assert summary(receiver.wait(3)) == ["created first", "created first", "created second"]
     site.await_error("hook", None)
@@ -328,6 +331,20 @@ def test_three_rejections_skip_a_message_event_but_no_other_event(site, receiver
     assert site.listed("hook")["skipped"] == site.metrics()["herald_webhook_skipped_total"] == 1
     site.resume("hook")
     site.await_problem(None)
+
+
+@pytest.mark.long
+def test_a_receiver_that_rejects_everything_loses_one_message_and_the_error_names_missed(site, receiver):
+    receiver.status = 400
+    site.add("hook", receiver.url(), to="team")
+    site.post("lost")
+    site.post("kept")
+    receiver.wait(4)
+    site.await_error("hook", "the receiver responded with status 400 to the event missed, which is never skipped")
+    receiver.status = 204
+    site.resume("hook")
+    site.await_saved("hook")
+    assert list(dict.fromkeys(summary(receiver.requests))) == ["created lost", "missed skipped", "created kept"]
 
 
 @pytest.mark.long

@@ -1,3 +1,11 @@
 foreach name : ['cursors', 'push_origins', 'webhook_retry']
   test('notify ' + name, executable('notify_' + name, name + '.c', dependencies: [notify, cmocka]), suite: 'unit', timeout: 120)
 endforeach
+
+wrapped = []
+foreach name : ['member_coordinator_term', 'propose', 'proposer_access_version', 'proposer_epoch', 'proposer_unwatch',
+                'proposer_watch']
+  wrapped += '-Wl,--wrap=' + name
+endforeach
+test('notify sender', executable('notify_sender', 'sender.c', link_args: wrapped, dependencies: [notify, cmocka]),
+  suite: 'unit', timeout: 120)
