@@ -133,11 +133,7 @@ class ChatView {
         if (this.#open?.available) this.#open.timeline.recover(gap);
         this.#open?.members.retry();
       },
-      membershipsChanged: () => {
-        this.#open?.members.reload();
-        // The room list omits a direct conversation without messages, whose other user may just have been blocked.
-        if (this.#open?.room.isDirect && !this.#open.room.last) this.#state.lookUp(this.#open.room);
-      },
+      membershipsChanged: () => this.#open?.members.reload(),
       memberChanged: (change) => this.#open?.members.apply(change),
       refused: ({ room, error, state }) => {
         const title = name(this.#state.room(room).title);
@@ -249,7 +245,7 @@ class ChatView {
     }
     const result = this.#search.returnedFrom;
     if (result || !wide.matches) this.#showPanel(result ? "search" : "");
-    if (room.isDirect && !room.info?.last) state.lookUp(room);
+    if (room.isDirect && !room.info) state.lookUp(room);
     if (this.#open?.available) this.#open.timeline.open(id);
     if (result) result.focus();
     else if (!hasTouchKeyboard() && !(id && this.#showsLinks)) this.#open?.composer?.focus();

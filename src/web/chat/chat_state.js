@@ -201,8 +201,12 @@ export class ChatState {
     /** @type {{rooms: RoomInfo[], general: boolean, direct: string, public_stream?: boolean}} */
     const { rooms, general, direct, public_stream: publicStream = true } = await this.herald.loadRooms();
     const listed = new Set(rooms.map((info) => this.#describe(info)));
-    // The list omits direct conversations without messages, such as one that the user has just opened.
-    for (const room of this.rooms.values()) if (!listed.has(room) && (!room.isDirect || direct === "off")) room.info = null;
+    // The list omits direct conversations without messages, such as one that the user has just opened. A block can change those too.
+    for (const room of this.rooms.values()) {
+      if (listed.has(room)) continue;
+      if (!room.isDirect || direct === "off") room.info = null;
+      else if (room.info) this.lookUp(room);
+    }
     // A user must not be able to create a room that passes for a group's room.
     const groups = new Set(rooms.filter((info) => info.group && !info.user_room).map(({ name }) => fold(name)));
     for (const room of listed) room.resemblesGroup = Boolean(room.info?.user_room && groups.has(fold(room.info.name)));
