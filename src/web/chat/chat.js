@@ -12,7 +12,6 @@ import { RoomHeader } from "./chat_header.js";
 import { MemberList } from "./chat_members.js";
 import { iconButton } from "./chat_message.js";
 import { displayName } from "./chat_people.js";
-import { showProfile } from "./chat_profile.js";
 import { GENERAL, NO_ROOM, PUBLIC } from "./chat_room.js";
 import { loadRoomBrowser, roomMenuItems } from "./chat_room_menu.js";
 import { Search } from "./chat_search.js";
@@ -411,7 +410,13 @@ class ChatView {
 
   /** @param {ChatUser} user */
   showProfile(user) {
-    if (this.#open) showProfile(this.#state, this.#open.room, this.#open.members, user);
+    const open = this.#open;
+    // The user may click again, or change the room, while the dialog loads.
+    const isWanted = () => open === this.#open && !document.querySelector("dialog[open]");
+    import("./chat_profile.js").catch(explainImport).then(
+      ({ showProfile }) => open && isWanted() && showProfile(this.#state, open.room, open.members, user),
+      (why) => toast(why.message),
+    );
   }
 
   /** @param {ChatMessage} message */

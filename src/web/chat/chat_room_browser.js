@@ -27,7 +27,7 @@ async function join(state, uuid, dialog) {
 
 /** @param {ChatState} state @param {string} [suggested] */
 export function create(state, suggested = "") {
-  const hint = "Only its members can find a private room. You cannot change this later.",
+  const hint = "Only its members can find a private room, and it always stays private.",
     fields = [nameField(suggested), topicField(""), { name: "private", label: "Private", type: "checkbox", hint }];
   /** @param {Record<string, any>} values */
   const send = async (values) => {

@@ -356,6 +356,7 @@ def test_every_screen_fits_and_passes_axe(start, browse, width, dark):
     chat.find(".member")
     check()
     chat.click("[data-control='user mara']")
+    chat.find(".profile")
     check()
     chat.keys("Escape")
     if width == 320:

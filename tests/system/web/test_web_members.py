@@ -128,6 +128,7 @@ def test_muting_in_an_outdated_list_does_not_add_a_removed_member_again(team, ch
     chat.visit("root", "7b")
     if page == "chat":
         chat.click("[data-control='user bob']")
+        chat.find(".profile")
     else:
         chat.go(f"{team.address}#groups?open={team.groups['7b']}")
         chat.find("[aria-label='Mute: bob']")
