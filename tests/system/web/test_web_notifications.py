@@ -76,7 +76,8 @@ class Browser(Chat):
         self.wait("reports.includes('shown')")
 
     def shows_notifications(self, *wanted):
-        eventually(lambda: sorted(self.run(SHOWN)) == sorted(wanted), lambda: f"the notifications {wanted}, and not {self.run(SHOWN)}")
+        eventually(lambda: sorted(self.run(SHOWN)) == sorted(wanted),
+                   lambda: f"the notifications {wanted}, and not {self.run(SHOWN)}")
 
     def in_worker(self, script):
         """Starts a script in the service worker. What it passes to report() appears in the page's list `reports`."""
