@@ -22,8 +22,8 @@ def summary(requests: list[Request]) -> list[str]:
 
 
 class Site(School):
-    def __init__(self, server: Server) -> None:
-        super().__init__(server, {"team": ["alice", "bob"]})
+    def __init__(self, server: Server, *others: str) -> None:
+        super().__init__(server, {"team": ["alice", "bob"]}, *others)
 
     def request(self, method: str, path: str, body: Any = None, login: str = "alice", key: str = "") -> Any:
         status, answer = settled(self.server, self[login], method, path, body, key)

@@ -441,6 +441,17 @@ void proposer_note_time(struct proposer *proposer, uint64_t wall_ms) {
     atomic_store(&proposer->ids.others_ms, wall_ms);
 }
 
+bool proposer_supports(struct proposer *proposer, uint8_t level, char why[PROPOSER_WHY]) {
+    if (level <= atomic_load(&proposer->level)) return true;
+    pthread_mutex_lock(&proposer->mutex);
+    (void)snprintf(why, PROPOSER_WHY, "%s",
+                   proposer->older[0] != '\0'
+                       ? proposer->older
+                       : "the Herald versions of the other nodes are not known yet; try again");
+    pthread_mutex_unlock(&proposer->mutex);
+    return false;
+}
+
 // Of what is older whoever proposes it has asked (proposer_may).
 static bool refuse_later(struct proposer *proposer, struct proposal *proposal) {
     char why[PROPOSER_WHY];
@@ -449,13 +460,9 @@ static bool refuse_later(struct proposer *proposer, struct proposal *proposal) {
     if (proposal->change.kind == CHANGE_SETTING_PUT &&
         strcmp(proposal->change.setting, "herald.public_stream") == 0)
         needed = needed > BATCH_PRIVACY ? needed : BATCH_PRIVACY;
-    if (needed < 4 || needed <= atomic_load(&proposer->level)) return false;
-    pthread_mutex_lock(&proposer->mutex);
-    memcpy(why, proposer->older, sizeof why);
-    pthread_mutex_unlock(&proposer->mutex);
+    if (needed < 4 || proposer_supports(proposer, needed, why)) return false;
     proposal->waited_us = 0;
-    fail(proposer, proposal, ERR_VERSION,
-         why[0] ? why : "the Herald versions of the other nodes are not known yet; try again");
+    fail(proposer, proposal, ERR_VERSION, why);
     return true;
 }
 

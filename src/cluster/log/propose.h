@@ -57,6 +57,8 @@ void proposer_agree(struct proposer *proposer, uint8_t level, const char *why);
 // May a change of this kind be proposed? Whoever proposes older ones asks before: a member that does not know it would stop.
 bool proposer_may(struct proposer *proposer, enum change_kind kind);
 uint8_t proposer_level(struct proposer *proposer); // the level of the last proposer_agree
+// Returns false if a node may not support the batch level. `why` then has a sentence for the client.
+bool proposer_supports(struct proposer *proposer, uint8_t level, char why[PROPOSER_WHY]);
 // Returns false on a cluster node until its first proposer_agree. Until then, it refuses most kinds of change.
 bool proposer_knows_level(struct proposer *proposer);
 // How far the journal is applied here, and how many bytes of batches that were since the start; and how far that is on our

@@ -18,6 +18,17 @@ static bool is_turned_off(const struct http_worker *worker, const char *feature)
     return strcmp(feature, "push") == 0 && worker->settings.push_origins[0] == '\0';
 }
 
+bool features_require_collaboration(struct call *call) {
+    char why[PROPOSER_WHY];
+    if (proposer_supports(call->worker->proposer, BATCH_COLLABORATION, why)) return true;
+    call_problem(call, PROBLEM_STORAGE, why, NULL);
+    return false;
+}
+
+enum step_result step_collaboration(struct call *call) {
+    return step_done_if(features_require_collaboration(call));
+}
+
 static void list_features(struct call *call) {
     struct http_worker *worker = call->worker;
     if (!proposer_knows_level(worker->proposer)) {

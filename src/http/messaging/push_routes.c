@@ -6,6 +6,7 @@
 #include "http/call_answer.h"
 #include "http/directory/edit.h"
 #include "http/fields.h"
+#include "http/messaging/features.h"
 #include "http/server_private.h"
 #include "net/web_push.h"
 #include "notify/push.h"
@@ -96,7 +97,7 @@ static const struct step write_steps[] = {STEP(step_propose), STEP(step_copies),
 
 #define SESSION_STEPS                                                                                        \
     STEP(step_request), STEP(step_started), STEP(step_clock), STEP(step_session), STEP(step_who),            \
-        STEP(step_may), STEP(step_find_subscription)
+        STEP(step_may), STEP(step_collaboration), STEP(step_find_subscription)
 
 static void respond_empty(struct call *call) {
     call_fresh(call);

@@ -1,8 +1,8 @@
 // POST /v1/typing, which tells the members of a room that the user is typing.
 #include "http/messaging/reactions.h"
 
-#include "cluster/log/order_batch.h"
 #include "http/call_answer.h"
+#include "http/messaging/features.h"
 #include "http/messaging/room_name.h"
 #include "store/messages/room_preferences.h"
 #include "stream/publish.h"
@@ -44,15 +44,7 @@ static void announce_typing(struct call *call) {
     struct http_worker *worker = call->worker;
     struct room_view view;
     // An older node would deliver the event as an empty message.
-    if (proposer_level(worker->proposer) < BATCH_COLLABORATION) {
-        call_problem(
-            call, PROBLEM_STORAGE,
-            proposer_knows_level(worker->proposer)
-                ? "typing is not available until every node of the cluster is upgraded; try again later"
-                : "this node has not reached its cluster yet; try again later",
-            NULL);
-        return;
-    }
+    if (!features_require_collaboration(call)) return;
     if (!find_room(call, &view) || !permit_posting(call, &view)) return;
     if (stream_announce_typing(worker->stream, worker->index, &call->account.uuid, &view.ref) != 0) {
         call_problem(call, PROBLEM_BUSY, "the server could not forward the event; try again later", NULL);

@@ -6,6 +6,7 @@
 #include "http/call_answer.h"
 #include "http/directory/edit.h"
 #include "http/fields.h"
+#include "http/messaging/features.h"
 #include "http/signin/credentials.h"
 #include "wire/user_room_change.h"
 
@@ -199,7 +200,7 @@ static enum step_result step_respond(struct call *call) {
 }
 
 const struct step user_room_write_steps[] = {
-    STEP(step_request), STEP(step_started), STEP(step_clock),   STEP(step_session),
-    STEP(step_who),     STEP(step_may),     STEP(step_change),  STEP(step_propose),
-    STEP(step_copies),  STEP(step_audit),   STEP(step_respond),
+    STEP(step_request), STEP(step_started), STEP(step_clock),         STEP(step_session),
+    STEP(step_who),     STEP(step_may),     STEP(step_collaboration), STEP(step_change),
+    STEP(step_propose), STEP(step_copies),  STEP(step_audit),         STEP(step_respond),
 };

@@ -3,6 +3,7 @@
 
 #include "auth/rate_table.h"
 #include "base/clock.h"
+#include "cluster/log/order_batch.h"
 #include "http/call_answer.h"
 #include "http/call_read.h"
 #include "http/directory/edit.h"
@@ -17,6 +18,9 @@
 
 #define UNKNOWN_SECRET                                                                                       \
     "no webhook has this URL; copy the whole URL again, or ask an admin whether it was deleted"
+// The client is not authenticated, so this text names neither the node nor its version.
+#define NEEDS_UPGRADE                                                                                        \
+    "webhooks are not available until every node of the cluster is upgraded; try again later"
 
 // The state of a request, in call->kept.
 struct post {
@@ -57,6 +61,9 @@ enum step_result incoming_step_authenticate(struct call *call) {
     int found =
         store_webhook_incoming(worker_store(call->worker), call->conn->params[0], &post->webhook, &err);
     if (found != 0) return found == 1 ? STEP_DONE : fail(call, &err);
+    struct proposer *proposer = call->worker->proposer;
+    if (proposer_knows_level(proposer) && proposer_level(proposer) < BATCH_COLLABORATION)
+        return refuse(call, PROBLEM_STORAGE, NEEDS_UPGRADE);
     enum step_result result = steps_confirm_absence(call);
     return result == STEP_DONE ? refuse(call, PROBLEM_NO_WEBHOOK, UNKNOWN_SECRET) : result;
 }

@@ -4,12 +4,14 @@ To cover a new feature, write a function that takes a Site. Add it to FAMILIES i
 after the upgrade. The test fails if a table stays empty, so it names a new table that nothing here writes."""
 
 from contextlib import closing
+from uuid import uuid4
 
 import pytest
 from herald_harness import admin, binary, control, eventually, new_name
 from herald_harness.backlog import add_backlog, count_rows
 from herald_harness.cluster import Cluster, ask, needs_etcd
 from herald_harness.cluster_admin import upgrade
+from herald_harness.collaboration import THUMB, Workspace
 from herald_harness.command import herald_run, url
 from herald_harness.earlier import LEVEL_6, earlier
 from herald_harness.factors import ADDRESS, Site, cookie_of, credentials_of
@@ -18,10 +20,14 @@ from herald_harness.mail_requests import add_user, reset
 from herald_harness.mail_server import MailServer
 from herald_harness.network import network
 from herald_harness.places import WallClock
+from herald_harness.push import PushService
+from herald_harness.receiver import Receiver
 from herald_harness.replicas import await_equal_digests, await_equal_tables, reports, tables_of
 from herald_harness.room_requests import path_of
+from herald_harness.rooms import School
 from herald_harness.server import version
 from herald_harness.survival import Surviving
+from herald_harness.user_rooms import UserRoom, ask_as
 from herald_harness.webhooks import UNUSED_URL, add_incoming, listed
 
 pytestmark = [needs_etcd, pytest.mark.long]
@@ -270,17 +276,6 @@ def write_names(node, home):
     assert site.request("POST", "/v1/identities", body, Idempotency_Key=new_name("a key ") * 2).status == 201
 
 
-def request_push_key(site):
-    return site.send(site.sign_in(site.add_user()), "GET", "/v1/push")
-
-
-def refuse_webhooks(site):
-    webhook = {"name": "early", "url": UNUSED_URL, "to": site.add_group()["name"]}
-    for path, body in ("/v1/webhooks", webhook), ("/v1/identities", {"login": new_name(), "bot": True}):
-        response = site.request("POST", path, body, token=site.admin)
-        assert response.status == 503 and "runs Herald 0.1.0" in response.json["detail"], response
-
-
 def write_webhooks(site):
     assert add_incoming(site).post(b"hello").status == 200
     token = site.control("token_add", label="lost")
@@ -343,6 +338,14 @@ def restart(cluster, number):
     await_equal_digests(cluster, written)
 
 
+def add_push_service(start, cluster):
+    """Each node gets the option at its next start, because 0.1.0c does not know it."""
+    service = start.keep(PushService())
+    for options in cluster.options:
+        options["push_origins"] = service.origin
+    return service
+
+
 def test_old_and_new_nodes_write_every_family_of_change_and_keep_equal_databases(start, home, tmp_path, monkeypatch, smtp):
     current, new = binary(), version()
     monkeypatch.setenv("HERALDD", str(earlier(LEVEL_6)))
@@ -352,6 +355,7 @@ def test_old_and_new_nodes_write_every_family_of_change_and_keep_equal_databases
     assert new != "0.1.0"
     old_token = control(cluster.members[0], command="token_add", label="old", act_for_everyone=True)["token"]
     check_passkey = keep_passkey(cluster.members[0])
+    service = add_push_service(start, cluster)
 
     suspended = []
     for upgraded in range(3):
@@ -365,8 +369,6 @@ def test_old_and_new_nodes_write_every_family_of_change_and_keep_equal_databases
         if upgraded:
             refuse_application_with_capitals(Site(cluster.members[0], ADDRESS))
             refuse_application_extension(Site(cluster.members[0], ADDRESS))
-            refuse_webhooks(Site(cluster.members[0], ADDRESS))
-            assert "runs Herald 0.1.0" in request_push_key(Site(cluster.members[0], ADDRESS)).json["detail"]
             assert "runs Herald 0.1.0" in turn_off_public_stream(Site(cluster.members[0], ADDRESS)).json["detail"]
             assert "runs Herald 0.1.0" in add_short_app_password(cluster.members[0])[1].json["detail"]
             assert "runs Herald 0.1.0" in add_user_with_scrypt(Site(cluster.members[0], ADDRESS), "scrypt").json["detail"]
@@ -380,7 +382,7 @@ def test_old_and_new_nodes_write_every_family_of_change_and_keep_equal_databases
     write_application_extension(Site(cluster.members[2], ADDRESS))
     write_privacy(cluster.members[2])
     write_webhooks(Site(cluster.members[2], ADDRESS))
-    assert request_push_key(Site(cluster.members[2], ADDRESS)).status == 200
+    Workspace(cluster.members[2], service, start.keep(Receiver())).await_delivered("first")
     assert add_user_with_scrypt(Site(cluster.members[2], ADDRESS), "scrypt").status == 201
     assert let_in(cluster.members[2], ("scrypt", PASSWORD))
     write_names(cluster.members[2], home)
@@ -403,6 +405,84 @@ def test_old_and_new_nodes_write_every_family_of_change_and_keep_equal_databases
     empty = {table for table, columns in tables_of(cluster.members[0]).items() if not any(columns.values())}
     assert empty <= EMPTY_TABLES, "add a function that writes these tables"
     # A diverged node would have repaired itself from a snapshot, which hides the difference.
+    assert not list(tmp_path.glob("*/cluster/abandoned-*")) and not any(node.count_log("diverged") for node in start.servers)
+
+
+def request_collaboration_writes(school, service):
+    """Sends each write of user rooms, reactions, webhooks and push. Returns each request with its response."""
+    ann, other = school["ann"].uuid, school["bo"].uuid
+    message = path_of(ask_as(school, "ann", "POST", "/v1/activities?to=7b", {"text": "hello"}).json["name"])
+    room = f"/v1/rooms/{uuid4()}"  # No room, reserved name or webhook can exist yet.
+    of_user = [
+        ("PUT", f"{message}/reactions/{THUMB}", None), ("DELETE", f"{message}/reactions/{THUMB}", None),
+        ("PUT", f"{message}/pin", None), ("DELETE", f"{message}/pin", None), ("POST", "/v1/typing?to=7b", None),
+        ("PUT", "/v1/notify?to=7b", {"notify": "all"}), ("PUT", f"/v1/blocks/{other}", None),
+        ("DELETE", f"/v1/blocks/{other}", None), ("POST", "/v1/rooms", {"name": "early"})]
+    of_admin = [
+        ("POST", "/v1/rooms", {"name": "early"}), ("PATCH", room, {"archived": True}), ("DELETE", room, None),
+        ("PUT", f"{room}/members/{ann}", None), ("DELETE", f"{room}/members/{ann}", None),
+        ("DELETE", "/v1/room-names/early", None),
+        ("PUT", "/v1/topic?to=7b", {"topic": "Early"}), ("POST", "/v1/identities", {"login": "robot", "bot": True}),
+        ("POST", "/v1/webhooks", {"name": "early", "url": UNUSED_URL, "to": "7b"}),
+        ("POST", "/v1/webhooks", {"name": "early", "url": UNUSED_URL, "accounts": True}),
+        ("POST", "/v1/webhooks", {"name": "early", "to": "7b", "as": "robot"}),
+        ("PATCH", "/v1/webhooks/early", {"paused": True}), ("DELETE", "/v1/webhooks/early", None)]
+    phone = service.device().sign_in(school.server, school["ann"].user)
+    of_phone = [("GET", "/v1/push", None), ("PUT", "/v1/push", phone.subscription), ("POST", "/v1/push/test", None),
+                ("DELETE", "/v1/push", None)]
+    return [*((one, ask_as(school, "ann", *one)) for one in of_user), *((one, ask_as(school, "chief", *one)) for one in of_admin),
+            *((one, phone.request(*one)) for one in of_phone)]
+
+
+def features_of(node):
+    return ask(node, "GET", "/v1/features")[1].get("features")
+
+
+def test_user_rooms_webhooks_and_push_wait_for_the_last_node_and_then_work_at_every_node(start, tmp_path, monkeypatch):
+    current = binary()
+    monkeypatch.setenv("HERALDD", str(earlier(LEVEL_6)))
+    cluster = Cluster.of_three(lambda **options: start(address=ADDRESS, **options), tmp_path)
+    monkeypatch.setenv("HERALDD", str(current))
+    school = School(cluster.members[0], {"7b": ["ann", "bo"], "@tea": ["ann"]}, "chief")
+    assert control(school.server, command="admin_add", login="chief")["ok"]
+    service = add_push_service(start, cluster)
+    upgrade(cluster, 0)
+    school.server = upgrade(cluster, 1)
+    cluster.join(cluster.new_token(), push_origins=service.origin)  # This node never had a database of 0.1.0c.
+    cluster.await_ready()
+
+    assert features_of(school.server) == []
+    wrong = [f"{request[:2]}: {response.status} {response.body}"
+             for request, response in request_collaboration_writes(school, service)
+             if response.status != 503 or "runs Herald 0.1.0" not in response.json["detail"]]
+    assert not wrong, "\n".join(wrong)
+    hook = ask_as(school, None, "POST", f"/hooks/{'A' * 43}", b"alert", token=None)
+    assert hook.status == 503 and "every node of the cluster is upgraded" in hook.json["detail"]
+    for path in "/v1/rooms", "/v1/room-names", "/v1/blocks", "/v1/webhooks", "/v1/read", "/v1/messages?to=7b&pinned=true":
+        assert ask_as(school, "bo" if "7b" in path else "chief", "GET", path).status == 200
+    await_equal_tables(cluster)
+
+    restart(cluster, 2)
+    for number, node in enumerate(cluster.members):
+        eventually(lambda node=node: features_of(node) == ["presence", "rooms", "push", "webhooks"], "the features are listed")
+        school.server = node
+        assert "herald.rooms" in ask_as(school, "ann", "POST", "/v1/rooms", {"name": "mine"}).json["detail"]
+        assert ask_as(school, "chief", "POST", "/v1/rooms", {"name": "tea"}).code == "room_taken"
+        room = UserRoom.create(school, "chief", f"room{number}", "ann")
+        assert ask_as(school, "ann", "POST", f"/v1/typing?{room.to}").status == 204
+        assert ask_as(school, "ann", "POST", "/v1/activities?to=@tea", {"text": "to the group"}).status == 202
+        messages = ask_as(school, "ann", "GET", "/v1/messages?to=@tea").json["messages"]
+        assert [message["group"] for message in messages] == [school.groups["@tea"]] * (number + 1)
+
+    site = Workspace(cluster.members[2], service, start.keep(Receiver()))
+    expected = site.describe()
+    await_equal_tables(cluster)
+    for node in cluster.members:
+        site.server = site.phone.server = node
+        assert site.describe() == expected and site.phone.is_subscribed()
+    site.check_rules()
+    site.await_delivered("first")
+    restart(cluster, 0)
     assert not list(tmp_path.glob("*/cluster/abandoned-*")) and not any(node.count_log("diverged") for node in start.servers)
 
 
