@@ -1,4 +1,4 @@
-"""Builds the server of a recorded release from the git history, for tests of rolling upgrades."""
+"""Builds the programs of a recorded release from the git history, for tests of upgrades."""
 
 import fcntl
 import shutil
@@ -14,12 +14,12 @@ LEVEL_4 = "f3cb9a8c0a0dd9991eda5272387aeca641a15a39"  # Release 0.1.0b knows bat
 LEVEL_6 = "8e699fd5a4e25d7d784c3d615ba1a049e2e82809"  # Release 0.1.0c knows batch levels up to 6.
 
 
-def earlier(commit: str) -> Path:
-    """Returns the path of that commit's heraldd. The first call builds it in build-COMMIT, and later calls reuse it."""
+def earlier(commit: str, name: str = "heraldd") -> Path:
+    """Returns the path of that commit's heraldd or herald. The first call builds it in build-COMMIT, and later calls reuse it."""
     assert any(commit.startswith(recording.name) for recording in RELEASED.iterdir()), \
         f"upgrade tests start from recorded releases only, and tests/released has no recording of {commit}"
     folder = ROOT / f"build-{commit[:7]}"
-    program = folder / "heraldd"
+    program = folder / name
     folder.mkdir(exist_ok=True)
     with open(folder / "lock", "w", encoding="utf-8") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)
@@ -40,6 +40,6 @@ def _build(commit: str, source: Path, program: Path) -> None:
     source.mkdir()
     subprocess.run(["tar", "-x"], input=archive.stdout, cwd=source, check=True)
     subprocess.run(["meson", "setup", "build", "--buildtype=plain"], cwd=source, check=True)
-    subprocess.run(["ninja", "-C", "build", "heraldd"], cwd=source, check=True)
-    (source / "build" / "heraldd").rename(program)
+    subprocess.run(["ninja", "-C", "build", program.name], cwd=source, check=True)
+    (source / "build" / program.name).rename(program)
     shutil.rmtree(source)
