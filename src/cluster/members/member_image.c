@@ -157,7 +157,7 @@ static void tell_missing_messages(const struct member *member, const char *path)
     if (message_merge_count(path, member->data, &count, &err) == 0 && count > 0)
         log_warn(
             L_MSG("room messages that this node accepted are missing from the cluster's database: to read "
-                  "them, start a separate server on the saved database"),
+                  "them, restore the saved state.db into another directory and start a server there"),
             L_UINT("messages", count), L_STR("before", path));
 }
 
