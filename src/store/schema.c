@@ -12,11 +12,7 @@
 
 #define APPLICATION_ID 0x48524c44 // "HRLD", in the header of the file
 
-// C limits a string to 4,095 characters, so migration 13 has two parts.
-static int create_push_tables(struct store *store, struct err *err) {
-    return store_exec(store, PUSH_MIGRATION, err);
-}
-
+// A version can have several rows, because C limits a string to 4,095 characters.
 static const struct {
     int version;
     const char *sql;
@@ -337,17 +333,14 @@ static const struct {
          ") STRICT, WITHOUT ROWID;"
          "ALTER TABLE requests ADD COLUMN attributes TEXT NOT NULL DEFAULT '';"},
     // The tables behind batch level 11.
-    // clang-format off
-    {13, PREFERENCES_MIGRATION
-         SEND_CURSORS_MIGRATION
-         ANNOTATIONS_MIGRATION
-         USER_ROOMS_MIGRATION
-         WEBHOOK_MIGRATION,
-     create_push_tables},
-    // clang-format on
+    {13, PREFERENCES_MIGRATION},
+    {13, SEND_CURSORS_MIGRATION},
+    {13, ANNOTATIONS_MIGRATION},
+    {13, USER_ROOMS_MIGRATION},
+    {13, WEBHOOK_MIGRATION},
+    {13, PUSH_MIGRATION},
 };
-static_assert(sizeof migrations / sizeof *migrations == STORE_SCHEMA_VERSION,
-              "a new migration needs the next STORE_SCHEMA_VERSION (store/store.h)");
+#define MIGRATION_ROWS (sizeof migrations / sizeof *migrations)
 
 int schema_check(struct store *store, int64_t *version, struct err *err) {
     int64_t id, things;
@@ -378,10 +371,12 @@ static int begin_first_epoch(struct store *store, struct err *err) {
 
 int schema_migrate(struct store *store, int64_t version, struct err *err) {
     char stamp[96];
+    // A new migration needs the next STORE_SCHEMA_VERSION (store/store.h).
+    assert(migrations[MIGRATION_ROWS - 1].version == STORE_SCHEMA_VERSION);
     if (version == STORE_SCHEMA_VERSION) return 0;
     if (version > 0) startup_step_set("migrating the database");
     if (store_exec(store, "BEGIN IMMEDIATE", err) != 0) return -1;
-    for (size_t i = 0; i < sizeof migrations / sizeof *migrations; i++)
+    for (size_t i = 0; i < MIGRATION_ROWS; i++)
         if (migrations[i].version > version && (store_exec(store, migrations[i].sql, err) != 0 ||
                                                 (migrations[i].fill && migrations[i].fill(store, err) != 0)))
             goto fail;

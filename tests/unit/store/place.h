@@ -127,13 +127,13 @@ static inline void request(struct change *change, unsigned scope, const char *ke
     snprintf(change->request.key, sizeof change->request.key, "%s", key);
 }
 
-// Drops the tables that were created after `attributes`, and the columns that came with them. The caller then sets an
-// earlier user_version, and reopens the database.
+// Drops the tables and triggers that were created after `attributes`, and the columns that came with them. The caller
+// then sets an earlier user_version, and reopens the database.
 static inline void undo_migration_13(struct store *store) {
     sqlite3_stmt *query;
     assert_int_equal(sqlite3_prepare_v2(store->db,
-                                        "SELECT group_concat('DROP TABLE ' || name, ';') FROM sqlite_schema "
-                                        "WHERE type = 'table' AND rowid > "
+                                        "SELECT group_concat(format('DROP %s %s', type, name), ';') "
+                                        "FROM sqlite_schema WHERE type IN ('table', 'trigger') AND rowid > "
                                         "(SELECT rowid FROM sqlite_schema WHERE name = 'attributes')",
                                         -1, &query, NULL),
                      SQLITE_OK);
