@@ -239,12 +239,16 @@ static int run(struct http_poster *poster, struct http_post *post, struct post_o
     return 0;
 }
 
+static bool has_capacity(const struct http_poster *poster, const struct post_origin *origin) {
+    return origin->running < (poster->running_count < HTTP_POST_CROWDED ? HTTP_POST_PER_ORIGIN : 1);
+}
+
 // Starts the queued requests whose turn has come, and frees the unused origins.
 static void dispatch(void *context) {
     struct http_poster *poster = context;
     struct post_origin *origin, *next;
     DL_FOREACH_SAFE(poster->origins, origin, next) {
-        while (!poster->paused && origin->waiting != NULL && origin->running < HTTP_POST_PER_ORIGIN) {
+        while (!poster->paused && origin->waiting != NULL && has_capacity(poster, origin)) {
             struct http_post *post = origin->waiting;
             DL_DELETE(origin->waiting, post);
             post->poster = NULL;

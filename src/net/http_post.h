@@ -14,6 +14,9 @@
 #define HTTP_POST_PER_ORIGIN   32u         // concurrent requests with `queued` to one scheme, host and port
 #define HTTP_POST_HEADERS      8
 #define HTTP_POST_ERROR_SIZE   128
+// While this many requests run, each origin gets only one. Users choose the hosts of their push services, and each
+// request can need a socket and a thread.
+#define HTTP_POST_CROWDED 512u
 
 struct http_post {
     // The request. The caller owns the strings. They and this struct must stay valid until `done` or http_post_cancel.

@@ -42,7 +42,7 @@ static struct world {
         struct sock *sock;
         bool held;
     } connections[CONNECTIONS];
-    unsigned accepted;
+    unsigned accepted, most; // connections, and concurrent requests
     int received, done, prepared;
 } world;
 
@@ -177,6 +177,29 @@ static void a_burst_waits_in_its_queue_and_delays_no_other_request(void **state)
     assert_true(world.accepted <= HTTP_POST_PER_ORIGIN + 2);
 }
 
+static bool note_running(struct http_post *post) {
+    (void)post;
+    if (http_poster_running(world.poster) >= world.most) world.most = http_poster_running(world.poster) + 1;
+    return true;
+}
+
+// libcurl refuses the scheme, so these requests need neither a lookup nor a connection.
+static void bursts_to_many_origins_share_a_limit_that_leaves_each_origin_one_request(void **state) {
+    enum { FULL = HTTP_POST_CROWDED / HTTP_POST_PER_ORIGIN, ORIGINS = FULL + 3 };
+    static struct http_post posts[ORIGINS][HTTP_POST_PER_ORIGIN];
+    static char urls[ORIGINS][32];
+    (void)state;
+    for (unsigned i = 0; i < ORIGINS; i++) {
+        (void)snprintf(urls[i], sizeof urls[i], "none://none.test:%u/", i + 1);
+        for (unsigned j = 0; j < HTTP_POST_PER_ORIGIN; j++) {
+            start(&posts[i][j], urls[i], true);
+            posts[i][j].prepare = note_running;
+        }
+    }
+    assert_true(until(world.loop, &world.done, ORIGINS * HTTP_POST_PER_ORIGIN));
+    assert_int_equal(world.most, HTTP_POST_CROWDED + 3);
+}
+
 static bool withdraw(struct http_post *post) {
     (void)post;
     world.prepared++;
@@ -222,6 +245,7 @@ int main(void) {
         TEST(an_endless_response_is_cut_off_and_its_status_counts),
         TEST(a_failure_has_a_cause_and_no_status),
         TEST(a_burst_waits_in_its_queue_and_delays_no_other_request),
+        TEST(bursts_to_many_origins_share_a_limit_that_leaves_each_origin_one_request),
         TEST(a_queued_request_is_prepared_only_when_it_may_start),
         TEST(a_blocked_lookup_delays_neither_other_requests_nor_closing),
     };
