@@ -67,6 +67,7 @@ static int note_mention(const struct login *login, void *context) {
     const struct reading *reading = context;
     struct push_message *message = &reading->reader->message;
     struct account account;
+    reading->reader->lookups++;
     int found = store_find(reading->store, login->fold, &account, NULL, reading->err);
     if (found != 1 || is_mentioned(message, &account.uuid)) return found;
     return buf_append(&message->mentioned, &account.uuid, sizeof account.uuid) == 0 ? 1 : -1;

@@ -25,7 +25,8 @@ bool push_message_is_direct(const struct push_message *message);
 // Keeps the message that was read last, so that it is parsed only once for all of its recipients. It starts as zeros.
 struct push_reader {
     struct push_message message;
-    struct buf text; // one line that is safe to show
+    struct buf text;  // one line that is safe to show
+    uint64_t lookups; // the number of possible logins that it has looked up so far
     struct buf body, verbatim;
     struct parser *parser;
     struct activity_reader activity;

@@ -7,8 +7,9 @@
 #include <assert.h>
 #include <stdlib.h>
 
-#define PAGE_ROWS  1000u
-#define PAGE_BYTES (512u << 10) // A page ends with the message that exceeds this size.
+#define PAGE_ROWS    1000u
+#define PAGE_BYTES   (512u << 10) // A page ends with the message that exceeds this size.
+#define PAGE_LOOKUPS 5000u // The search for mentions ends with the message that reaches this many lookups.
 
 // --- the delay ----------------------------------------------------------------------------------------------
 
@@ -46,6 +47,7 @@ struct selection {
     int64_t oldest_ms;
     struct push_message *page; // an array of PAGE_ROWS
     size_t count, bytes;
+    uint64_t lookups_end; // the value of reader->lookups at which the search for mentions ends
 };
 
 // The messages of one room, in the order of their IDs.
@@ -55,25 +57,25 @@ struct room_page {
     size_t due, parsed; // This many of the first messages are due, and have their mentions.
 };
 
-static int find_mentions(struct selection *selection, struct room_page *room, size_t count) {
+static bool may_search(const struct selection *selection) {
+    return selection->reader->lookups < selection->lookups_end;
+}
+
+static int find_mentions(struct selection *selection, struct push_message *message) {
     const struct push_message *parsed = &selection->reader->message;
-    for (; room->parsed < count; room->parsed++) {
-        struct push_message *message = &room->messages[room->parsed];
-        int found = push_reader_read(selection->reader, selection->store, message->id, selection->err);
-        if (found < 0) return -1;
-        if (found == 0) continue;
-        message->mentions_everyone = parsed->mentions_everyone;
-        if (buf_append_str(&message->mentioned, buf_str(&parsed->mentioned)) != 0)
-            return err_set(selection->err, ERR_MEMORY, "out of memory");
-    }
-    return 0;
+    int found = push_reader_read(selection->reader, selection->store, message->id, selection->err);
+    if (found != 1) return found;
+    message->mentions_everyone = parsed->mentions_everyone;
+    return buf_append_str(&message->mentioned, buf_str(&parsed->mentioned)) == 0
+               ? 0
+               : err_set(selection->err, ERR_MEMORY, "out of memory");
 }
 
 static int compare_uuids(const void *a, const void *b) {
     return memcmp(a, b, sizeof(struct uuid));
 }
 
-// Fills `accounts` with sorted UUIDs, which may repeat.
+// Fills `accounts` with UUIDs. Equal UUIDs are adjacent.
 static int list_candidates(const struct selection *selection, const struct room_page *room,
                            struct buf *accounts) {
     const struct push_message *first = room->messages;
@@ -83,11 +85,11 @@ static int list_candidates(const struct selection *selection, const struct room_
                    : err_set(selection->err, ERR_MEMORY, "out of memory");
     for (size_t i = 0; i < room->due; i++)
         if (room->messages[i].mentions_everyone)
-            return store_push_accounts(selection->store, accounts, selection->err);
+            return store_push_accounts_in_room(selection->store, first->room, accounts, selection->err);
     for (size_t i = 0; i < room->due; i++)
         if (buf_append_str(accounts, buf_str(&room->messages[i].mentioned)) != 0)
             return err_set(selection->err, ERR_MEMORY, "out of memory");
-    if (store_push_accounts_of_room(selection->store, &first->group, accounts, selection->err) != 0)
+    if (store_push_accounts_wanting_all(selection->store, &first->group, accounts, selection->err) != 0)
         return -1;
     if (accounts->len > 0)
         qsort(accounts->data, accounts->len / sizeof(struct uuid), sizeof(struct uuid), compare_uuids);
@@ -119,16 +121,16 @@ static int select_account(struct selection *selection, struct room_page *room, c
     if (found != 1) return found;
     offer->room = room->messages[0].room;
     offer->newest_id = offer->due_id;
-    if (find_mentions(selection, room, room->count) != 0 ||
-        find_newest(selection, &recipient, room, room->due, room->count, &offer->newest_id) < 0)
-        return -1;
+    while (room->parsed < room->count && may_search(selection))
+        if (find_mentions(selection, &room->messages[room->parsed++]) != 0) return -1;
+    if (find_newest(selection, &recipient, room, room->due, room->count, &offer->newest_id) < 0) return -1;
     return store_push_of_account(selection->store, account, make_offer, selection, selection->err) < 0 ? -1
                                                                                                        : 0;
 }
 
 static int select_room(struct selection *selection, struct room_page *room) {
     struct buf list = {0};
-    int rc = find_mentions(selection, room, room->due) == 0 ? list_candidates(selection, room, &list) : -1;
+    int rc = list_candidates(selection, room, &list);
     const struct uuid *accounts = (const struct uuid *)list.data;
     for (size_t i = 0; rc == 0 && i < list.len / sizeof *accounts; i++)
         if (i == 0 || !uuid_equal(&accounts[i], &accounts[i - 1]))
@@ -146,6 +148,15 @@ static bool add_to_page(const struct stored_message *stored, void *context) {
     return selection->count < PAGE_ROWS && selection->bytes < PAGE_BYTES;
 }
 
+// Lowers *due_id if the remaining due messages must wait for the next page.
+static int search_due_messages(struct selection *selection, uint64_t *due_id) {
+    for (size_t i = 0; i < selection->count && selection->page[i].id <= *due_id; i++) {
+        if (find_mentions(selection, &selection->page[i]) != 0) return -1;
+        if (!may_search(selection)) *due_id = selection->page[i].id;
+    }
+    return 0;
+}
+
 static int compare_by_room(const void *left, const void *right) {
     const struct push_message *a = left, *b = right;
     if (a->room != b->room) return a->room < b->room ? -1 : 1;
@@ -160,6 +171,7 @@ static int select_rooms(struct selection *selection, uint64_t due_id) {
             room.count++;
             room.due += selection->page[next].id <= due_id;
         }
+        room.parsed = room.due;
         if (room.due > 0 && select_room(selection, &room) != 0) return -1;
     }
     return 0;
@@ -177,15 +189,14 @@ int push_select(struct push_selector *selector, struct store *store, struct push
                                   .err = err,
                                   .offer.resume = selector->position,
                                   .oldest_ms = wall_ms - PUSH_MESSAGE_AGE_MAX_MS,
+                                  .lookups_end = reader->lookups + PAGE_LOOKUPS,
                                   .page = calloc(PAGE_ROWS, sizeof *selection.page)};
     if (selection.page == NULL) return err_set(err, ERR_MEMORY, "out of memory");
-    int rc = store_messages_all(store, &query, add_to_page, &selection, err) < 0
-                 ? -1
-                 : select_rooms(&selection, selector->due_id);
-    if (rc == 0)
-        selector->position =
-            query.finished || query.position > selector->due_id ? selector->due_id : query.position;
+    uint64_t due_id = selector->due_id;
+    bool selected = store_messages_all(store, &query, add_to_page, &selection, err) >= 0 &&
+                    search_due_messages(&selection, &due_id) == 0 && select_rooms(&selection, due_id) == 0;
+    if (selected) selector->position = query.finished || query.position > due_id ? due_id : query.position;
     for (size_t i = 0; i < selection.count; i++) buf_free(&selection.page[i].mentioned);
     free(selection.page);
-    return rc;
+    return selected ? 0 : -1;
 }

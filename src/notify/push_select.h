@@ -6,6 +6,9 @@
 // The table of messages is the only queue, so waiting costs no memory, and a restart loses nothing. If a due message
 // concerns a user, the push shows the room's newest such message, which may be younger. Ages come from this node's
 // monotonic clock, so a wrong wall clock cannot hold back the messages.
+//
+// Only `position` is saved. Even after a clean restart, a younger message that a push has already shown is therefore
+// sent again, unless the user has read it.
 #pragma once
 
 #include "notify/push_message.h"

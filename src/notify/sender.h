@@ -10,7 +10,7 @@
 // coordinator, and needs no barrier. A dormant sender does not watch commits, so it adds nothing to a message's cost.
 //
 // Cursors are saved within a second and at a clean shutdown. Only a crash, a failover or a lost response therefore
-// repeats a delivery.
+// repeats a delivery. The exception is Web Push, whose devices share one cursor (push_select.h, push_queue.h).
 #pragma once
 
 #include "cluster/log/propose.h"

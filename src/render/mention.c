@@ -189,7 +189,9 @@ static int try_spellings(struct mention_search *search, struct span name) {
 // the length of the mentioned login, or to 0.
 static int try_word(struct mention_search *search, struct span word, size_t *len) {
     for (*len = word.len; *len > 0; --*len) {
-        int found = may_end_login(word, *len) ? try_spellings(search, span_part(word, 0, *len)) : 0;
+        if (search->names == MENTION_NAMES_MAX || !may_end_login(word, *len)) continue;
+        search->names++;
+        int found = try_spellings(search, span_part(word, 0, *len));
         if (found != 0) return found < 0 ? -1 : 0;
     }
     return 0;

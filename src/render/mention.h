@@ -9,13 +9,16 @@
 
 #define MENTION_TEXT_MAX 20000 // UTF-16 code units. The web UI finds no mentions in a longer text either.
 #define MENTION_TAGS_MAX 100   // tags of one message that are examined
+#define MENTION_NAMES_MAX                                                                                    \
+    500 // possible logins in a text that are examined. `@ann, hi` has two: `ann,` and `ann`.
 
 struct mention_search {
     // Receives each text that could be a mentioned login. Returns 1 if that user exists and is therefore
     // mentioned, 0 if not, and -1 to end the search with a failure. It can receive a login more than once.
     int (*visit)(const struct login *login, void *context);
     void *context;
-    bool everyone; // The search sets this if the text has `@all`.
+    bool everyone;  // The search sets this if the text has `@all`.
+    unsigned names; // The search counts the possible logins that it has examined in the text.
 };
 
 // `text` is the result of activity_render with a verbatim reader. Returns -1 if out of memory or if `visit` fails.

@@ -18,6 +18,7 @@
 #include "http/signin/credentials.h"
 #include "http/signin/token.h"
 #include "store/signin/grants.h"
+#include "store/signin/push_subscriptions.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -92,10 +93,11 @@ static bool find_grant(const struct grant *grant, void *context) {
     return !predecessor->has_grants;
 }
 
-// The new cookie overwrites the browser's current one. If that session has grants of the same user, the new
-// session takes them over, so that signing out still ends them.
-static enum step_result step_inherit_grants(struct call *call) {
+// The new cookie overwrites the browser's current one. If that session has grants of the same user or a push
+// subscription, the new session replaces it, so that signing out still ends them.
+static enum step_result step_replace_session(struct call *call) {
     struct predecessor predecessor = {0};
+    struct push_subscription subscription;
     struct secret_digest token;
     struct account owner;
     struct str cookie;
@@ -103,9 +105,11 @@ static enum step_result step_inherit_grants(struct call *call) {
     if (cookie.len == 0) return STEP_DONE;
     token_digest(cookie, &token);
     struct store *store = worker_store(call->worker);
-    if (store_find_session(store, &token, &predecessor.session, &owner, NULL) == 1)
-        (void)store_grants(store, &call->account.uuid, find_grant, &predecessor, NULL);
-    if (predecessor.has_grants) call->edit->proposal.change.signin.session = predecessor.session.id;
+    if (store_find_session(store, &token, &predecessor.session, &owner, NULL) != 1) return STEP_DONE;
+    (void)store_grants(store, &call->account.uuid, find_grant, &predecessor, NULL);
+    if (predecessor.has_grants ||
+        store_push_of_session(store, &predecessor.session.id, &subscription, NULL) == 1)
+        call->edit->proposal.change.signin.session = predecessor.session.id;
     return STEP_DONE;
 }
 
@@ -207,7 +211,7 @@ static enum step_result step_password_set(struct call *call) {
 
 static const struct step new_session_steps[] = {
     STEP(step_new_session),
-    STEP(step_inherit_grants),
+    STEP(step_replace_session),
     STEP(step_propose),
     STEP_GOTO(write_result_steps),
 };

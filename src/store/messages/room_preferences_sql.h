@@ -15,7 +15,7 @@
     "  level INTEGER NOT NULL,"                                                                              \
     "  PRIMARY KEY (account, room, direct)"                                                                  \
     ") STRICT, WITHOUT ROWID;"                                                                               \
-    "CREATE INDEX notify_levels_room ON notify_levels (room, direct);"                                       \
+    "CREATE INDEX notify_levels_room ON notify_levels (room, direct, level);"                                \
     "CREATE TABLE blocks ("                                                                                  \
     "  account BLOB NOT NULL CHECK (length(account) = 16),"                                                  \
     "  blocked BLOB NOT NULL CHECK (length(blocked) = 16),"                                                  \

@@ -44,10 +44,15 @@
     X(PUSH_ACCOUNTS, true,                                                                                   \
       "SELECT uuid FROM accounts WHERE created IN "                                                          \
       "(SELECT account FROM push_subscriptions WHERE endpoint IS NOT NULL)")                                 \
+    X(PUSH_ACCOUNTS_OF_MEMBERS, true,                                                                        \
+      "SELECT uuid FROM (SELECT account FROM membership WHERE grp = ?1 UNION ALL "                           \
+      "SELECT account FROM user_room_members WHERE room = ?1 AND joined > 0) m "                             \
+      "CROSS JOIN accounts ON created = m.account "                                                          \
+      "WHERE EXISTS (SELECT 1 FROM push_subscriptions p WHERE p.account = m.account)")                       \
     X(PUSH_ACCOUNTS_OF_LEVEL, true,                                                                          \
-      "SELECT uuid FROM notify_levels n CROSS JOIN accounts ON uuid = n.account WHERE room = ?1 AND direct " \
-      "= 0 "                                                                                                 \
-      "AND level = ?2 AND EXISTS (SELECT 1 FROM push_subscriptions p WHERE p.account = created)")            \
+      "SELECT uuid FROM notify_levels n CROSS JOIN accounts ON uuid = n.account "                            \
+      "WHERE room = ?1 AND direct = 0 AND level = ?2 "                                                       \
+      "AND EXISTS (SELECT 1 FROM push_subscriptions p WHERE p.account = created)")                           \
     X(PUSH_REMOVED, true,                                                                                    \
       "SELECT id, number FROM push_subscriptions WHERE number > ?1 AND +endpoint IS NULL ORDER BY number")   \
     X(PUSH_ID_USED, false, "SELECT 1 FROM push_subscriptions WHERE id = ?1")                                 \
@@ -57,13 +62,15 @@
     X(PUSH_REPLACE, false, PUSH_REMOVE_WHERE "session = ?1 OR endpoint = ?2")                                \
     X(PUSH_REMOVE, false, PUSH_REMOVE_WHERE "id = ?1 AND +endpoint IS NOT NULL")                             \
     X(PUSH_TRIM, false,                                                                                      \
-      "DELETE FROM push_subscriptions WHERE number IN (SELECT number FROM push_subscriptions WHERE account " \
-      "= ?1 "                                                                                                \
-      "ORDER BY session IS NULL, endpoint IS NULL, number DESC LIMIT -1 OFFSET ?2)")                         \
+      "DELETE FROM push_subscriptions WHERE number IN (SELECT number FROM push_subscriptions "               \
+      "WHERE account = ?1 ORDER BY session IS NULL, endpoint IS NULL, number DESC LIMIT -1 OFFSET ?2)")      \
     X(PUSH_REMIND, false,                                                                                    \
-      "UPDATE push_subscriptions SET first_reminded_ms = iif(first_reminded_ms = 0, ?2, "                    \
-      "first_reminded_ms), "                                                                                 \
-      "reminded_ms = ?2 WHERE id = ?1 AND +endpoint IS NOT NULL")                                            \
+      "UPDATE push_subscriptions SET first_reminded_ms = iif(first_reminded_ms = 0, ?2, first_reminded_ms)," \
+      " reminded_ms = ?2 WHERE id = ?1 AND +endpoint IS NOT NULL")                                           \
+    X(PUSH_INHERIT, false,                                                                                   \
+      "UPDATE push_subscriptions SET session = ?2, first_reminded_ms = 0, reminded_ms = 0 "                  \
+      "WHERE session = ?1 AND (SELECT new.account = old.account AND new.lasts_ms >= old.lasts_ms "           \
+      "FROM sessions old, sessions new WHERE old.id = ?1 AND new.id = ?2)")                                  \
     X(PUSH_LAPSE, false,                                                                                     \
       "UPDATE push_subscriptions SET session = NULL WHERE session IN (SELECT id FROM sessions WHERE "        \
       "until_ms <= ?1)")                                                                                     \

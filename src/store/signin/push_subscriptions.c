@@ -1,6 +1,7 @@
 // Stores push subscriptions. See push_subscriptions.h.
 #include "store/signin/push_subscriptions.h"
 
+#include "store/messages/rooms.h"
 #include "store/send_cursors.h"
 #include "store/signin/signin_private.h"
 #include "wire/preference_change.h"
@@ -92,13 +93,15 @@ static int append_accounts(struct row *row, struct buf *accounts, struct err *er
     return more;
 }
 
-int store_push_accounts(struct store *store, struct buf *accounts, struct err *err) {
-    struct row row = row_begin(store, STATEMENT_PUSH_ACCOUNTS);
+int store_push_accounts_in_room(struct store *store, int64_t room, struct buf *accounts, struct err *err) {
+    struct row row =
+        row_begin(store, room == ROOM_GENERAL ? STATEMENT_PUSH_ACCOUNTS : STATEMENT_PUSH_ACCOUNTS_OF_MEMBERS);
+    if (room != ROOM_GENERAL) row_put_number(&row, room);
     return append_accounts(&row, accounts, err);
 }
 
-int store_push_accounts_of_room(struct store *store, const struct uuid *room, struct buf *accounts,
-                                struct err *err) {
+int store_push_accounts_wanting_all(struct store *store, const struct uuid *room, struct buf *accounts,
+                                    struct err *err) {
     struct row row = begin_with_id(store, STATEMENT_PUSH_ACCOUNTS_OF_LEVEL, room);
     row_put_number(&row, NOTIFY_ALL);
     return append_accounts(&row, accounts, err);
@@ -199,6 +202,12 @@ int push_lapse_expired(struct store *store, struct err *err) {
 
 int push_lapse_all(struct store *store, struct err *err) {
     return store_run(store, STATEMENT_PUSH_LAPSE_ALL, err);
+}
+
+int push_inherit(struct store *store, const struct uuid *from, const struct uuid *to, struct err *err) {
+    struct row row = begin_with_id(store, STATEMENT_PUSH_INHERIT, from);
+    row_put_id(&row, to);
+    return row_run(&row, err);
 }
 
 int push_drop_account(struct store *store, uint64_t account, struct err *err) {

@@ -34,11 +34,12 @@ int store_push_of_account(struct store *store, const struct uuid *account,
                           bool (*each)(const struct push_subscription *subscription, void *context),
                           void *context, struct err *err);
 
-// These functions append the UUIDs of accounts that may have a subscription: all such accounts, or those that chose the
-// notification level `all` for a room that is not direct. They return 0 or -1.
-int store_push_accounts(struct store *store, struct buf *accounts, struct err *err);
-int store_push_accounts_of_room(struct store *store, const struct uuid *room, struct buf *accounts,
-                                struct err *err);
+// These functions append the UUIDs of accounts that may have a subscription, for a room that is not direct. The first
+// lists the members of the room with this room_view.number, and the second lists those who chose the notification
+// level `all`. They return 0 or -1.
+int store_push_accounts_in_room(struct store *store, int64_t room, struct buf *accounts, struct err *err);
+int store_push_accounts_wanting_all(struct store *store, const struct uuid *room, struct buf *accounts,
+                                    struct err *err);
 
 // Finds the next removed subscription after *position, which starts at 0, and advances the position.
 int store_push_next_removed(struct store *store, uint64_t *position, struct uuid *id, struct err *err);

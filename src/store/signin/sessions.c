@@ -152,6 +152,7 @@ static int note_signin_fields(struct store *store, const struct change *change, 
         return -1;
     if (change->session != SESSION_BROWSER || uuid_is_nil(&signin->session)) return 0;
     if (grants_inherit(store, &signin->session, &change->uuid, account, err) != 0 ||
+        push_inherit(store, &signin->session, &change->uuid, err) != 0 ||
         session_delete(store, &signin->session, err) != 0)
         return -1;
     return grants_sign_out(store, &signin->session, err); // The previous session may be another user's.

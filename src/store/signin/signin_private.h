@@ -82,6 +82,8 @@ apply_function apply_push_key, apply_push_subscribe, apply_push_remove, apply_pu
 // Deleting a session removes its subscription. These two make subscriptions lapse instead, and must come first.
 int push_lapse_expired(struct store *store, struct err *err);
 int push_lapse_all(struct store *store, struct err *err);
+// Moves a subscription to another session, provided that it is the same account's and lasts at least as long.
+int push_inherit(struct store *store, const struct uuid *from, const struct uuid *to, struct err *err);
 int push_drop_account(struct store *store, uint64_t account, struct err *err);
 
 // --- sessions.c --------------------------------------------------------------------------------------------

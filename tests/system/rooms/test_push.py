@@ -163,8 +163,8 @@ def test_a_newer_message_replaces_a_waiting_push_unless_the_user_is_reading(star
     say(school, "ann", "with=away", "one")
     act(school, "reading", "PUT", "/v1/read?with=ann", {"id": say(school, "ann", "with=reading", "one")})
     began = time.monotonic()
-    while time.monotonic() < began + 2:
-        newest = say(school, "ann", "with=flooded", "more")
+    newest = max(say(school, "ann", "with=flooded", "more") for _ in range(10))
+    eventually(lambda: time.monotonic() > began + 2, "the first messages are two seconds old")
     say(school, "ann", "with=away", "two")
     began = time.monotonic()
     settle(school.server, say(school, "ann", "with=reading", "two"))

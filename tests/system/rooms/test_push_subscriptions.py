@@ -1,11 +1,14 @@
 """The routes of Web Push, and the life of a subscription. Every server here can reach only the test's own push service."""
 
+import contextlib
+import copy
 import threading
 import time
 
 import pytest
+from herald_harness.accounts import HERE, cookie_of
 from herald_harness.clock import eventually
-from herald_harness.http import Http
+from herald_harness.http import Http, encode_request
 from herald_harness.openid import b64
 from herald_harness.push import PushService, vapid_of
 from herald_harness.receiver import HANG
@@ -94,9 +97,20 @@ def test_an_endpoint_belongs_to_the_last_session_that_sent_it(school, service):
             return [line for line in http.get("/metrics").body.decode().splitlines() if line.startswith("herald_proposals_")]
         before = commits()
         phone.subscribe()
-        assert before and commits() == before
-    assert [phone.request("DELETE", "/v1/push").status for _ in range(2)] == [204, 204]
-    assert not phone.is_subscribed()
+        assert commits() == before
+        assert [phone.request("DELETE", "/v1/push").status for _ in range(2)] == [204, 204]
+        assert commits() != before and not phone.is_subscribed()
+
+
+@pytest.mark.parametrize("login, keep, kept", [("ann", True, True), ("ann", False, False), ("bo", True, False)])
+def test_a_new_sign_in_in_the_same_browser_takes_over_or_removes_the_subscription(school, service, login, keep, kept):
+    phone = service.subscribe(school.server, school["ann"].user)
+    earlier = copy.copy(phone)
+    body = {"login": login, "password": school[login].user[1], "keep": keep}
+    phone.cookie = cookie_of(phone.request("POST", "/v1/sessions", body))
+    assert phone.is_subscribed() == kept
+    # The browser has lost the earlier cookie, so signing out could not end a subscription of that session.
+    assert not earlier.is_subscribed()
 
 
 @pytest.mark.long
@@ -113,6 +127,22 @@ def test_a_user_has_one_test_notification_in_progress(school, service):
     slow.join()
     service.close()
     assert phone.request("POST", "/v1/push/test").json == {"error": "cannot connect to the receiver"}
+
+
+@pytest.mark.long
+def test_a_node_has_32_test_notifications_in_progress_which_outlast_their_clients(start, service):
+    logins = [f"user{number}" for number in range(33)]
+    school = School(start(push_origins=service.origin), {}, *logins)
+    *phones, last = (service.subscribe(school.server, school[login].user) for login in logins)
+    service.status = HANG
+    with contextlib.ExitStack() as connections:
+        for phone in phones:
+            http = connections.enter_context(Http(school.server))
+            http.send(encode_request("POST", "/v1/push/test", headers=HERE, Cookie=phone.cookie))
+        service.wait(32)
+        response = last.request("POST", "/v1/push/test")
+        assert response.status == 429 and "a server 32" in response.json["detail"]
+    school.server.stop()  # The requests to the push service still hang.
 
 
 @pytest.mark.long

@@ -82,6 +82,17 @@ static void a_text_above_the_limit_mentions_nobody(void **state) {
     buf_free(&text);
 }
 
+static void only_the_first_names_of_a_text_are_looked_up(void **state) {
+    (void)state;
+    unsigned visits = 0;
+    struct mention_search search = {.visit = count_visit, .context = &visits};
+    struct buf text = {0};
+    for (unsigned i = 0; i <= MENTION_NAMES_MAX; i++) assert_int_equal(buf_append_text(&text, "@ann "), 0);
+    assert_int_equal(mentions_find(&search, NULL, buf_str(&text)), 0);
+    assert_int_equal(visits, MENTION_NAMES_MAX);
+    buf_free(&text);
+}
+
 static int fail_visit(const struct login *login, void *context) {
     (void)login, (void)context;
     return -1;
@@ -96,6 +107,7 @@ int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_shared_cases_mention_the_listed_users),
         cmocka_unit_test(a_text_above_the_limit_mentions_nobody),
+        cmocka_unit_test(only_the_first_names_of_a_text_are_looked_up),
         cmocka_unit_test(a_failed_lookup_fails_the_search),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
