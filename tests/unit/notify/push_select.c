@@ -69,13 +69,13 @@ static struct page select_message(struct store *store, struct room_ref room, con
 static void subscribers_whom_a_message_does_not_concern_cost_nothing(void **state) {
     struct store *store = store_of(state);
     const struct {
-        struct room_ref room;
         const char *body;
         unsigned offers;
-    } cases[] = {{general_room(), "{\"content\":\"Hello\"}", 0},
-                 {general_room(), "{\"content\":\"@bob\"}", 1},
-                 {group_room(CLASS), "{\"content\":\"@all\"}", 1},
-                 {group_room(LUNCH), "{\"content\":\"@all\"}", 2}};
+        struct room_ref room;
+    } cases[] = {{"{\"content\":\"Hello\"}", 0, general_room()},
+                 {"{\"content\":\"@bob\"}", 1, general_room()},
+                 {"{\"content\":\"@all\"}", 1, group_room(CLASS)},
+                 {"{\"content\":\"@all\"}", 2, group_room(LUNCH)}};
     uint64_t steps[sizeof cases / sizeof *cases];
     done(store, creating_room(ANN, LUNCH, "lunch", false));
     done(store, joining_room(LUNCH, CEM));
