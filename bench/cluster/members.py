@@ -19,10 +19,12 @@ PATIENCE = 30.0
 
 
 class Members:
-    def __init__(self, folder: pathlib.Path, prefix: Sequence[str] = (), program: str = str(ROOT / BUILD / "heraldd")) -> None:
+    def __init__(self, folder: pathlib.Path, prefix: Sequence[str] = (), program: str = str(ROOT / BUILD / "heraldd"),
+                 port: int = PORT) -> None:
+        self.port = port
         """prefix: what each command is started with."""
         self.folder, self.prefix = folder, prefix
-        self.environment = os.environ | {"CLUSTER_FOLDER": str(folder), "CLUSTER_PORT": str(PORT),
+        self.environment = os.environ | {"CLUSTER_FOLDER": str(folder), "CLUSTER_PORT": str(port),
                                          "HERALDD": program, "HERALD_REGISTERS_PER_MINUTE": "0",
                                          "HERALD_CONNECTIONS_PER_ADDRESS": "0"}
         self.logins = itertools.count()
@@ -55,7 +57,7 @@ class Members:
 
     def create(self, number: int, login: str) -> bool:
         """Whether the member says that it is done."""
-        connection = http.client.HTTPConnection("127.0.0.1", PORT + 10 * number + 1, timeout=PATIENCE)
+        connection = http.client.HTTPConnection("127.0.0.1", self.port + 10 * number + 1, timeout=PATIENCE)
         try:
             connection.request("POST", "/v1/identities", json.dumps({"login": login}),
                                {"Content-Type": "application/json", "Idempotency-Key": f"{login}, which is made once"})

@@ -14,8 +14,8 @@ from identity.identity import HERALD_IS_TOLD
 from rooms.room_cases import SUBSCRIBERS
 from shared import peers
 from shared.campaign import processor
-from shared.common import BUILD, Failed
-from shared.servers import PATIENCE, heraldds, seat
+from shared.common import BUILD, ROOT, Failed
+from shared.servers import HERALDD, PATIENCE, heraldds, seat
 from stream.fanout import http_of
 
 
@@ -31,18 +31,19 @@ class Deployment:
 
 
 @contextlib.contextmanager
-def single_node(folder: pathlib.Path) -> Iterator[Deployment]:
-    with heraldds(1, folder, HERALD_IS_TOLD, processor(0)) as (server,):
+def single_node(folder: pathlib.Path, program: str = HERALDD) -> Iterator[Deployment]:
+    with heraldds(1, folder, HERALD_IS_TOLD, processor(0), program=program) as (server,):
         yield Deployment([server.address], [server.pid], http_of(server), server.directory)
 
 
 @contextlib.contextmanager
-def three_nodes(folder: pathlib.Path) -> Iterator[Deployment]:
-    cluster, numbers = Members(folder, processor(0)), range(1, MEMBERS + 1)
+def three_nodes(folder: pathlib.Path, program: str = HERALDD) -> Iterator[Deployment]:
+    port = PORT if program == HERALDD else PORT + 100  # The clusters of both builds run at the same time.
+    cluster, numbers = Members(folder, processor(0), str(ROOT / program), port), range(1, MEMBERS + 1)
     try:
         cluster.do("up", str(MEMBERS))
         pids = [pid for node in map(cluster.pid, numbers) for pid in (node, *children(node))]
-        yield Deployment([f"127.0.0.1:{PORT + 10 * number}" for number in numbers], pids, f"127.0.0.1:{PORT + 11}",
+        yield Deployment([f"127.0.0.1:{port + 10 * number}" for number in numbers], pids, f"127.0.0.1:{port + 11}",
                          folder / "1" / "data")
     finally:
         cluster.do("down")

@@ -3,9 +3,10 @@
 import dataclasses
 
 from shared.common import HERALD, PLAIN
+from shared.earlier import EARLIER
 
 ALWAYS, DEFAULT = "js-always", "js-default"     # JetStream with sync_interval=always, and with its default
-SYSTEMS = (HERALD, ALWAYS, DEFAULT)
+SYSTEMS = (HERALD, EARLIER, ALWAYS, DEFAULT)
 SMALL, LARGE = "small", "large"                 # the variants of the history case
 FLOODED = "flooded"                             # the second variant of the account cases
 SUBSCRIBERS = 10                                # in each room

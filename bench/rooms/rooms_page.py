@@ -7,12 +7,14 @@ from typing import Any
 from identity.identity_page import P99, RATE, RSS, disk
 from rooms.room_cases import ALWAYS, CASES, DEFAULT, FLOODED, LARGE, SMALL, Case
 from shared.common import HERALD, PLAIN, QUIET
+from shared.earlier import EARLIER
 from shared.figures import Figures, cell, judged, number, section, setting, table, times, verdicts
 
 CPU, MESSAGES = ("message_cpu_us",), ("published_per_second",)
 PAGE, UNREAD = ("page_ms",), ("unread_ms",)
 STORING = {HERALD: "Herald", ALWAYS: "JetStream, sync always", DEFAULT: "JetStream, default sync"}
 MEMORY_TARGET = 1.1
+EARLIER_TARGET = 1.1
 
 OPENING = """\
 # Stored room messages compared with NATS JetStream
@@ -98,6 +100,8 @@ def accounts_table(figures: Figures) -> list[str]:
 def target_rows(figures: Figures) -> Iterator[list[str]]:
     for case in measured(figures, "stored"):
         yield judged(f"{case.title}: CPU, × JetStream with sync always", cpu_ratio(figures, case, ALWAYS), case.target)
+        if (ratio := cpu_ratio(figures, case, EARLIER)) is not None:
+            yield judged(f"{case.title}: CPU, × the earlier build", ratio, EARLIER_TARGET)
     for case in measured(figures, "history"):
         yield judged("Page of 50, × a tenth of the history", growth(figures, case, PAGE), case.target)
         yield judged("Unread counts, × a tenth of the history", growth(figures, case, UNREAD), case.target)

@@ -14,10 +14,12 @@ from identity.identity import disk_of, inquire
 from rooms import deployments, history_reads, rooms_page
 from rooms.deployments import Deployment
 from rooms.room_cases import ALWAYS, CASES, FLOODED, LARGE, SUBSCRIBERS, SYSTEMS, Case
-from shared import peers
+from shared import earlier, peers
 from shared.campaign import LONGEST, Campaign, bound, go, processor
 from shared.case_servers import CaseServers
 from shared.common import BUILD, HERALD, PLAIN, Failed, run_load
+from shared.earlier import EARLIER
+from shared.servers import HERALDD
 
 SECONDS = 1.0
 WARMUP = 0.2
@@ -71,8 +73,8 @@ def history_size(variant: str, arguments: Any) -> int:
 
 
 @contextlib.contextmanager
-def herald_with_rooms(case: Case, folder: pathlib.Path) -> Iterator[Deployment]:
-    with deployments.three_nodes(folder) if case.nodes > 1 else deployments.single_node(folder) as deployment:
+def herald_with_rooms(case: Case, folder: pathlib.Path, program: str = HERALDD) -> Iterator[Deployment]:
+    with (deployments.three_nodes if case.nodes > 1 else deployments.single_node)(folder, program) as deployment:
         deployments.create_rooms(deployment, case.rooms, folder)
         if case.kind in ("history", "accounts"):
             history_reads.add_reader_to_rooms(deployment)
@@ -84,7 +86,7 @@ def deploy(system: str, case: Case, variant: str, folder: pathlib.Path,
     if system in peers.JETSTREAM:
         return deployments.jetstream(system, case.nodes, folder)
     if case.kind != "history":
-        return herald_with_rooms(case, folder)
+        return herald_with_rooms(case, folder, arguments.earlier if system == EARLIER else HERALDD)
     with herald_with_rooms(case, folder) as deployment:
         publish(deployment, case, "stored", 0.05)
     history_reads.fill(deployment.directory, case.rooms, history_size(variant, arguments))
@@ -98,7 +100,7 @@ def measure(system: str, case: Case, variant: str, arguments: Any) -> dict[str, 
     key, seconds = (system, variant if case.kind == "history" else PLAIN), arguments.seconds or SECONDS
     deployment = arguments.servers.get(case, key, lambda folder: deploy(system, case, variant, folder, arguments))
     if case.kind == "stored":
-        return publish(deployment, case, "stored" if system == HERALD else "jetstream", seconds)
+        return publish(deployment, case, "jetstream" if system in peers.JETSTREAM else "stored", seconds)
     if case.kind == "history":
         return history_reads.measure_reads(deployment, case.rooms, history_size(variant, arguments), seconds)
     return create_accounts_in_flood(deployment, case, seconds) if variant == FLOODED else create_accounts(deployment, seconds)
@@ -122,11 +124,19 @@ def brief(result: dict[str, Any]) -> str:
 
 def more_options(parser: Any) -> None:
     parser.add_argument("--data", metavar="DIR", help="directory for the servers' data (default build-bench)")
+    earlier.add_option(parser, "to compare the cost of a stored message with")
     parser.set_defaults(records=0)
+
+
+def settle(arguments: Any) -> bool:
+    earlier.check_option(arguments)
+    return True
 
 
 @contextlib.contextmanager
 def during(arguments: Any) -> Iterator[dict[str, Any]]:
+    if not arguments.earlier:
+        arguments.systems = [system for system in arguments.systems if system != EARLIER]
     with disk_of(arguments) as disk, contextlib.closing(CaseServers(arguments.rolls)) as arguments.servers:
         yield disk
 
@@ -136,7 +146,7 @@ CAMPAIGN = Campaign(
     systems=SYSTEMS, quick_systems=SYSTEMS, programs=("heraldd", "herald", "bench/load", "bench/inquire"),
     run_once=run_once, brief=brief,
     page=rooms_page.page, targets=rooms_page.targets, more_options=more_options,
-    during=during, seconds=SECONDS)
+    settle=settle, during=during, seconds=SECONDS)
 
 
 def main(words: list[str]) -> int:

@@ -3,8 +3,8 @@
 import dataclasses
 
 from shared.common import HERALD, PLAIN
+from shared.earlier import EARLIER
 
-EARLIER = "herald-earlier"  # the heraldd given with --earlier
 SYSTEMS = (HERALD, EARLIER)
 FULL = "full"               # The history is at its size limit, so new messages evict old ones.
 ACCOUNTS = "accounts"       # Accounts are created during the expiry.

@@ -6,9 +6,10 @@ from typing import Any
 
 from identity.identity_page import MIB, disk
 from shared.common import HERALD, PLAIN, QUIET
+from shared.earlier import EARLIER
 from shared.figures import NONE, Figures, cell, judged, number, section, setting, table, verdicts
 from year.history import AUTHORS, RARE_WORDS, READERS
-from year.year_cases import ACCOUNTS, CASES, EARLIER, ERASE, EXPIRY, FULL, IDLE, SEARCH, STORE, Case
+from year.year_cases import ACCOUNTS, CASES, ERASE, EXPIRY, FULL, IDLE, SEARCH, STORE, Case
 
 WORDS = {"en": "English", "en-short": "English, short", "de": "German", "zh": "Chinese", "zh-short": "Chinese, short"}
 USERS = {"four": "user of four rooms", "all": "user of all rooms"}

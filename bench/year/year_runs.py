@@ -8,20 +8,20 @@ the current server has to upgrade them."""
 
 import concurrent.futures
 import contextlib
-import os
 import pathlib
 import tempfile
 from collections.abc import Iterator
 from typing import Any
 
 from identity.identity import disk_of
-from shared import peers
+from shared import earlier, peers
 from shared.campaign import Campaign, bound, choose, go, plan, processor
 from shared.common import BUILD, HERALD, ROOT, Failed
+from shared.earlier import EARLIER
 from shared.servers import HERALDD
 from year import databases, measures, texts, year_page
 from year.processes import await_quiet, stopping
-from year.year_cases import ACCOUNTS, CASES, EARLIER, ERASE, EXPIRY, FULL, IDLE, SEARCH, STORE, SYSTEMS, Case
+from year.year_cases import ACCOUNTS, CASES, ERASE, EXPIRY, FULL, IDLE, SEARCH, STORE, SYSTEMS, Case
 
 FILLS = {SEARCH: databases.fill_for_search, EXPIRY: databases.fill_for_expiry}
 
@@ -95,17 +95,13 @@ def brief(result: dict[str, Any]) -> str:
 
 
 def more_options(parser: Any) -> None:
-    parser.add_argument("--earlier", metavar="HERALDD", type=os.path.abspath,
-                        help="an earlier release build to compare with, and to upgrade from; the page shows no comparison")
+    earlier.add_option(parser, "to compare with, and to upgrade from")
     parser.add_argument("--data", metavar="DIR", help="directory for the servers' data (default build-bench)")
     parser.set_defaults(records=0)
 
 
 def settle(arguments: Any) -> bool:
-    if arguments.earlier and not os.access(arguments.earlier, os.X_OK):
-        raise Failed(f"--earlier {arguments.earlier} is not a program; name a heraldd")
-    if not arguments.earlier and EARLIER in (arguments.systems or ""):
-        raise Failed(f"the system {EARLIER} needs --earlier HERALDD")
+    earlier.check_option(arguments)
     if arguments.seconds:
         raise Failed("the runs of this mode have fixed sizes; use --quick instead of --seconds")
     if arguments.cases:  # `store` must finish before the background cases start.

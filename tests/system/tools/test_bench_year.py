@@ -6,8 +6,9 @@ import pytest
 from herald_harness import binary
 from shared import campaign
 from shared.common import HERALD, Failed
+from shared.earlier import EARLIER
 from year import databases, history, measures, texts, year_page, year_runs
-from year.year_cases import CASES, EARLIER
+from year.year_cases import CASES
 
 
 @pytest.fixture
