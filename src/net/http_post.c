@@ -45,7 +45,7 @@ struct http_poster {
 static const char *cause_of(CURLcode code) {
     switch (code) {
     case CURLE_COULDNT_RESOLVE_HOST: return "the host name does not resolve";
-    case CURLE_COULDNT_CONNECT: return "cannot connect to the receiver";
+    case CURLE_COULDNT_CONNECT: return "the receiver cannot be reached";
     case CURLE_OPERATION_TIMEDOUT: return "the receiver did not respond within 10 seconds";
     case CURLE_GOT_NOTHING:
     case CURLE_SEND_ERROR:

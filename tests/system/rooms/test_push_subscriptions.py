@@ -126,7 +126,7 @@ def test_a_user_has_one_test_notification_in_progress(school, service):
     service.release()
     slow.join()
     service.close()
-    assert phone.request("POST", "/v1/push/test").json == {"error": "cannot connect to the receiver"}
+    assert phone.request("POST", "/v1/push/test").json == {"error": "the receiver cannot be reached"}
 
 
 @pytest.mark.long
