@@ -24,6 +24,34 @@ bool str_equal_text(struct str a, const char *text) {
     return str_equal(a, str_of(text));
 }
 
+bool str_starts_with(struct str text, const char *prefix) {
+    size_t len = strlen(prefix);
+    return text.len >= len && str_equal((struct str){text.ptr, len}, (struct str){prefix, len});
+}
+
+bool str_take_prefix(struct str *text, const char *prefix) {
+    size_t len = strlen(prefix);
+    if (!str_starts_with(*text, prefix)) return false;
+    if (len > 0) *text = (struct str){text->ptr + len, text->len - len};
+    return true;
+}
+
+static int ascii_lower(char c) {
+    return c >= 'A' && c <= 'Z' ? c - 'A' + 'a' : c;
+}
+
+bool str_equal_caseless(struct str a, struct str b) {
+    if (a.len != b.len) return false;
+    for (size_t i = 0; i < a.len; i++)
+        if (ascii_lower(a.ptr[i]) != ascii_lower(b.ptr[i])) return false;
+    return true;
+}
+
+bool str_starts_caseless(struct str text, const char *prefix) {
+    size_t len = strlen(prefix);
+    return text.len >= len && str_equal_caseless((struct str){text.ptr, len}, (struct str){prefix, len});
+}
+
 bool str_copy(struct str from, char *to, size_t capacity) {
     assert(capacity > 0);
     size_t len = from.len < capacity ? from.len : capacity - 1;

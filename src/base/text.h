@@ -18,6 +18,12 @@ struct str {
 struct str str_of(const char *text); // of a NUL-terminated text; NULL gives the empty slice
 bool str_equal(struct str a, struct str b);
 bool str_equal_text(struct str a, const char *text);
+bool str_starts_with(struct str text, const char *prefix);
+// Removes the prefix from *text. Returns false, and changes nothing, if the text starts otherwise.
+bool str_take_prefix(struct str *text, const char *prefix);
+// These two ignore the case of ASCII letters.
+bool str_equal_caseless(struct str a, struct str b);
+bool str_starts_caseless(struct str text, const char *prefix);
 
 // Copies as much as fits and always terminates; returns false when it was cut.
 bool str_copy(struct str from, char *to, size_t capacity);

@@ -6,7 +6,6 @@
 #include "ldap/dn.h"
 
 #include <assert.h>
-#include <strings.h>
 #include <time.h>
 
 #define ATTRIBUTE_INDEX(name, ...) INDEX_##name,
@@ -117,7 +116,7 @@ static const struct {
 static bool is_named(struct str text, const char *name) {
     // The first character rules out most names cheaply. Setting 0x20 makes a letter lowercase.
     if (name == NULL || text.len == 0 || (text.ptr[0] | 0x20) != (name[0] | 0x20)) return false;
-    return text.len == strlen(name) && strncasecmp(text.ptr, name, text.len) == 0;
+    return str_equal_caseless(text, str_of(name));
 }
 
 enum attribute attribute_find(struct str description) {

@@ -225,9 +225,8 @@ enum list_result detect_take_htpasswd(struct list *reader, struct str line, stru
 
 // Removes `prefix` and the whitespace after it from *text. Returns false if the text starts otherwise.
 static bool take_prefix(struct str *text, const char *prefix) {
-    size_t len = strlen(prefix);
-    if (text->len < len || memcmp(text->ptr, prefix, len) != 0) return false;
-    *text = record_trim((struct str){text->ptr + len, text->len - len});
+    if (!str_take_prefix(text, prefix)) return false;
+    *text = record_trim(*text);
     return true;
 }
 

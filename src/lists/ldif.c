@@ -24,13 +24,9 @@ size_t ldif_measure(struct str text) {
     return 0;
 }
 
-static bool is_named(struct str name, const char *wanted) {
-    return name.len == strlen(wanted) && strncasecmp(name.ptr, wanted, name.len) == 0;
-}
-
 static bool is_any(struct str name, const char *const *wanted, size_t count) {
     for (size_t i = 0; i < count; i++)
-        if (is_named(name, wanted[i])) return true;
+        if (str_equal_caseless(name, str_of(wanted[i]))) return true;
     return false;
 }
 
@@ -160,21 +156,22 @@ static int take(struct list *reader, struct str name, struct str value, struct m
     static const char *const listing[] = {"member", "uniqueMember", "memberUid"};
     const struct columns_choice *chosen = reader->chosen;
     bool is_group = chosen->given[COLUMN_GROUPS] ? columns_is_named(name, chosen->names[COLUMN_GROUPS])
-                                                 : is_named(name, "memberOf");
-    if (is_named(name, "version")) return 0;
+                                                 : str_equal_caseless(name, STR("memberOf"));
+    if (str_equal_caseless(name, STR("version"))) return 0;
     if (is_group && record_add_group(record, value)) return err_set(err, ERR_MEMORY, "out of memory");
-    if (is_named(name, "search") || is_named(name, "result")) about->result = true;
-    if (is_named(name, "result")) about->outcome = value;
-    if (is_named(name, "ref")) about->referral = true;
-    if (is_named(name, "cn") && about->cn.len == 0) about->cn = value;
-    if (is_named(name, "uid")) about->uid = value;
-    if (is_named(name, "dn")) {
+    if (str_equal_caseless(name, STR("search")) || str_equal_caseless(name, STR("result")))
+        about->result = true;
+    if (str_equal_caseless(name, STR("result"))) about->outcome = value;
+    if (str_equal_caseless(name, STR("ref"))) about->referral = true;
+    if (str_equal_caseless(name, STR("cn")) && about->cn.len == 0) about->cn = value;
+    if (str_equal_caseless(name, STR("uid"))) about->uid = value;
+    if (str_equal_caseless(name, STR("dn"))) {
         about->named = true;
         about->dn = value;
-    } else if (is_named(name, "changetype") && !is_named(value, "add")) {
+    } else if (str_equal_caseless(name, STR("changetype")) && !str_equal_caseless(value, STR("add"))) {
         return err_set(err, ERR_INVALID,
                        "LDIF change records are not supported; import the output of ldapsearch or slapcat");
-    } else if (is_named(name, "objectClass")) {
+    } else if (str_equal_caseless(name, STR("objectClass"))) {
         int person = person_of(value);
         about->classed = true;
         about->person |= person > 0;

@@ -5,7 +5,6 @@
 #include "lists/record.h"
 
 #include <string.h>
-#include <strings.h>
 
 #define SCHEME_MAX        32u // The longest name between the braces of "{SCHEME}".
 #define DIGEST_TEXT_MIN   22u // The length of an MD5 digest in base 64.
@@ -23,10 +22,6 @@ static size_t span(struct str text, const char *bytes) {
     size_t len = 0;
     while (len < text.len && text.ptr[len] && strchr(bytes, text.ptr[len])) len++;
     return len;
-}
-
-static bool starts_with(struct str text, const char *prefix) {
-    return text.len >= strlen(prefix) && strncasecmp(text.ptr, prefix, strlen(prefix)) == 0;
 }
 
 static bool repeats(struct str text, const char *mark) {
@@ -47,7 +42,7 @@ static bool is_placeholder(struct str text) {
         // Moodle and Active Directory write these for passwords that are stored elsewhere.
         "not cached", "ABCD!efgh12345$67890"};
     for (size_t i = 0; i < sizeof words / sizeof *words; i++)
-        if (strlen(words[i]) == text.len && starts_with(text, words[i])) return true;
+        if (strlen(words[i]) == text.len && str_starts_caseless(text, words[i])) return true;
     if (text.len == 1 + DJANGO_UNUSABLE && text.ptr[0] == '!')
         return span(skip(text, 1), LETTERS_OR_DIGITS) == DJANGO_UNUSABLE;
     return repeats(text, "*") || repeats(text, "\xe2\x80\xa2");
@@ -55,35 +50,37 @@ static bool is_placeholder(struct str text) {
 
 // Returns the length of a leading "{SCHEME}", or 0.
 static size_t scheme_length(struct str text) {
-    if (!starts_with(text, "{")) return 0;
+    if (!str_starts_caseless(text, "{")) return 0;
     size_t name = span(skip(text, 1), LETTERS_OR_DIGITS "-_.");
-    return name > 0 && name <= SCHEME_MAX && starts_with(skip(text, 1 + name), "}") ? name + 2 : 0;
+    return name > 0 && name <= SCHEME_MAX && str_starts_caseless(skip(text, 1 + name), "}") ? name + 2 : 0;
 }
 
 // Returns the length of the prefix, such as "!" or "*LK*", that marks a password hash as locked, or 0.
 static size_t lock_length(struct str text) {
     static const char *const words[] = {"*LK*", "*LOCKED*"};
     for (size_t i = 0; i < sizeof words / sizeof *words; i++)
-        if (starts_with(text, words[i])) return strlen(words[i]);
+        if (str_starts_caseless(text, words[i])) return strlen(words[i]);
     return span(text, "!*");
 }
 
 // Returns true for an LDAP value such as "{SASL}ann@REALM", which delegates the password check to another
 // service.
 static bool is_reference(struct str text) {
-    return starts_with(text, "{SASL}") || starts_with(text, "{KERBEROS}") || starts_with(text, "{K5KEY}") ||
-           starts_with(text, "{UNIX}") || starts_with(text, "{RADIUS}");
+    return str_starts_caseless(text, "{SASL}") || str_starts_caseless(text, "{KERBEROS}") ||
+           str_starts_caseless(text, "{K5KEY}") || str_starts_caseless(text, "{UNIX}") ||
+           str_starts_caseless(text, "{RADIUS}");
 }
 
 bool password_field_has_clear_scheme(struct str text) {
     text = record_trim(text);
-    return starts_with(text, "{CLEARTEXT}") || starts_with(text, "{CLEAR}") || starts_with(text, "{PLAIN}");
+    return str_starts_caseless(text, "{CLEARTEXT}") || str_starts_caseless(text, "{CLEAR}") ||
+           str_starts_caseless(text, "{PLAIN}");
 }
 
 // Matches "algorithm$salt$digest", as Django and Werkzeug write it.
 static bool has_algorithm_and_digest(struct str text) {
     size_t name = span(text, LETTERS_OR_DIGITS "_:-");
-    if (name == 0 || !starts_with(skip(text, name), "$")) return false;
+    if (name == 0 || !str_starts_caseless(skip(text, name), "$")) return false;
     struct str rest = skip(text, name + 1);
     const char *last = rest.len > 0 ? memrchr(rest.ptr, '$', rest.len) : NULL;
     return last && span(rest, LETTERS_OR_DIGITS "$./+=,") == rest.len &&
@@ -112,8 +109,8 @@ static bool is_mysql_hash(struct str text) {
 
 // Matches a hexadecimal digest with an optional prefix from a database, and an optional ":salt".
 static bool has_hex_digest(struct str text) {
-    if (starts_with(text, "0x") || starts_with(text, "\\x")) text = skip(text, 2);
-    if (starts_with(text, "md5")) text = skip(text, 3);
+    if (str_starts_caseless(text, "0x") || str_starts_caseless(text, "\\x")) text = skip(text, 2);
+    if (str_starts_caseless(text, "md5")) text = skip(text, 3);
     size_t len = span(text, HEX_DIGITS);
     return is_hex_digest((struct str){text.ptr, len}) && (len == text.len || text.ptr[len] == ':');
 }
@@ -123,7 +120,8 @@ static bool is_base64_digest(struct str text) {
     if (len + padding != text.len || text.len % 4 != 0 || padding > 2) return false;
     size_t bytes = len * 3 / 4;
     // ASP.NET Identity stores a version byte, a salt and a key.
-    if ((bytes == 49 && text.ptr[0] == 'A') || (bytes >= 61 && starts_with(text, "AQAAAA"))) return true;
+    if ((bytes == 49 && text.ptr[0] == 'A') || (bytes >= 61 && str_starts_caseless(text, "AQAAAA")))
+        return true;
     return padding > 0 && is_digest_size(bytes);
 }
 
@@ -155,7 +153,8 @@ enum password_kind password_field_classify(struct str *value, enum password_colu
         *value = skip(text, scheme_length(text));
         text = record_trim(*value);
         column = PASSWORD_COLUMN_PLAIN;
-    } else if (column == PASSWORD_COLUMN_HASH && starts_with(text, "$plaintext$")) { // as Authelia writes it
+    } else if (column == PASSWORD_COLUMN_HASH &&
+               str_starts_caseless(text, "$plaintext$")) { // as Authelia writes it
         *value = skip(text, strlen("$plaintext$"));
         return value->len == 0 || is_placeholder(*value) ? PASSWORD_PLACEHOLDER : PASSWORD_CLEAR;
     }

@@ -15,13 +15,6 @@ static bool starts_with_one_of(struct str text, const char *characters) {
     return text.len > 0 && text.ptr[0] != '\0' && strchr(characters, text.ptr[0]) != NULL;
 }
 
-static bool take_prefix(struct str *text, const char *prefix) {
-    size_t len = strlen(prefix);
-    if (text->len < len || memcmp(text->ptr, prefix, len) != 0) return false;
-    *text = after(*text, len);
-    return true;
-}
-
 // Returns whether there was at least one such character.
 static bool take_run(struct str *text, const char *characters) {
     size_t len = text->len;
@@ -41,17 +34,18 @@ static struct str take_entry(const char **list) {
 static bool take_label(struct str *text) {
     size_t len = text->len;
     (void)take_run(text, LABEL_CHARACTERS);
-    if (take_prefix(text, "*")) (void)take_run(text, LABEL_CHARACTERS);
+    if (str_take_prefix(text, "*")) (void)take_run(text, LABEL_CHARACTERS);
     return text->len < len;
 }
 
 static bool is_valid_entry(struct str entry) {
-    if (entry.len > PUSH_ORIGIN_MAX || (!take_prefix(&entry, "https://") && !take_prefix(&entry, "http://")))
+    if (entry.len > PUSH_ORIGIN_MAX ||
+        (!str_take_prefix(&entry, "https://") && !str_take_prefix(&entry, "http://")))
         return false;
     do {
         if (!take_label(&entry)) return false;
-    } while (take_prefix(&entry, "."));
-    if (take_prefix(&entry, ":") && !take_run(&entry, "0123456789")) return false;
+    } while (str_take_prefix(&entry, "."));
+    if (str_take_prefix(&entry, ":") && !take_run(&entry, "0123456789")) return false;
     return entry.len == 0;
 }
 
@@ -65,7 +59,7 @@ bool push_origins_are_valid(const char *list) {
 // A label has at most one `*`, so the rest of the label determines how much the `*` matches.
 static bool matches(struct str entry, struct str origin) {
     while (entry.len > 0 && origin.len > 0) {
-        if (take_prefix(&entry, "*")) {
+        if (str_take_prefix(&entry, "*")) {
             struct str entry_end = entry, origin_end = origin;
             (void)take_run(&entry_end, LABEL_CHARACTERS);
             (void)take_run(&origin_end, LABEL_CHARACTERS);
@@ -85,7 +79,7 @@ static bool matches(struct str entry, struct str origin) {
 struct str push_origins_match(const char *list, struct str endpoint) {
     struct str rest = endpoint, none = {0};
     if (!push_endpoint_is_well_formed(endpoint) ||
-        (!take_prefix(&rest, "https://") && !take_prefix(&rest, "http://")))
+        (!str_take_prefix(&rest, "https://") && !str_take_prefix(&rest, "http://")))
         return none;
     const char *slash = memchr(rest.ptr, '/', rest.len);
     if (slash == NULL || slash - endpoint.ptr > PUSH_ORIGIN_MAX) return none;

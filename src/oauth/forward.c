@@ -3,19 +3,9 @@
 
 #include <string.h>
 
-// `word` must be in lower case.
-static bool equals_ignoring_case(struct str text, struct str word) {
-    if (text.len != word.len) return false;
-    for (size_t i = 0; i < text.len; i++) {
-        char c = text.ptr[i];
-        if ((c >= 'A' && c <= 'Z' ? c - 'A' + 'a' : c) != word.ptr[i]) return false;
-    }
-    return true;
-}
-
 static bool contains_ignoring_case(struct str text, struct str word) {
     for (size_t at = 0; at + word.len <= text.len; at++)
-        if (equals_ignoring_case((struct str){text.ptr + at, word.len}, word)) return true;
+        if (str_equal_caseless((struct str){text.ptr + at, word.len}, word)) return true;
     return false;
 }
 
@@ -29,32 +19,32 @@ static bool is_alphanumeric(char c) {
 // therefore counts.
 static bool is_identity_header(struct str name) {
     const size_t prefix = strlen("remote-");
-    if (name.len <= prefix || !equals_ignoring_case((struct str){name.ptr, prefix - 1}, STR("remote")) ||
+    if (name.len <= prefix || !str_equal_caseless((struct str){name.ptr, prefix - 1}, STR("remote")) ||
         is_alphanumeric(name.ptr[prefix - 1]))
         return false;
     struct str rest = {name.ptr + prefix, name.len - prefix};
-    return equals_ignoring_case(rest, STR("user")) || equals_ignoring_case(rest, STR("name")) ||
-           equals_ignoring_case(rest, STR("email")) || equals_ignoring_case(rest, STR("groups"));
+    return str_equal_caseless(rest, STR("user")) || str_equal_caseless(rest, STR("name")) ||
+           str_equal_caseless(rest, STR("email")) || str_equal_caseless(rest, STR("groups"));
 }
 
 static struct forward_header *find_header(struct forward_visit *visit, struct str name) {
-    if (equals_ignoring_case(name, STR("x-forwarded-uri"))) return &visit->uri;
-    if (equals_ignoring_case(name, STR("x-forwarded-method"))) return &visit->method;
-    if (equals_ignoring_case(name, STR("origin"))) return &visit->origin;
-    if (equals_ignoring_case(name, STR("sec-fetch-mode"))) return &visit->fetch_mode;
-    return equals_ignoring_case(name, STR("sec-fetch-site")) ? &visit->fetch_site : NULL;
+    if (str_equal_caseless(name, STR("x-forwarded-uri"))) return &visit->uri;
+    if (str_equal_caseless(name, STR("x-forwarded-method"))) return &visit->method;
+    if (str_equal_caseless(name, STR("origin"))) return &visit->origin;
+    if (str_equal_caseless(name, STR("sec-fetch-mode"))) return &visit->fetch_mode;
+    return str_equal_caseless(name, STR("sec-fetch-site")) ? &visit->fetch_site : NULL;
 }
 
 // Some proxies drop Upgrade, so the other headers of a handshake count too.
 static bool shows_websocket(struct str name, struct str value) {
-    if (equals_ignoring_case(name, STR("upgrade")) || equals_ignoring_case(name, STR("sec-fetch-mode")))
+    if (str_equal_caseless(name, STR("upgrade")) || str_equal_caseless(name, STR("sec-fetch-mode")))
         return contains_ignoring_case(value, STR("websocket"));
-    return equals_ignoring_case(name, STR("sec-websocket-key")) ||
-           equals_ignoring_case(name, STR("sec-websocket-version"));
+    return str_equal_caseless(name, STR("sec-websocket-key")) ||
+           str_equal_caseless(name, STR("sec-websocket-version"));
 }
 
 void forward_visit_add(struct forward_visit *visit, struct str name, struct str value) {
-    if (equals_ignoring_case(name, STR("accept")))
+    if (str_equal_caseless(name, STR("accept")))
         visit->accepts_html |= contains_ignoring_case(value, STR("text/html"));
     visit->is_websocket |= shows_websocket(name, value);
     visit->has_identity |= is_identity_header(name);
@@ -85,11 +75,11 @@ struct str forward_query(const struct forward_visit *visit) {
 
 static bool has_foreign_origin(const struct forward_visit *visit, const struct app_settings *app) {
     struct str origin = visit->origin.value, rest = str_of(app->allowed_origins), allowed;
-    if (visit->origin.count == 0 || equals_ignoring_case(origin, str_of(app->forward))) return false;
+    if (visit->origin.count == 0 || str_equal_caseless(origin, str_of(app->forward))) return false;
     // A page with `Referrer-Policy: no-referrer` hides its origin even from its own site.
     if (str_equal_text(origin, "null")) return !str_equal_text(visit->fetch_site.value, "same-origin");
     while (text_line(&rest, &allowed))
-        if (equals_ignoring_case(origin, allowed)) return false;
+        if (str_equal_caseless(origin, allowed)) return false;
     return true;
 }
 

@@ -46,15 +46,8 @@ bool forward_cookie_next(struct str *list, struct forward_cookie *cookie) {
     return false;
 }
 
-static bool take_prefix(struct str *text, const char *prefix) {
-    size_t len = strlen(prefix);
-    if (text->len < len || memcmp(text->ptr, prefix, len) != 0) return false;
-    *text = (struct str){text->ptr + len, text->len - len};
-    return true;
-}
-
 static bool take_site_name(const struct forward_site *site, struct str *name) {
-    return take_prefix(name, prefix_of(site)) && take_prefix(name, site->name);
+    return str_take_prefix(name, prefix_of(site)) && str_take_prefix(name, site->name);
 }
 
 bool forward_is_site_cookie(const struct forward_site *site, const struct forward_cookie *cookie) {

@@ -12,7 +12,6 @@
 
 #include <ctype.h>
 #include <string.h>
-#include <strings.h>
 
 static bool is_capital(char byte) {
     return byte >= 'A' && byte <= 'Z';
@@ -34,10 +33,6 @@ bool app_name_has_capitals(const char *name) {
 }
 
 // --- URIs --------------------------------------------------------------------------------------------------
-
-static bool is_named(struct str text, const char *name) {
-    return text.len == strlen(name) && strncasecmp(text.ptr, name, text.len) == 0;
-}
 
 static size_t span_until(struct str text, const char *stops) {
     size_t len = 0;
@@ -64,8 +59,8 @@ static const char *web_uri_problem(struct str rest, bool needs_loopback) {
     const char *bracket = host.len > 0 && host.ptr[0] == '[' ? memchr(host.ptr, ']', host.len) : NULL;
     host.len = bracket != NULL ? (size_t)(bracket - host.ptr) + 1 : span_until(host, ":");
     if (host.len == 0) return no_host;
-    if (!needs_loopback || is_named(host, "localhost") || is_named(host, "127.0.0.1") ||
-        is_named(host, "[::1]"))
+    if (!needs_loopback || str_equal_caseless(host, STR("localhost")) ||
+        str_equal_caseless(host, STR("127.0.0.1")) || str_equal_caseless(host, STR("[::1]")))
         return NULL;
     return "http would expose sign-in codes on the network; use https, or accept that risk with --allow-http";
 }
@@ -103,11 +98,11 @@ const char *app_uri_problem(struct str uri, bool allow_http) {
     if (memchr(uri.ptr, '#', uri.len) != NULL)
         return "the URI must not have a fragment; remove the part from #";
     for (size_t i = 0; i < sizeof refused / sizeof *refused; i++)
-        if (is_named(scheme, refused[i]))
+        if (str_equal_caseless(scheme, str_of(refused[i])))
             return "this URI scheme is not allowed; use https or the application's own scheme";
     struct str rest = {uri.ptr + scheme.len + 1, uri.len - scheme.len - 1};
-    if (is_named(scheme, "http")) return web_uri_problem(rest, !allow_http);
-    return is_named(scheme, "https") ? web_uri_problem(rest, false) : NULL;
+    if (str_equal_caseless(scheme, STR("http"))) return web_uri_problem(rest, !allow_http);
+    return str_equal_caseless(scheme, STR("https")) ? web_uri_problem(rest, false) : NULL;
 }
 
 // --- encoding ----------------------------------------------------------------------------------------------
@@ -132,7 +127,8 @@ static bool has_safe_texts(const struct app_settings *settings) {
         if (!app_origin_is_safe(origin)) return false;
     for (const char *at = settings->display_name; *at != '\0'; at++)
         if ((unsigned char)*at < ' ') return false;
-    if (url.len > 0 && !is_named(scheme, "https") && !is_named(scheme, "http")) return false;
+    if (url.len > 0 && !str_equal_caseless(scheme, STR("https")) && !str_equal_caseless(scheme, STR("http")))
+        return false;
     return character_problem(url) == NULL &&
            (settings->forward[0] == '\0' || app_origin_is_safe(str_of(settings->forward)));
 }

@@ -4,7 +4,6 @@
 #include <arpa/inet.h>
 #include <stdio.h>
 #include <string.h>
-#include <strings.h>
 
 #define HOST_MAX  253
 #define LABEL_MAX 63
@@ -12,7 +11,7 @@
 // Removes the prefix from the text if the text starts with it, ignoring case.
 static bool take_prefix(struct str *text, const char *prefix) {
     size_t len = strlen(prefix);
-    if (text->len < len || strncasecmp(text->ptr, prefix, len) != 0) return false;
+    if (!str_starts_caseless(*text, prefix)) return false;
     *text = (struct str){text->ptr + len, text->len - len};
     return true;
 }

@@ -3,7 +3,6 @@
 
 #include <stdlib.h>
 #include <string.h>
-#include <strings.h>
 
 #define BUCKETS 4096u
 
@@ -64,7 +63,7 @@ void site_cache_begin(struct site_cache *cache, uint64_t version) {
 const struct app *site_cache_app(const struct site_cache *cache, struct str name) {
     for (size_t i = 0; i < cache->apps_added && i < SITE_CACHE_APPS; i++) {
         const struct app *app = cache->apps[i];
-        if (strlen(app->name) == name.len && strncasecmp(app->name, name.ptr, name.len) == 0) return app;
+        if (str_equal_caseless(name, str_of(app->name))) return app;
     }
     return NULL;
 }

@@ -14,7 +14,6 @@
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
-#include <strings.h>
 
 #define UNKNOWN_SECRET                                                                                       \
     "no webhook has this URL; copy the whole URL again, or ask an admin whether it was deleted"
@@ -93,7 +92,7 @@ static enum step_result step_limit_rate(struct call *call) {
 
 static bool has_media_type(const struct call *call, const char *prefix) {
     struct str type = call_header_text(call, "Content-Type");
-    return type.len >= strlen(prefix) && strncasecmp(type.ptr, prefix, strlen(prefix)) == 0;
+    return str_starts_caseless(type, prefix);
 }
 
 static enum step_result step_convert(struct call *call) {

@@ -15,10 +15,6 @@ struct note {
     size_t summary; // the length of the first line if it is the payload's `text`, and otherwise 0
 };
 
-static bool starts_with(struct str text, const char *prefix) {
-    return text.len >= strlen(prefix) && memcmp(text.ptr, prefix, strlen(prefix)) == 0;
-}
-
 static struct str skip(struct str text, size_t count) {
     return (struct str){text.ptr + count, text.len - count};
 }
@@ -59,7 +55,7 @@ static void put_unescaped(struct note *note, struct str text) {
         struct str next = {text.ptr, 1};
         size_t taken = 1;
         for (size_t i = 0; i < sizeof entities / sizeof *entities; i++) {
-            if (!starts_with(text, entities[i][0])) continue;
+            if (!str_starts_with(text, entities[i][0])) continue;
             next = str_of(entities[i][1]);
             taken = strlen(entities[i][0]);
         }
@@ -80,7 +76,7 @@ static void put_link(struct note *note, struct str label, struct str url) {
 static bool is_url(struct str text) {
     size_t len = 0;
     while (len < text.len && (text.ptr[len] | 0x20) >= 'a' && (text.ptr[len] | 0x20) <= 'z') len++;
-    return (len > 0 && starts_with(skip(text, len), "://")) || starts_with(text, "mailto:");
+    return (len > 0 && str_starts_with(skip(text, len), "://")) || str_starts_with(text, "mailto:");
 }
 
 // Converts what stands between < and >. Returns false if it is ordinary text, as in List<String>.
@@ -96,7 +92,7 @@ static bool put_reference(struct note *note, struct str inside) {
     } else if (names) {
         put(note, (struct str){target.ptr, 1});
         put_unescaped(note, label.len > 0 ? label : skip(target, 1));
-    } else if (starts_with(target, "!") && label.len > 0) { // a date or a user group
+    } else if (str_starts_with(target, "!") && label.len > 0) { // a date or a user group
         put_unescaped(note, label);
     } else {
         return false;
@@ -264,10 +260,10 @@ static int convert_text(struct str text, struct buf *out, struct err *err) {
 static int convert(struct str body, enum slack_media media, struct buf *out, struct err *err) {
     struct str value;
     // Scripts often leave the JSON unencoded, as in curl -d 'payload={"text":"1+1 & 2"}'.
-    if (starts_with(body, "payload={") && convert_json(skip(body, strlen("payload=")), out, err) == 0)
+    if (str_starts_with(body, "payload={") && convert_json(skip(body, strlen("payload=")), out, err) == 0)
         return 0;
     buf_truncate(out, 0);
-    bool is_object = starts_with(trim(body), "{");
+    bool is_object = str_starts_with(trim(body), "{");
     if (!is_object && find_payload(body, &value)) return convert_form(value, out, err);
     if (!is_object && media != SLACK_MEDIA_JSON) return convert_text(body, out, err);
     if (convert_json(body, out, err) == 0) return 0;
@@ -275,7 +271,7 @@ static int convert(struct str body, enum slack_media media, struct buf *out, str
 }
 
 int slack_to_text(struct str body, enum slack_media media, struct buf *out, struct err *err) {
-    if (starts_with(body, "\xef\xbb\xbf")) body = skip(body, 3); // PowerShell sends a byte order mark.
+    if (str_starts_with(body, "\xef\xbb\xbf")) body = skip(body, 3); // PowerShell sends a byte order mark.
     if (trim(body).len > 0 && convert(body, media, out, err) != 0) return -1;
     if (out->len > 0) return 0;
     return err_set(err, ERR_INVALID,

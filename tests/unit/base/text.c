@@ -9,6 +9,19 @@
 
 #include <cmocka.h>
 
+static void prefixes_match_exactly_or_without_case(void **state) {
+    (void)state;
+    struct str text = STR("Host: a");
+    assert_true(str_starts_with(text, "Host") && str_starts_with((struct str){0}, ""));
+    assert_false(str_starts_with(text, "host") || str_starts_with((struct str){text.ptr, 3}, "Host"));
+    assert_true(str_starts_caseless(text, "hOST"));
+    assert_false(str_starts_caseless((struct str){text.ptr, 3}, "host"));
+    assert_true(!str_take_prefix(&text, "host") && str_equal_text(text, "Host: a"));
+    assert_true(str_take_prefix(&text, "Host: ") && str_equal_text(text, "a"));
+    assert_true(str_equal_caseless(STR("AZ"), STR("az")));
+    assert_false(str_equal_caseless(STR("@["), STR("`{")) || str_equal_caseless(STR("a\0b"), STR("a\0c")));
+}
+
 static void slices_compare_by_content(void **state) {
     (void)state;
     assert_true(str_equal(STR("abc"), str_of("abc")));
@@ -212,6 +225,7 @@ static void durations_become_milliseconds(void **state) {
 
 int main(void) {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(prefixes_match_exactly_or_without_case),
         cmocka_unit_test(lines_are_taken_one_by_one),
         cmocka_unit_test(a_word_is_found_among_others),
         cmocka_unit_test(bytes_are_written_as_hexadecimal_digits),
