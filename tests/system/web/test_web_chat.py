@@ -18,6 +18,15 @@ LOSE_ONE_RESPONSE = """
         if (how.method === "POST" && address.includes("/v1/activities") && posts++ === 0) throw new TypeError("lost");
         return response;
     };"""
+# Changes the cookie without the page's knowledge, as happens to a frozen tab, and sends the draft. The sign-in is synchronous.
+# Otherwise a request of the page, such as a typing notice, could reveal the change and reload the page before the draft is sent.
+SEND_WITH_ANOTHER_COOKIE = """
+    const [login, password] = arguments, request = new XMLHttpRequest();
+    request.open("POST", "v1/sessions", false);
+    request.setRequestHeader("Content-Type", "application/json");
+    request.send(JSON.stringify({ login, password }));
+    document.querySelector(".composer form").requestSubmit();
+    return request.status;"""
 
 # Lists the requests that get a response from now on, without their cursors.
 RECORD_REQUESTS = """
@@ -353,11 +362,8 @@ def test_tabs_share_one_connection_on_plain_http_and_leave_nothing_to_the_next_u
     window.sign_in("bob").enter("10a")
     assert window.draft() == ""
 
-    # The cookie changes without the page's knowledge, as it does for a frozen tab.
-    window.run("return fetch('v1/sessions', { method: 'POST', headers: { 'Content-Type': 'application/json' }, "
-               "body: JSON.stringify({ login: 'mara', password: arguments[0] }) }).then(({ status }) => status)",
-               team["mara"].secret)
-    window.send("Bob wrote this.")
+    window.write("Bob wrote this.")
+    assert window.run(SEND_WITH_ANOTHER_COOKIE, *team["mara"].user) == 201
     eventually(lambda: "Mara Keller" in window.run("return document.querySelector('#me')?.textContent ?? ''"), "a reload")
     window.ready().enter("10a")
     window.shows("after the first tab closed")
