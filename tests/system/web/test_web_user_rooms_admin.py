@@ -32,6 +32,10 @@ def test_an_admin_manages_a_room_without_being_a_member(team, chat):
     uuid = team.create("ann", "lunch", "bob")
     team.create("ann", "W" * 60, private=True)
     chat.visit("root").press("Groups")
+    chat.find(".head [href='#rooms']")
+    link, button = chat.run("""return Array.from(document.querySelectorAll('.head > :is(a, button)'), (one) =>
+        [one.offsetHeight, getComputedStyle(one).borderWidth, getComputedStyle(one).textDecorationLine])""")
+    assert link == button
     chat.press("User rooms")
     chat.find(f".keys [href$='{uuid}']")
     chat.check_screen("admin-rooms")
