@@ -154,7 +154,7 @@ function settingsForm(saved, status, save) {
     "Who can create rooms",
     CREATORS,
     saved.rooms,
-    "By default every user can, unless direct messages are restricted or the site was upgraded from a release without user rooms.",
+    "By default every user can, unless direct messages are restricted or the site was upgraded from a release without user rooms. With the option “directory = admin”, only admins can, whatever you choose.",
   );
   const age = dropDown(
     "age",

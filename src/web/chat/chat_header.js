@@ -102,7 +102,7 @@ export class RoomHeader {
     if (offered.length === 0) fill(this.#heading, label);
     else if (!this.#opener.isConnected) fill(this.#heading, this.#opener);
     fill(this.#symbol, roomSymbol(room));
-    fill(this.#details, details, info?.topic && " · ", info?.topic && name(info.topic));
+    fill(this.#details, details, details && info?.topic && " · ", info?.topic && name(info.topic));
     this.#details.title = info?.topic ?? "";
     this.notice.textContent = notice;
     this.notice.hidden = !notice;

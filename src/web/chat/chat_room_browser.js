@@ -73,9 +73,7 @@ export function browse(state) {
         make("a", { href: `#stream?room=${room.uuid}`, onclick: () => dialog.close() }, name(room.name)),
         make("p", "soft small", ...summary(room)),
       ),
-      room.joined
-        ? make("span", "soft", "Joined")
-        : !room.archived && rowButton("Join", room.name, () => join(state, room.uuid, dialog)),
+      room.joined ? make("span", "soft", "Joined") : rowButton("Join", room.name, () => join(state, room.uuid, dialog)),
     );
   const rooms = list(rows, page, row, (count) => [!count && (field.input.value.trim() ? "No matching rooms." : "No rooms yet.")]);
   const field = search("Search rooms", "Name…", rows, rooms.load);
@@ -92,10 +90,10 @@ export function browse(state) {
 // Replaces the notice that a room is not available with an offer to join it.
 /** @param {ChatState} state @param {UserRoom} room @param {HTMLElement} place */
 export function offerToJoin(state, room, place) {
-  const explanation = room.archived
-    ? "This room is archived, and you are not a member."
-    : room.private
-      ? "This room is private. As an admin you can join it, which its members will see."
+  const explanation = room.private
+    ? "This room is private. As an admin you can join it, which its members will see."
+    : room.archived
+      ? "This room is archived. Join it to read its messages."
       : "You are not a member of this room. Join it to read and write messages.";
   place.className = "chat-unavailable room-offer";
   fill(
@@ -103,7 +101,7 @@ export function offerToJoin(state, room, place) {
     make("h2", {}, name(room.name)),
     make("p", "soft", ...summary(room)),
     make("p", {}, explanation),
-    !room.archived && form([make("span")], "Join room", () => join(state, room.uuid)),
+    form([make("span")], "Join room", () => join(state, room.uuid)),
   );
 }
 

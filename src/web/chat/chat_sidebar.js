@@ -100,7 +100,8 @@ export class Sidebar {
       this.#roomItems.push(menu.add("Manage user rooms", () => (location.hash = "rooms")));
       menu.add("Manage groups", () => (location.hash = "groups"));
     }
-    create.hidden = true;
+    // An admin gets the item at once, so that the items below it do not move while the menu is open.
+    create.hidden = !herald.me?.admin;
     // No event reports a change of the right to create rooms, so the menu asks each time.
     this.#add.onclick = async () => {
       const list = state.features.has("rooms") && (await herald.request("GET", "/v1/rooms?limit=1").catch(() => null));

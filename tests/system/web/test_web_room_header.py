@@ -36,6 +36,22 @@ def test_a_phone_has_one_header_bar_and_the_account_menu_is_in_the_drawer(chat, 
 
 
 @pytest.mark.long
+def test_an_admin_on_a_phone_goes_from_the_chat_to_the_admin_pages_and_back(chat):
+    chat.visit("root", "7b").click("#tabs [href='#groups']")
+    chat.find("#me button")
+    chat.click(".head [href='#rooms']")
+    chat.reads("No user rooms yet.")
+    chat.click("#tabs [href='#stream']")
+    # The open drawer and its backdrop leave the tabs free.
+    chat.click(".chat-menu")
+    chat.click("#tabs [href='#people']")
+    chat.find("tbody tr")
+    assert chat.run("return document.querySelector('.bar').offsetWidth === document.body.offsetWidth")
+    chat.click("#tabs [href='#stream']")
+    chat.wait("document.querySelector('.chat-header').checkVisibility() && !document.querySelector('.drawer-open')")
+
+
+@pytest.mark.long
 def test_the_room_menu_works_by_keyboard(chat):
     chat.visit("ann", "7b")
     chat.run("document.querySelector('[title=\"Room menu\"]').focus()")

@@ -160,6 +160,27 @@ def test_a_moderator_renames_closes_and_archives_a_room(team, chat):
 
 
 @pytest.mark.long
+@pytest.mark.parametrize("way", ["link", "list"])
+def test_a_user_who_has_left_an_archived_room_can_join_it_again(team, chat, way):
+    team.create("bob", "lunch", "ann")
+    team.post("bob", "lunch", "Earlier")
+    team.ask("PATCH", team.path("lunch"), {"archived": True})
+    chat.visit("ann", "lunch").choose("Leave room…")
+    chat.reads("You can join it again later.")
+    chat.confirm()
+    chat.is_in("General")
+    if way == "link":
+        chat.go(f"{team.address}#stream?{team.key('lunch')}")
+        chat.reads("Join it to read its messages.")
+        chat.press("Join room")
+    else:
+        chat.choose("Browse rooms", ADD_MENU)
+        chat.click("[aria-label='Join: lunch']")
+    chat.shows("Earlier")
+    chat.reads("This room is archived, so it is read-only.")
+
+
+@pytest.mark.long
 def test_a_moderator_mutes_promotes_and_removes_a_member(team, chat):
     team.create("ann", "lunch", "bob")
     chat.visit("ann", "lunch")
@@ -244,6 +265,15 @@ def test_with_a_private_directory_a_moderator_adds_contacts_and_removes_authors(
     chat.press("Remove from room…")
     chat.press("Remove from room")
     chat.reads("was removed from this room")
+    chat.close()
+
+
+@pytest.mark.long
+def test_a_topic_without_other_details_has_no_separator(start, driver):
+    team = RoomTeam(start("--directory", "admin"))
+    team.ask("PUT", f"/v1/topic?{team.query('General')}", {"topic": "Welcome"})
+    chat = RoomChat(driver.open("about:blank"), team)
+    assert chat.visit("ann", "General").wait("document.querySelector('.chat-title p').textContent") == "Welcome"
     chat.close()
 
 
