@@ -42,6 +42,8 @@ def test_the_pictures_of_the_page(start, tmp_path):
             ask("PUT", f"/v1/groups/{uuid}/members/{uuids[login]}", {})
     ask("PUT", f"/v1/groups/{uuids['7b']}/members/{uuids['harbour']}", {"moderator": True})
     ask("PUT", "/v1/settings/herald.name", b"Harbour School")
+    ask("PUT", "/v1/topic?to=7b", {"topic": "Outing on Friday"})
+    ask("POST", "/v1/rooms", {"name": "Surprise party", "private": True}, user=("carl", SECRET))
     ids = []
     for number, (room, login, text) in enumerate(IN_ROOMS):
         note = {"type": "Note", "content": text} | ({"inReplyTo": f"log.rooms/{ids[-1]}"} if number == REPLY else {})
@@ -65,13 +67,15 @@ def test_the_pictures_of_the_page(start, tmp_path):
 
         def take(window, name):
             window.run("document.documentElement.style.overflow = 'hidden'")  # no bar to scroll by
+            # A message under the pointer would show its quick reactions, which need an emoji font.
+            window.tell("Input.dispatchMouseEvent", type="mouseMoved", x=0, y=0)
             window.picture(ROOT / "docs" / "pictures" / f"{name}.webp")
         window = sign_in("carl", f"stream?room={uuids['7b']}", width=1280, height=680)
         window.reads("I take the oars.")
         window.reads("Online · 4")
         window.type(".composer textarea", "Yes, I will")
         take(window, "stream")
-        window = sign_in("harbour", width=1280, height=720)
+        window = sign_in("harbour", width=1280, height=780)
         window.press("Users")
         window.click("tbody tr:nth-child(3) a")
         window.find("aside .form")
