@@ -39,13 +39,17 @@ async function showPush(event) {
   const hash = /#.*/.exec(url ?? "")?.[0] ?? "";
   /** @type {PushData} */
   const data = { hash, room: /(room|with)=[^&]*/.exec(hash)?.[0] ?? "", id };
-  // A room's new notification replaces its previous one, which would be silent without `renotify`.
-  await worker.registration.showNotification(title || "New message", {
-    body,
+  // The server can repeat a push, and an open page shows a message itself if the push is late.
+  const shown = tag && id ? await worker.registration.getNotifications({ tag }).catch(() => []) : [],
+    earlier = shown.find((one) => one.data?.id >= id),
+    content = earlier ?? { title, body, data };
+  // A room's new notification replaces its previous one, which is silent without `renotify`.
+  await worker.registration.showNotification(content.title || "New message", {
+    body: content.body,
+    data: content.data,
     tag,
-    data,
     icon: "web/icon-192.png",
-    ...(tag && { renotify: true }),
+    ...(tag && { renotify: !earlier }),
   });
   for (const page of await openPages()) page.postMessage({ type: "shown", ...data });
 }

@@ -31,7 +31,7 @@ FULL_BROWSER = shutil.which("chromium", path=f"/usr/lib/chromium:{os.environ['PA
 ELEMENT = "element-6066-11e4-a52e-4f735466cecf"  # the standard's name of the member that has an element's id
 KEYS = {"Enter": "\ue007", "Tab": "\ue004", "Escape": "\ue00c", "Shift": "\ue008", "End": "\ue010", "Home": "\ue011",
         "PageUp": "\ue00e", "Down": "\ue015", "Up": "\ue013", "Alt": "\ue00a", "Left": "\ue012", "Right": "\ue014",
-        "Backspace": "\ue003", "Space": " ", "Control": "\ue009"}
+        "Backspace": "\ue003", "Delete": "\ue017", "Space": " ", "Control": "\ue009"}
 # No sandbox: root has none, and all pages are ours. No GPU, no traffic of the browser's own.
 FLAGS = ["--no-sandbox", "--disable-gpu", "--disable-dev-shm-usage", "--no-first-run",
          "--disable-background-networking", "--disable-component-update", "--disable-sync", "--no-proxy-server", "--lang=en-GB",

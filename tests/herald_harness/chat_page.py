@@ -26,6 +26,15 @@ RECORD_NOTIFICATIONS = """
         constructor(title, { body }) { notified.push(Object.assign(this, { title, body })); }
         close() { this.closed = true; }
     };"""
+# Holds back the timers of one duration, so that a test decides when they expire. `held` has them, and expire() runs them.
+HOLD_TIMERS = """{
+    const set = setTimeout, clear = clearTimeout;
+    let last = 0;
+    window.held = new Map();
+    window.setTimeout = (action, ms) => (ms === %d ? (held.set(--last, action), last) : set(action, ms));
+    window.clearTimeout = (timer) => held.delete(timer) || clear(timer);
+    window.expire = () => held.forEach((action, timer) => (held.delete(timer), action()));
+}"""
 NAMES = {"ann": "Ann Lee", "bob": "Bob Stone", "mara": "Mara Keller", "root": "Rita Root"}
 
 

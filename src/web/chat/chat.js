@@ -537,7 +537,7 @@ class ChatView {
     showCountInIcon(count, urgent);
     Object.assign(this.#menuCount, { hidden: !count, textContent: label, className: urgent ? "badge urgent" : "badge" });
     this.#menu.ariaLabel = count ? `Conversations, ${label} unread` : "Conversations";
-    this.#notifier.closeRead();
+    this.#notifier.render();
   }
 }
 

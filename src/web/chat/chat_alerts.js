@@ -92,8 +92,8 @@ export class Notifier {
   /** @param {WorkerNews} news */
   #workerReported({ type, hash, room, id }) {
     if (type === "clicked") return void (hash && (location.hash = hash));
-    this.#pushed.set(room, id);
-    this.closeRead();
+    this.#pushed.set(room, Math.max(id, this.#pushed.get(room) ?? 0));
+    this.#closeRead();
   }
 
   // Returns whether a stored message has been read, or has been shown by a push.
@@ -125,8 +125,13 @@ export class Notifier {
     this.#closePushedIf(({ id }) => key === `log.rooms/${id}`);
   }
 
+  render() {
+    this.#closeRead();
+    this.#drawButton();
+  }
+
   // Closes the notifications of messages that the user has read on any device.
-  closeRead() {
+  #closeRead() {
     const { rooms } = this.#state,
       markers = Array.from(rooms.values(), ({ read }) => read).join();
     this.#closeIf((room, message) => this.#isCovered(room, message));
@@ -136,14 +141,20 @@ export class Notifier {
 
   close() {
     for (const timer of this.#due.values()) clearTimeout(timer);
+    this.#due.clear();
     this.#closeIf(() => true);
     this.#closePushedIf(() => true);
   }
 
+  // Returns the worker's registration while push is on.
+  async #pushWorker() {
+    const { herald } = this.#state;
+    return pushChoice(herald).get() ? findWorker(herald) : undefined;
+  }
+
   /** @param {(data: PushData) => boolean} test */
   async #closePushedIf(test) {
-    const { herald } = this.#state,
-      registration = pushChoice(herald).get() && (await findWorker(herald));
+    const registration = await this.#pushWorker();
     for (const one of (await registration?.getNotifications()) ?? []) if (one.data && test(one.data)) one.close();
   }
 
@@ -157,22 +168,28 @@ export class Notifier {
   }
 
   /** @param {Room} room @param {ChatMessage} message */
-  #show(room, message) {
+  async #show(room, message) {
     const { people } = this.#state,
-      author = displayName(people.authorOf(message));
-    this.#due.delete(message.key);
-    if (this.#isCovered(room, message)) return;
+      { id, key } = message;
+    const [isBlocked, registration] = await Promise.all([this.#state.blocks(message.author), this.#pushWorker()]);
+    // The notification may have been withdrawn meanwhile.
+    if (!this.#due.delete(key) || isBlocked || this.#isCovered(room, message)) return;
+    const author = displayName(people.authorOf(message)),
+      title = room.isDirect ? author : `${author} in ${room.title}`;
+    const hash = id ? `${room.href}&message=${id}` : room.href,
+      options = { body: excerpt(message.text, people), icon: NOTIFICATION_ICON };
     // A room has one notification at a time.
     this.#shown.get(room)?.notification.close();
+    if (id && registration) {
+      // The notification has the tag and the data of a push, so that the worker replaces it silently if the push still arrives.
+      const asPush = { ...options, tag: room.key, data: { hash, room: room.key, id }, renotify: true };
+      return registration.showNotification(title, asPush).catch(() => {});
+    }
     try {
-      const notification = new Notification(room.isDirect ? author : `${author} in ${room.title}`, {
-        body: excerpt(message.text, people),
-        tag: message.key,
-        icon: NOTIFICATION_ICON,
-      });
+      const notification = new Notification(title, { ...options, tag: key });
       notification.onclick = () => {
         window.focus();
-        location.hash = message.id ? `${room.href}&message=${message.id}` : room.href;
+        location.hash = hash;
         notification.close();
       };
       this.#shown.set(room, { notification, message });
@@ -189,6 +206,10 @@ export class Notifier {
   }
 
   #drawButton() {
-    fill(this.button, icon("bell"), isEnabled() ? "Notifications are on" : "Turn on notifications");
+    const { herald, features } = this.#state;
+    // Signing out turns only push off, and without push a phone shows nothing.
+    const lacksPush = features.has("push") && herald.kept && !pushChoice(herald).get(),
+      label = !isEnabled() ? "Turn on notifications" : lacksPush ? "Push notifications are off" : "Notifications are on";
+    if (this.button.textContent !== label) fill(this.button, icon("bell"), label);
   }
 }

@@ -144,7 +144,9 @@ function toolbar(message, { state, room, actions }) {
     iconButton("copy", "Copy", () => copy(message.text)),
     reacts && open && iconButton("pin", pinned ? "Unpin" : "Pin", () => setPinned(state, message, !pinned)),
     own && stored && open && !message.kind && iconButton("edit", "Edit", () => actions.edit(message)),
-    (own || moderates) && (stored || room.isPublic) && iconButton("bin", "Delete", () => actions.remove(message)),
+    (own || moderates) &&
+      (stored || room.isPublic) &&
+      iconButton("bin", "Delete", () => actions.remove(message), { "aria-keyshortcuts": "Delete" }),
   ];
   return make("div", "message-actions", ...buttons);
 }

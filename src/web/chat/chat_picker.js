@@ -5,7 +5,7 @@ import { fold } from "./chat_people.js";
 import { toggleReaction, whoReacted } from "./chat_reactions.js";
 import { box, closer, fill, inRow, isComposing, make } from "../dom.js";
 
-const PASTED_EMOJI = /^[\p{Extended_Pictographic}\p{Regional_Indicator}]/u;
+const PASTED_EMOJI = /^(\p{Extended_Pictographic}|\p{Regional_Indicator}|[#*\d]\ufe0f?\u20e3)/u;
 
 // Returns the emoji that have a word starting with each word of a text. Any other emoji can be typed or pasted.
 /** @param {string} text @returns {[string, string][]} */

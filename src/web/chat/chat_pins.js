@@ -41,7 +41,8 @@ export class PinList {
     this.#version = this.#state.marks.pinVersion;
     try {
       const { messages } = await this.#state.request(`${this.#room.query}&pinned=true&limit=${PINS_MAX}`);
-      this.#show(messages.map(({ message }) => message));
+      // An event may have unpinned a message since the server listed it.
+      this.#show(messages.map(({ message }) => message).filter(({ id }) => this.#state.marks.isPinned(id)));
     } catch (why) {
       const retry = () => {
         this.#version = -1;

@@ -67,12 +67,14 @@ async function subscribeBrowser(key) {
   return (subscription = await pushManager.subscribe({ userVisibleOnly: true, applicationServerKey: key }));
 }
 
-// Returns false if the browser's push service cannot be used. Throws the errors of requests to the server.
+// Returns false if the browser's push service cannot be used, or if the user has signed out meanwhile. Throws the errors of
+// requests to the server.
 /** @param {SessionClient} herald */
 async function subscribe(herald) {
-  const { key } = await herald.attempt("GET", "/v1/push");
+  const user = herald.me?.uuid,
+    { key } = await herald.attempt("GET", "/v1/push");
   const obtained = await subscribeBrowser(bytesOf(key)).catch(() => null);
-  if (!obtained) return false;
+  if (!obtained || user !== herald.me?.uuid) return false;
   const { endpoint, keys } = obtained.toJSON();
   await herald.attempt("PUT", "/v1/push", { endpoint, keys });
   return true;

@@ -71,6 +71,9 @@ export class ChatState {
   // Stored messages up to this ID existed when the page was loaded.
   #lastAtStart = 0;
   #startedAt = Date.now();
+  /** @type {Promise<string[]>} The UUIDs of the users whom the user blocks. */
+  #blocked = Promise.resolve([]);
+  #blockedIsCurrent = false;
   #refreshing = false;
   #refreshAgain = false;
   #savingMarkers = false;
@@ -163,6 +166,21 @@ export class ChatState {
     return level === "all" || (level === "mentions" && this.mentionsMe(message));
   }
 
+  // Resolves to whether the user blocks another user. The list is loaded on demand, and the calls resolve in their order.
+  /** @param {string} uuid */
+  async blocks(uuid) {
+    if (!this.#blockedIsCurrent && this.features.has("rooms")) {
+      this.#blockedIsCurrent = true;
+      this.#blocked = this.#blocked.then(async (known) => {
+        /** @type {{blocks: {uuid: string}[]} | null} */
+        const list = await this.herald.attempt("GET", "/v1/blocks").catch(() => null);
+        this.#blockedIsCurrent &&= list !== null;
+        return list?.blocks.map((user) => user.uuid) ?? known;
+      });
+    }
+    return (await this.#blocked).includes(uuid);
+  }
+
   // The other tabs get the list too, because it grows during a rolling upgrade.
   #loadFeatures() {
     if (!this.herald.me) return;
@@ -184,6 +202,7 @@ export class ChatState {
   /** Reloads the room list. Calls during a reload are merged into one further reload. */
   async refresh() {
     this.#refreshAgain = true;
+    this.#blockedIsCurrent = false;
     if (this.#refreshing || !this.herald.me) return;
     this.#refreshing = true;
     while (this.#refreshAgain) {

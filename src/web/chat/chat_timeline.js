@@ -594,6 +594,9 @@ export class Timeline {
   #moveFocus(event) {
     const step = { ArrowUp: -1, ArrowDown: 1 }[event.key];
     if (event.key === "End") this.jumpToLatest();
+    // The key for deleting on a Mac reports Backspace.
+    if (["Delete", "Backspace"].includes(event.key))
+      /** @type {HTMLElement | null} */ (this.#list.querySelector(".message:focus [aria-keyshortcuts=Delete]"))?.click();
     if (!step || event.altKey) return;
     const rows = /** @type {HTMLElement[]} */ ([...this.#list.querySelectorAll("[data-key]")]),
       { top, bottom } = this.#scroller.getBoundingClientRect();

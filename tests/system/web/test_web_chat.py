@@ -402,7 +402,9 @@ def test_a_hidden_tab_notifies_of_mentions_and_direct_messages(team, browse):
 @pytest.mark.long
 def test_a_window_without_input_for_three_minutes_marks_nothing_as_read(team, browse):
     ann = browse(team).visit("ann", "7b")
-    ann.run("const now = Date.now; window.idle = 170_000; Date.now = () => now() + idle")
+    ann.run("const start = Date.now(); window.idle = 0; Date.now = () => start + idle")
+    ann.keys("Shift")
+    ann.run("idle = 170_000")
     team.post("bob", "7b", "attended")
     eventually(lambda: "attended" in ann.texts() and team.unread("ann")["7b"] == 0, "the message is read")
     ann.run("idle = 190_000")

@@ -10,7 +10,7 @@ import pytest
 from herald_harness import eventually, reserve_port
 from herald_harness.admin_page import look, open_account_menu
 from herald_harness.browser import Driver
-from herald_harness.chat_page import RECORD_NOTIFICATIONS, Chat, Team
+from herald_harness.chat_page import HOLD_TIMERS, RECORD_NOTIFICATIONS, Chat, Team
 from herald_harness.proxies import SUB_PATH, Proxy
 from herald_harness.push import PushService, vapid_of
 
@@ -18,6 +18,7 @@ from herald_harness.push import PushService, vapid_of
 STUB_SUBSCRIBE = """
     window.calls = [];
     if (window.PushManager) PushManager.prototype.subscribe = async ({ applicationServerKey: key, userVisibleOnly }) => {
+        await window.pushService?.();
         if (window.unreachable || !userVisibleOnly) throw new DOMException("push service error", "AbortError");
         calls.push(key.toBase64({ alphabet: "base64url", omitPadding: true }));
         return (window.subscription = {
@@ -29,9 +30,13 @@ STUB_SUBSCRIBE = """
 SHOWN = """return navigator.serviceWorker.getRegistration().then((worker) => worker?.getNotifications() ?? [])
     .then((all) => all.map(({ title, body }) => [title, body ?? ""]))"""
 SCOPES = "return navigator.serviceWorker.getRegistrations().then((all) => all.map(({ scope }) => scope))"
-# Holds back the page's own notifications that wait for a push, so that a test decides when the wait is over.
-HOLD_FALLBACK = """const real = setTimeout; window.held = [];
-    window.setTimeout = (action, ms) => (ms === 15_000 ? -held.push(action) : real(action, ms));"""
+ALERTS = """return navigator.serviceWorker.getRegistration().then((worker) => worker.getNotifications())
+    .then((all) => all.map(({ renotify }) => renotify))"""
+# Lists the titles of the notifications that the page has shown through the worker's registration.
+RECORD_SHOWN = """const { showNotification } = ServiceWorkerRegistration.prototype; window.shown = [];
+    ServiceWorkerRegistration.prototype.showNotification = function (title, options) {
+        return showNotification.call(this, title, options).then(() => shown.push(title));
+    };"""
 # These two scripts run in the service worker. Only a real click may open a window, so its address is reported instead.
 REPORT_SHOWN = """registration.showNotification = (...values) =>
         ServiceWorkerRegistration.prototype.showNotification.apply(registration, values).then(() => report("shown"));
@@ -51,6 +56,8 @@ class Browser(Chat):
         self.prepare(STUB_SUBSCRIBE % json.dumps(self.device.subscription))
         # With the permission that the tests grant beforehand, the switch would already be on.
         self.prepare("if (origin !== 'null') localStorage.notifications ??= 'off'")
+        # The page waits for a push until the test calls expire().
+        self.prepare(HOLD_TIMERS % 15_000)
         self.tell("ServiceWorker.enable")
 
     def prepare(self, script):
@@ -146,21 +153,53 @@ def test_the_service_worker_shows_a_push_from_the_server_until_the_user_signs_ou
 
 @pytest.mark.long
 def test_a_message_notifies_once_and_a_click_opens_its_room(team, ann):
-    ann.prepare(HOLD_FALLBACK)
     ann.visit("ann", "7b", keep=True).switch_on().press("Close")
-    ann.run(RECORD_NOTIFICATIONS + "navigator.serviceWorker.addEventListener('message', () => (window.reported = true));")
+    ann.run(RECORD_SHOWN + "navigator.serviceWorker.addEventListener('message', () => (window.reported = true));")
     team.post("bob", "ann", "psst")
     team.post("bob", "10a", "@ann, this push gets lost")
     ann.deliver(next(push for push in ann.device.wait(2) if push["body"] == "psst"))
     ann.shows_notifications(["Bob Stone", "psst"])
-    ann.wait("window.reported && held.length === 2")
-    assert ann.run("return notified") == []
-    assert ann.run("held.forEach((show) => show()); return notified.map(({ title }) => title)") == ["Bob Stone in 10a"]
+    ann.wait("window.reported && held.size === 2")
+    assert ann.run("return shown") == []
+    ann.run("expire()")
+    assert ann.wait("shown.length && shown") == ["Bob Stone in 10a"]
+    ann.enter("10a")
+    ann.shows_notifications(["Bob Stone", "psst"])
     assert ann.run("return caches.keys()") == []
     ann.in_worker(CLICK)
     ann.shows("psst")
     ann.shows_notifications()
     ann.log()  # The browser refuses to focus a window without a real click.
+
+
+@pytest.mark.long
+def test_a_late_or_repeated_push_does_not_alert_again(team, ann):
+    ann.visit("ann", "7b", keep=True).switch_on().press("Close")
+    ann.run(RECORD_SHOWN)
+    team.post("bob", "10a", "@ann, late")
+    late, = ann.device.wait()
+    ann.wait("held.size === 1 && !expire()")
+    ann.wait("shown.length === 1")
+    assert ann.run(ALERTS) == [True]
+    ann.deliver(late)
+    assert ann.run(ALERTS) == [False]
+    newer = late | {"id": late["id"] + 1, "body": "newer"}
+    for push, alerts in (newer, True), (newer, False), (late, False):
+        ann.deliver(push)
+        assert ann.run(ALERTS) == [alerts]
+        ann.shows_notifications(["Bob Stone in 10a", "newer"])
+
+
+@pytest.mark.long
+def test_the_page_does_not_notify_of_a_blocked_user_s_mention(team, ann):
+    ann.visit("ann", "7b").run(RECORD_NOTIFICATIONS + "localStorage.setItem('notifications', 'on')")
+    team.post("bob", "10a", "@ann, before")
+    ann.wait("notified.length === 1")
+    team.request("ann", "PUT", f"/v1/blocks/{team['bob'].uuid}")
+    team.post("bob", "10a", "@ann, blocked")
+    team.post("mara", "10a", "@ann, after")
+    ann.wait("notified.at(-1).body.endsWith('after')")
+    assert ann.run("return notified.map(({ title }) => title)") == ["Bob Stone in 10a", "Mara Keller in 10a"]
 
 
 @pytest.mark.long
@@ -223,6 +262,32 @@ def test_the_next_user_of_a_browser_does_not_inherit_the_subscription(team, ann)
     ann.visit("bob", "7b", keep=True)
     eventually(lambda: ann.run(SCOPES) == [], "the worker is removed")
     assert ann.run("return calls") == [] and not ann.is_subscribed()
+
+
+@pytest.mark.long
+def test_another_user_who_signs_in_after_a_session_has_ended_gets_no_push_until_they_ask(team, ann):
+    ann.visit("ann", "7b", keep=True).switch_on().press("Close")
+    ann.reads("Notifications are on")
+    team.post("bob", "ann", "private")
+    ann.deliver(ann.device.wait()[0])
+    team.ask("DELETE", f"/v1/identities/{team['ann'].uuid}/sessions")
+    ann.press("Use another account")
+    ann.wait("calls.at(-1) === 'unsubscribe' && !document.querySelector('dialog')")
+    ann.sign_in("mara", keep=True).reads("Push notifications are off")
+    eventually(lambda: ann.run(SCOPES) == [], "the worker and its notifications are removed")
+    assert not ann.is_subscribed()
+
+
+@pytest.mark.long
+def test_a_slow_subscription_does_not_pass_to_the_next_user(ann):
+    ann.visit("ann", "7b", keep=True).run("window.pushService = () => new Promise((resolve) => (window.respond = resolve))")
+    ann.switch_on("Please wait…").wait("'respond' in window")
+    ann.press("Close")
+    open_account_menu(ann)
+    ann.press("Sign out")
+    ann.sign_in("bob", keep=True).run("respond()")
+    ann.wait("calls.at(-1) === 'unsubscribe'")
+    assert not ann.is_subscribed()
 
 
 @pytest.mark.long

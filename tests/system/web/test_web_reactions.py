@@ -7,7 +7,7 @@ import pytest
 from herald_harness import eventually
 from herald_harness.admin_page import look
 from herald_harness.browser import Driver
-from herald_harness.chat_page import FIELD, ROW, Chat, Team
+from herald_harness.chat_page import FIELD, HOLD_TIMERS, ROW, Chat, Team
 from herald_harness.rooms import School
 from herald_harness.unreliable_proxy import UnreliableProxy
 
@@ -16,6 +16,8 @@ CHIPS = f"""Array.from({ROW}.querySelectorAll('.reactions button'),
     (one) => one.textContent + (one.ariaPressed === 'true' ? '*' : '')).join()"""
 PINS = "Array.from(document.querySelectorAll('[data-panel=pins] li [dir=auto]'), (one) => one.textContent).join()"
 TYPISTS = "document.querySelector('.typists').textContent.replace(/[\\u2068\\u2069]/g, '')"
+# A typing notice lasts until the test calls expire().
+HOLD_TYPISTS = HOLD_TIMERS % 7000
 LAYOUT = """return Array.from(document.querySelectorAll('.message, .composer form'), (one) => one.getBoundingClientRect().top)"""
 # Delays the responses with pages of history until the test calls release().
 HOLD_HISTORY = """const real = fetch, held = new Promise((resolve) => (window.release = resolve));
@@ -115,6 +117,7 @@ def test_a_pin_marks_the_message_and_the_panel_leads_to_it(team, chat):
 def test_typing_is_shown_without_moving_anything_until_the_message_arrives(team, chat):
     team.post("bob", "7b", "hello")
     visit(chat).counts()
+    chat.run(HOLD_TYPISTS)
     before = chat.run(LAYOUT)
     for login, room in ("ann", "7b"), ("mara", "10a"), ("bob", "7b"):
         team.request(login, "POST", f"/v1/typing?to={room}")
@@ -141,9 +144,11 @@ def test_typing_is_sent_once_in_three_seconds_and_expires(team, chat):
     chat.run("clock += 4000")
     chat.keys("Up", "an edit is no new message")
     assert chat.run("return notices") == 2
+    chat.run(HOLD_TYPISTS)
     for login in "bob", "mara", "root":
         team.request(login, "POST", "/v1/typing?to=7b")
     chat.wait(f"{TYPISTS} === 'Several people are typing…'")
+    chat.run("expire()")
     chat.wait(f"{TYPISTS} === ''")
 
 
@@ -212,6 +217,35 @@ def test_a_slow_page_of_history_does_not_undo_a_newer_reaction(team, chat):
     chat.counts(General=1, _10a=1)
     chat.run("release()")
     chips(chat, "Vote", "👍 2")
+
+
+@pytest.mark.long
+def test_a_slow_list_of_pins_leaves_out_a_message_that_was_unpinned_meanwhile(team, chat):
+    kept, unpinned = team.post("bob", "7b", "kept"), team.post("bob", "7b", "unpinned")
+    for message in kept, unpinned:
+        pin(team, "bob", message)
+    last = team.post("bob", "7b", *(f"chatter {number}" for number in range(120)))
+    team.request("ann", "PUT", "/v1/read?to=7b", {"id": last["id"]})
+    visit(chat).run(HOLD_HISTORY.replace("/v1/messages", "pinned=true"))
+    chat.click("[title='Pinned messages']")
+    chat.wait("window.holding")
+    pin(team, "bob", unpinned, "DELETE")
+    team.post("bob", "General", "a later event")
+    chat.counts(General=1)
+    chat.run("release()")
+    chat.wait(f"{PINS} === 'kept'")
+
+
+@pytest.mark.long
+def test_the_picker_accepts_a_pasted_flag_and_keycap(team, chat):
+    team.post("bob", "7b", "Vote")
+    visit(chat)
+    for emoji in "🇨🇭", "7️⃣":
+        chat.act("Vote", "'Add reaction'")
+        chat.find("dialog input:focus")
+        chat.paste(emoji)
+        chat.keys("Enter")
+        chat.find(f".reactions [value='{emoji}']")
 
 
 @pytest.mark.long
@@ -332,6 +366,7 @@ def test_reactions_and_pins_fit_the_screen_and_pass_axe(team, chat, width, dark)
         assert not (problems := chat.beyond() + chat.barriers()), "\n".join(problems)
     chat.wait("innerWidth > 360 || document.querySelector('.chat-panel').hidden")
     press(".message:last-child .message-text")
+    chat.run(HOLD_TYPISTS)
     team.request("bob", "POST", "/v1/typing?to=7b")
     chat.reads("is typing…")
     check("reactions")
