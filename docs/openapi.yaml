@@ -6259,7 +6259,7 @@ components:
           additionalProperties:
             type: object
             required: [login, name]
-            properties: {login: {type: string}, name: {type: string}}
+            properties: {login: {type: string}, name: {type: string}, bot: {const: true}}
         next:
           type: [integer, 'null']
           format: int64

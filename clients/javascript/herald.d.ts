@@ -364,12 +364,14 @@ export type Query = Room & {
     q?: string;
     pinned?: true;
 };
+export type Author = {
+    login: string;
+    name: string;
+    bot?: true;
+};
 export type Page = {
     messages: StoredMessage[];
-    authors: Record<string, {
-        login: string;
-        name: string;
-    }>;
+    authors: Record<string, Author>;
     next: number | null;
 };
 export type Receipt = {

@@ -24,7 +24,8 @@
 /** @typedef {Message} Heard An alias of Message. */
 /** @typedef {RoomMessage} Word An alias of RoomMessage. */
 /** @typedef {Room & {before?: number, after?: number, limit?: number, q?: string, pinned?: true}} Query */
-/** @typedef {{messages: StoredMessage[], authors: Record<string, {login: string, name: string}>, next: number | null}} Page */
+/** @typedef {{login: string, name: string, bot?: true}} Author */
+/** @typedef {{messages: StoredMessage[], authors: Record<string, Author>, next: number | null}} Page */
 /** @typedef {{id?: number, name?: [string, number], stored?: false}} Receipt */
 /** @typedef {{activity: Activity, to?: string, posted: boolean, accepted?: boolean}} Waiting An unconfirmed message. */
 /**

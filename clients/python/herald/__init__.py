@@ -71,7 +71,7 @@ class Page(TypedDict):
     """One page of history."""
 
     messages: list[Message]
-    authors: dict[str, dict[str, str]]
+    authors: dict[str, dict[str, Any]]
     next: int | None
 
 

@@ -97,6 +97,7 @@ static int write_authors(struct page *page) {
         json_begin_object(&page->json, uuid);
         json_put_text(&page->json, "login", account.login);
         json_put_text(&page->json, "name", account.name);
+        if (account.bot) json_put_bool(&page->json, "bot", true);
         json_end_object(&page->json);
     }
     json_end_object(&page->json);
@@ -345,7 +346,7 @@ static const char *const schemas[] = {
     "          additionalProperties:",
     "            type: object",
     "            required: [login, name]",
-    "            properties: {login: {type: string}, name: {type: string}}",
+    "            properties: {login: {type: string}, name: {type: string}, bot: {const: true}}",
     "        next:",
     "          type: [integer, 'null']",
     "          format: int64",

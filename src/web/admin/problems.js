@@ -33,8 +33,21 @@ export const problemItem = ({ name: id, severity, summary, cause, remedy, node }
     make(
       "div",
       "grow",
-      make("p", {}, make("b", {}, node && name(node), node && ": ", sentence(summary)), " ", sentence(cause)),
-      make("p", {}, sentence(remedy), " ", IN_SETTINGS.includes(id) && make("a", { href: "#settings" }, "Go to Settings")),
+      make(
+        "p",
+        {},
+        make("b", {}, node && name(node), node && ": ", sentence(summary)),
+        " ",
+        make("span", "problem-details", sentence(cause)),
+        make("a", { className: "problem-link", href: "#health" }, "Details"),
+      ),
+      make(
+        "p",
+        "problem-details",
+        sentence(remedy),
+        " ",
+        IN_SETTINGS.includes(id) && make("a", { href: "#settings" }, "Go to Settings"),
+      ),
     ),
     ...more,
   );

@@ -53,6 +53,17 @@ async function addWebhook(herald, fields) {
   return herald.request("POST", "/v1/webhooks", fields);
 }
 
+// Returns the API's name for a room. The sidebar shows General and user rooms without their "@". A group takes precedence,
+// so that a user cannot receive its alerts by creating a room with the same name.
+/** @param {Herald} herald @param {string} typed */
+async function roomAddress(herald, typed) {
+  if (/^@|^[0-9a-f-]{36}$/i.test(typed)) return typed;
+  return herald.request("GET", `/v1/groups?name=${encodeURIComponent(typed)}`).then(
+    () => typed,
+    (why) => (why.status === 404 ? `@${typed}` : typed),
+  );
+}
+
 /** @param {Herald} herald @param {(webhook: Webhook) => void} added */
 function addDialog(herald, added) {
   let type = "incoming";
@@ -75,7 +86,11 @@ function addDialog(herald, added) {
     [
       { name: "name", label: "Name", hint: "Letters, digits, dots, hyphens and underscores. The members of the room see it." },
       make("fieldset", {}, make("legend", {}, "Type"), ...choices),
-      { name: "to", label: "Room", hint: "The name of a group, @general, or @ and the name of a user room." },
+      {
+        name: "to",
+        label: "Room",
+        hint: "The name of a room, such as General. If a group has the same name, put @ before a user room’s name.",
+      },
       { name: "as", label: "Post as", hint: "The username of a bot. A new bot is created if nobody has this username." },
       { name: "url", label: "URL", type: "url" },
     ],
@@ -85,6 +100,7 @@ function addDialog(herald, added) {
       const fields = { name: values.name.trim() };
       for (const [field, used] of Object.entries(usedFields())) if (used) fields[field] = values[field].trim();
       if (type === "accounts") fields.accounts = true;
+      else fields.to = await roomAddress(herald, values.to.trim());
       const webhook = await addWebhook(herald, fields);
       dialog.close();
       added(webhook);

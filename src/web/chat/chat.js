@@ -253,7 +253,8 @@ class ChatView {
   /** @param {Room} room */
   #openRoom(room) {
     const state = this.#state,
-      available = state.isAvailable(room);
+      available = state.isAvailable(room),
+      wasMember = room === this.#open?.room;
     if (this.#open?.room.isPublic || room.isPublic) this.#searchField.value = "";
     this.#closeRoom();
     const timeline = new Timeline(state, room, this, this.#changed),
@@ -288,19 +289,19 @@ class ChatView {
     );
     composer?.render();
     members.load();
-    if (!available && UUID.test(room.uuid) && !room.isDirect) this.#offerToJoin(room, unavailable);
+    if (!available && UUID.test(room.uuid) && !room.isDirect) this.#offerToJoin(room, unavailable, wasMember);
     if (this.#panel !== "search" || room.isPublic) this.#showPanel(this.#defaultPanel());
   }
 
   // A room that the user is not in may be an open user room. If it is not, the server refuses the request and the notice stays.
-  /** @param {Room} room @param {HTMLElement} notice */
-  async #offerToJoin(room, notice) {
+  /** @param {Room} room @param {HTMLElement} notice @param {boolean} wasMember */
+  async #offerToJoin(room, notice, wasMember) {
     const { herald } = this.#state,
       load = async () => notice.isConnected && herald.attempt("GET", `/v1/rooms/${room.uuid}`);
     const found = await herald.persist(load, this.#closed.signal).catch(() => null);
     room.knownName = found?.name ?? "";
     this.#changed();
-    if (found && !found.joined) (await loadRoomBrowser()).offerToJoin(this.#state, found, notice);
+    if (found && !found.joined) (await loadRoomBrowser()).offerToJoin(this.#state, found, notice, wasMember);
   }
 
   #closeRoom() {

@@ -161,6 +161,7 @@ function sender(user, { state, actions }, ...details) {
       "div",
       "message-heading",
       make("button", { className: "message-author", title: `@${user.login}`, onclick }, called(displayName(user))),
+      user.bot && make("span", "role", "Bot"),
       state.people.hasNamesake(user) && make("span", {}, name(`@${user.login}`)),
       ...details,
     ),

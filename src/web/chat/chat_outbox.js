@@ -204,10 +204,15 @@ export class Outbox {
     this.#host.overdue();
   }
 
-  /** @param {PendingMessage} pending @param {Error} why */
+  /** @param {PendingMessage} pending @param {Refused} why */
   #fail(pending, why) {
     if (!this.of(pending.room).includes(pending)) return;
-    Object.assign(pending, { state: "failed", error: why.message });
+    // The server's text advises checking the spelling of a name, which the user has not typed.
+    const error =
+      why.code === "identity_absent"
+        ? "this user’s account is disabled or deleted, or the site forbids direct messages to them"
+        : why.message;
+    Object.assign(pending, { state: "failed", error });
     this.#save();
     this.#host.refused(pending);
   }

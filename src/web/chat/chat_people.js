@@ -96,11 +96,12 @@ export class People {
     this.#changed = changed;
   }
 
+  // A bot stays a bot, although member lists omit the flag.
   /** @param {ChatUser} user */
-  learn({ uuid, login, name = "" }) {
+  learn({ uuid, login, name = "", bot }) {
     const before = this.#byUuid.get(uuid),
-      user = { uuid, login, name };
-    if (before?.login === login && before.name === name) return;
+      user = { uuid, login, name, bot: bot ?? before?.bot };
+    if (before?.login === login && before.name === name && before.bot === user.bot) return;
     if (before) {
       this.#byLogin.delete(before.login.toLowerCase());
       this.#byName.get(fold(before.name))?.delete(uuid);
@@ -128,10 +129,13 @@ export class People {
   }
 
   // Returns a message's author. Room messages are matched by UUID, so that a reused username does not inherit them.
-  /** @param {{author: string, login: string}} message @returns {ChatUser} */
-  authorOf({ author, login }) {
+  /** @param {{author: string, login: string, activity?: ChatMessage["activity"]}} message @returns {ChatUser} */
+  authorOf({ author, login, activity }) {
     const known = author ? this.#byUuid.get(author) : this.named(login);
-    if (!known && login && login !== "anonymous") this.#lookUp(author ? `/${author}` : `?login=${encodeURIComponent(login)}`);
+    // Any sender can set the field `webhook`, so it is only a reason to ask the server whether the author is a bot.
+    const isIncomplete = !known || (activity?.webhook && !known.bot);
+    if (isIncomplete && login && login !== "anonymous")
+      this.#lookUp(author ? `/${author}` : `?login=${encodeURIComponent(login)}`);
     return known ?? { uuid: author, login, name: "" };
   }
 

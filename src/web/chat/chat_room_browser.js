@@ -87,22 +87,27 @@ export function browse(state) {
   rooms.load();
 }
 
-// Replaces the notice that a room is not available with an offer to join it.
-/** @param {ChatState} state @param {UserRoom} room @param {HTMLElement} place */
-export function offerToJoin(state, room, place) {
-  const explanation = room.private
+/**
+ * Replaces the notice that a room is not available with an offer to join it.
+ * @param {ChatState} state @param {UserRoom} room @param {HTMLElement} place
+ * @param {boolean} wasMember The membership ended while the room was open. The user may have been removed, and gets no offer.
+ */
+export function offerToJoin(state, room, place, wasMember) {
+  /** @param {Content} content */
+  const show = (...content) => fill(place, make("h2", {}, name(room.name)), make("p", "soft", ...summary(room)), ...content);
+  const send = () =>
+    join(state, room.uuid).catch((why) => {
+      if (why.status !== 403) throw why;
+      show(make("p", { className: "wrong", role: "alert" }, why.message));
+    });
+  const offer = room.private
     ? "This room is private. As an admin you can join it, which its members will see."
     : room.archived
       ? "This room is archived. Join it to read its messages."
       : "You are not a member of this room. Join it to read and write messages.";
   place.className = "chat-unavailable room-offer";
-  fill(
-    place,
-    make("h2", {}, name(room.name)),
-    make("p", "soft", ...summary(room)),
-    make("p", {}, explanation),
-    form([make("span")], "Join room", () => join(state, room.uuid)),
-  );
+  if (wasMember) show(make("p", { role: "status" }, "You are no longer a member of this room."));
+  else show(make("p", {}, offer), form([make("span")], "Join room", send));
 }
 
 /** @param {ChatState} state @param {Room} room */

@@ -114,7 +114,7 @@ async function findUsers(herald, text) {
     const query = `limit=${SUGGESTED}${text && `&begins=${encodeURIComponent(text)}`}`;
     /** @type {{identities: Person[]}} */
     const { identities } = await herald.request("GET", `/v1/identities?${query}`);
-    return identities.filter((user) => !user.disabled && user.uuid !== herald.me?.uuid);
+    return identities.filter((user) => !user.disabled && !user.bot && user.uuid !== herald.me?.uuid);
   } catch (why) {
     if (/** @type {Refused} */ (why).status !== 403) throw why;
     /** @type {{rooms: RoomInfo[]}} */

@@ -312,7 +312,7 @@ export class ChatState {
    * @param {string} query @returns {Promise<{messages: {room: Room, message: ChatMessage}[], next: number | null}>}
    */
   async request(query) {
-    /** @type {{messages: WireMessage[], authors: Record<string, {login: string, name: string}>, next: number | null}} */
+    /** @type {{messages: WireMessage[], authors: Record<string, Omit<ChatUser, "uuid">>, next: number | null}} */
     const { messages, authors, next } = await this.herald.attempt("GET", `/v1/messages?${query}`);
     for (const [uuid, author] of Object.entries(authors)) this.people.learn({ uuid, ...author });
     for (const wire of messages) this.marks.learn(wire);

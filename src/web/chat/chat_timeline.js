@@ -367,9 +367,7 @@ export class Timeline {
   #drawEdges() {
     const room = this.#room,
       empty = this.#messages.length === 0 && !this.#hasOlder;
-    const kind =
-      this.#error ||
-      (!this.#ready || this.#hasOlder ? "loading" : `${room.title} ${empty} ${room.info?.history} ${room.info?.past}`);
+    const kind = this.#error || (!this.#ready || this.#hasOlder ? "loading" : `${room.title} ${empty} ${introduction(room)}`);
     this.#bottom.textContent = this.#hasNewer && !this.#paused ? this.#error || "Loading…" : "";
     if (this.#top.dataset.kind === kind) return;
     this.#top.dataset.kind = kind;
@@ -429,6 +427,7 @@ export class Timeline {
           earlier.length,
           user.login,
           user.name,
+          user.bot,
           people.hasNamesake(user),
           names,
           info?.can_post,

@@ -5,6 +5,7 @@ interface ChatUser {
   uuid: string;
   login: string;
   name: string;
+  bot?: true;
 }
 interface ChatMember extends ChatUser {
   muted?: boolean;

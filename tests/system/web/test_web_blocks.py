@@ -62,3 +62,14 @@ def test_a_blocked_sender_is_told_why_a_message_or_an_invitation_fails(team, cha
     chat.choose("Add people…")
     chat.click("[aria-label='Add: ann']")
     chat.wait("document.querySelector('.choices [role=alert]').innerText.includes('blocked you')")
+
+
+@pytest.mark.long
+def test_a_message_to_a_disabled_user_fails_with_a_fitting_reason(team, chat):
+    team.post("ann", "bob", "Earlier")
+    chat.visit("bob", "ann").shows("Earlier")
+    team.proxy.rule = lambda request: "502" if request.startswith("POST /v1/activities") else "pass"
+    chat.send("Hello")
+    team.ask("PATCH", f"/v1/identities/{team['ann'].uuid}", {"disabled": True})
+    team.proxy.rule = lambda request: "pass"
+    chat.reads("Not sent: this user’s account is disabled or deleted")

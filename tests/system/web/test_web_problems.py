@@ -40,6 +40,13 @@ def test_a_problem_appears_on_every_page_of_an_admin_and_clears(driver, start):
             root.reads(text[1:])
         assert "Dismiss" not in root.text()
         look(root, "banner")
+        root.look(360, 640)
+        look(root, "banner-360")
+        assert root.run("return document.getElementById('banner').offsetHeight") < 64
+        root.press("Details")
+        root.reads(listed["remedy"][1:])
+        root.ask("POST", "/back")
+        root.find(".chat:not([hidden])")
         fits(root)
         root.press("Go to Settings")
         root.wait("/ of 128 KiB used \\(8\\d%\\)/.test(document.querySelector('.usage').innerText)")

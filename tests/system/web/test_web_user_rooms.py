@@ -1,7 +1,9 @@
 """User rooms in the chat, in Chromium: finding, creating, joining, leaving and moderating them."""
 
+from urllib.parse import urlsplit
+
 import pytest
-from herald_harness import eventually
+from herald_harness import Http, eventually
 from herald_harness.chat_page import FIELD
 from herald_harness.user_room_page import ADD_MENU, ROOM_MENU, SCREENS, RoomChat, RoomTeam, chat, driver, team
 
@@ -143,6 +145,7 @@ def test_a_moderator_renames_closes_and_archives_a_room(team, chat):
     chat.choose("Make private…")
     chat.confirm()
     chat.find(".sidebar [aria-current] [aria-label=Private]")
+    chat.reads("Only members can see this room.")
     chat.choose("Archive…")
     chat.confirm()
     chat.reads("This room is archived, so it is read-only.")
@@ -204,8 +207,12 @@ def test_a_removed_user_learns_why_joining_again_fails(team, chat):
     team.post("bob", "lunch", "Earlier")
     chat.visit("ann", "lunch").shows("Earlier")
     team.request("bob", "DELETE", team.member_path("lunch", "ann"))
+    chat.reads("You are no longer a member of this room.")
+    assert chat.texts() == [] and "Join" not in chat.text()
+    chat.reload()
     chat.press("Join room")
     chat.reads("ask a moderator to add you again")
+    assert "Join" not in chat.text()
     assert chat.texts() == []
     chat.choose("Browse rooms", ADD_MENU)
     chat.click("[aria-label='Join: lunch']")
@@ -275,6 +282,32 @@ def test_a_topic_without_other_details_has_no_separator(start, driver):
     chat = RoomChat(driver.open("about:blank"), team)
     assert chat.visit("ann", "General").wait("document.querySelector('.chat-title p').textContent") == "Welcome"
     chat.close()
+
+
+@pytest.mark.long
+def test_only_the_messages_of_a_bot_are_tagged_and_bots_are_not_suggested_as_members(team, chat):
+    tags = """Array.from(document.querySelectorAll('.message-heading'), (one) => one.querySelector('.role')?.innerText ?? '')
+        .join() === a[0]"""
+    team.create("ann", "lunch")
+    team.ask("POST", "/v1/identities", {"login": "alerts", "bot": True})
+    url = team.ask("POST", "/v1/webhooks", {"name": "alerts", "to": "@general", "as": "alerts"})["url"]
+    chat.visit("ann", "General").find("[data-control='user alerts']")
+    team.await_subscriptions(1)
+    forged = {"type": "Create", "webhook": True, "bot": True, "object": {"type": "Note", "content": "Forged"}}
+    team.request("bob", "POST", "/v1/activities?to=@general", forged)
+    with Http(team.server) as http:
+        assert http.post(urlsplit(url).path, {"text": "Disk full"}).status == 200
+    chat.wait(tags, ",Bot")
+    chat.check_screen("bot")
+    # The history has the flag too, so the page needs no lookup.
+    team.proxy.rule = lambda request: "502" if request.startswith("GET /v1/identities/") else "pass"
+    chat.reload()
+    chat.find("[data-control='user alerts']")
+    chat.wait(tags, ",Bot")
+    chat.enter("lunch")
+    chat.choose("Add people…")
+    chat.find("[aria-label='Add: bob']")
+    assert "alerts" not in chat.run("return document.querySelector('.choices').innerText")
 
 
 @pytest.mark.long

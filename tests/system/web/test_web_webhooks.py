@@ -144,3 +144,17 @@ def test_an_old_session_is_asked_for_the_password_before_a_webhook_is_added(driv
     window.type("dialog [name=password]", ADMIN[1])
     window.keys("Enter")
     assert post(server, take_secret(window), "hello") == 200
+
+
+@pytest.mark.long
+def test_a_room_can_be_given_by_the_name_that_the_sidebar_shows(window, server):
+    room, shared = new_name("lunch"), new_name("ops")
+    for name in room, shared:
+        ask(server, "POST", "/v1/rooms", {"name": name})
+    ask(server, "POST", "/v1/groups", {"name": shared})
+    for typed, address in ("General", "@general"), (room, f"@{room}"), (shared.upper(), shared), (f"@{shared}", f"@{shared}"):
+        name = new_name("alerts")
+        begin_adding(window, name)
+        window.keys("Tab", typed, "Tab", new_name("bot"), "Enter")
+        take_secret(window)
+        assert webhook(server, name)["to"] == address
