@@ -122,19 +122,19 @@ export class Herald {
     hear(on: Listener, cursor?: string | undefined): Subscription;
     /**
      * Returns one page of history: newest first, or oldest first with `after`. Without a room, it covers all of the user's rooms.
-     * @param {Query} [query] @returns {Promise<Page>}
+     * @param {string | Query} [query] A query, or a room's name or UUID. @returns {Promise<Page>}
      */
-    history(query?: Query | undefined): Promise<Page>;
+    history(query?: string | Query | undefined): Promise<Page>;
     /**
      * Yields the messages of all pages.
-     * @param {Query} [query] @returns {AsyncGenerator<StoredMessage, void>}
+     * @param {string | Query} [query] @returns {AsyncGenerator<StoredMessage, void>}
      */
-    messages(query?: Query | undefined): AsyncGenerator<StoredMessage, void>;
+    messages(query?: string | Query | undefined): AsyncGenerator<StoredMessage, void>;
     /**
      * Yields the messages that contain all of the words.
-     * @param {string} words @param {Query} [query]
+     * @param {string} words @param {string | Query} [query]
      */
-    search(words: string, query?: Query | undefined): AsyncGenerator<StoredMessage, void, any>;
+    search(words: string, query?: string | Query | undefined): AsyncGenerator<StoredMessage, void, any>;
     /**
      * Replaces one of the user's room messages.
      * @param {number | [string, number]} message @param {string | Activity} what

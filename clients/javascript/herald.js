@@ -255,6 +255,9 @@ const queryOf = (parameters) =>
     .map(([name, value]) => `${name}=${encodeURIComponent(String(value))}`)
     .join("&");
 
+/** @param {string | Query} query A query, or a room's name or UUID. @returns {Query} */
+const asQuery = (query) => (typeof query === "string" ? { to: query } : query);
+
 /** @param {Room} room */
 const roomQuery = (room) => queryOf({ to: room.to, with: room.with });
 
@@ -1508,17 +1511,18 @@ export class Herald {
 
   /**
    * Returns one page of history: newest first, or oldest first with `after`. Without a room, it covers all of the user's rooms.
-   * @param {Query} [query] @returns {Promise<Page>}
+   * @param {string | Query} [query] A query, or a room's name or UUID. @returns {Promise<Page>}
    */
   history(query = {}) {
-    return this.request("GET", `/v1/messages?${queryOf(query)}`);
+    return this.request("GET", `/v1/messages?${queryOf(asQuery(query))}`);
   }
 
   /**
    * Yields the messages of all pages.
-   * @param {Query} [query] @returns {AsyncGenerator<StoredMessage, void>}
+   * @param {string | Query} [query] @returns {AsyncGenerator<StoredMessage, void>}
    */
   async *messages(query = {}) {
+    query = asQuery(query);
     for (const direction = query.after === undefined ? "before" : "after"; ;) {
       /** @type {Page} */
       const page = await this.history(query);
@@ -1530,10 +1534,10 @@ export class Herald {
 
   /**
    * Yields the messages that contain all of the words.
-   * @param {string} words @param {Query} [query]
+   * @param {string} words @param {string | Query} [query]
    */
-  search(words, query) {
-    return this.messages({ ...query, q: words });
+  search(words, query = {}) {
+    return this.messages({ ...asQuery(query), q: words });
   }
 
   /**

@@ -8,8 +8,10 @@ const herald = new Herald(document.body.dataset.herald);
 const element = (id) => /** @type {HTMLElement} */ (document.getElementById(id));
 /** @param {string} tag @param {string} textContent */
 const create = (tag, textContent) => Object.assign(document.createElement(tag), { textContent });
+// When the server does not allow the page's origin, fetch() fails with the same TypeError as when the server is down.
+const ORIGIN_HINT = ` If it is running, check that its option allow_origin includes ${location.origin}.`;
 /** @param {Error} why */
-const report = (why) => (element("error").textContent = why.message);
+const report = (why) => (element("error").textContent = why.message + (why.cause instanceof TypeError ? ORIGIN_HINT : ""));
 /** @param {string} id */
 const fieldsOf = (id) => Object.fromEntries(new FormData(/** @type {HTMLFormElement} */ (element(id))));
 

@@ -57,3 +57,11 @@ def test_two_players_meet_in_a_room_and_get_ready(start, tmp_path):
         shows_players(ann, "ann: ready")
         assert ann.run("return document.querySelector('#error').textContent") == ""
         assert ann.beyond() == [] and ann.barriers() == []
+
+
+@pytest.mark.long
+def test_the_lobby_names_allow_origin_when_the_browser_blocks_its_requests(start, tmp_path):
+    site = start.keep(ExampleSite(tmp_path))
+    with Driver() as driver:
+        window = enter(driver, site.page("lobby", url(start())), "ann", new_secret(), "Sign in")
+        window.reads(f"allow_origin includes {site.origin}")

@@ -80,6 +80,20 @@ def test_python_reacts_pins_types_and_blocks(setup, connect):
     assert ann.publish("Hello.", with_="bob")["id"]
 
 
+def test_javascript_reads_the_history_of_a_room_that_a_string_names(setup):
+    setup.node("""
+        const ann = await signedIn("ann");
+        await ann.createRoom("js");
+        const { id } = await ann.publish("Pizza?", { to: "@js" });
+        await ann.publish("Pizza?", { to: "7b" });
+        assert.deepEqual((await ann.history("@js")).messages.map((message) => message.id), [id]);
+        for (const messages of [ann.messages("@js"), ann.search("pizza", "@js")]) {
+          const ids = [];
+          for await (const message of messages) ids.push(message.id);
+          assert.deepEqual(ids, [id]);
+        }""")
+
+
 def test_javascript_manages_user_rooms(setup):
     setup.node("""
         const ann = await signedIn("ann"), bob = client({ token: await act("access_token", "bob") }), admin = client({ token });
