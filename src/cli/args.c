@@ -25,9 +25,10 @@ struct walk {
     char **at, **end;
     char **words; // positional arguments, collected in place from argv + 1
     size_t word_count;
-    bool named;      // the command name has been seen
-    bool only_words; // after `--`
-    char **suspect;  // the argument after a password; never printed, as it may be part of the password
+    size_t safe_words; // the number of words before any password, which an error message may print
+    bool named;        // the command name has been seen
+    bool only_words;   // after `--`
+    char **suspect;    // the argument after a password; never printed, as it may be part of the password
     const char *host, *port, *numport;
 };
 
@@ -474,6 +475,7 @@ static int take_command(struct walk *walk, const char *word) {
 static int take_word(struct walk *walk, char *word) {
     if (!walk->named) return take_command(walk, word);
     walk->words[walk->word_count++] = word;
+    if (!walk->suspect) walk->safe_words++;
     return 0;
 }
 
@@ -487,10 +489,14 @@ static int check_count(struct walk *walk) {
     char name[SUBCOMMAND_NAME_SIZE];
     subcommand_full_name(args->command, sub, name);
     if (!sub && most == 0 && cli_accepts(args->command, CLI_OPTION_data)) form = "[--data DIR]";
-    if (most >= 0 && count > (size_t)most)
-        return wrong(walk,
-                     walk->suspect ? "the argument after the password" : args->words[first + (size_t)most],
-                     "unexpected argument; use: herald %s%s%s", name, form[0] ? " " : "", form);
+    if (most >= 0 && count > (size_t)most) {
+        bool is_safe = first + (size_t)most < walk->safe_words;
+        bool may_need_quotes = !is_safe || (args->command == CLI_room && most > 0);
+        return wrong(walk, is_safe ? args->words[first + (size_t)most] : "the argument after the password",
+                     "unexpected argument; %suse: herald %s%s%s",
+                     may_need_quotes ? "put quotes around a value with spaces; " : "", name,
+                     form[0] ? " " : "", form);
+    }
     return count < (size_t)least ? wrong(walk, name, "missing argument; use: herald %s %s", name, form) : 0;
 }
 

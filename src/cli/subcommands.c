@@ -141,8 +141,10 @@ static const struct subcommand subcommands[] = {
 
     {CLI_room, "create", "NAME", 1, 1, "--private", "create a room, and become its moderator",
      "Every user can find and join the room, unless it is private.\n" NEEDS_USER},
-    {CLI_room, "list", "", 0, 0, "", "list the open rooms and your private rooms", NEEDS_USER},
-    {CLI_room, "join", "NAME", 1, 1, "", "join an open room", NEEDS_USER},
+    {CLI_room, "list", "", 0, 0, "", "list the open rooms and your private rooms",
+     "An admin sees all private rooms.\n" NEEDS_USER},
+    {CLI_room, "join", "NAME", 1, 1, "", "join an open room",
+     "An admin can also join a private room.\n" NEEDS_USER},
     {CLI_room, "leave", "NAME", 1, 1, "", "leave a room",
      "To return to a private room, a member must add you again.\n" NEEDS_USER},
     {CLI_room, "add", "NAME LOGIN", 2, 2, "", "add a user to a room",

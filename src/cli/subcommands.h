@@ -9,6 +9,12 @@
 
 #define SUBCOMMAND_NAME_SIZE 48
 
+// No subcommand does this, so `herald group` and `herald room` give this advice.
+#define APPOINT_MODERATOR                                                                                    \
+    "to appoint a user room's moderator, use the web UI: click the member's name in the chat, or as an "     \
+    "admin "                                                                                                 \
+    "open Groups > User rooms"
+
 struct subcommand {
     enum cli_command command;
     const char *name;  // one or two words, such as "mute" or "token add"

@@ -19,7 +19,9 @@ struct stream;
 // name, error code, reason. The codes are those of the HTTP API. No reason reveals whether a group or user exists.
 #define PUBLISH_REFUSALS(X)                                                                                  \
     X(NO_GROUP, "group_absent",                                                                              \
-      "you are not a member of a room with that name; check the spelling, join the room, or ask an admin")   \
+      "you are not a member of a room with that name; check the spelling (a user room's name starts with "   \
+      "@), "                                                                                                 \
+      "join the room, or ask an admin")                                                                      \
     X(NO_USER, "identity_absent",                                                                            \
       "no user with that name accepts direct messages from you; check the spelling")                         \
     X(NO_SPEAKER, "not_a_speaker",                                                                           \

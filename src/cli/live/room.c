@@ -147,7 +147,7 @@ static void take_groups(struct room_watch *room, const struct value *groups) {
     if (!own && !room->absent)
         (void)snprintf(room->news, sizeof room->news,
                        "%s, so you receive no messages until you are added; %s", room_absence(room),
-                       room->all_rooms ? JOIN : LIST);
+                       room->all_rooms ? JOIN : LIST ", and a user room's name starts with @");
     room->absent = !own;
     if (!own) return;
     while ((group = value_next(&walk)))

@@ -17,6 +17,7 @@ struct room_command {
     struct api api;
     struct login name; // the argument NAME without its "@"
     char uuid[UUID_TEXT_SIZE];
+    bool all; // Lists include every private room, which only admins may request.
 };
 
 static enum exits out_of_memory(void) {
@@ -36,6 +37,12 @@ static enum exits print_line(struct buf *line, int status) {
 static enum exits print_created(struct api *api, const struct value *room) {
     struct buf line = {0};
     if (room == NULL) return EXIT_REFUSED;
+    if (!value_is_true(value_member(room, "joined"))) {
+        say("the room has no members and no moderator, because an admin token cannot join it; add a member "
+            "with "
+            "herald room add NAME LOGIN");
+        say(APPOINT_MODERATOR);
+    }
     return print_line(&line, api->args->json ? value_write(api->parser, room, &line)
                                              : plain_append(&line, value_member_text(room, "to")) ||
                                                    buf_append_text(&line, ": created"));
@@ -78,11 +85,29 @@ static int add_row(void *context, struct buf *out, const struct value *room) {
     return status || (topic.len > 0 && plain_append_after(out, " - ", topic)) || buf_append_text(out, "\n");
 }
 
+// Sets command->all if the credentials have an admin's rights. The account's flag does not prove that, because the
+// server may require a second factor, and a token may have scopes. So this function tries a route for admins.
+static enum exits find_rights(struct room_command *command) {
+    struct api *api = &command->api;
+    struct ask ask;
+    enum exits outcome = api_find_admin(api, api->args->user);
+    if (outcome != EXIT_DONE || !api->is_admin || api->is_access_token) return outcome;
+    api_fill(api, &ask, "GET", "/v1/room-names?limit=1", STR(""));
+    (void)api_wait(api, &ask);
+    command->all = ask.end == ASK_ANSWERED && ask.status == 200;
+    if (ask.end != ASK_ANSWERED || (!command->all && ask.status != 403)) outcome = refusal_say(api, &ask);
+    ask_fini(&ask);
+    return outcome;
+}
+
 // Calls `add` for each room whose name matches `search`, or for every room if `search` is NULL.
 static enum exits each_room(struct room_command *command, const char *search,
                             int (*add)(void *context, struct buf *out, const struct value *room)) {
+    char path[sizeof ROOMS "?" PAGES_LIMIT "&all=true&q="];
+    (void)snprintf(path, sizeof path, ROOMS "?" PAGES_LIMIT "%s%s", command->all ? "&all=true" : "",
+                   search != NULL ? "&q=" : "");
     return pages_write(&(struct pages){.api = &command->api,
-                                       .path = search ? ROOMS "?" PAGES_LIMIT "&q=" : ROOMS "?" PAGES_LIMIT,
+                                       .path = path,
                                        .tail = str_of(search),
                                        .things = "rooms",
                                        .fd = STDOUT_FILENO,
@@ -92,7 +117,8 @@ static enum exits each_room(struct room_command *command, const char *search,
 }
 
 static enum exits list(struct room_command *command) {
-    return each_room(command, NULL, add_row);
+    enum exits outcome = find_rights(command);
+    return outcome == EXIT_DONE ? each_room(command, NULL, add_row) : outcome;
 }
 
 // --- members ----------------------------------------------------------------------------------------------
@@ -115,6 +141,9 @@ static enum exits find_room(struct room_command *command) {
         return EXIT_DONE;
     }
     enum exits outcome = each_room(command, command->name.name, note_match);
+    // The audit log records each search among all rooms, so that search comes last.
+    if (outcome == EXIT_DONE && command->uuid[0] == '\0') outcome = find_rights(command);
+    if (command->all) outcome = each_room(command, command->name.name, note_match);
     if (outcome != EXIT_DONE || command->uuid[0] != '\0') return outcome;
     say("there is no room @%s, or it is private; herald room list shows the rooms", command->name.name);
     return EXIT_REFUSED;
@@ -155,6 +184,11 @@ static enum exits print_membership(struct room_command *command, const char *log
                                  buf_append_text(&line, " is a member"));
 }
 
+static bool lacks_member(struct api *api, const struct ask *ask) {
+    return ask->end == ASK_ANSWERED && ask->status == 404 &&
+           str_equal_text(value_member_text(api_value(api, ask), "code"), "identity_absent");
+}
+
 // A NULL `login` stands for the user who runs the command. Repeating the request is harmless, so it needs no key.
 static enum exits set_membership(struct room_command *command, const char *login, bool joined) {
     struct api *api = &command->api;
@@ -167,7 +201,13 @@ static enum exits set_membership(struct room_command *command, const char *login
     (void)snprintf(path, sizeof path, ROOMS "/%s/members/", command->uuid);
     api_fill(api, &ask, joined ? "PUT" : "DELETE", path, str_of(user));
     ask.changes = true;
-    outcome = api_ask(api, &ask);
+    (void)api_wait(api, &ask);
+    if (!joined && lacks_member(api, &ask)) {
+        say("you are not a member of this room; herald room list marks your rooms as joined");
+        outcome = EXIT_REFUSED;
+    } else if (ask.end != ASK_ANSWERED || ask.status / 100 != 2) {
+        outcome = refusal_say(api, &ask);
+    }
     ask_fini(&ask);
     return outcome == EXIT_DONE ? print_membership(command, login, user, joined) : outcome;
 }

@@ -68,6 +68,10 @@ static int find_group(struct talk *talk, const char *name, char uuid[64]) {
 static enum exits need_named(struct talk *talk, const char *name, char uuid[64]) {
     int found = find_group(talk, name, uuid);
     if (found == 0) say("group %s does not exist; herald group list shows the groups", name);
+    if (found == 0 && name[0] == '@') {
+        say("herald group does not manage user rooms; see herald room --help");
+        if (subcommand_is(talk->api.args->subcommand, "promote")) say(APPOINT_MODERATOR);
+    }
     return found == 1 ? EXIT_DONE : EXIT_REFUSED;
 }
 

@@ -34,9 +34,11 @@ static void check_paused(struct store *store) {
         (void)snprintf(more, sizeof more, "; herald webhook list shows %u more", paused.count - 1);
     (void)snprintf(cause, sizeof cause, "the webhook %s is paused because %s%s", paused.name,
                    webhook_pause_cause(paused.pause), more);
-    (void)snprintf(remedy, sizeof remedy,
-                   "check its URL, then delete it or run herald webhook resume %s" LISTED_AS_ADMIN,
-                   paused.name);
+    (void)snprintf(
+        remedy, sizeof remedy,
+        "check its URL, then delete it or run %sherald webhook resume %s" LISTED_AS_ADMIN,
+        paused.pause == WEBHOOK_PAUSED_PRIVATE ? "herald room join ROOM" LISTED_AS_ADMIN " and then " : "",
+        paused.name);
     problem_list_set(LISTED_WEBHOOK_PAUSED, cause, remedy);
 }
 

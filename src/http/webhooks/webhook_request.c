@@ -55,9 +55,11 @@ static bool permit_room(struct call *call, const struct uuid *uuid, const struct
                                  &(struct room_ref){.uuid = *uuid}, &view, &err);
     if (member < 0) return fail(call, &err);
     if (member == 0)
-        call_problem(call, PROBLEM_FORBIDDEN,
-                     "a webhook of a private room needs an admin who is a member; sign in as such an admin",
-                     "Authorization");
+        call_problem(
+            call, PROBLEM_FORBIDDEN,
+            "a webhook of a private room needs an admin who is a member; "
+            "as an admin user, join with herald room join ROOM --user ADMIN, and try again as that user",
+            "Authorization");
     return member == 1;
 }
 
@@ -73,6 +75,21 @@ static bool take_name(struct call *call, const struct value *value, struct chang
     if (found < 0) return fail(call, &err);
     if (found == 1) webhook_respond_taken(call);
     return found == 0 && str_copy(value_text(value), change->label, sizeof change->label);
+}
+
+static bool skip_webhook(const struct webhook *webhook, void *context) {
+    (void)webhook;
+    (void)context;
+    return true;
+}
+
+// The limit is checked early for the same reason.
+static bool has_space(struct call *call) {
+    struct err err;
+    int count = store_webhooks(worker_store(call->worker), skip_webhook, NULL, &err);
+    if (count < 0) return fail(call, &err);
+    if (count >= WEBHOOKS_MOST) call_problem(call, PROBLEM_FULL, WEBHOOKS_ARE_FULL, NULL);
+    return count < WEBHOOKS_MOST;
 }
 
 static bool take_url(struct call *call, const struct value *value, char url[WEBHOOK_URL_MAX + 1]) {
@@ -179,7 +196,8 @@ bool webhook_prepare_add(struct call *call) {
         return false;
     struct change *change = &call->edit->proposal.change;
     struct webhook_edit *edit = call->kept;
-    if (!take_name(call, fields[FIELD_NAME].value, change) || !take_settings(call, fields, &settings))
+    if (!take_name(call, fields[FIELD_NAME].value, change) || !has_space(call) ||
+        !take_settings(call, fields, &settings))
         return false;
     uuid_timed(&change->uuid, clock_wall_ms());
     bool encoded = generate_secret(&settings, edit->secret) == 0 &&

@@ -105,7 +105,7 @@ static enum outcome check_limit(struct store *store, struct answer *answer, stru
     int64_t count = 0;
     if (row_take_number(&row, &count, err) < 0) return OUTCOME_FAILED;
     if (count < WEBHOOKS_MOST) return OUTCOME_DONE;
-    return refuse_with(answer, OUTCOME_FULL, "the limit is 200 webhooks; delete one first");
+    return refuse_with(answer, OUTCOME_FULL, WEBHOOKS_ARE_FULL);
 }
 
 // The route has checked that the admin is a member of a private room, but the room may have changed since.

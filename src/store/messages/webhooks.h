@@ -14,6 +14,8 @@
 
 #define WEBHOOKS_MOST 200 // incoming and outgoing webhooks in one database
 
+#define WEBHOOKS_ARE_FULL "the limit is 200 webhooks; delete one first"
+
 struct webhook {
     struct uuid uuid;
     char name[WEBHOOK_NAME_MAX + 1];

@@ -59,6 +59,54 @@ def test_the_command_takes_a_saved_password_or_a_token(school):
     assert run(school, None, "room", "add", "lunch", "carla", token=school.token) == "@lunch: carla is a member\n"
 
 
+def test_an_admin_names_and_lists_private_rooms(school):
+    boss = Provider(school.server).add_admin()
+    as_boss = ("-u", boss.login, "--password", boss.password)
+    run(school, "tina", "room", "create", "secret", "--private")
+    assert run(school, None, "room", "list", *as_boss) == "@secret: 1 member, private\n"
+    assert run(school, None, "room", "join", "secret", *as_boss) == "@secret: joined\n"
+    assert run(school, None, "room", "add", "secret", "carla", token=school.token) == "@secret: carla is a member\n"
+    assert run(school, None, "room", "list", token=school.token) == "@secret: 3 members, private\n"
+    private, absent = (run(school, "otto", "room", "leave", name, status=REFUSED) for name in ("secret", "absent"))
+    assert private == absent.replace("absent", "secret") and run(school, "otto", "room", "list") == ""
+
+
+def test_a_room_that_an_admin_token_creates_is_reported_as_empty(school):
+    done = herald_run(school.home, "room", "create", "lunch", HERALD_SERVERS=school.servers(), HERALD_TOKEN=school.token)
+    assert done.stdout == "@lunch: created\n"
+    assert "no members" in done.stderr and "herald room add" in done.stderr and "Groups > User rooms" in done.stderr
+
+
+def test_leaving_a_room_without_being_a_member_names_that_cause(school):
+    run(school, "tina", "room", "create", "lunch")
+    assert run(school, "otto", "room", "leave", "lunch", status=REFUSED) == (
+        "herald: you are not a member of this room; herald room list marks your rooms as joined\n")
+
+
+def test_the_group_command_says_how_a_user_room_gets_a_moderator(school):
+    run(school, "tina", "room", "create", "lunch")
+    existing, absent = (school.group("promote", name, "otto", status=REFUSED) for name in ("@lunch", "@absent"))
+    assert "Groups > User rooms" in existing and existing == absent.replace("@absent", "@lunch")
+    assert "user room" not in school.group("promote", "absent", "otto", status=REFUSED)
+
+
+def test_a_name_with_spaces_needs_quotes_and_no_part_of_a_password_is_printed(home):
+    done = herald_run(home, "room", "create", "team", "chat", "-u", "bob", "-p", "horse")
+    assert done.returncode == USAGE and "chat: unexpected argument" in done.stderr and "quotes" in done.stderr
+    for words in (["team", "-p", "correct", "horse"], ["-p", "correct", "battery", "horse"]):
+        done = herald_run(home, "room", "create", *words)
+        assert done.returncode == USAGE and "horse" not in done.stderr and "quotes" in done.stderr
+
+
+def test_a_name_without_its_at_sign_gets_a_hint_that_reveals_no_room(school):
+    run(school, "tina", "room", "create", "lunch")
+    hint = "a user room's name starts with @"
+    for words in (["post", "hi"], ["history"]):
+        existing, absent = (run(school, "tina", *words, "--to", name, status=REFUSED) for name in ("lunch", "absent"))
+        assert hint in existing and existing == absent.replace("absent", "lunch")
+    school.follow("tina", "--to", "lunch").wait_err(hint)
+
+
 def test_the_messaging_commands_take_a_user_room(school):
     run(school, "tina", "room", "create", "lunch")
     refusal = run(school, "otto", "post", "Pizza?", "--to", "@lunch", status=REFUSED)

@@ -178,6 +178,8 @@ def test_the_manual_s_receiver_accepts_a_signature_and_rejects_another_secret(st
     eventually(lambda: "listening" in (tmp_path / "output").read_text(), "the example listens")
     site.request("POST", "/v1/activities?to=team", {"type": "Create", "object": {"type": "Note", "content": "Grüße 👋"}})
     eventually(lambda: "message.created Grüße 👋" in (tmp_path / "output").read_text(), "the example prints the message")
+    site.request("POST", "/v1/activities?to=team", {"type": "Note", "content": "Pizza?"})
+    eventually(lambda: "message.created Pizza?" in (tmp_path / "output").read_text(), "the example prints a bare note")
     site.await_error("wrong", "the receiver responded with status 401")
     assert site.listed("right")["error"] is None
 

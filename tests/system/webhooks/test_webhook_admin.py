@@ -207,6 +207,20 @@ def test_an_outgoing_webhook_of_a_private_room_is_paused_unless_its_admin_is_a_m
         site.manage("DELETE", f"{WEBHOOKS}/{name}")
 
 
+@pytest.mark.long
+def test_an_admin_is_told_to_join_a_private_room_and_can_then_resume_its_webhook(start, tmp_path):
+    site = Site(start())
+    boss, room = site.add_admin(), site.manage("POST", "/v1/rooms", {"name": "project"})
+    name = site.manage("POST", WEBHOOKS, outgoing(site, to="@project"))["name"]
+    site.manage("PATCH", f"/v1/rooms/{room['uuid']}", {"private": True})
+    eventually(lambda: problem(site), "the problem is listed")
+    assert "herald room join" in problem(site)["remedy"]
+    as_boss = ("--user", boss.login, "--password", boss.password)
+    assert "herald room join" in herald(site, tmp_path, "webhook", "resume", name, *as_boss).stderr
+    assert herald(site, tmp_path, "room", "join", "project", *as_boss).returncode == DONE
+    assert herald(site, tmp_path, "webhook", "resume", name, *as_boss).returncode == DONE
+
+
 def test_a_webhook_follows_its_user_room_and_not_the_name(site):
     chief, name = site.add_admin(), new_name("room")
     path = "/v1/rooms/" + site.request("POST", "/v1/rooms", {"name": name}, user=basic(chief)).json["uuid"]
@@ -222,7 +236,7 @@ def test_a_webhook_follows_its_user_room_and_not_the_name(site):
 
 
 @pytest.mark.long
-def test_a_server_has_at_most_200_webhooks(start):
+def test_a_server_has_at_most_200_webhooks(start, tmp_path):
     site = Site(start())
     body = {"to": site.add_group()["name"], "as": add_bot(site)["login"]}
     with Http(site.server) as http:
@@ -230,6 +244,9 @@ def test_a_server_has_at_most_200_webhooks(start):
                      for number in range(201)]
     assert [response.status for response in responses] == [201] * 200 + [409]
     assert responses[-1].code == "full" and "200" in responses[-1].json["detail"]
+    done = herald(site, tmp_path, "webhook", "add", "extra", "--to", body["to"], "--as", "newbot")
+    assert done.returncode == REFUSED and "200 webhooks" in done.stderr
+    assert site.request("GET", "/v1/identities?login=newbot").status == 404
 
 
 @pytest.mark.long
@@ -289,7 +306,7 @@ def test_the_command_refuses_mistakes_and_then_creates_no_bot(site, tmp_path):
     for name, to, login, cause in (("refused", "nowhere", bot, "no such room"), (hook.name, room, bot, "this name exists"),
                                    ("refused", room, hook.reader.login, "not a bot")):
         done = herald(site, tmp_path, "webhook", "add", name, "--to", to, "--as", login)
-        assert done.returncode != DONE and cause in done.stderr and done.stdout == "", done
+        assert done.returncode != DONE and cause in done.stderr and "token" not in done.stderr and done.stdout == "", done
     assert site.request("GET", f"/v1/identities?login={bot}").status == 404
 
 
