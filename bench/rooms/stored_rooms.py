@@ -17,7 +17,7 @@ from rooms.room_cases import ALWAYS, CASES, FLOODED, LARGE, SUBSCRIBERS, SYSTEMS
 from shared import earlier, peers
 from shared.campaign import LONGEST, Campaign, bound, go, processor
 from shared.case_servers import CaseServers
-from shared.common import BUILD, HERALD, PLAIN, Failed, run_load
+from shared.common import BUILD, PLAIN, Failed, run_load
 from shared.earlier import EARLIER
 from shared.servers import HERALDD
 
