@@ -509,7 +509,7 @@ export class ChatState {
       (this.publicStream || !room.isPublic) &&
       (message.id ? message.id > Math.max(room.read, this.#lastAtStart) : message.at >= this.#startedAt);
     room.add(message);
-    this.typing.set(room.key, message.author, false);
+    if (!message.id || message.id > this.#lastAtStart) this.typing.set(room.key, message.author, false);
     if (isNews && !message.id) room.hasActivity = true;
     if (message.id && this.mentionsMe(message)) room.mentions.add(message.id);
     if (!room.info && !room.isPublic) this.refresh();

@@ -131,6 +131,29 @@ def test_typing_is_shown_without_moving_anything_until_the_message_arrives(team,
 
 
 @pytest.mark.long
+def test_the_replay_of_an_old_message_does_not_end_a_typing_notice(team, chat):
+    """The server sends a typing notice at once, so it can overtake the replay with which a subscription starts."""
+    team.post("bob", "7b", "hello")
+    chat.go(f"{team.address}#stream?{team.key('7b')}")
+    chat.find("[name=password]")
+    chat.run(HOLD_TYPISTS)
+    chat.run("""const real = fetch, [group, author] = arguments;
+        const notice = `event: typing\\ndata: ${JSON.stringify({ to: "7b", group, author })}\\n\\n`;
+        window.fetch = async (address, how) => {
+            const response = await real(address, how);
+            if (!`${address}`.includes("rooms=all")) return response;
+            const prefix = new TransformStream({ start: (out) => out.enqueue(new TextEncoder().encode(notice)) });
+            return new Response(response.body.pipeThrough(prefix), response);
+        };""", team.groups["7b"], team["bob"].uuid)
+    chat.sign_in("ann")
+    team.await_subscriptions(1)
+    team.request("mara", "POST", "/v1/typing?to=7b")
+    team.post("root", "7b", "after the replay")
+    chat.receives("after the replay")
+    chat.wait(f"{TYPISTS} === 'Bob Stone and Mara Keller are typing…'")
+
+
+@pytest.mark.long
 def test_typing_is_sent_once_in_three_seconds_and_expires(team, chat):
     visit(chat).run("""window.clock = performance.now(); performance.now = () => clock;
         const real = fetch; window.notices = 0;
