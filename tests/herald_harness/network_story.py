@@ -206,7 +206,9 @@ class PagePlayer(Player):
         sessions = f"/v1/identities/{self.setup[login].uuid}/sessions"
         eventually(lambda: self.setup.ask("GET", sessions)["sessions"], "the second user has signed in")
         self.refuses_posts = False
-        self.chat.wait("!window.firstUser && document.querySelector('.sidebar')")
+        # The page reloads now, which would end a script that waits inside it.
+        eventually(lambda: self.chat.run("return !window.firstUser && Boolean(document.querySelector('.sidebar'))"),
+                   "the page has reloaded for the second user")
 
     def close(self):
         self.driver.close()
