@@ -191,10 +191,6 @@ static size_t on_read(char *bytes, size_t size, size_t count, void *context) {
     return len;
 }
 
-static bool starts_with(struct str line, const char *prefix) {
-    return line.len >= strlen(prefix) && memcmp(line.ptr, prefix, strlen(prefix)) == 0;
-}
-
 // Follows the conversation, because libcurl's errors contain only the number of the server's reply.
 // NOLINTNEXTLINE(readability-non-const-parameter)
 static int on_trace(CURL *handle, curl_infotype type, char *data, size_t len, void *context) {
@@ -202,10 +198,10 @@ static int on_trace(CURL *handle, curl_infotype type, char *data, size_t len, vo
     struct str line = {data, len};
     size_t used = strlen(smtp->reply);
     (void)handle;
-    if (type == CURLINFO_HEADER_OUT && !starts_with(line, "QUIT")) smtp->reply[0] = '\0';
-    if (type == CURLINFO_HEADER_OUT && starts_with(line, "AUTH ")) smtp->sent_login = true;
-    if (type == CURLINFO_HEADER_OUT && starts_with(line, "RCPT ")) smtp->named_recipient = true;
-    if (type != CURLINFO_HEADER_IN || !(starts_with(line, "4") || starts_with(line, "5"))) return 0;
+    if (type == CURLINFO_HEADER_OUT && !str_starts_with(line, "QUIT")) smtp->reply[0] = '\0';
+    if (type == CURLINFO_HEADER_OUT && str_starts_with(line, "AUTH ")) smtp->sent_login = true;
+    if (type == CURLINFO_HEADER_OUT && str_starts_with(line, "RCPT ")) smtp->named_recipient = true;
+    if (type != CURLINFO_HEADER_IN || !(str_starts_with(line, "4") || str_starts_with(line, "5"))) return 0;
     while (line.len > 0 && (data[line.len - 1] == '\n' || data[line.len - 1] == '\r')) line.len--;
     (void)snprintf(smtp->reply + used, REPLY_SIZE - used, "%s%.*s", used > 0 ? " " : "", (int)line.len, data);
     return 0;
@@ -313,10 +309,10 @@ static bool concerns_sender(const char *reply, const char *from, const char *to)
                                           " STOREDRV.Submission.Exception:SubmissionQuotaExceeded"};
     const char *status = strlen(reply) > 4 ? reply + 4 : "";
     struct str code = {status, strcspn(status, " ")};
-    if (starts_with(str_of(reply), "530") || starts_with(str_of(reply), "535")) return true;
+    if (str_starts_with(str_of(reply), "530") || str_starts_with(str_of(reply), "535")) return true;
     for (size_t i = 0; i < sizeof statuses / sizeof statuses[0]; i++)
-        if (code.len == strlen(statuses[i]) && starts_with(code, statuses[i])) return true;
-    if (starts_with(code, "5.1.1")) return false; // The mailbox does not exist.
+        if (code.len == strlen(statuses[i]) && str_starts_with(code, statuses[i])) return true;
+    if (str_starts_with(code, "5.1.1")) return false; // The mailbox does not exist.
     for (size_t i = 0; i < sizeof phrases / sizeof phrases[0]; i++)
         if (strcasestr(reply, phrases[i]) != NULL) return true;
     return strcasestr(reply, from) != NULL && strcasestr(reply, to) == NULL;
@@ -325,7 +321,7 @@ static bool concerns_sender(const char *reply, const char *from, const char *to)
 static enum smtp_result classify_failure(const struct smtp *smtp, const char *from, const char *to) {
     if (!smtp->named_recipient) return SMTP_UNAVAILABLE;
     // 421 means that the server is closing the connection.
-    if (smtp->reply[0] == '\0' || starts_with(str_of(smtp->reply), "421")) return SMTP_INTERRUPTED;
+    if (smtp->reply[0] == '\0' || str_starts_with(str_of(smtp->reply), "421")) return SMTP_INTERRUPTED;
     if (smtp->reply[0] == '4') return SMTP_DEFERRED;
     return concerns_sender(smtp->reply, from, to) ? SMTP_INTERRUPTED : SMTP_REJECTED;
 }
