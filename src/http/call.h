@@ -40,6 +40,7 @@ struct edit {
     bool keeps_verified;             // The request has `email` without `email_verified` (edit_settle).
     bool pinned;                     // edit_settle, and not the client, made the change require a version.
     char attributes[USER_LIST_SIZE]; // the storage of change.attributes
+    struct buf value;                // storage for change.value, which is wiped with the edit
     bool silent;                     // The request has `Herald-Notify: false` (notices.h).
     unsigned sets;                   // With keeps_verified, the fields that the request named.
     const char *of_admins;           // a member of the body that only an admin may send; NULL: there is none

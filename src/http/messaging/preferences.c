@@ -7,26 +7,19 @@
 #include "http/signin/credentials.h"
 #include "store/messages/room_preferences.h"
 
-#include <stdlib.h>
-#include <string.h>
-
 // Starts a change by the calling user, with a copy of `value`. These writes are idempotent, so they need no key.
 static bool begin_change(struct call *call, enum change_kind kind, const struct uuid *subject,
                          struct str value) {
     if (!edit_new(call, kind)) return false;
-    char *copy = malloc(value.len + 1);
-    call->kept = copy;
-    call->forget = free;
-    if (copy == NULL) {
+    if (buf_append_str(&call->edit->value, value) != 0) {
         call_problem(call, PROBLEM_BUSY, "the server is out of memory; try again later", NULL);
         return false;
     }
-    memcpy(copy, value.ptr, value.len);
     call->edit->proposal.change = (struct change){.kind = kind,
                                                   .uuid = *subject,
                                                   .member = call->account.uuid,
                                                   .credential = call->account.credential_version,
-                                                  .value = {copy, value.len}};
+                                                  .value = buf_str(&call->edit->value)};
     return true;
 }
 
@@ -57,22 +50,22 @@ static const struct step write_steps[] = {
 
 static bool put_topic(struct call *call) {
     struct field topic = {.name = "topic", .required = true};
-    struct room_ref room;
-    if (!room_name_resolve(call, call_is_admins(call), &room) || !fields_read(call, &topic, 1)) return false;
+    struct room_view view;
+    if (!room_name_resolve(call, call_is_admins(call), &view) || !fields_read(call, &topic, 1)) return false;
     if (topic_is_valid(value_text(topic.value)))
-        return begin_change(call, CHANGE_TOPIC_PUT, &room.uuid, value_text(topic.value));
+        return begin_change(call, CHANGE_TOPIC_PUT, &view.ref.uuid, value_text(topic.value));
     call_problem(call, PROBLEM_FIELD, TOPIC_RULE, "topic");
     return false;
 }
 
 static bool put_level(struct call *call) {
     struct field notify = {.name = "notify", .required = true};
-    struct room_ref room;
+    struct room_view view;
     char bytes[NOTIFY_CHOICE_SIZE];
-    if (!room_name_resolve(call, false, &room) || !fields_read(call, &notify, 1)) return false;
-    struct notify_choice choice = {notify_level_named(value_text(notify.value)), room.direct};
+    if (!room_name_resolve(call, false, &view) || !fields_read(call, &notify, 1)) return false;
+    struct notify_choice choice = {notify_level_named(value_text(notify.value)), view.ref.direct};
     if (choice.level != NOTIFY_DEFAULT)
-        return begin_change(call, CHANGE_NOTIFY_PUT, &room.uuid, notify_choice_encode(&choice, bytes));
+        return begin_change(call, CHANGE_NOTIFY_PUT, &view.ref.uuid, notify_choice_encode(&choice, bytes));
     call_problem(call, PROBLEM_FIELD, "notify must be \"all\", \"mentions\" or \"none\"", "notify");
     return false;
 }

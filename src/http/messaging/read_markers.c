@@ -11,8 +11,6 @@
 #include "store/messages/webhooks.h"
 #include "wire/value.h"
 
-#include <stdlib.h>
-
 #define LISTED_DIRECT_MAX 2000 // The list has at most this many direct conversations, the last to be started.
 
 // --- GET /v1/read ------------------------------------------------------------------------------------------
@@ -177,21 +175,15 @@ static bool read_id(struct call *call, uint64_t *id) {
     return false;
 }
 
-static void free_value(void *value) {
-    buf_free(value);
-    free(value);
-}
-
 static bool prepare_marker(struct call *call) {
     struct read_marker marker = {.account = call->account.uuid};
-    if (!room_name_resolve(call, false, &marker.room) || !read_id(call, &marker.id) ||
-        !edit_new(call, CHANGE_READ))
+    struct room_view view;
+    if (!room_name_resolve(call, false, &view) || !read_id(call, &marker.id) || !edit_new(call, CHANGE_READ))
         return false;
+    marker.room = view.ref;
     struct change *change = &call->edit->proposal.change;
-    struct buf *value = calloc(1, sizeof *value);
-    call->kept = value;
-    call->forget = free_value;
-    if (value == NULL || read_marker_append(value, &marker) != 0) {
+    struct buf *value = &call->edit->value;
+    if (read_marker_append(value, &marker) != 0) {
         call_problem(call, PROBLEM_BUSY, "the server is out of memory; try again later", NULL);
         return false;
     }

@@ -41,10 +41,9 @@ int room_name_find(const struct room_name *name, struct store *store, struct roo
     return found == 1 ? room_view_scope(view) <= name->scope : found;
 }
 
-bool room_name_resolve(struct call *call, bool as_admin, struct room_ref *room) {
+bool room_name_resolve(struct call *call, bool as_admin, struct room_view *view) {
     struct store *store = worker_store(call->worker);
     struct room_name name;
-    struct room_view view;
     struct err err;
     if (!room_name_read(call, &name)) return false;
     if (!name.given) {
@@ -54,14 +53,12 @@ bool room_name_resolve(struct call *call, bool as_admin, struct room_ref *room) 
                      "to");
         return false;
     }
-    int found = as_admin && !name.direct ? store_room_named(store, str_of(name.text), &view.ref, &err)
-                                         : room_name_find(&name, store, &view, &err);
+    int found = as_admin && !name.direct ? store_room_named(store, str_of(name.text), &view->ref, &err)
+                                         : room_name_find(&name, store, view, &err);
     if (found < 0)
         call_broken(call, &err);
     else if (found == 0)
         room_name_refuse(call, name.direct);
-    else
-        *room = view.ref;
     return found == 1;
 }
 

@@ -21,8 +21,8 @@ bool room_name_read(struct call *call, struct room_name *name);
 int room_name_find(const struct room_name *name, struct store *store, struct room_view *view,
                    struct err *err);
 // Reads the name, which is required, and finds the room on the worker's thread. With `as_admin`, the reader need not be
-// a member. Returns false after it has sent an error response.
-bool room_name_resolve(struct call *call, bool as_admin, struct room_ref *room);
+// a member, and only view->ref is set. Returns false after it has sent an error response.
+bool room_name_resolve(struct call *call, bool as_admin, struct room_view *view);
 // Responds with 403 to credentials that do not cover direct messages.
 void room_name_refuse_credentials(struct call *call);
 // Responds with 404. The response does not reveal whether the group or user exists.

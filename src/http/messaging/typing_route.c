@@ -8,18 +8,7 @@
 #include "stream/publish.h"
 #include "stream/rooms/typing.h"
 
-// This function and the next return false after they have sent an error response.
-static bool find_room(struct call *call, struct room_view *view) {
-    struct room_ref room;
-    struct err err;
-    if (!room_name_resolve(call, false, &room)) return false;
-    int found = store_room_view(worker_store(call->worker), &call->account.uuid, &room, view, &err);
-    if (found < 0) call_broken(call, &err);
-    if (found == 0) room_name_refuse(call, room.direct);
-    return found == 1;
-}
-
-// Refuses as the route for posting would.
+// Refuses as the route for posting would, and then returns false.
 static bool permit_posting(struct call *call, const struct room_view *view) {
     struct store *store = worker_store(call->worker);
     struct err err;
@@ -45,7 +34,7 @@ static void announce_typing(struct call *call) {
     struct room_view view;
     // An older node would deliver the event as an empty message.
     if (!features_require_collaboration(call)) return;
-    if (!find_room(call, &view) || !permit_posting(call, &view)) return;
+    if (!room_name_resolve(call, false, &view) || !permit_posting(call, &view)) return;
     if (stream_announce_typing(worker->stream, worker->index, &call->account.uuid, &view.ref) != 0) {
         call_problem(call, PROBLEM_BUSY, "the server could not forward the event; try again later", NULL);
         return;

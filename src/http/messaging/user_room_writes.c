@@ -10,15 +10,9 @@
 #include "http/signin/credentials.h"
 #include "wire/user_room_change.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 // --- building a change ---------------------------------------------------------------------------------------
-
-static void free_value(void *value) {
-    buf_free(value);
-    free(value);
-}
 
 // Creates call->edit for the room and the member in the path.
 static bool build_change(struct call *call, enum change_kind kind, struct user_room_change *fields) {
@@ -36,10 +30,8 @@ static bool build_change(struct call *call, enum change_kind kind, struct user_r
     }
     if (!edit_new(call, kind)) return false;
     struct change *change = &call->edit->proposal.change;
-    struct buf *value = calloc(1, sizeof *value);
-    call->kept = value;
-    call->forget = free_value;
-    if (value == NULL || user_room_change_encode(fields, value) != 0) {
+    struct buf *value = &call->edit->value;
+    if (user_room_change_encode(fields, value) != 0) {
         call_problem(call, PROBLEM_BUSY, "the server is out of memory; try again later", NULL);
         return false;
     }
