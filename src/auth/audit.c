@@ -316,6 +316,9 @@ void audit_change(const struct change *change, const struct answer *answer, stru
     case CHANGE_UNREACT:
     case CHANGE_PIN:
     case CHANGE_UNPIN:
+    case CHANGE_FILE_ADD:
+    case CHANGE_FILE_WRITE:
+    case CHANGE_FILE_DELETE:
     case CHANGE_NOTIFY_PUT:
     case CHANGE_BLOCK_ADD:
     case CHANGE_BLOCK_REMOVE:

@@ -311,3 +311,12 @@ bool login_deceives(const struct login *login) {
     }
     return (scripts & (scripts - 1)) != 0;
 }
+
+// The C1 controls, U+0080 to U+009F, are 0xc2 followed by a byte below 0xa0.
+bool text_is_one_line(struct str text) {
+    const unsigned char *bytes = (const unsigned char *)text.ptr;
+    if (!text_is_utf8(text)) return false;
+    for (size_t i = 0; i < text.len; i++)
+        if (bytes[i] < ' ' || bytes[i] == 0x7f || (bytes[i] == 0xc2 && bytes[i + 1] < 0xa0)) return false;
+    return true;
+}

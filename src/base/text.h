@@ -29,6 +29,7 @@ bool str_starts_caseless(struct str text, const char *prefix);
 bool str_copy(struct str from, char *to, size_t capacity);
 
 bool text_is_utf8(struct str text);
+bool text_is_one_line(struct str text); // It is UTF-8 without control characters.
 
 // Takes the next line off *text, without its end; the last one needs none. False: there is no more.
 bool text_line(struct str *text, struct str *line);

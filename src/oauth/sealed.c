@@ -6,12 +6,6 @@
 
 #define FORMAT_VERSION 1
 
-static bool code_flag(struct coder *coder, bool flag) {
-    uint64_t value = code_natural(coder, flag, 1);
-    coder_require(coder, value <= 1);
-    return value == 1;
-}
-
 static int64_t code_time(struct coder *coder, int64_t ms) {
     return (int64_t)code_natural(coder, (uint64_t)ms, 8);
 }

@@ -7,7 +7,7 @@
 //                   │                  │                │         request are noted
 //                   ▼                  ▼                ▼
 //               REPEATED          CREDENTIAL     TAKEN, ABSENT, VERSION, ...: nothing has happened
-#include "store/messages/messages_private.h"
+#include "store/files/files_private.h"
 #include "store/messages/webhooks_private.h"
 #include "store/send_cursors.h"
 #include "store/signin/signin_private.h"
@@ -78,6 +78,9 @@ static apply_function *function_of(enum change_kind kind) {
     case CHANGE_NOTIFY_PUT: return apply_notify_put;
     case CHANGE_BLOCK_ADD:
     case CHANGE_BLOCK_REMOVE: return apply_block;
+    case CHANGE_FILE_ADD: return apply_file_add;
+    case CHANGE_FILE_WRITE: return apply_file_write;
+    case CHANGE_FILE_DELETE: return apply_file_delete;
     }
     return NULL;
 }
@@ -99,6 +102,11 @@ static int note_done(struct store *store, const struct change *change, struct an
         history_follow(store, change, answer, err) != 0)
         return -1;
     return change->request.key[0] ? request_note(store, change, answer, err) : 0;
+}
+
+enum outcome answer_refuse(struct answer *answer, enum outcome outcome, const char *reason) {
+    answer->refusal = reason;
+    return outcome;
 }
 
 // --- who allows it ------------------------------------------------------------------------------------------

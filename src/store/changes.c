@@ -29,6 +29,7 @@ static unsigned contents_of(enum change_kind kind) {
     case FAMILY_EPOCH: return 0;
     case FAMILY_RESERVATION:
     case FAMILY_CURSOR:
+    case FAMILY_FILE:
     case FAMILY_SESSION:
     case FAMILY_PUSH:
     case FAMILY_MESSAGE:

@@ -68,6 +68,7 @@ bool store_suspend_failed_cleanup(struct store *writer) {
         [CLEANUP_EVICTION] = "keeping the message history within its size limit",
         [CLEANUP_CHANGES] = "trimming the change log",
         [CLEANUP_REQUESTS] = "removing old idempotency keys",
+        [CLEANUP_FILES] = "removing expired files",
     };
     enum cleanup which = writer->failed_cleanup;
     writer->failed_cleanup = CLEANUP_NONE;

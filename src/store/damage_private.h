@@ -18,6 +18,7 @@ enum cleanup {
     CLEANUP_EVICTION,
     CLEANUP_CHANGES,
     CLEANUP_REQUESTS,
+    CLEANUP_FILES,
     CLEANUP_COUNT
 };
 bool cleanup_is_suspended(const struct store *store, enum cleanup which);

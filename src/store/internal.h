@@ -6,6 +6,7 @@
 #include "store/directory/cache.h"
 #include "store/directory/directory.h"
 #include "store/disk.h"
+#include "store/files/file_bytes.h"
 #include "store/messages/messages.h"
 #include "store/rows.h"
 
@@ -31,6 +32,7 @@ struct store {
     struct room_settings room_settings;
     bool history_changed, knows_room_settings;
     struct index_writer *index; // the writer's state for message_index.c
+    struct file_writer file_writer;
     // Whether the table `former_logins` has rows. The writer checks that once in a transaction.
     enum { FORMER_LOGINS_UNKNOWN, FORMER_LOGINS_NONE, FORMER_LOGINS_SOME } former_logins;
     // The writer's state for damage.c.
@@ -95,6 +97,9 @@ apply_function apply_token_add, apply_token_revoke;                   // apply_s
 apply_function apply_group_add, apply_group_modify, apply_group_delete, apply_member_add,
     apply_member_remove;                             // groups.c
 apply_function apply_session_add, apply_session_end; // sessions.c
+
+// Sets answer->refusal to a static text, and returns `outcome`.
+enum outcome answer_refuse(struct answer *answer, enum outcome outcome, const char *reason);
 
 // Who says that it may be done (apply.c has seen that they may say so): an admin of whichever kind; an admin who is a
 // person, or the machine; the account itself, by its own secret.

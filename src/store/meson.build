@@ -1,4 +1,5 @@
 sqlite = dependency('sqlite3', version: '>=3.43')
+zlib = dependency('zlib')
 store_lib = static_library('herald-store',
   files(
     'apply.c',
@@ -32,6 +33,9 @@ store_lib = static_library('herald-store',
     'directory/reserved.c',
     'directory/search.c',
     'directory/settings.c',
+    'files/apply_file.c',
+    'files/file_bytes.c',
+    'files/files.c',
     'messages/annotations.c',
     'messages/apply_annotation.c',
     'messages/apply_import.c',
@@ -61,5 +65,5 @@ store_lib = static_library('herald-store',
   ),
   include_directories: src,
   c_args: quick_compile,
-  dependencies: [wire, sqlite])
-store = declare_dependency(link_with: store_lib, include_directories: src, dependencies: [wire, sqlite])
+  dependencies: [wire, sqlite, zlib])
+store = declare_dependency(link_with: store_lib, include_directories: src, dependencies: [wire, sqlite, zlib])

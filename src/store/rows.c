@@ -181,3 +181,14 @@ int store_exec(struct store *store, const char *sql, struct err *err) {
     int rc = sqlite3_exec(store->db, sql, NULL, NULL, NULL);
     return rc == SQLITE_OK ? 0 : store_refused(store, rc, err);
 }
+
+struct row row_begin_with_id(struct store *store, enum statement which, const struct uuid *id) {
+    struct row row = row_begin(store, which);
+    row_put_bytes(&row, id->bytes, sizeof id->bytes);
+    return row;
+}
+
+int store_run_with_id(struct store *store, enum statement which, const struct uuid *id, struct err *err) {
+    struct row row = row_begin_with_id(store, which, id);
+    return row_run(&row, err);
+}

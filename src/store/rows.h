@@ -25,6 +25,8 @@ struct row {
 // Prepares a statement unless it is prepared already, and returns SQLite's result code.
 int statement_prepare(struct store *store, enum statement which);
 struct row row_begin(struct store *store, enum statement which);
+// Also binds the first parameter to the bytes of a UUID, which may be nil.
+struct row row_begin_with_id(struct store *store, enum statement which, const struct uuid *id);
 
 // Each call binds the statement's next parameter. Texts and bytes are borrowed until row_end.
 void row_put_number(struct row *row, int64_t number);
@@ -59,6 +61,8 @@ int row_damaged(struct row *row, struct err *err);
 
 // Runs a statement that has neither parameters nor rows.
 int store_run(struct store *store, enum statement which, struct err *err);
+// Runs a statement that has no rows, and whose only parameter is a UUID.
+int store_run_with_id(struct store *store, enum statement which, const struct uuid *id, struct err *err);
 // These two run SQL that is needed only once, such as a pragma. store_ask reads one number from its result.
 int store_ask(struct store *store, const char *sql, int64_t *number, struct err *err);
 int store_exec(struct store *store, const char *sql, struct err *err);

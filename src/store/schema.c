@@ -339,6 +339,8 @@ static const struct {
     {13, USER_ROOMS_MIGRATION},
     {13, WEBHOOK_MIGRATION},
     {13, PUSH_MIGRATION},
+    // The tables behind batch level 12.
+    {14, FILES_MIGRATION},
 };
 #define MIGRATION_ROWS (sizeof migrations / sizeof *migrations)
 

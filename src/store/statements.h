@@ -4,6 +4,7 @@
 #include "store/directory/attributes_sql.h"
 #include "store/directory/groups_sql.h"
 #include "store/directory/privacy_sql.h"
+#include "store/files/files_sql.h"
 #include "store/journal_sql.h"
 #include "store/messages/annotations_sql.h"
 #include "store/messages/message_statements.h"
@@ -56,6 +57,7 @@ enum {
 // A connection prepares each statement at its first use. The second column marks those that a reader may use.
 #define STATEMENTS(X)                                                                                        \
     ATTRIBUTE_STATEMENTS(X)                                                                                  \
+    FILE_STATEMENTS(X)                                                                                       \
     GROUP_STATEMENTS(X)                                                                                      \
     JOURNAL_STATEMENTS(X)                                                                                    \
     MESSAGE_STATEMENTS(X)                                                                                    \

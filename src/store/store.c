@@ -5,7 +5,8 @@
 //     state.db       what checkpoints have brought home
 //     state.db-wal   what was committed since; synced at every commit
 //     state.db-shm   where in it everything is; rebuilt when lost
-#include "store/messages/messages_private.h"
+//     files/         the contents of uploaded files (files/file_bytes.h)
+#include "store/files/files_private.h"
 
 #include "base/atomic_file.h"
 #include "store/backup/shrink.h"
@@ -290,12 +291,12 @@ static int keep_meta(struct store *store, struct err *err) {
 
 int store_tick(struct store *store, uint32_t ms, struct err *err) {
     const struct store_meta *meta = &store->meta;
-    if (ms == 0 ||
-        (meta->requests == 0 && meta->reserved == 0 && meta->sessions == 0 && store->history.last_id == 0))
+    if (ms == 0 || (meta->requests == 0 && meta->reserved == 0 && meta->sessions == 0 &&
+                    store->history.last_id == 0 && store->history.files == 0))
         return 0; // nothing could age
     store->meta.elapsed_ms += ms;
     store->changed = true;
-    if (retention_tick(store, ms, err) != 0) return -1;
+    if (retention_tick(store, ms, err) != 0 || files_tick(store, ms, err) != 0) return -1;
     if (meta->reserved > 0 && reserved_age(store, err) != 0) return -1;
     return meta->sessions > 0 ? sessions_age(store, err) : 0;
 }
@@ -312,6 +313,7 @@ static int forget_old_rows(struct store *store, struct err *err) {
 int store_commit(struct store *store, struct err *err) {
     if (store->changed && (forget_old_rows(store, err) != 0 || keep_meta(store, err) != 0)) goto fail;
     if (history_commit(store, err) != 0 || message_index_flush(store, err) != 0) goto fail;
+    if (file_writer_sync(&store->file_writer, store->directory, err) != 0) goto fail;
     struct row row = row_begin(store, STATEMENT_COMMIT);
     row.rc = wal_buffer_commit(row.statement);
     if (row_run(&row, err) == 0) {
@@ -342,6 +344,7 @@ int store_settle(struct store *store, struct err *err) {
 
 void store_rollback(struct store *store) {
     message_index_discard(store);
+    file_writer_discard(&store->file_writer);
     // After some failures SQLite has rolled back by itself. A rollback of its own cannot fail for good: what
     // it would have to undo was never in the log.
     if (!sqlite3_get_autocommit(store->db)) (void)store_run(store, STATEMENT_ROLLBACK, NULL);

@@ -12,7 +12,7 @@ struct store;
 struct cache; // cache.h
 
 #define STORE_FILE           "state.db"
-#define STORE_SCHEMA_VERSION 13
+#define STORE_SCHEMA_VERSION 14
 
 #define STORE_CHANGES_KEPT     1000000             // of the change log
 #define STORE_REQUESTS_KEPT    100000              // requests that a repeat is recognised of ...
@@ -137,10 +137,12 @@ int store_changes(struct store *store, uint64_t since, unsigned limit,
 struct answer {
     enum outcome outcome;
     enum change_kind kind;
-    uint64_t clock;   // DONE, REPEATED: the event clock after that change
-    int64_t at_ms;    // DONE, REPEATED: when that change was made
-    uint64_t version; // DONE, REPEATED: of the thing after it (0: deleted); VERSION: the current one, or 0
-    uint64_t message; // DONE, REPEATED: The ID of the room message (wire/message_change.h).
+    uint64_t clock;    // DONE, REPEATED: the event clock after that change
+    int64_t at_ms;     // DONE, REPEATED: when that change was made
+    uint64_t version;  // DONE, REPEATED: of the thing after it (0: deleted); VERSION: the current one, or 0
+    uint64_t message;  // DONE, REPEATED: The ID of the room message (wire/message_change.h).
+    uint64_t received; // Only for the changes of wire/file_change.h.
+    bool over_quota;
     // DONE, REPEATED: as it is after it, or last was. change_is_of_group: the group's uuid and name, the member's login
     struct account account;
     bool made;            // DONE, REPEATED of a SETTING_PUT: there was none before

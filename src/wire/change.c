@@ -9,6 +9,7 @@
 #include "wire/change.h"
 
 #include "wire/coder.h"
+#include "wire/file_change.h"
 #include "wire/preference_change.h"
 #include "wire/push_change.h"
 #include "wire/send_cursor.h"
@@ -392,6 +393,9 @@ static void code_kind(struct coder *coder, struct change *change, bool secret, b
     case CHANGE_NOTIFY_PUT:
     case CHANGE_BLOCK_ADD:
     case CHANGE_BLOCK_REMOVE: preference_change_code(coder, change); break;
+    case CHANGE_FILE_ADD:
+    case CHANGE_FILE_WRITE:
+    case CHANGE_FILE_DELETE: file_change_code(coder, change); break;
     }
 }
 

@@ -162,6 +162,8 @@ struct change {
     // SESSION_ADD; also `credential` (0: not asked), `created_from`, `label`, `token`, `lasts_ms`
     enum session_kind session;
 
+    uint64_t file_offset; // FILE_WRITE
+
     struct message_change message; // MESSAGE, EDIT, ERASE, IMPORT
     struct room_change room;       // GROUP_ADD, GROUP_MODIFY, MEMBER_ADD
     struct signin_fields signin;   // See signin_change.h.

@@ -48,6 +48,10 @@ uint8_t change_level(enum change_kind kind) {
     return row_of(kind)->level;
 }
 
+enum change_queue change_queue(enum change_kind kind) {
+    return row_of(kind)->queue;
+}
+
 enum change_audience change_audience(enum change_kind kind) {
     return row_of(kind)->audience;
 }

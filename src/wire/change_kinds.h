@@ -97,7 +97,11 @@
     X(TOPIC_PUT,         42, "topic_put",         PREFERENCE, 11, ACCOUNTS, NOBODY,   PLAIN)                 \
     X(NOTIFY_PUT,        43, "notify_put",        PREFERENCE, 11, ACCOUNTS, NOBODY,   PLAIN)                 \
     X(BLOCK_ADD,         44, "block_add",         PREFERENCE, 11, ACCOUNTS, NOBODY,   PLAIN)                 \
-    X(BLOCK_REMOVE,      45, "block_remove",      PREFERENCE, 11, ACCOUNTS, NOBODY,   PLAIN)
+    X(BLOCK_REMOVE,      45, "block_remove",      PREFERENCE, 11, ACCOUNTS, NOBODY,   PLAIN)                 \
+    /* file_change.h describes the next three kinds. */                                                      \
+    X(FILE_ADD,          80, "file_add",          FILE,       12, FILES,    NO_EVENT, BULKY)                 \
+    X(FILE_WRITE,        81, "file_write",        FILE,       12, FILES,    NO_EVENT, BULKY)                 \
+    X(FILE_DELETE,       82, "file_delete",       FILE,       12, MESSAGES, NO_EVENT, PLAIN)
 // clang-format on
 
 enum change_kind {
@@ -128,13 +132,15 @@ enum change_family {
     FAMILY_SESSION,
     FAMILY_PUSH,
     FAMILY_MESSAGE,
+    FAMILY_FILE,
     FAMILY_GRANT,
 };
 
-// cluster/log/propose_queue.h describes the two queues.
+// cluster/log/propose_queue.h describes the queues.
 enum change_queue {
     CHANGE_QUEUE_ACCOUNTS, // It is written first.
     CHANGE_QUEUE_MESSAGES, // It is limited in memory and rate, and its changes wake the readers of rooms.
+    CHANGE_QUEUE_FILES,    // It is written last.
 };
 
 // A change with an event advances the database revision and gets a row in the change log. contents_of
@@ -152,6 +158,7 @@ enum change_audience {
 const char *change_kind_name(enum change_kind kind); // NULL if there is no such kind
 enum change_family change_family(enum change_kind kind);
 uint8_t change_level(enum change_kind kind);
+enum change_queue change_queue(enum change_kind kind);
 enum change_audience change_audience(enum change_kind kind);
 
 bool change_is_of_messages(enum change_kind kind);  // Its queue is MESSAGES.

@@ -45,6 +45,12 @@ uint64_t code_natural(struct coder *coder, uint64_t value, unsigned width) {
     return value;
 }
 
+bool code_flag(struct coder *coder, bool flag) {
+    uint64_t byte = code_natural(coder, flag, 1);
+    coder_require(coder, byte <= 1);
+    return byte == 1;
+}
+
 void code_text(struct coder *coder, char *text, size_t capacity, size_t least) {
     size_t len = (size_t)code_natural(coder, coder->out ? strnlen(text, capacity) : 0, 2);
     coder_require(coder, len < capacity && len >= least);

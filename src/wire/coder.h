@@ -25,6 +25,7 @@ void code_bytes(struct coder *coder, void *bytes, size_t len);
 void code_uuid(struct coder *coder, struct uuid *uuid);
 // Codes an unsigned integer of `width` bytes. Returns the value that was written or read.
 uint64_t code_natural(struct coder *coder, uint64_t value, unsigned width);
+bool code_flag(struct coder *coder, bool flag); // The same for a byte that is 0 or 1.
 // Codes a terminated UTF-8 text of at least `least` bytes.
 void code_text(struct coder *coder, char *text, size_t capacity, size_t least);
 #define CODE_TEXT(coder, field, least) code_text(coder, field, sizeof(field), least)

@@ -3,6 +3,7 @@
 
 #include "base/nearest.h"
 #include "base/problem_list.h"
+#include "wire/file_change.h"
 #include "wire/message_change.h"
 
 #include <inttypes.h>
@@ -29,6 +30,16 @@ static const struct known_setting table[] = {
      "a duration from 1s to 36500d, such as 12h or 90d, or none", ""},
     {"herald.history.rate", KNOWN_SIZE, false, 1, INT64_MAX,
      "a size above 0 and below 8388608TiB, such as 8MiB", "2MiB"},
+    {"herald.files.size", KNOWN_SIZE, false, 0, INT64_MAX, "a size below 8388608TiB, such as 50GiB, or 0",
+     "10GiB"},
+    {"herald.files.user", KNOWN_SIZE, false, 1, INT64_MAX,
+     "a size above 0 and below 8388608TiB, such as 5GiB", "1GiB"},
+    {"herald.files.max", KNOWN_SIZE, false, 1, FILE_SIZE_MAX, "a size above 0 and up to 1TiB, such as 500MB",
+     "100MiB"},
+    {"herald.files.age", KNOWN_AGE, false, 1000, ROOM_AGE_MAX_MS,
+     "a duration from 1s to 36500d, such as 12h or 90d, or none", ""},
+    {"herald.files.rate", KNOWN_SIZE, false, 1, INT64_MAX,
+     "a size above 0 and below 8388608TiB, such as 8MiB", "4MiB"},
     {"herald.admin_second_factor", KNOWN_LINE_SWITCH, false, 0, 0, "on or off", "off"},
     {"herald.ignore", KNOWN_PROBLEMS, false, 0, 0,
      "one or more of history, disk, clock and offline, separated by commas, or none", ""},
@@ -70,7 +81,8 @@ static bool in_range(const struct known_setting *setting, uint64_t number) {
 static bool read_number(const struct known_setting *setting, struct str stored, uint64_t *number) {
     struct str text = trim_end(stored);
     if (text.len == 0) return false;
-    if (setting->type == KNOWN_SIZE) return text_parse_size(text, number) && *number > 0;
+    if (setting->type == KNOWN_SIZE)
+        return text_parse_size(text, number) && (*number > 0 || setting->least == 0);
     return !text_parse_u64(text, number) && text_parse_duration(text, number) && in_range(setting, *number);
 }
 

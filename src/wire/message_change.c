@@ -51,6 +51,8 @@ void message_change_set_key(struct change *change, struct str key) {
     memcpy(message->key.digest, digest.bytes, sizeof message->key.digest);
     memcpy(room.bytes, message->room.uuid.bytes, sizeof room.bytes);
     message->key.fingerprint = secret_table_hash(&room, change->value);
+    const struct str files = {(const char *)message->files.ids, message->files.count * sizeof(struct uuid)};
+    if (files.len > 0) message->key.fingerprint += secret_table_hash(&room, files);
 }
 
 bool message_change_set_name(struct change *change, struct str origin, uint64_t number) {
@@ -63,22 +65,32 @@ bool message_change_set_name(struct change *change, struct str origin, uint64_t 
 
 // --- encoding ------------------------------------------------------------------------------------------------
 
-static bool code_flag(struct coder *coder, bool flag) {
-    uint64_t byte = code_natural(coder, flag, 1);
-    coder_require(coder, byte <= 1);
-    return byte == 1;
-}
-
 static void code_room(struct coder *coder, struct room_ref *room) {
     code_uuid(coder, &room->uuid);
     room->direct = code_flag(coder, room->direct);
 }
 
 static void code_key(struct coder *coder, struct message_key *key) {
-    if (!code_flag(coder, message_key_is_set(key))) return;
     code_bytes(coder, key->digest, sizeof key->digest);
     key->fingerprint = code_natural(coder, key->fingerprint, 8);
     coder_require(coder, message_key_is_set(key));
+}
+
+static void code_files(struct coder *coder, struct attachments *files) {
+    files->count = (uint8_t)code_natural(coder, files->count, 1);
+    coder_require(coder, files->count >= 1 && files->count <= MESSAGE_FILES_MAX);
+    for (unsigned i = 0; i < files->count && coder->status == 0; i++) code_uuid(coder, &files->ids[i]);
+}
+
+// Codes the optional parts of a new message. One without files keeps the encoding of batch level 6.
+static void code_key_and_files(struct coder *coder, struct change *change) {
+    enum { HAS_KEY = 1, HAS_FILES = 2 };
+    struct message_change *message = &change->message;
+    unsigned has = (message_key_is_set(&message->key) ? HAS_KEY : 0) | (message->files.count ? HAS_FILES : 0);
+    has = (unsigned)code_natural(coder, has, 1);
+    coder_require(coder, has <= (change->kind == CHANGE_WEBHOOK_POST ? HAS_KEY : HAS_KEY | HAS_FILES));
+    if (has & HAS_KEY) code_key(coder, &message->key);
+    if (has & HAS_FILES) code_files(coder, &message->files);
 }
 
 static void code_name(struct coder *coder, struct message_change *message) {
@@ -120,7 +132,7 @@ void message_change_code(struct coder *coder, struct change *change) {
     if (change->kind != CHANGE_EDIT) code_room(coder, &message->room);
     bool posts = change->kind == CHANGE_MESSAGE || change->kind == CHANGE_WEBHOOK_POST;
     if (!posts) code_name(coder, message);
-    if (posts || change->kind == CHANGE_IMPORT) code_key(coder, &message->key);
+    if (posts || change->kind == CHANGE_IMPORT) code_key_and_files(coder, change);
     if (change->kind == CHANGE_ERASE) {
         message->scope = (enum erase_scope)code_natural(coder, (uint64_t)message->scope, 1);
         coder_require(coder, message->scope <= ERASE_AUTHOR_IN_ROOM);

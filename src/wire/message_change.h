@@ -8,7 +8,7 @@
 // deleted, or that the admin or token is no longer valid.
 //
 //   MESSAGE  .room, .author, credential, value (the activity as JSON, with `authenticated_user`), optionally
-//            .key. answer.message is the new ID. The checks run in this order:
+//            .key and .files. answer.message is the new ID. The checks run in this order:
 //              REPEATED    The author used the key for this content before. answer.message is the first ID.
 //              KEY_REUSED  The author used the key for other content or another room.
 //              CREDENTIAL
@@ -17,6 +17,7 @@
 //              MUTED       The author is muted or not a speaker, the room is archived (with answer.refusal), or the
 //                          other account has blocked the author (answer.whose is that account).
 //              LIVE_ONLY
+//              TAKEN       One of the files is not a complete, unattached file of the author. See answer.refusal.
 //              FULL        The author has started DIRECT_ROOMS_MAX conversations.
 //            With `admin`, that token publishes on behalf of .author, who need not be a member. FORBIDDEN: the
 //            token may not act for the author, or the room is direct. A private user room is ABSENT.
@@ -32,9 +33,10 @@
 //   READ     value (markers from read_marker_append). It is always DONE, and skips markers for rooms that the
 //            account cannot read.
 //   IMPORT   .room, .author (nil if unknown), .origin and .id (the original name), .sent_us, .clock, .edited_ms,
-//            optionally .key, and value. An empty value imports the deletion of that name, and the other fields
+//            optionally .key and .files, and value. An empty value imports the deletion of that name, and the other fields
 //            may then be zero. The author's account need not exist. answer.message is the row's ID. REPEATED:
 //            the message is known or was deleted. ABSENT: the group does not exist.
+//            Files that cannot be attached are left out.
 //   REACT, UNREACT, PIN, UNPIN
 //            .id or .origin, .author (the account that asks), credential, .restricted. REACT and UNREACT also read
 //            value (an emoji from emoji_parse). A change that would alter nothing is DONE.
@@ -56,6 +58,7 @@
 #define MESSAGE_ORIGIN_MAX 70                    // bytes of a server ID followed by ".rooms"
 #define MESSAGE_ID_MAX     (UINT64_C(1) << 53) // IDs stay below this, so JavaScript represents them exactly.
 #define READ_MARKERS_MAX   1024                // markers in one READ change
+#define MESSAGE_FILES_MAX  20
 
 // A wrong wall clock cannot push IDs beyond the first limit. A slow clock, which needs the flag `revised` above that
 // limit, and an import cannot push them beyond the second. Both leave room for the IDs that follow.
@@ -117,7 +120,13 @@ struct room_change {
 // The stored form of an idempotency key. All zero means that the message has no key.
 struct message_key {
     uint8_t digest[16];   // It covers the author and the client's key.
-    uint64_t fingerprint; // It covers the room and the content.
+    uint64_t fingerprint; // It covers the room, the content and the files.
+};
+
+// The files of a new message, which then needs batch level 12 (file_change.h).
+struct attachments {
+    uint8_t count;
+    struct uuid ids[MESSAGE_FILES_MAX];
 };
 
 enum erase_scope { ERASE_ONE, ERASE_ROOM, ERASE_AUTHOR, ERASE_AUTHOR_IN_ROOM };
@@ -127,6 +136,7 @@ struct message_change {
     struct room_ref room;
     struct uuid author;
     struct message_key key;
+    struct attachments files;
     // The name of an existing message. An empty origin stands for MESSAGE_ORIGIN, and `id` is then the ID.
     char origin[MESSAGE_ORIGIN_MAX + 1];
     uint64_t id;
@@ -148,7 +158,7 @@ struct coder;
 
 // Zeroes the change, and sets its kind (an enum change_kind) and its time. Pass clock_wall_us().
 void message_change_init(struct change *change, int kind, int64_t now_us);
-// Sets the idempotency key of a MESSAGE whose room, author and value are already set. An empty key means none.
+// Sets the idempotency key of a MESSAGE whose room, author, value and files are set. An empty key means none.
 void message_change_set_key(struct change *change, struct str key);
 // Sets the name of the message to edit, erase or import. Returns false if no stored message can have it.
 bool message_change_set_name(struct change *change, struct str origin, uint64_t number);

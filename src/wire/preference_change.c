@@ -7,13 +7,8 @@
 static const char *const level_names[] = {
     [NOTIFY_ALL] = "all", [NOTIFY_MENTIONS] = "mentions", [NOTIFY_NONE] = "none"};
 
-// The C1 controls, U+0080 to U+009F, are 0xc2 followed by a byte below 0xa0.
 bool topic_is_valid(struct str topic) {
-    const unsigned char *bytes = (const unsigned char *)topic.ptr;
-    if (topic.len > TOPIC_MAX || !text_is_utf8(topic)) return false;
-    for (size_t i = 0; i < topic.len; i++)
-        if (bytes[i] < ' ' || bytes[i] == 0x7f || (bytes[i] == 0xc2 && bytes[i + 1] < 0xa0)) return false;
-    return true;
+    return topic.len <= TOPIC_MAX && text_is_one_line(topic);
 }
 
 const char *notify_level_name(enum notify_level level) {

@@ -16,7 +16,7 @@
 
 #define BATCH_CHANGES 512            // maximum account changes in a batch
 #define BATCH_BYTES   (1280u * 1024) // maximum size; etcd accepts 1.5 MiB
-#define BATCH_LEVEL   11             // highest feature level that this node can apply
+#define BATCH_LEVEL   12             // highest feature level that this node can apply
 #define BATCH_PROCESS 16             // bytes of the process ID, which is random for each start
 
 struct batch {
@@ -62,6 +62,7 @@ bool batch_only_reads(const struct proposal *first);
 //      short app passwords;
 //      password hashes for which imported_hash_is_recent is true
 //  11  user rooms, topics, notification levels, blocks, reactions, pins, typing, bots, webhooks and Web Push
+//  12  files, messages that have files, avatars and the logo
 #define BATCH_STRICT        5
 #define BATCH_MESSAGES      6
 #define BATCH_REVISED       7
@@ -69,6 +70,7 @@ bool batch_only_reads(const struct proposal *first);
 #define BATCH_REMOVALS      9
 #define BATCH_INTEGRATIONS  10
 #define BATCH_COLLABORATION 11
+#define BATCH_FILES         12
 uint8_t batch_level_of(enum change_kind kind); // the lowest feature level that can apply this kind
 uint8_t batch_level_for(const struct change *change);
 uint8_t batch_level(const struct proposal *first); // the feature level that the whole list needs

@@ -150,7 +150,8 @@ static int apply_change(struct replica *replica, const struct change *change, st
     if (outcome == OUTCOME_FAILED) return -1;
     if (outcome == OUTCOME_DONE && change_is_of_messages(change->kind)) {
         step->messages = true;
-    } else if (outcome == OUTCOME_DONE && change_family(change->kind) != FAMILY_CURSOR) {
+    } else if (outcome == OUTCOME_DONE && change_family(change->kind) != FAMILY_CURSOR &&
+               change_family(change->kind) != FAMILY_FILE) {
         step->last = answer->clock;
         replica_suspend_access(replica);
     }

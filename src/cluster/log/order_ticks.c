@@ -2,6 +2,7 @@
 #include "cluster/log/order_ticks.h"
 
 #include "cluster/log/order_replica.h"
+#include "store/files/files.h"
 #include "store/messages/messages.h"
 
 #define PAUSE_DIVISOR 8 // The pause after a removal is this fraction of its duration.
@@ -24,10 +25,18 @@ static uint64_t interval_for_messages(struct store *store) {
     return history.rows > 0 ? REPLICA_TICK_MS : UINT64_MAX;
 }
 
+static uint64_t interval_for_files(struct store *store) {
+    uint64_t due_ms;
+    if (store_files_due(store, &due_ms, NULL) != 0) return REPLICA_TICK_MS;
+    if (due_ms < REPLICA_TICK_MS) return due_ms > REPLICA_TOCK_MS ? due_ms : REPLICA_TOCK_MS;
+    return due_ms == UINT64_MAX ? UINT64_MAX : REPLICA_TICK_MS;
+}
+
 // A single server needs no ticks for keys, sessions and names, because its next write expires them first.
 uint64_t tick_interval(struct store *store, const struct store_meta *meta, bool in_cluster) {
     uint64_t accounts_ms = in_cluster ? interval_for_accounts(meta) : UINT64_MAX;
-    uint64_t messages_ms = interval_for_messages(store);
+    uint64_t messages_ms = interval_for_messages(store), files_ms = interval_for_files(store);
+    if (files_ms < messages_ms) messages_ms = files_ms;
     return accounts_ms < messages_ms ? accounts_ms : messages_ms;
 }
 

@@ -201,6 +201,9 @@ const struct uuid *event_ends_connections(const struct logged *logged) {
     case CHANGE_UNREACT:
     case CHANGE_PIN:
     case CHANGE_UNPIN:
+    case CHANGE_FILE_ADD:
+    case CHANGE_FILE_WRITE:
+    case CHANGE_FILE_DELETE:
     case CHANGE_APP_ADD:
     case CHANGE_APP_MODIFY:
     case CHANGE_APP_SECRET:

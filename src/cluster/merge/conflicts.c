@@ -129,6 +129,7 @@ static int change_is_there(struct look *look, const struct logged *logged) {
     case FAMILY_EPOCH: // It is not worth keeping.
     case FAMILY_RESERVATION:
     case FAMILY_CURSOR:
+    case FAMILY_FILE:
     case FAMILY_SESSION:
     case FAMILY_PUSH:
     case FAMILY_MESSAGE:
@@ -441,6 +442,7 @@ static int look_up(struct store *store, const struct logged *logged, struct conf
     case FAMILY_KEYS:
     case FAMILY_RESERVATION:
     case FAMILY_CURSOR:
+    case FAMILY_FILE:
     case FAMILY_SESSION:
     case FAMILY_PUSH:
     case FAMILY_MESSAGE:

@@ -481,6 +481,9 @@ int merge_advise(const struct merge *merge, const struct logged *logged, struct 
     case CHANGE_UNREACT:
     case CHANGE_PIN:
     case CHANGE_UNPIN:
+    case CHANGE_FILE_ADD:
+    case CHANGE_FILE_WRITE:
+    case CHANGE_FILE_DELETE:
     case CHANGE_RESERVE:
     case CHANGE_PUSH_KEY:
     case CHANGE_PUSH_SUBSCRIBE:

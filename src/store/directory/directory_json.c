@@ -138,6 +138,7 @@ int change_write_fields(struct buf *out, uint64_t epoch, const struct logged *lo
     case FAMILY_KEYS:
     case FAMILY_RESERVATION:
     case FAMILY_CURSOR:
+    case FAMILY_FILE:
     case FAMILY_SESSION:
     case FAMILY_PUSH:
     case FAMILY_MESSAGE:

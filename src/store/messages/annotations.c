@@ -1,7 +1,7 @@
-// Reads the reactions and pins of messages. See annotations.h.
+// Reads the reactions, pins and files of messages. See annotations.h.
 #include "store/messages/annotations.h"
 
-#include "store/messages/messages_private.h"
+#include "store/files/files_private.h"
 
 static int write_users(struct store *store, struct json_writer *json, uint64_t message, struct str emoji,
                        struct err *err) {
@@ -62,9 +62,36 @@ int annotations_find(struct store *store, uint64_t message, bool *pinned, struct
     return found;
 }
 
+struct file_list {
+    struct json_writer *json;
+    bool begun;
+};
+
+static bool write_file(const struct stored_file *file, void *context) {
+    struct file_list *list = context;
+    if (!list->begun) json_begin_array(list->json, "files");
+    list->begun = true;
+    json_begin_object(list->json, NULL);
+    json_put_uuid(list->json, "id", &file->id);
+    json_put_text(list->json, "name", file->name);
+    json_put_int(list->json, "size", (int64_t)file->size);
+    json_end_object(list->json);
+    return true;
+}
+
+static int write_files(struct store *store, struct json_writer *json, uint64_t message,
+                       enum annotation_fields fields, struct err *err) {
+    struct file_list list = {.json = json, .begun = fields == ANNOTATIONS_ALL};
+    if (list.begun) json_begin_array(json, "files");
+    int count = store_message_files(store, message, write_file, &list, err);
+    if (list.begun) json_end_array(json);
+    return count < 0 ? -1 : 0;
+}
+
 int annotations_write(struct store *store, struct json_writer *json, uint64_t message,
                       enum annotation_fields fields, const struct uuid *reader, struct err *err) {
     bool pinned;
+    if (write_files(store, json, message, fields, err) != 0) return -1;
     int found = annotations_find(store, message, &pinned, err);
     if (found < 0 || (found == 0 && fields == ANNOTATIONS_IN_USE)) return found;
     if (write_reactions(store, json, message, fields, reader, err) != 0) return -1;

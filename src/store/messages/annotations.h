@@ -1,5 +1,5 @@
-// The reactions and the pin of a stored message, which together are its annotations. wire/message_change.h
-// describes the changes that write them.
+// The reactions, the pin and the files of a stored message, which together are its annotations.
+// wire/message_change.h and wire/file_change.h describe the changes that write them.
 //
 // An annotated message has one update notice, which gets a new ID with every change. The IDs come from the sequence of
 // messages, so a reader that follows them learns of every change (MESSAGE_UPDATE_NOTICE in messages.h). Update notices
@@ -19,7 +19,7 @@ enum annotation_fields {
     ANNOTATIONS_ALL,
 };
 
-// Writes the fields `reactions` and `pinned` of the message with this ID. Unless `reader` is NULL, each reaction has
-// the field `me`. This checks no permission, and may be called from a message_callback. Returns 0 or -1.
+// Writes the fields `files`, `reactions` and `pinned` of the message with this ID. Unless `reader` is NULL, each
+// reaction has the field `me`. This checks no permission, and may be called from a message_callback. Returns 0 or -1.
 int annotations_write(struct store *store, struct json_writer *json, uint64_t message,
                       enum annotation_fields fields, const struct uuid *reader, struct err *err);

@@ -43,8 +43,10 @@
 #define ANNOTATION_STATEMENTS(X)                                                                             \
     X(ANNOTATION, true, "SELECT pinned FROM annotations WHERE message = ?1")                                 \
     X(ANNOTATION_GAP, false,                                                                                 \
-      "SELECT (SELECT max(message) FROM annotations WHERE message < ?1), "                                   \
-      "(SELECT min(message) FROM annotations WHERE message >= ?1)")                                          \
+      "SELECT (SELECT max(m) FROM (SELECT max(message) m FROM annotations WHERE message < ?1 "               \
+      "UNION ALL SELECT max(message) FROM files WHERE message < ?1)), "                                      \
+      "(SELECT min(m) FROM (SELECT min(message) m FROM annotations WHERE message >= ?1 "                     \
+      "UNION ALL SELECT min(message) FROM files WHERE message >= ?1))")                                      \
     X(ANNOTATION_DELETE, false, "DELETE FROM annotations WHERE message = ?1")                                \
     X(UPDATE_NOTICE, true, "SELECT message, at_ms FROM annotations WHERE notice = ?1")                       \
     X(UPDATE_NOTICE_NEXT, true, "SELECT notice FROM annotations WHERE notice > ?1 ORDER BY notice LIMIT 1")  \

@@ -1,7 +1,7 @@
 // Applies REACT, UNREACT, PIN and UNPIN, and removes annotations together with their message or account.
 #include "store/messages/annotations.h"
 
-#include "store/messages/messages_private.h"
+#include "store/files/files_private.h"
 #include "store/messages/room_preferences.h"
 
 // --- the message and the permissions -------------------------------------------------------------------------
@@ -9,70 +9,44 @@
 // The message that a change names, and the account that asks.
 struct target {
     struct room_user user;
-    struct room_view view;
-    bool exists;
-    uint64_t id, clock;
-    int64_t room_number;
-    struct room_ref room;
+    struct readable_message message;
 };
 
-static bool note_target(const struct stored_message *message, void *context) {
-    struct target *target = context;
-    target->exists = message->kind == MESSAGE_POSTED;
-    target->id = message->id;
-    target->clock = message->clock;
-    target->room_number = message->room;
-    target->room = stored_message_room(message, &target->user.uuid);
-    return true;
-}
-
-// Finds the message if the account would find it in the history.
 static enum outcome find_target(struct store *store, const struct change *change, struct target *target,
                                 struct err *err) {
     const struct message_change *named = &change->message;
-    const struct room_view *view = &target->view;
-    struct room_access access;
+    uint64_t id;
     int found = room_user_find(store, &named->author, change->credential, &target->user, err);
     if (found != 1) return found < 0 ? OUTCOME_FAILED : OUTCOME_CREDENTIAL;
-    found = store_message(store, str_of(named->origin), named->id, note_target, target, err);
+    found = message_id_of(store, str_of(named->origin), named->id, &id, err);
     if (found == 1)
-        found = target->exists ? room_find_readable(store, &target->user, &target->room, &access, err) : 0;
-    if (found != 1) return found < 0 ? OUTCOME_FAILED : OUTCOME_ABSENT;
-    target->view = access.view;
-    // For a message between two other users, the view is the account's own conversation with one of them.
-    if (view->number != target->room_number) return OUTCOME_ABSENT;
-    if (named->restricted && room_view_scope(view) == ROOMS_ALL) return OUTCOME_ABSENT;
-    return target->id > view->floor && target->clock >= view->since ? OUTCOME_DONE : OUTCOME_ABSENT;
-}
-
-static enum outcome refuse(struct answer *answer, enum outcome outcome, const char *reason) {
-    answer->refusal = reason;
-    return outcome;
+        found = message_find_readable(store, &target->user, named->restricted, id, &target->message, err);
+    return found < 0 ? OUTCOME_FAILED : found == 1 ? OUTCOME_DONE : OUTCOME_ABSENT;
 }
 
 // Every reader of the message can remove their own reaction, except in an archived room.
 static enum outcome permit(struct store *store, enum change_kind kind, const struct target *target,
                            struct answer *answer, struct err *err) {
-    const struct room_view *view = &target->view;
+    const struct room_view *view = &target->message.view;
     const struct uuid *account = &target->user.uuid;
-    if (view->archived) return refuse(answer, OUTCOME_MUTED, ROOM_IS_ARCHIVED);
+    if (view->archived) return answer_refuse(answer, OUTCOME_MUTED, ROOM_IS_ARCHIVED);
     if (kind == CHANGE_UNREACT) return OUTCOME_DONE;
     int blocked = view->ref.direct ? store_blocks(store, &view->ref.uuid, account, err) : 0;
     if (blocked != 0) return blocked < 0 ? OUTCOME_FAILED : OUTCOME_FORBIDDEN;
     int allowed = kind == CHANGE_REACT ? !view->muted : store_view_may_post(store, account, view, err);
     if (allowed == 0 && view->ref.direct)
-        return refuse(
+        return answer_refuse(
             answer, OUTCOME_MUTED,
             "you cannot change pins here, because this user no longer accepts direct messages from you");
     return allowed < 0 ? OUTCOME_FAILED : allowed == 1 ? OUTCOME_DONE : OUTCOME_MUTED;
 }
 
-// Replaces the message's update notice with one whose ID is store->history.last_id afterwards.
-static int renew_notice(struct store *store, const struct change *change, uint64_t message, struct err *err) {
+int annotations_renew_notice(struct store *store, const struct change *change, uint64_t message,
+                             struct err *err) {
     struct row row = row_begin(store, STATEMENT_UPDATE_NOTICE_PUT);
     row_put_natural(&row, message);
     row_put_natural(&row, history_next_id(store, change));
-    row_put_number(&row, change->at_ms);
+    row_put_number(&row, change != NULL ? change->at_ms : store->meta.at_ms);
     return row_run(&row, err);
 }
 
@@ -116,12 +90,12 @@ static enum outcome add_reaction(struct store *store, const struct change *chang
     row_end(&row);
     if (exists) return OUTCOME_DONE;
     if (other_emoji >= MESSAGE_EMOJI_MAX)
-        return refuse(answer, OUTCOME_FULL,
-                      "a message can have at most 20 different emoji; choose one of those");
+        return answer_refuse(answer, OUTCOME_FULL,
+                             "a message can have at most 20 different emoji; choose one of those");
     if (total >= ACCOUNT_REACTIONS_MAX)
-        return refuse(answer, OUTCOME_FULL,
-                      "an account can have at most 100,000 reactions; remove some of yours");
-    if (renew_notice(store, change, reaction->message, err) != 0) return OUTCOME_FAILED;
+        return answer_refuse(answer, OUTCOME_FULL,
+                             "an account can have at most 100,000 reactions; remove some of yours");
+    if (annotations_renew_notice(store, change, reaction->message, err) != 0) return OUTCOME_FAILED;
     return insert_reaction(store, reaction, err) == 0 ? OUTCOME_DONE : OUTCOME_FAILED;
 }
 
@@ -138,7 +112,7 @@ static int remove_reaction(struct store *store, const struct change *change, con
     if (row_run(&row, err) != 0 ||
         run_with_numbers(store, STATEMENT_REACTION_TOTAL_CHANGE, reaction->account, -1, err) != 0)
         return -1;
-    return renew_notice(store, change, reaction->message, err);
+    return annotations_renew_notice(store, change, reaction->message, err);
 }
 
 // --- pins ----------------------------------------------------------------------------------------------------
@@ -147,16 +121,16 @@ static enum outcome set_pin(struct store *store, const struct change *change, co
                             struct answer *answer, struct err *err) {
     bool pins = change->kind == CHANGE_PIN, pinned;
     int64_t count = 0;
-    if (annotations_find(store, target->id, &pinned, err) < 0) return OUTCOME_FAILED;
+    if (annotations_find(store, target->message.id, &pinned, err) < 0) return OUTCOME_FAILED;
     if (pinned == pins) return OUTCOME_DONE;
     struct row row = row_begin(store, STATEMENT_PIN_COUNT);
-    row_put_number(&row, target->room_number);
+    row_put_number(&row, target->message.view.number);
     if (row_take_number(&row, &count, err) < 0) return OUTCOME_FAILED;
     if (pins && count >= ROOM_PINS_MAX)
-        return refuse(answer, OUTCOME_FULL,
-                      "a room can have at most 100 pinned messages; unpin another one first");
-    if (renew_notice(store, change, target->id, err) != 0 ||
-        run_with_numbers(store, STATEMENT_PIN_SET, (int64_t)target->id, pins, err) != 0)
+        return answer_refuse(answer, OUTCOME_FULL,
+                             "a room can have at most 100 pinned messages; unpin another one first");
+    if (annotations_renew_notice(store, change, target->message.id, err) != 0 ||
+        run_with_numbers(store, STATEMENT_PIN_SET, (int64_t)target->message.id, pins, err) != 0)
         return OUTCOME_FAILED;
     return OUTCOME_DONE;
 }
@@ -167,7 +141,7 @@ enum outcome apply_annotation(struct store *store, const struct change *change, 
     enum outcome outcome = find_target(store, change, &target, err);
     if (outcome == OUTCOME_DONE) outcome = permit(store, change->kind, &target, answer, err);
     if (outcome != OUTCOME_DONE) return outcome;
-    const struct reaction reaction = {target.id, change->value, (int64_t)target.user.created};
+    const struct reaction reaction = {target.message.id, change->value, (int64_t)target.user.created};
     if (change->kind == CHANGE_REACT) return add_reaction(store, change, &reaction, answer, err);
     if (change->kind != CHANGE_UNREACT) return set_pin(store, change, &target, answer, err);
     return remove_reaction(store, change, &reaction, err) == 0 ? OUTCOME_DONE : OUTCOME_FAILED;
@@ -190,12 +164,13 @@ int64_t annotations_remove(struct store *store, uint64_t message, struct annotat
     int64_t id = (int64_t)message;
     if ((message <= gap->above || message > gap->below) && find_gap(store, message, gap, err) != 0) return -1;
     if (message != gap->below) return 0;
-    if (run_with_number(store, STATEMENT_ANNOTATION_DELETE, id, err) != 0 ||
+    int files = files_remove_of_message(store, message, err);
+    if (files < 0 || run_with_number(store, STATEMENT_ANNOTATION_DELETE, id, err) != 0 ||
         run_with_number(store, STATEMENT_REACTION_COUNTS_DELETE, id, err) != 0 ||
         run_with_number(store, STATEMENT_REACTIONS_OF_MESSAGE_UNCOUNT, id, err) != 0 ||
         run_with_number(store, STATEMENT_REACTIONS_OF_MESSAGE_DELETE, id, err) != 0)
         return -1;
-    return 1 + sqlite3_changes(store->db);
+    return 1 + files + sqlite3_changes(store->db);
 }
 
 int annotations_remove_account(struct store *store, const struct change *deletion, int64_t account,

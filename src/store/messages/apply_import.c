@@ -6,7 +6,7 @@
 //         │ no, or another message
 //         ▼
 //   insert at the first free ID of its time, under its name if that is free
-#include "store/messages/messages_private.h"
+#include "store/files/files_private.h"
 
 #include <string.h>
 
@@ -175,8 +175,9 @@ enum outcome apply_import(struct store *store, const struct change *change, stru
     if (outcome != OUTCOME_DONE) return outcome;
     row.room = view->number;
     answer->message = row.id;
-    if (message_insert(store, &row, err) != 0 || announce(store, change, &row, err) != 0 ||
-        retention_evict(store, err) != 0)
+    if (message_insert(store, &row, err) != 0 ||
+        (!is_deletion(change) && files_attach(store, message, row.id, err) != 0) ||
+        announce(store, change, &row, err) != 0 || retention_evict(store, err) != 0)
         return OUTCOME_FAILED;
     return OUTCOME_DONE;
 }

@@ -1,5 +1,5 @@
 // Applies the changes that post, edit and delete a room message. See wire/message_change.h.
-#include "store/messages/messages_private.h"
+#include "store/files/files_private.h"
 
 #include <string.h>
 
@@ -130,6 +130,7 @@ enum outcome apply_message(struct store *store, const struct change *change, str
     if (known != 0) return known < 0 ? OUTCOME_FAILED : same ? OUTCOME_REPEATED : OUTCOME_KEY_REUSED;
 
     enum outcome outcome = check_author(store, change, &posted->room, &user, &access, answer, err);
+    if (outcome == OUTCOME_DONE) outcome = files_permit_attaching(store, posted, answer, err);
     if (outcome == OUTCOME_DONE && access.empty)
         outcome = room_use(store, &user.uuid, &access.view, store->meta.elapsed_ms, err);
     if (outcome != OUTCOME_DONE) return outcome;
@@ -145,8 +146,9 @@ enum outcome apply_message(struct store *store, const struct change *change, str
         .body = change->value,
     };
     answer->message = message.id;
-    return message_insert(store, &message, err) == 0 && retention_evict(store, err) == 0 ? OUTCOME_DONE
-                                                                                         : OUTCOME_FAILED;
+    if (message_insert(store, &message, err) != 0 || files_attach(store, posted, message.id, err) != 0)
+        return OUTCOME_FAILED;
+    return retention_evict(store, err) == 0 ? OUTCOME_DONE : OUTCOME_FAILED;
 }
 
 // --- editing and deleting ------------------------------------------------------------------------------------

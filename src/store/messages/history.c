@@ -1,10 +1,15 @@
 // The totals of the message history, and the settings that govern rooms.
-#include "store/messages/messages_private.h"
+#include "store/files/files_private.h"
 
 #include <string.h>
 
 #define DEFAULT_SIZE (UINT64_C(1) << 30)
 #define DEFAULT_RATE (UINT64_C(2) << 20)
+
+static const struct file_settings default_file_settings = {.size = UINT64_C(10) << 30,
+                                                           .user = UINT64_C(1) << 30,
+                                                           .max = UINT64_C(100) << 20,
+                                                           .rate = UINT64_C(4) << 20};
 
 // --- helpers for statements ----------------------------------------------------------------------------------
 
@@ -56,6 +61,9 @@ static int read_state(struct store *store, struct history_state *state, struct e
             .upgraded = row_number(&row, 7) != 0,
             .hides_expired = row_number(&row, 8) != 0,
             .expired_rows = row_natural(&row, 9),
+            .files = row_natural(&row, 10),
+            .file_bytes = row_natural(&row, 11),
+            .predates_uploads = row_number(&row, 12) != 0,
         };
     else if (found == 0)
         (void)store_refused(store, SQLITE_CORRUPT, err); // The migration creates the row.
@@ -87,6 +95,8 @@ int history_commit(struct store *store, struct err *err) {
     row_put_natural(&row, state->markers);
     row_put_number(&row, state->hides_expired);
     row_put_natural(&row, state->expired_rows);
+    row_put_natural(&row, state->files);
+    row_put_natural(&row, state->file_bytes);
     return row_run(&row, err);
 }
 
@@ -115,6 +125,7 @@ int history_follow(struct store *store, const struct change *change, const struc
         return expiry_hide(store, true, err);
     if (change->kind == CHANGE_GROUP_DELETE) return preferences_drop_room(store, &change->uuid, err);
     if (change->kind == CHANGE_DELETE && preferences_drop_account(store, &change->uuid, err) != 0) return -1;
+    if (change->kind == CHANGE_DELETE && files_drop_account(store, &change->uuid, err) != 0) return -1;
     if (change->kind == CHANGE_DELETE && annotations_remove_account(store, change, account, err) != 0)
         return -1;
     if (change->kind == CHANGE_DELETE && user_rooms_drop_account(store, answer->account.created, err) != 0)
@@ -151,6 +162,17 @@ bool room_age_parse(struct str text, uint64_t *ms) {
            *ms <= ROOM_AGE_MAX_MS;
 }
 
+static void take_file_setting(struct file_settings *settings, struct str key, struct str value) {
+    uint64_t number;
+    if (str_equal_text(key, "herald.files.age") && room_age_parse(value, &number)) settings->age_ms = number;
+    if (!text_parse_size(value, &number) || number > INT64_MAX) return;
+    if (str_equal_text(key, "herald.files.size")) settings->size = number;
+    if (number == 0) return;
+    if (str_equal_text(key, "herald.files.user")) settings->user = number;
+    if (str_equal_text(key, "herald.files.max") && number <= FILE_SIZE_MAX) settings->max = number;
+    if (str_equal_text(key, "herald.files.rate")) settings->rate = number;
+}
+
 // The query selects a range of keys, because SQLite would build a temporary table for a list of them.
 static void take_setting(struct room_settings *settings, struct str key, struct str value) {
     uint64_t number;
@@ -168,6 +190,8 @@ static void take_setting(struct room_settings *settings, struct str key, struct 
     } else if (str_equal_text(key, "herald.direct")) {
         for (enum direct_policy policy = DIRECT_OFF; policy <= DIRECT_ANYONE; policy++)
             if (str_equal_text(value, direct_policy_name(policy))) settings->direct = policy;
+    } else {
+        take_file_setting(&settings->files, key, value);
     }
 }
 
@@ -180,7 +204,9 @@ static int read_settings(struct store *store, struct room_settings *settings, st
                                        .rate = DEFAULT_RATE,
                                        .general = !state.upgraded,
                                        .public_stream = true,
-                                       .direct = state.upgraded ? DIRECT_OFF : DIRECT_ANYONE};
+                                       .direct = state.upgraded ? DIRECT_OFF : DIRECT_ANYONE,
+                                       .files = default_file_settings};
+    if (state.predates_uploads) settings->files.size = 0;
     struct row row = row_begin(store, STATEMENT_ROOM_SETTINGS);
     while ((more = row_next(&row, err)) == 1) {
         if (!row_str(&row, 0, &key) || !row_str(&row, 1, &value)) {

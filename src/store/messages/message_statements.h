@@ -37,10 +37,10 @@
 #define MESSAGE_STATEMENTS(X)                                                                                \
     X(HISTORY, true,                                                                                         \
       "SELECT last_id, generation_began, row_count, bytes, stored, evicted, markers, upgraded, "             \
-      "hides_expired, expired_rows FROM history")                                                            \
+      "hides_expired, expired_rows, files, file_bytes, predates_user_rooms FROM history")                    \
     X(HISTORY_KEEP, false,                                                                                   \
       "UPDATE history SET last_id = ?1, generation_began = ?2, row_count = ?3, bytes = ?4, stored = ?5, "    \
-      "evicted = ?6, markers = ?7, hides_expired = ?8, expired_rows = ?9")                                   \
+      "evicted = ?6, markers = ?7, hides_expired = ?8, expired_rows = ?9, files = ?10, file_bytes = ?11")    \
     X(ROOM_SETTINGS, true,                                                                                   \
       "SELECT key, value FROM settings WHERE key BETWEEN 'herald.direct' AND 'herald.public_stream'")        \
     X(ROOM_USER, true, "SELECT created, credential_version FROM accounts WHERE uuid = ?1 AND NOT disabled")  \

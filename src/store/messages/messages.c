@@ -154,6 +154,39 @@ int store_message(struct store *store, struct str origin, uint64_t number, messa
     return found == 1 ? filter.count : found;
 }
 
+struct message_place {
+    const struct uuid *reader;
+    bool posted;
+    uint64_t clock;
+    int64_t room_number;
+    struct room_ref room;
+};
+
+static bool note_place(const struct stored_message *message, void *context) {
+    struct message_place *place = context;
+    place->posted = message->kind == MESSAGE_POSTED;
+    place->clock = message->clock;
+    place->room_number = message->room;
+    place->room = stored_message_room(message, place->reader);
+    return true;
+}
+
+int message_find_readable(struct store *store, const struct room_user *user, bool restricted, uint64_t id,
+                          struct readable_message *message, struct err *err) {
+    struct message_place place = {.reader = &user->uuid};
+    struct room_access access;
+    const struct room_view *view = &access.view;
+    bool hidden = false;
+    int found = message_read(store, id, &hidden, note_place, &place, err);
+    if (found == 1)
+        found = place.posted && !hidden ? room_find_readable(store, user, &place.room, &access, err) : 0;
+    if (found != 1) return found;
+    *message = (struct readable_message){id, *view};
+    // For a message between two other users, the view is the account's own conversation with one of them.
+    if (view->number != place.room_number || (restricted && room_view_scope(view) == ROOMS_ALL)) return 0;
+    return id > view->floor && place.clock >= view->since;
+}
+
 static void finish(struct message_query *query, uint64_t last_id) {
     query->finished = true;
     if (!query->backward && query->position < last_id) query->position = last_id;

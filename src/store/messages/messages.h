@@ -31,6 +31,8 @@ struct history_state {
     // The number of expired rows that await their removal. It stays too high until the end of that removal if a
     // bulk deletion takes some of them.
     uint64_t expired_rows;
+    uint64_t files, file_bytes; // The number and total size of all files (store/files/files.h).
+    bool predates_uploads;      // The database was created by a release without user rooms and files.
 };
 // Reads a single row. Returns 0 or -1.
 int store_history_state(struct store *store, struct history_state *state, struct err *err);
@@ -62,7 +64,7 @@ enum message_kind {
     MESSAGE_EDIT_NOTICE = 4, // Queries skip it once its message is deleted or edited again.
     MESSAGE_DELETE_NOTICE = 8,
     MESSAGE_IMPORTED = 16, // This bit is not a kind. Without it, a query skips imported rows.
-    // The message's reactions or pin have changed (annotations.h). Only forward queries can ask for this kind.
+    // The message's reactions, pin or files have changed (annotations.h). Only forward queries can ask for this kind.
     MESSAGE_UPDATE_NOTICE = 32,
 };
 #define MESSAGES_LIVE    (MESSAGE_POSTED | MESSAGE_EDIT_NOTICE | MESSAGE_DELETE_NOTICE)

@@ -87,6 +87,15 @@ int message_read(struct store *store, uint64_t id, bool *hidden, message_callbac
 // Finds the ID that belongs to a name. For MESSAGE_ORIGIN or an empty origin, the row need not exist.
 int message_id_of(struct store *store, struct str origin, uint64_t number, uint64_t *id, struct err *err);
 
+struct readable_message {
+    uint64_t id;
+    struct room_view view;
+};
+// Finds a message that the user would find in the history. With `restricted`, it finds none in a room for which
+// room_view_scope is ROOMS_ALL. Returns 1, 0 or -1.
+int message_find_readable(struct store *store, const struct room_user *user, bool restricted, uint64_t id,
+                          struct readable_message *message, struct err *err);
+
 // --- apply_message.c, apply_import.c, markers.c --------------------------------------------------------------
 
 apply_function apply_message, apply_edit, apply_erase, apply_import, apply_read;
@@ -118,13 +127,16 @@ int message_erase(struct store *store, const struct change *change, uint64_t id,
 apply_function apply_annotation;
 // Returns 1 if the message has or has had a reaction or a pin, 0 if not, or -1.
 int annotations_find(struct store *store, uint64_t message, bool *pinned, struct err *err);
+// Replaces the message's update notice with one whose ID is store->history.last_id afterwards. `change` may be NULL.
+int annotations_renew_notice(struct store *store, const struct change *change, uint64_t message,
+                             struct err *err);
 
 // No message with an ID between these two has annotations. It saves a series of removals one query for each row.
 struct annotation_gap {
     uint64_t above, below;
 };
-// Removes the reactions, the pin and the update notice of a message. Zero `gap` before the first call of a series.
-// Returns the number of reactions and notices that it has removed, or -1.
+// Removes the reactions, the pin, the files and the update notice of a message. Zero `gap` before the first call of a series.
+// Returns the number of reactions, files and notices that it has removed, or -1.
 int64_t annotations_remove(struct store *store, uint64_t message, struct annotation_gap *gap,
                            struct err *err);
 // Removes the reactions of an account, and renews the update notices of their messages. Pins belong to the room.

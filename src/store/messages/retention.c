@@ -118,7 +118,7 @@ static int note_removal(struct sweep *sweep, const struct candidate *row, uint64
     return message_index_remove(store, row->room, row->id, sweep->err);
 }
 
-// Removes the reactions and the pin of a row. Each reaction uses up the budget of one row. Returns that cost, or -1.
+// Removes the annotations of a row. Each reaction or file uses up the budget of one row. Returns that cost, or -1.
 static int64_t remove_annotations(struct sweep *sweep, uint64_t id) {
     int64_t cost = annotations_remove(sweep->store, id, &sweep->gap, sweep->err);
     if (cost > 0) sweep->budget -= cost;

@@ -13,8 +13,16 @@
 
 enum direct_policy { DIRECT_OFF, DIRECT_SHARED, DIRECT_ANYONE };
 
+struct file_settings {
+    uint64_t size;   // herald.files.size, in bytes; 0 turns uploads off
+    uint64_t user;   // herald.files.user
+    uint64_t max;    // herald.files.max
+    uint64_t age_ms; // herald.files.age; 0 means no limit
+    uint64_t rate;   // herald.files.rate, in bytes per second
+};
+
 // The replicated `herald.*` settings. A missing or invalid value means the default. In a database that was
-// upgraded from a release without them, General and direct messages are off by default.
+// upgraded from a release without them, General, direct messages and uploads are off by default.
 struct room_settings {
     uint64_t size;             // herald.history.size, in bytes
     uint64_t age_ms;           // herald.history.age; 0 means no limit
@@ -22,6 +30,7 @@ struct room_settings {
     bool general;              // herald.general
     bool public_stream;        // herald.public_stream
     enum direct_policy direct; // herald.direct
+    struct file_settings files;
 };
 int store_room_settings(struct store *store, struct room_settings *settings, struct err *err);
 const char *direct_policy_name(enum direct_policy policy);

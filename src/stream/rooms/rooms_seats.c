@@ -244,6 +244,7 @@ static bool note_change(const struct logged *logged, void *context) {
     case FAMILY_LOGIN:
     case FAMILY_RESERVATION:
     case FAMILY_CURSOR:
+    case FAMILY_FILE:
     case FAMILY_SESSION:
     case FAMILY_PUSH:
     case FAMILY_MESSAGE:

@@ -29,7 +29,7 @@ static void every_kind_has_a_sample(void **state) {
 static void a_batch_level_never_gains_a_kind(void **state) {
     (void)state;
     static const unsigned expected[BATCH_LEVEL + 1] = {
-        [1] = 7, [2] = 3, [3] = 1, [4] = 7, [5] = 0, [6] = 17, [7] = 1, [11] = 24};
+        [1] = 7, [2] = 3, [3] = 1, [4] = 7, [5] = 0, [6] = 17, [7] = 1, [11] = 24, [12] = 3};
     unsigned found[BATCH_LEVEL + 1] = {0};
     for (size_t i = 0; i < KIND_COUNT; i++) found[batch_level_of(kinds[i])]++;
     for (unsigned level = 1; level <= BATCH_LEVEL; level++)
@@ -45,8 +45,7 @@ static void every_sample_has_its_level_queue_and_audience(void **state) {
         enum change_kind kind = sample->change.kind;
         if (batch_level_for(&sample->change) != sample->level)
             fail_msg("%s needs batch level %u", name_of(sample), batch_level_for(&sample->change));
-        if (change_is_of_messages(kind) != (sample->queue == CHANGE_QUEUE_MESSAGES))
-            fail_msg("%s is in the other queue", name_of(sample));
+        if (change_queue(kind) != sample->queue) fail_msg("%s is in another queue", name_of(sample));
         if (change_audience(kind) != sample->audience) fail_msg("%s has another audience", name_of(sample));
     }
 }

@@ -78,7 +78,7 @@ static void a_database_of_schema_11_is_migrated_to_the_same_state(void **state) 
     assert_done(place->store, &rename, NULL);
     assert_int_equal(store_exec(place->store, "UPDATE history SET predates_user_rooms = 1", NULL), 0);
     struct secret_digest before = digest_of(place->store);
-    undo_migration_13(place->store);
+    undo_migrations_after_12(place->store);
     assert_int_equal(
         store_exec(
             place->store,

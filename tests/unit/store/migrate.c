@@ -232,7 +232,7 @@ static void a_database_of_version_3_goes_on(void **state) {
     open_as_upgraded(&place);
     assert_done(place.store, &alice, NULL);
     struct secret_digest before = digest_of(place.store);
-    undo_migration_13(place.store);
+    undo_migrations_after_12(place.store);
     store_close(place.store);
     assert_int_equal(sqlite3_open(scratch_file(&place.scratch, STORE_FILE, path), &db), SQLITE_OK);
     assert_int_equal(sqlite3_exec(db, without_5, NULL, NULL, NULL), SQLITE_OK);

@@ -21,6 +21,8 @@ static const char *const local_columns[] = {
     // Each node builds the search index of messages at its own pace.
     "signatures.*",
     "signatures_until.*",
+    // Each node unlinks the bytes of deleted files at its own pace.
+    "deleted_files.*",
 };
 
 static bool is_local(const char *column) {

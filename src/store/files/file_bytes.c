@@ -1,0 +1,94 @@
+// Writes the contents of uploaded files. See file_bytes.h.
+#include "store/files/file_bytes.h"
+
+#include "base/atomic_file.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <sys/stat.h>
+#include <unistd.h>
+#include <zlib.h>
+
+void file_path(const char *directory, const struct uuid *id, char path[FILE_PATH_SIZE]) {
+    char name[UUID_TEXT_SIZE];
+    uuid_format(id, name);
+    (void)snprintf(path, FILE_PATH_SIZE, "%s/" FILES_FOLDER "/%s", directory, name);
+}
+
+uint32_t file_crc_add(uint32_t crc, struct str bytes) {
+    return bytes.len == 0 ? crc : (uint32_t)crc32_z(crc, (const Bytef *)bytes.ptr, bytes.len);
+}
+
+static int report_failure(const char *directory, int errnum, struct err *err) {
+    (void)err_system(err, errnum, "cannot store an uploaded file in %s/" FILES_FOLDER, directory);
+    if (err != NULL) err->code = ERR_STORAGE;
+    return -1;
+}
+
+static int sync_bytes(struct file_writer *writer, const char *directory, struct err *err) {
+    if (!writer->is_open) return 0;
+    int errnum = fdatasync(writer->fd) == 0 ? 0 : errno;
+    close(writer->fd);
+    writer->is_open = false;
+    return errnum == 0 ? 0 : report_failure(directory, errnum, err);
+}
+
+// Creates the folder with the first file, and again if it was removed.
+static int create_file(const char *directory, const char *path) {
+    const int flags = O_WRONLY | O_CREAT | O_CLOEXEC | O_NOFOLLOW;
+    char folder[FILE_PATH_SIZE];
+    int fd = open(path, flags, 0600);
+    if (fd >= 0 || errno != ENOENT) return fd;
+    (void)snprintf(folder, sizeof folder, "%s/" FILES_FOLDER, directory);
+    if ((mkdir(folder, 0700) != 0 && errno != EEXIST) || atomic_file_sync_name(folder) != 0) return -1;
+    return open(path, flags, 0600);
+}
+
+// Returns 1 if the file is open, 0 if this node lacks the bytes before the offset, or -1.
+static int open_file(struct file_writer *writer, const char *directory, const struct uuid *id,
+                     uint64_t offset, struct err *err) {
+    char path[FILE_PATH_SIZE];
+    struct stat found;
+    if (writer->is_open && uuid_equal(&writer->id, id)) return 1;
+    if (sync_bytes(writer, directory, err) != 0) return -1;
+    file_path(directory, id, path);
+    int fd = offset == 0 ? create_file(directory, path) : open(path, O_WRONLY | O_CLOEXEC | O_NOFOLLOW);
+    if (fd < 0) return offset > 0 && errno == ENOENT ? 0 : report_failure(directory, errno, err);
+    int rc =
+        fstat(fd, &found) != 0 ? report_failure(directory, errno, err) : (uint64_t)found.st_size >= offset;
+    if (rc != 1) {
+        close(fd);
+        return rc;
+    }
+    *writer = (struct file_writer){
+        .is_open = true, .fd = fd, .id = *id, .has_new_names = writer->has_new_names || offset == 0};
+    return 1;
+}
+
+int file_writer_put(struct file_writer *writer, const char *directory, const struct uuid *id, uint64_t offset,
+                    struct str bytes, struct err *err) {
+    int opened = open_file(writer, directory, id, offset, err);
+    if (opened != 1) return opened;
+    for (size_t at = 0; at < bytes.len;) {
+        ssize_t put = pwrite(writer->fd, bytes.ptr + at, bytes.len - at, (off_t)(offset + at));
+        if (put < 0 && errno == EINTR) continue;
+        if (put < 0) return report_failure(directory, errno, err);
+        at += (size_t)put;
+    }
+    return 0;
+}
+
+int file_writer_sync(struct file_writer *writer, const char *directory, struct err *err) {
+    char path[FILE_PATH_SIZE];
+    if (sync_bytes(writer, directory, err) != 0) return -1;
+    if (!writer->has_new_names) return 0;
+    writer->has_new_names = false;
+    file_path(directory, &writer->id, path);
+    return atomic_file_sync_name(path) == 0 ? 0 : report_failure(directory, errno, err);
+}
+
+void file_writer_discard(struct file_writer *writer) {
+    if (writer->is_open) close(writer->fd);
+    *writer = (struct file_writer){0};
+}
