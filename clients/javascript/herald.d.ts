@@ -79,7 +79,7 @@ export class Herald {
     identify(): Promise<Me>;
     /** Ends the session and rejects the queued messages. If it throws, the session may still be valid and the client keeps it. */
     signOut(): Promise<void>;
-    /** Ends all subscriptions and rejects the queued messages, so that Node can exit. The session stays valid. */
+    /** Ends all subscriptions and transfers and rejects the queued messages, so that Node can exit. The session stays valid. */
     close(): void;
     /**
      * Publishes text or an activity, as it is at the time of the call. A room message is retried until the server accepts or
@@ -195,6 +195,44 @@ export class Herald {
      * @param {Room} room @param {"all" | "mentions" | "none"} notify
      */
     setNotify(room: Room, notify: "all" | "mentions" | "none"): Promise<any>;
+    /**
+     * Uploads a file, which publish() can then attach to one message. The upload resumes by itself after network failures and
+     * restarts. If it is cancelled or refused, it deletes its file. Only a refused upload with `id` keeps the file.
+     * @param {Blob} blob @param {TransferOptions & UploadOptions} [options] @returns {Promise<StoredFile>}
+     */
+    upload(blob: Blob, options?: (TransferOptions & UploadOptions) | undefined): Promise<StoredFile>;
+    /**
+     * Downloads a file, and resumes by itself after network failures and restarts.
+     * @param {string} id @param {TransferOptions} [options] @returns {Promise<Blob>}
+     */
+    download(id: string, options?: TransferOptions | undefined): Promise<Blob>;
+    /**
+     * Returns an address for a link or an image. It works only with the session cookie, so use download() with a token.
+     * @param {string} id
+     */
+    fileUrl(id: string): string;
+    /**
+     * Lists the user's own files, largest first, with the bytes that they use.
+     * @returns {Promise<OwnFiles>}
+     */
+    files(): Promise<OwnFiles>;
+    /**
+     * Deletes one of the user's own files. Its message remains.
+     * @param {string} id
+     */
+    deleteFile(id: string): Promise<any>;
+    /**
+     * Sets a user's avatar to a PNG, JPEG, GIF or WebP image of at most 64 KiB.
+     * @param {string} user A login or a UUID. @param {Blob} image
+     */
+    setAvatar(user: string, image: Blob): Promise<any>;
+    /** @param {string} user */
+    removeAvatar(user: string): Promise<any>;
+    /**
+     * Returns the address of an avatar, which needs the session cookie like fileUrl().
+     * @param {string} uuid
+     */
+    avatarUrl(uuid: string): string;
     /**
      * Lists a room's members: all, only those who are `online`, or only the moderators and muted members (`flagged`).
      * @param {string} group @param {{online?: true | "here", flagged?: true}} [filter] @returns {Promise<Record<string, any>[]>}
@@ -316,11 +354,38 @@ export type Message = {
     name: [string, number];
 };
 /**
+ * `name` can be any text, so never use it as a path.
+ */
+export type StoredFile = {
+    id: string;
+    name: string;
+    size: number;
+};
+/**
+ * `message` is its message's ID.
+ */
+export type OwnFile = StoredFile & {
+    received: number;
+    created_at: number;
+    message?: number;
+};
+/**
+ * `max` is 0 while uploads are off.
+ */
+export type OwnFiles = {
+    files: OwnFile[];
+    used: number;
+    quota: number;
+    max: number;
+};
+export type RoomMessage = Message & RoomOfEvent & MessageExtras;
+/**
  * Only a stored message has an `id`.
  */
-export type RoomMessage = Message & RoomOfEvent & {
+export type MessageExtras = {
     id?: number;
     author?: string;
+    files?: StoredFile[];
 };
 /**
  * `users` has up to 20 UUIDs.
@@ -412,6 +477,30 @@ export type PublishOptions = {
      * Gives up, such as `AbortSignal.timeout(5000)`. The message may have been published anyway.
      */
     signal?: AbortSignal | undefined;
+    /**
+     * Attaches results of upload(), or their IDs, to a room message.
+     */
+    files?: (string | StoredFile)[] | undefined;
+};
+export type TransferOptions = {
+    /**
+     * Cancels the transfer.
+     */
+    signal?: AbortSignal | undefined;
+    /**
+     * Gets the bytes that have arrived, and the file's ID.
+     */
+    onProgress?: ((done: number, total: number, id: string) => void) | undefined;
+};
+export type UploadOptions = {
+    /**
+     * The default is the name of a File.
+     */
+    name?: string | undefined;
+    /**
+     * Continues an upload of the same bytes that an earlier page or process has left unfinished.
+     */
+    id?: string | undefined;
 };
 /**
  * The options and callbacks of a subscription.
@@ -482,13 +571,13 @@ export type Listener = {
         joined: boolean;
     }) => void) | undefined;
     /**
-     * A message's reactions
-     * or its pin have changed.
+     * A message's reactions, pin or files have changed.
      */
     updated?: ((event: RoomOfEvent & {
         id: number;
         reactions: Reaction[];
         pinned: boolean;
+        files?: StoredFile[];
     }) => void) | undefined;
     /**
      * A user is typing.

@@ -7,16 +7,27 @@
 //     await herald.publish("Page 12, please.", "7b"); // to the room 7b
 //     const { id } = await herald.publish("Thanks.", { with: "bob" }); // a direct message
 //     const { messages } = await herald.history({ to: "7b", limit: 50 });
+//     const file = await herald.upload(blob, { name: "map.png", signal, onProgress: (sent, total) => {} });
+//     await herald.publish("The way there.", { to: "7b", files: [file] });
 //
 //   Herald (the interface) ──► Outbox (messages to publish) ◄──► Stream (one for each subscription)
-//                         └──────────────► Transport (credentials and HTTP) ◄──┘
+//     │ ▲                 └──────────────► Transport (credentials and HTTP) ◄──┘
+//     ▼ │
+//   Transfer (one for each upload or download)
+//
+// The web UI calls upload() and download() like any other program. In its copy of this file, src/web/pack.py moves the section
+// "Uploading and downloading" into a module that the first such call loads.
 
 /** @typedef {Record<string, any>} Activity The content of a message: any JSON object. */
 /** @typedef {{login: string, uuid: string, admin: boolean, until: string, needs_second_factor?: true}} Me */
 /** @typedef {{to?: string, with?: string}} Room `to` is a group, "@general", "@NAME" or a UUID. `with` is another user. */
 /** @typedef {Room & {group?: string, peer?: string}} RoomOfEvent A room with the UUID of its group or of the other user. */
 /** @typedef {{activity: Activity, at: number, name: [string, number]}} Message `at` is in ms since 1970, and `name` is the ID. */
-/** @typedef {Message & RoomOfEvent & {id?: number, author?: string}} RoomMessage Only a stored message has an `id`. */
+/** @typedef {{id: string, name: string, size: number}} StoredFile `name` can be any text, so never use it as a path. */
+/** @typedef {StoredFile & {received: number, created_at: number, message?: number}} OwnFile `message` is its message's ID. */
+/** @typedef {{files: OwnFile[], used: number, quota: number, max: number}} OwnFiles `max` is 0 while uploads are off. */
+/** @typedef {Message & RoomOfEvent & MessageExtras} RoomMessage */
+/** @typedef {{id?: number, author?: string, files?: StoredFile[]}} MessageExtras Only a stored message has an `id`. */
 /** @typedef {{emoji: string, count: number, users: string[], me?: boolean}} Reaction `users` has up to 20 UUIDs. */
 /** @typedef {RoomMessage & {id: number, author: string, reactions?: Reaction[], pinned?: boolean}} StoredMessage */
 /** @typedef {{name: string, private: boolean, archived: boolean}} RoomSettings */
@@ -39,6 +50,17 @@
  * @property {string} [key] Replaces the generated Idempotency-Key, so that a program can repeat the call after a restart.
  * @property {string} [as] Publishes for this user, with a token that may act for them.
  * @property {AbortSignal} [signal] Gives up, such as `AbortSignal.timeout(5000)`. The message may have been published anyway.
+ * @property {(StoredFile | string)[]} [files] Attaches results of upload(), or their IDs, to a room message.
+ */
+/**
+ * @typedef {object} TransferOptions
+ * @property {AbortSignal} [signal] Cancels the transfer.
+ * @property {(done: number, total: number, id: string) => void} [onProgress] Gets the bytes that have arrived, and the file's ID.
+ */
+/**
+ * @typedef {object} UploadOptions
+ * @property {string} [name] The default is the name of a File.
+ * @property {string} [id] Continues an upload of the same bytes that an earlier page or process has left unfinished.
  */
 /**
  * @typedef {object} Listener The options and callbacks of a subscription.
@@ -56,8 +78,8 @@
  * @property {() => void} [changed] The user's rooms or permissions have changed.
  * @property {(event: RoomOfEvent & {user: string, online: boolean}) => void} [presence] A member has come online or gone offline.
  * @property {(event: RoomOfEvent & {user: string, joined: boolean}) => void} [members] A user has joined or left a room.
- * @property {(event: RoomOfEvent & {id: number, reactions: Reaction[], pinned: boolean}) => void} [updated] A message's reactions
- *   or its pin have changed.
+ * @property {(event: RoomOfEvent & {id: number, reactions: Reaction[], pinned: boolean, files?: StoredFile[]}) => void} [updated]
+ *   A message's reactions, pin or files have changed.
  * @property {(event: RoomOfEvent & {author: string}) => void} [typing] A user is typing.
  * @property {() => void} [missedRooms] Some room messages may be missing.
  * @property {(lost: {id: string, count?: number}[]) => void} [missed] Reports lost public messages, counted by server.
@@ -264,6 +286,19 @@ const roomQuery = (room) => queryOf({ to: room.to, with: room.with });
 /** @param {number | [string, number]} message A stored message's ID, or any message's name. */
 const pathOf = (message) =>
   `/v1/activities/${(Array.isArray(message) ? message : ["log.rooms", message]).map(encodeURIComponent).join("/")}`;
+
+/** @param {string} id */
+const filePath = (id) => `/v1/files/${encodeURIComponent(id)}`;
+
+/**
+ * Describes a file for `object.attachment`.
+ * @param {{id: string, name?: string}} file
+ */
+const attachmentOf = ({ id, name }) => ({
+  type: /\.(png|jpe?g|gif|webp)$/i.test(name ?? "") ? "Image" : "Document",
+  name,
+  url: filePath(id),
+});
 
 /** @param {Response} response */
 const isEventStream = (response) => Boolean(response.headers.get("content-type")?.startsWith("text/event-stream"));
@@ -849,7 +884,7 @@ class Pending {
    * @param {PublishOptions & {replied?: RoomMessage}} options
    * @param {string} login
    */
-  constructor(what, where, { key, as, replied }, login) {
+  constructor(what, where, { key, as, replied, files = [] }, login) {
     const room = typeof where === "object" ? { to: where?.to ?? undefined, with: where?.with ?? undefined } : { to: where };
     this.isPublic = (room.to ?? room.with) === undefined;
     if (typeof where === "object" && this.isPublic) throw new TypeError("Name the room in `to` or `with`.");
@@ -860,7 +895,9 @@ class Pending {
     this.to = room.to;
     this.room = room;
     this.as = as;
-    this.query = queryOf({ ...room, as });
+    const attached = files.map((file) => (typeof file === "string" ? { id: file } : file));
+    this.needsHttp = files.length > 0; // A WebSocket cannot attach files.
+    this.query = queryOf({ ...room, as, files: attached.map(({ id }) => id).join() || undefined });
     this.queue = queueName(room);
     /** Set if the response confirms the message, instead of a subscription. */
     this.target = typeof where === "object" || key !== undefined || as !== undefined ? { ...room, as } : undefined;
@@ -873,6 +910,7 @@ class Pending {
       const tag = [{ type: "Mention", name: `@${replied.activity.authenticated_user}` }]; // The chat notifies that user.
       Object.assign(activity.object, { inReplyTo: `log.rooms/${replied.id}`, tag });
     }
+    if (typeof what === "string" && files.length > 0) activity.object.attachment = attached.map(attachmentOf);
     // A repeat with the caller's key must have the same content, so such a note has no random ID and no timestamp.
     if (typeof what === "string" && key !== undefined)
       activity = { ...activity, id: undefined, published: undefined, actor: undefined };
@@ -956,9 +994,9 @@ class Outbox {
    * @returns {Promise<Receipt>}
    */
   async add(what, where, options) {
-    const { signal, key, as, replied } = options;
+    const { signal, key } = options;
     signal?.throwIfAborted();
-    const message = new Pending(what, where, { key: key || undefined, as, replied }, this.#herald.me?.login ?? "");
+    const message = new Pending(what, where, { ...options, key: key || undefined }, this.#herald.me?.login ?? "");
     message.user = this.#transport.user || this.#previousUser;
     const giveUp = () => this.#reject(message, signal?.reason);
     const result = new Promise((done, failed) => Object.assign(message, { done, failed }));
@@ -1291,12 +1329,199 @@ class Outbox {
   }
 }
 
+// --- Uploading and downloading ---
+
+const PIECE_FIRST = 2 ** 16; // The bytes of an upload's first request.
+const PIECE_MIN = 2 ** 12;
+const PIECE_MAX = 2 ** 20; // The server's limit, which is also the default limit of nginx.
+const PIECE_MS = 5000; // The intended duration of a request. The server ends a request whose body takes 30 s.
+const CLEANUP_MS = 2000; // A failed upload waits this long for the deletion of its file.
+
+/** One upload or download. It repeats each request that can succeed later, until it is cancelled. */
+class Transfer {
+  #herald;
+  #running;
+  #options;
+  #stop = new AbortController();
+  #failures = 0;
+  #reported = "";
+  #piece = PIECE_FIRST; // The bytes of the next request.
+  #pieceMax = PIECE_MAX;
+
+  /**
+   * @param {Herald} herald @param {Set<AbortController>} running Holds a controller that stops the transfer, while it runs.
+   * @param {TransferOptions & UploadOptions} options
+   */
+  constructor(herald, running, options) {
+    this.#herald = herald;
+    this.#running = running;
+    this.#options = options;
+  }
+
+  /** @template T @param {() => Promise<T>} work */
+  async #run(work) {
+    const { signal } = this.#options;
+    const cancel = () => this.#stop.abort(signal?.reason);
+    if (signal?.aborted) cancel();
+    signal?.addEventListener("abort", cancel);
+    this.#running.add(this.#stop);
+    try {
+      return await work();
+    } finally {
+      signal?.removeEventListener("abort", cancel);
+      this.#running.delete(this.#stop);
+    }
+  }
+
+  /**
+   * Waits before the next attempt, or throws if there must be none.
+   * @param {any} why
+   */
+  async #recover(why) {
+    const { signal } = this.#stop;
+    signal.throwIfAborted();
+    if (!isTransient(why) || why.status === 507 || why.code === "file_missing") throw why;
+    // One failure may be a restart.
+    if (this.#failures++ > 0 && String(why) !== this.#reported) {
+      this.#reported = String(why);
+      report(this.#herald, why);
+    }
+    await abortable(new Promise((next) => setTimeout(next, backoff(why, this.#failures - 1, RETRY_MAX_MS))), signal);
+  }
+
+  /** @template T @param {() => Promise<T>} attempt @returns {Promise<T>} */
+  async #persist(attempt) {
+    for (this.#stop.signal.throwIfAborted(); ;) {
+      try {
+        return await abortable(attempt(), this.#stop.signal);
+      } catch (why) {
+        await this.#recover(why);
+      }
+    }
+  }
+
+  /** @param {number} done @param {number} total @param {string} id */
+  #advance(done, total, id) {
+    this.#failures = 0;
+    guarded(this.#herald, () => this.#options.onProgress?.(done, total, id));
+  }
+
+  /** @param {Blob} blob @returns {Promise<StoredFile>} */
+  upload(blob) {
+    const herald = this.#herald;
+    const { id, name = /** @type {File} */ (blob)?.name } = this.#options;
+    if (!(blob instanceof Blob)) throw new TypeError("upload() needs a Blob or a File.");
+    if (!id && !name) throw new TypeError("The file needs a name. Pass the option `name`.");
+    /** @type {Promise<OwnFile> | undefined} Cancelling does not abort this request, because the cleanup needs its result. */
+    let created;
+    return this.#run(async () => {
+      try {
+        if (!id) await this.#requireUploads();
+        const headers = { "Idempotency-Key": newId() };
+        const create = () => (created = herald.request("POST", "/v1/files", { name, size: blob.size }, headers));
+        const file = id ? await this.#unfinished(id, blob) : await this.#persist(create);
+        await this.#send(blob, file);
+        return { id: file.id, name: file.name, size: file.size };
+      } catch (why) {
+        const abandoned = id && this.#stop.signal.aborted ? Promise.resolve({ id }) : created;
+        const deleted = abandoned?.then((file) => herald.deleteFile(file.id));
+        // If this fails too, the server deletes the file after a day.
+        if (deleted) await abortable(deleted, AbortSignal.timeout(CLEANUP_MS)).catch(() => {});
+        throw why;
+      }
+    });
+  }
+
+  async #requireUploads() {
+    const { features } = await this.#persist(() => this.#herald.request("GET", "/v1/features")).catch((why) => {
+      if (why instanceof Refused && why.status === 404) return { features: [] };
+      throw why;
+    });
+    if (features.includes("files")) return;
+    const detail = "This server does not accept files. An admin must upgrade every node and set herald.files.size.";
+    throw new Refused(403, { code: "uploads_off", detail }, 0);
+  }
+
+  /** @param {string} id @param {Blob} blob */
+  async #unfinished(id, blob) {
+    const file = (await this.#persist(() => this.#herald.files())).files.find((one) => one.id === id);
+    if (!file) throw new Refused(404, { code: "file_absent", detail: "The upload has expired or was deleted. Start again." }, 0);
+    if (file.size !== blob.size) throw new TypeError(`The upload has ${file.size} bytes, but the Blob has ${blob.size}.`);
+    return file;
+  }
+
+  /** @param {Blob} blob @param {OwnFile} file */
+  async #send(blob, { id, size, received }) {
+    this.#advance(received, size, id);
+    // After a restore, the server can have fewer bytes than it has confirmed. An empty request asks for their number.
+    for (let asks = false; received < size;) {
+      const offset = asks ? 0 : received;
+      // fetch() would report a file that has changed on the disk as a network failure, so the bytes are read first.
+      const bytes = await blob.slice(offset, asks ? 0 : offset + this.#piece).arrayBuffer();
+      const body = new Blob([bytes], { type: "application/octet-stream" });
+      const began = performance.now();
+      try {
+        ({ received } = await this.#herald.request("PUT", `${filePath(id)}?offset=${offset}`, body, {}, this.#stop.signal));
+        if (!asks) this.#resize(this.#piece * Math.min(4, PIECE_MS / (performance.now() - began)));
+        asks = false;
+        this.#advance(received, size, id);
+      } catch (/** @type {any} */ why) {
+        if (why?.code === "offset_mismatch") {
+          asks = true;
+        } else if (why?.status === 413 && body.size > PIECE_MIN) {
+          this.#resize((this.#pieceMax = body.size / 2)); // A proxy has a lower limit than the server.
+        } else {
+          if (!(why instanceof Refused) || why.status === 408 || why.status === 504) this.#resize(this.#piece / 4);
+          await this.#recover(why);
+        }
+      }
+    }
+  }
+
+  /** @param {number} bytes */
+  #resize(bytes) {
+    this.#piece = Math.floor(Math.max(PIECE_MIN, Math.min(bytes, this.#pieceMax)));
+  }
+
+  /** @param {string} id @returns {Promise<Blob>} */
+  download(id) {
+    const { signal } = this.#stop;
+    /** @type {Uint8Array[]} */
+    const parts = [];
+    let received = 0;
+    const attempt = async () => {
+      const range = received > 0 && { Range: `bytes=${received}-` };
+      const response = await this.#herald.ask("GET", filePath(id), undefined, { ...range }, signal);
+      const type = response.headers.get("content-type") ?? "";
+      const reader = /** @type {ReadableStream<Uint8Array>} */ (response.body).getReader();
+      if (response.status !== 206) received = parts.length = 0; // A proxy may ignore the range.
+      const total = received + Number(response.headers.get("content-length"));
+      try {
+        if (type.startsWith("text/html")) throw new Error("The response is a web page. Check any proxy in between.");
+        for (;;) {
+          const { done, value } = await abortable(reader.read(), signal).catch((why) => Promise.reject(networkError(why)));
+          if (done) return new Blob(parts, { type });
+          parts.push(value);
+          this.#advance((received += value.length), total, id);
+        }
+      } finally {
+        reader.cancel().catch(() => {});
+      }
+    };
+    return this.#run(() => this.#persist(attempt));
+  }
+}
+
+const loadTransfer = async () => Transfer;
+
 // --- The interface ---
 
 /** A client of one server. Without signIn() or a token it is anonymous, and can subscribe to public messages. */
 export class Herald {
   #transport;
   #outbox;
+  /** @type {Set<AbortController>} */
+  #transfers = new Set();
 
   /**
    * @param {string | URL} address The server's base URL, which may have a path. The default is the root of the page's origin.
@@ -1426,10 +1651,11 @@ export class Herald {
     this.#reconnect();
   }
 
-  /** Ends all subscriptions and rejects the queued messages, so that Node can exit. The session stays valid. */
+  /** Ends all subscriptions and transfers and rejects the queued messages, so that Node can exit. The session stays valid. */
   close() {
     this.#outbox.rejectAll("The client was closed.");
     for (const stream of this.#outbox.streams) stream.close();
+    for (const transfer of this.#transfers) transfer.abort(new Error("The client was closed."));
   }
 
   // --- Publishing and subscribing ---
@@ -1449,8 +1675,8 @@ export class Herald {
     // Ignoring a room among the options would make the message public.
     if (options && ("to" in options || "with" in options))
       return Promise.reject(new TypeError("The room is the second argument."));
-    const { key, as, signal } = { ...(typeof to === "object" && to), ...options };
-    return this.#outbox.add(what, to, { key, as, signal });
+    const { key, as, signal, files } = { ...(typeof to === "object" && to), ...options };
+    return this.#outbox.add(what, to, { key, as, signal, files });
   }
 
   /**
@@ -1630,15 +1856,81 @@ export class Herald {
     return this.request("PUT", `/v1/notify?${roomQuery(room)}`, { notify });
   }
 
+  // --- Files and avatars ---
+
+  /**
+   * Uploads a file, which publish() can then attach to one message. The upload resumes by itself after network failures and
+   * restarts. If it is cancelled or refused, it deletes its file. Only a refused upload with `id` keeps the file.
+   * @param {Blob} blob @param {TransferOptions & UploadOptions} [options] @returns {Promise<StoredFile>}
+   */
+  async upload(blob, options = {}) {
+    return new (await loadTransfer())(this, this.#transfers, options).upload(blob);
+  }
+
+  /**
+   * Downloads a file, and resumes by itself after network failures and restarts.
+   * @param {string} id @param {TransferOptions} [options] @returns {Promise<Blob>}
+   */
+  async download(id, options = {}) {
+    return new (await loadTransfer())(this, this.#transfers, options).download(id);
+  }
+
+  /**
+   * Returns an address for a link or an image. It works only with the session cookie, so use download() with a token.
+   * @param {string} id
+   */
+  fileUrl(id) {
+    return this.address + filePath(id);
+  }
+
+  /**
+   * Lists the user's own files, largest first, with the bytes that they use.
+   * @returns {Promise<OwnFiles>}
+   */
+  async files() {
+    const { next: after, ...list } = await this.request("GET", "/v1/files");
+    if (after) list.files = list.files.concat(await this.#list("/v1/files", "files", {}, after));
+    return list;
+  }
+
+  /**
+   * Deletes one of the user's own files. Its message remains.
+   * @param {string} id
+   */
+  deleteFile(id) {
+    return this.request("DELETE", filePath(id));
+  }
+
+  /**
+   * Sets a user's avatar to a PNG, JPEG, GIF or WebP image of at most 64 KiB.
+   * @param {string} user A login or a UUID. @param {Blob} image
+   */
+  async setAvatar(user, image) {
+    return this.request("PUT", `/v1/identities/${await this.#uuidOf("identities?login", user)}/avatar`, image);
+  }
+
+  /** @param {string} user */
+  async removeAvatar(user) {
+    return this.request("DELETE", `/v1/identities/${await this.#uuidOf("identities?login", user)}/avatar`);
+  }
+
+  /**
+   * Returns the address of an avatar, which needs the session cookie like fileUrl().
+   * @param {string} uuid
+   */
+  avatarUrl(uuid) {
+    return `${this.address}/v1/identities/${uuid}/avatar`;
+  }
+
   // --- Members and blocked users ---
 
   /**
    * Returns the entries of all pages of a list.
-   * @param {string} path @param {string} field @param {object} [query] @returns {Promise<any[]>}
+   * @param {string} path @param {string} field @param {object} [query] @param {string} [after] @returns {Promise<any[]>}
    */
-  async #list(path, field, query) {
+  async #list(path, field, query, after) {
     const entries = [];
-    for (let after; ;) {
+    for (;;) {
       /** @type {Record<string, any>} */
       const page = await this.request("GET", `${path}?${queryOf({ ...query, limit: 1000, after })}`);
       entries.push(...page[field]);

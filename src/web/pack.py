@@ -10,7 +10,8 @@ Files are served from /web, whichever folder they are in, and also compressed wi
 Scripts and styles are served without comments, indentation and the folders in relative paths. Except in joined files,
 the line numbers are the same as in the source. The HTML page gets a digest of all files, by which an open tab notices an upgrade.
 
-Applications load /web/herald.js as a library, so it keeps its comments. The web UI loads the stripped copy herald_lean.js."""
+Applications load /web/herald.js as a library, so it keeps its comments. The web UI loads the stripped copy herald_lean.js,
+which loads the code for uploads and downloads from herald_transfer.js when it is first needed."""
 
 import gzip
 import hashlib
@@ -38,6 +39,8 @@ TYPE = re.compile(rb"/\*\* @type \{[^*\n]*\} \*/ ")
 FOLDERS = re.compile(rb'(?<=")\.\.?/(?:\w+/)*(?=[\w-]+\.\w+")')  # "../chat/" in "../chat/chat.js"
 REFERENCE = re.compile(rb'(?:(?<="\./)|(?<="web/)|(?<="src": "))[\w.-]+\.\w+(?=")')  # In a script, a page or the manifest.
 IMPORT = re.compile(r'^import \{([\w\s,]+)\} from "\./(\w+\.js)";$', re.M)
+TRANSFER_SECTION = re.compile(rb"^// --- Uploading and downloading ---\n(.*?)^const loadTransfer = [^\n]*", re.M | re.S)
+DECLARATION = re.compile(rb"^(?:export )?(?:const|class|function|async function) (\w+)", re.M)
 EXPORT = re.compile(r"^export (?=(?:const|class|function|async function) (\w+))", re.M)
 
 
@@ -46,12 +49,28 @@ def has_long_literal(code: bytes) -> bool:
     return any(line.count(b"`") % 2 for line in code.splitlines())
 
 
-def content(file: pathlib.Path) -> bytes:
+def split_client(client: bytes) -> Files:
+    """Moves the class Transfer of herald.js into a module of its own.
+
+    That module gets the client's helpers as arguments. It cannot import them, because each page joins its own copy of the client."""
+    section = TRANSFER_SECTION.search(client)
+    if not section:
+        sys.exit('pack.py: herald.js lacks the section "Uploading and downloading" that ends with `const loadTransfer`')
+    before, after, used = client[:section.start()], client[section.end():], re.findall(rb"\w+", COMMENT.sub(b"", section[1]))
+    helpers = b"{ %s }" % b", ".join(name for name in DECLARATION.findall(before) if name in used)
+    # A browser remembers that an address has failed to load, so the second attempt has a new fragment.
+    module = b'import("./herald_transfer.js").catch(() => import("./herald_transfer.js" + `#${Date.now()}`))'
+    loader = b"const loadTransfer = async () => (await %s).define(%s);" % (module, helpers)
+    transfer = b"export const define = (%s) => {\n%sreturn Transfer; };\n" % (helpers, section[1])
+    return {"herald_lean.js": before + b"\n" * section[0].count(b"\n") + loader + after,
+            "herald_transfer.js": b"\n" * before.count(b"\n") + transfer}
+
+
+def content(name: str, whole: bytes) -> bytes:
     """Returns a file's bytes without the parts that a browser does not need."""
-    whole = file.read_bytes()
-    if file.suffix == ".css":
+    if name.endswith(".css"):
         return INDENTATION.sub(b"", CSS_COMMENT.sub(lambda found: b"\n" * found[0].count(b"\n"), whole))
-    if file.suffix != ".js":
+    if not name.endswith(".js"):
         return whole
     code = TYPE.sub(b"", COMMENT.sub(lambda found: b"\n" * found[0].count(b"\n"), whole))
     code = FOLDERS.sub(b"./", code).replace(b'"./herald.js"', b'"./herald_lean.js"')
@@ -192,15 +211,16 @@ def main() -> None:
     names = [path.name for path in paths]
     if clashes := [str(path) for path in paths if names.count(path.name) > 1]:
         sys.exit(f"pack.py: files with the same name would have the same address; rename one: {', '.join(clashes)}")
-    files = {path.name: content(path) for path in paths}
-    files["herald_lean.js"] = files.pop("herald.js")
+    sources = {path.name: path.read_bytes() for path in paths}
+    client = sources.pop("herald.js")
+    files = {name: content(name, whole) for name, whole in (sources | split_client(client)).items()}
     loaded = joined(files)
     if APP_ENTRIES[0] in reachable(loaded, LOGIN_PAGE):
         sys.exit("pack.py: a module that the login page loads later would start the web UI; remove that module's imports")
     loaded = versioned(loaded)
     stamp = digest(b"".join(loaded.values()))
     loaded[names[0]] = loaded[names[0]].replace(b'name="scripts" content=""', f'name="scripts" content="{stamp}"'.encode())
-    served = files | loaded | {"herald.js": paths[names.index("herald.js")].read_bytes()}
+    served = files | loaded | {"herald.js": client}
     for_login = {"herald.js", *reachable(files, LOGIN_PAGE), *reachable(loaded, LOGIN_PAGE)}
     pathlib.Path(out).write_text(table(served, loaded.keys() - UNVERSIONED, for_login), encoding="ascii")
 
