@@ -1295,6 +1295,10 @@ paths:
           in: query
           schema: {type: string}
           description: "The login or UUID of the user for whom an admin token publishes."
+        - name: files
+          in: query
+          schema: {type: string}
+          description: "The IDs of up to 20 complete, unattached files of the author, separated by commas. The message must go to a room that keeps history. Needs the feature `files` in `GET /v1/features`."
         - name: Idempotency-Key
           in: header
           schema: {type: string, minLength: 1, maxLength: 255}
@@ -4699,7 +4703,7 @@ paths:
       tags: [activities]
       summary: List optional features
       description: >-
-        Lists the optional features that every node of the cluster supports. `presence` stands for the values `presence` and `members` of the parameter `events`, for `online=here`, and for a message ID or `start` in `since`. `rooms` stands for user rooms, topics, notification levels, blocks, reactions, pins and typing.
+        Lists the optional features that every node of the cluster supports. `presence` stands for the values `presence` and `members` of the parameter `events`, for `online=here`, and for a message ID or `start` in `since`. `rooms` stands for user rooms, topics, notification levels, blocks, reactions, pins and typing. `files` is listed while users can upload files.
       security: []
       responses:
         "200":
@@ -5431,6 +5435,315 @@ paths:
           $ref: '#/components/responses/Problem'
         "503":
           $ref: '#/components/responses/Problem'
+  /v1/files:
+    post:
+      operationId: createFile
+      tags: [files]
+      summary: Start an upload
+      description: >-
+        Reserves space for a file, and returns its ID. Send the contents with `writeFile`, and then attach the file with the parameter `files` of `postActivity`. Until then, the file is private, and it expires after a day.
+      security: [{account: []}, {session: []}, {accessToken: []}]
+      parameters:
+        - name: Idempotency-Key
+          in: header
+          schema: {type: string, minLength: 1, maxLength: 255}
+          description: "Makes retries safe. For one day, repeating the request with the same key returns the original response and does not apply the change again."
+        - name: Herald-Clock
+          in: header
+          schema: {type: string}
+          description: "A database revision (EPOCH.CLOCK) from an earlier response. The server waits until it has reached this revision."
+        - name: Herald-Consistency
+          in: header
+          schema: {enum: [local, causal, linearizable]}
+          description: "The consistency level for reads."
+        - name: Herald-Write-Concern
+          in: header
+          schema: {type: string, default: majority}
+          description: "How many nodes must have the write on disk before the response: `majority`, `all` (every online node) or a number."
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: '#/components/schemas/NewFile'}
+            example: {name: plan.pdf, size: 482113}
+      responses:
+        "201":
+          description: Created.
+          headers:
+            Idempotency-Replayed: {$ref: '#/components/headers/Replayed'}
+            Herald-Copies: {$ref: '#/components/headers/Copies'}
+            Herald-Away: {$ref: '#/components/headers/Away'}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Upload'}
+              example: {id: 0d5f3c1e-7a42-4b8e-9c60-51e2a7d4f9b3, name: plan.pdf, size: 482113, received: 0}
+        "400":
+          $ref: '#/components/responses/Problem'
+        "401":
+          $ref: '#/components/responses/Problem'
+        "403":
+          $ref: '#/components/responses/Problem'
+        "409":
+          $ref: '#/components/responses/Problem'
+        "411":
+          $ref: '#/components/responses/Problem'
+        "413":
+          $ref: '#/components/responses/Problem'
+        "415":
+          $ref: '#/components/responses/Problem'
+        "422":
+          $ref: '#/components/responses/Problem'
+        "429":
+          $ref: '#/components/responses/Problem'
+        "503":
+          $ref: '#/components/responses/Problem'
+        "507":
+          $ref: '#/components/responses/Problem'
+    get:
+      operationId: listFiles
+      tags: [files]
+      summary: List the user's files
+      description: >-
+        Lists the files that the user has uploaded, largest first, with the user's quota.
+      security: [{account: []}, {session: []}, {accessToken: []}]
+      parameters:
+        - name: limit
+          in: query
+          schema: {type: integer, minimum: 1, maximum: 1000, default: 100}
+          description: "The maximum number of items in a page."
+        - name: after
+          in: query
+          schema: {type: string}
+          description: "The `next` value of the previous response."
+        - name: Herald-Clock
+          in: header
+          schema: {type: string}
+          description: "A database revision (EPOCH.CLOCK) from an earlier response. The server waits until it has reached this revision."
+        - name: Herald-Consistency
+          in: header
+          schema: {enum: [local, causal, linearizable]}
+          description: "The consistency level for reads."
+      responses:
+        "200":
+          description: OK.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/FilePage'}
+              example: {files: [{id: 0d5f3c1e-7a42-4b8e-9c60-51e2a7d4f9b3, name: plan.pdf, size: 482113, received: 65536, created_at: 1767225600000}], used: 482113, quota: 1073741824, max: 104857600, next: null}
+        "400":
+          $ref: '#/components/responses/Problem'
+        "401":
+          $ref: '#/components/responses/Problem'
+        "403":
+          $ref: '#/components/responses/Problem'
+        "429":
+          $ref: '#/components/responses/Problem'
+        "503":
+          $ref: '#/components/responses/Problem'
+  /v1/files/{id}:
+    put:
+      operationId: writeFile
+      tags: [files]
+      summary: Upload a part of a file
+      description: >-
+        Stores up to 1 MiB at `offset`. Bytes that the file already has are ignored, so it is safe to repeat the request, on any node. A gap gets status 409 with the field `received`. A request with an empty body only returns `received`.
+      security: [{account: []}, {session: []}, {accessToken: []}]
+      parameters:
+        - name: id
+          in: path
+          required: true
+          schema: {$ref: '#/components/schemas/Uuid'}
+          description: "The ID of a file."
+        - name: offset
+          in: query
+          schema: {type: integer, format: int64, minimum: 0, default: 0}
+          description: "The position of the body's first byte in the file. It must not be above the file's `received`."
+        - name: Herald-Clock
+          in: header
+          schema: {type: string}
+          description: "A database revision (EPOCH.CLOCK) from an earlier response. The server waits until it has reached this revision."
+        - name: Herald-Consistency
+          in: header
+          schema: {enum: [local, causal, linearizable]}
+          description: "The consistency level for reads."
+        - name: Herald-Write-Concern
+          in: header
+          schema: {type: string, default: majority}
+          description: "How many nodes must have the write on disk before the response: `majority`, `all` (every online node) or a number."
+      requestBody:
+        required: true
+        content:
+          application/octet-stream:
+            schema: {type: string}
+            example: dark
+      responses:
+        "200":
+          description: OK.
+          headers:
+            Idempotency-Replayed: {$ref: '#/components/headers/Replayed'}
+            Herald-Copies: {$ref: '#/components/headers/Copies'}
+            Herald-Away: {$ref: '#/components/headers/Away'}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/UploadProgress'}
+              example: {received: 65536}
+        "400":
+          $ref: '#/components/responses/Problem'
+        "401":
+          $ref: '#/components/responses/Problem'
+        "403":
+          $ref: '#/components/responses/Problem'
+        "404":
+          $ref: '#/components/responses/Problem'
+        "409":
+          $ref: '#/components/responses/Problem'
+        "411":
+          $ref: '#/components/responses/Problem'
+        "413":
+          $ref: '#/components/responses/Problem'
+        "422":
+          $ref: '#/components/responses/Problem'
+        "429":
+          $ref: '#/components/responses/Problem'
+        "503":
+          $ref: '#/components/responses/Problem'
+        "507":
+          $ref: '#/components/responses/Problem'
+    delete:
+      operationId: deleteFile
+      tags: [files]
+      summary: Delete a file
+      description: >-
+        Deletes a file that the user has uploaded. Its message stays, and gets the event `updated`.
+      security: [{account: []}, {session: []}, {accessToken: []}]
+      parameters:
+        - name: id
+          in: path
+          required: true
+          schema: {$ref: '#/components/schemas/Uuid'}
+          description: "The ID of a file."
+        - name: Herald-Clock
+          in: header
+          schema: {type: string}
+          description: "A database revision (EPOCH.CLOCK) from an earlier response. The server waits until it has reached this revision."
+        - name: Herald-Consistency
+          in: header
+          schema: {enum: [local, causal, linearizable]}
+          description: "The consistency level for reads."
+        - name: Herald-Write-Concern
+          in: header
+          schema: {type: string, default: majority}
+          description: "How many nodes must have the write on disk before the response: `majority`, `all` (every online node) or a number."
+      responses:
+        "204":
+          description: No Content.
+          headers:
+            Idempotency-Replayed: {$ref: '#/components/headers/Replayed'}
+            Herald-Copies: {$ref: '#/components/headers/Copies'}
+            Herald-Away: {$ref: '#/components/headers/Away'}
+        "400":
+          $ref: '#/components/responses/Problem'
+        "401":
+          $ref: '#/components/responses/Problem'
+        "403":
+          $ref: '#/components/responses/Problem'
+        "404":
+          $ref: '#/components/responses/Problem'
+        "422":
+          $ref: '#/components/responses/Problem'
+        "429":
+          $ref: '#/components/responses/Problem'
+        "503":
+          $ref: '#/components/responses/Problem'
+  /v1/file-usage:
+    get:
+      operationId: listFileUsage
+      tags: [files]
+      summary: List the space in use
+      description: >-
+        Returns the space that files use, in total and for each uploader, largest first.
+      security: [{account: []}, {session: []}, {admin: []}]
+      parameters:
+        - name: limit
+          in: query
+          schema: {type: integer, minimum: 1, maximum: 1000, default: 100}
+          description: "The maximum number of items in a page."
+        - name: after
+          in: query
+          schema: {type: string}
+          description: "The `next` value of the previous response."
+        - name: Herald-Clock
+          in: header
+          schema: {type: string}
+          description: "A database revision (EPOCH.CLOCK) from an earlier response. The server waits until it has reached this revision."
+        - name: Herald-Consistency
+          in: header
+          schema: {enum: [local, causal, linearizable]}
+          description: "The consistency level for reads."
+      responses:
+        "200":
+          description: OK.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/FileUsage'}
+              example: {used: 482113, limit: 10737418240, count: 1, uploaders: [{uuid: 6f1c2a94-0b7e-4d35-9a61-3c8e5d20f7b4, login: bob, name: '', count: 1, used: 482113}], next: null}
+        "400":
+          $ref: '#/components/responses/Problem'
+        "401":
+          $ref: '#/components/responses/Problem'
+        "403":
+          $ref: '#/components/responses/Problem'
+        "429":
+          $ref: '#/components/responses/Problem'
+        "503":
+          $ref: '#/components/responses/Problem'
+  /v1/file-usage/{uuid}:
+    delete:
+      operationId: deleteUploads
+      tags: [files]
+      summary: Delete all files of a user
+      description: >-
+        Deletes every file that the user has uploaded, also if the account no longer exists. The messages stay. The request also succeeds if the user has no files.
+      security: [{account: []}, {session: []}, {admin: []}]
+      parameters:
+        - name: uuid
+          in: path
+          required: true
+          schema: {$ref: '#/components/schemas/Uuid'}
+          description: "The UUID of the user or group."
+        - name: Herald-Clock
+          in: header
+          schema: {type: string}
+          description: "A database revision (EPOCH.CLOCK) from an earlier response. The server waits until it has reached this revision."
+        - name: Herald-Consistency
+          in: header
+          schema: {enum: [local, causal, linearizable]}
+          description: "The consistency level for reads."
+        - name: Herald-Write-Concern
+          in: header
+          schema: {type: string, default: majority}
+          description: "How many nodes must have the write on disk before the response: `majority`, `all` (every online node) or a number."
+      responses:
+        "204":
+          description: No Content.
+          headers:
+            Idempotency-Replayed: {$ref: '#/components/headers/Replayed'}
+            Herald-Copies: {$ref: '#/components/headers/Copies'}
+            Herald-Away: {$ref: '#/components/headers/Away'}
+        "400":
+          $ref: '#/components/responses/Problem'
+        "401":
+          $ref: '#/components/responses/Problem'
+        "403":
+          $ref: '#/components/responses/Problem'
+        "404":
+          $ref: '#/components/responses/Problem'
+        "422":
+          $ref: '#/components/responses/Problem'
+        "429":
+          $ref: '#/components/responses/Problem'
+        "503":
+          $ref: '#/components/responses/Problem'
 components:
   headers:
     Replayed:
@@ -5907,6 +6220,7 @@ components:
         at: {type: integer, format: int64, description: Milliseconds since 1970.}
         name: {$ref: '#/components/schemas/MessageName'}
         activity: {$ref: '#/components/schemas/Activity'}
+        files: {type: array, maxItems: 20, items: {$ref: '#/components/schemas/AttachedFile'}}
         reactions: {type: array, maxItems: 20, items: {$ref: '#/components/schemas/Reaction'}}
         pinned: {type: boolean}
     MissedMessages:
@@ -6246,6 +6560,7 @@ components:
         with: {type: string, description: "The other user's login, or the UUID if deleted."}
         peer: {$ref: '#/components/schemas/Uuid'}
         activity: {$ref: '#/components/schemas/Activity'}
+        files: {type: array, maxItems: 20, items: {$ref: '#/components/schemas/AttachedFile'}}
         reactions: {type: array, maxItems: 20, items: {$ref: '#/components/schemas/Reaction'}}
         pinned: {type: boolean}
     MessagePage:
@@ -6378,7 +6693,7 @@ components:
       properties:
         features:
           type: array
-          items: {type: string, x-extensible-enum: [presence, rooms, push, webhooks]}
+          items: {type: string, x-extensible-enum: [presence, rooms, push, webhooks, files]}
     PresenceEvent:
       description: A member has come online or gone offline. Sent only with `events=presence`.
       type: object
@@ -6414,7 +6729,7 @@ components:
           items: {$ref: '#/components/schemas/Uuid'}
         me: {type: boolean, description: Whether the user has this reaction. Events lack the field.}
     UpdatedEvent:
-      description: A message's reactions or pin have changed. Sent only with `events=updated`.
+      description: A message's files, reactions or pin have changed. Sent only with `events=updated`.
       type: object
       required: [id, reactions, pinned]
       properties:
@@ -6423,6 +6738,7 @@ components:
         with: {type: string, description: "The other user's login, or the UUID if deleted."}
         peer: {$ref: '#/components/schemas/Uuid'}
         id: {type: integer, format: int64, description: The ID of the message.}
+        files: {type: array, maxItems: 20, items: {$ref: '#/components/schemas/AttachedFile'}}
         reactions: {type: array, maxItems: 20, items: {$ref: '#/components/schemas/Reaction'}}
         pinned: {type: boolean}
     TypingEvent:
@@ -6604,6 +6920,70 @@ components:
       properties:
         status: {type: integer, maximum: 999, description: Absent without a response.}
         error: {type: string, description: Absent if the notification was accepted.}
+    NewFile:
+      type: object
+      additionalProperties: false
+      required: [name, size]
+      properties:
+        name: {type: string, description: One line of 1 to 255 bytes.}
+        size: {type: integer, format: int64, minimum: 0, description: In bytes.}
+    Upload:
+      type: object
+      required: [id, name, size, received]
+      properties:
+        id: {$ref: '#/components/schemas/Uuid'}
+        name: {type: string}
+        size: {type: integer, format: int64, description: In bytes.}
+        received: {type: integer, format: int64, description: The number of bytes that are stored.}
+    UploadProgress:
+      type: object
+      required: [received]
+      properties:
+        received: {type: integer, format: int64, description: The number of bytes that are stored.}
+    AttachedFile:
+      type: object
+      required: [id, name, size]
+      properties:
+        id: {$ref: '#/components/schemas/Uuid'}
+        name: {type: string}
+        size: {type: integer, format: int64, description: In bytes.}
+    OwnFile:
+      type: object
+      required: [id, name, size, received, created_at]
+      properties:
+        id: {$ref: '#/components/schemas/Uuid'}
+        name: {type: string}
+        size: {type: integer, format: int64, description: In bytes.}
+        received: {type: integer, format: int64, description: The number of bytes that are stored.}
+        created_at: {type: integer, format: int64, description: Milliseconds since 1970.}
+        message: {type: integer, format: int64, description: The ID of the message that has the file.}
+    FilePage:
+      type: object
+      required: [files, used, quota, max, next]
+      properties:
+        files: {type: array, items: {$ref: '#/components/schemas/OwnFile'}}
+        used: {type: integer, format: int64, description: The total size of the user's files.}
+        quota: {type: integer, format: int64, description: The limit for `used`.}
+        max: {type: integer, format: int64, description: The limit for one file. 0 if uploads are off.}
+        next: {type: [string, 'null'], description: The value of `after` for the next page.}
+    Uploader:
+      type: object
+      required: [uuid, count, used]
+      properties:
+        uuid: {$ref: '#/components/schemas/Uuid'}
+        login: {type: string, description: Absent if the account was deleted.}
+        name: {type: string, description: Empty if the account was deleted.}
+        count: {type: integer, format: int64}
+        used: {type: integer, format: int64, description: In bytes.}
+    FileUsage:
+      type: object
+      required: [used, limit, count, uploaders, next]
+      properties:
+        used: {type: integer, format: int64, description: The total size of all files and avatars.}
+        limit: {type: integer, format: int64, description: The limit for `used`. 0 if uploads are off.}
+        count: {type: integer, format: int64}
+        uploaders: {type: array, items: {$ref: '#/components/schemas/Uploader'}}
+        next: {type: [string, 'null'], description: The value of `after` for the next page.}
     Problem:
       description: "An error with its cause and remedy (RFC 9457)."
       type: object
@@ -6614,6 +6994,7 @@ components:
         status: {type: integer, format: int32}
         detail: {type: string}
         field: {type: string, description: "The body field, parameter or header that caused the error."}
+        received: {type: integer, format: int64, description: "With `offset_mismatch`, the offset at which the upload continues."}
         code:
           type: string
           x-extensible-enum:
@@ -6635,6 +7016,7 @@ components:
             - session_absent
             - subscription_absent
             - activity_absent
+            - file_absent
             - app_absent
             - webhook_absent
             - claim_absent
@@ -6655,6 +7037,7 @@ components:
             - passkeys_unavailable
             - last_admin
             - full
+            - offset_mismatch
             - uuid_taken
             - member_needed
             - mail_off
@@ -6681,3 +7064,4 @@ components:
             - outcome_unknown
             - stopping
             - http_version
+            - storage_full

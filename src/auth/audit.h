@@ -54,6 +54,7 @@
     X(setting_changed, "setting changed")                                                                    \
     X(setting_deleted, "setting deleted")                                                                    \
     X(message_deleted, "message deleted by an admin")                                                        \
+    X(files_deleted, "files of a user deleted by an admin")                                                  \
     X(message_on_behalf, "message published on behalf of a user")                                            \
     X(app_made, "application created")                                                                       \
     X(app_changed, "application changed")                                                                    \

@@ -28,9 +28,10 @@ struct openapi_example {
         "        with: {type: string, description: \"The other user's login, or the UUID if deleted.\"}",    \
         "        peer: {$ref: '#/components/schemas/Uuid'}"
 
-// The lines below `properties` for the reactions and the pin of a message.
+// The lines below `properties` for the files, the reactions and the pin of a message.
 #define ANNOTATION_PROPERTIES                                                                                \
-    "        reactions: {type: array, maxItems: 20, items: {$ref: '#/components/schemas/Reaction'}}",        \
+    "        files: {type: array, maxItems: 20, items: {$ref: '#/components/schemas/AttachedFile'}}",        \
+        "        reactions: {type: array, maxItems: 20, items: {$ref: '#/components/schemas/Reaction'}}",    \
         "        pinned: {type: boolean}"
 
 // Each array other than `routes` may be NULL, and otherwise ends with an entry that starts with NULL. A route can

@@ -449,12 +449,24 @@ static int write_text(struct buf *out, const char *name, const char *text) {
     return buf_printf(out, ",\"%s\":", name) | value_write_text(out, str_of(text));
 }
 
-int problem_write(struct buf *out, enum problem problem, const char *detail, const char *field) {
+static int write_problem_fields(struct buf *out, enum problem problem, const char *detail,
+                                const char *field) {
     int rc = buf_printf(out, "{\"type\":\"urn:herald:problem:%s\"", problems[problem].code);
     rc |= write_text(out, "title", problems[problem].title);
     rc |= buf_printf(out, ",\"status\":%u", problems[problem].status);
     rc |= write_text(out, "code", problems[problem].code);
     if (detail[0] != '\0') rc |= write_text(out, "detail", detail);
     if (field != NULL) rc |= write_text(out, "field", field);
+    return rc;
+}
+
+int problem_write(struct buf *out, enum problem problem, const char *detail, const char *field) {
+    int rc = write_problem_fields(out, problem, detail, field);
     return rc | buf_append_text(out, "}\n");
+}
+
+int problem_write_with_number(struct buf *out, enum problem problem, const char *detail, const char *field,
+                              const char *name, uint64_t number) {
+    int rc = write_problem_fields(out, problem, detail, field);
+    return rc | buf_printf(out, ",\"%s\":%" PRIu64 "}\n", name, number);
 }

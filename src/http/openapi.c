@@ -257,6 +257,8 @@ static const char *const problem_schema[] = {
     "        detail: {type: string}",
     ("        field: {type: string, description: \"The body field, parameter or header that caused the "
      "error.\"}"),
+    ("        received: {type: integer, format: int64, description: \"With `offset_mismatch`, the offset at "
+     "which the upload continues.\"}"),
     "        code:",
     "          type: string",
     "          x-extensible-enum:",

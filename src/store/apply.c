@@ -93,7 +93,8 @@ static int note_done(struct store *store, const struct change *change, struct an
     answer->at_ms = change->at_ms;
     if (change_is_silent(change->kind)) { // no event: nobody follows it
         answer->clock = meta->clock;
-        return 0;
+        bool has_key = change->kind == CHANGE_FILE_ADD && change->request.key[0];
+        return has_key ? request_note(store, change, answer, err) : 0;
     }
     answer->clock = ++meta->clock;
     answer->version = change_deletes(change->kind) ? 0 : answer->clock;

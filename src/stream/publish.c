@@ -136,6 +136,8 @@ static enum publish_progress publish_public(struct shard *shard, const struct se
     // The protocol lets clients that did not ask for rooms send any extra field, even `to`.
     if (request->has_to && room_subscription_of(sender->subscriber) != NULL)
         return publish_finish(sender, request, PUBLISH_MISADDRESSED);
+    if (request->has_files && room_subscription_of(sender->subscriber) != NULL)
+        return publish_finish(sender, request, PUBLISH_BAD_FILES);
     enum publish_status status = may_publish_publicly(shard, sender);
     buf_truncate(&shard->frame, 0);
     if (status == PUBLISH_DONE && activity_encode(shard->parser, request, sender->user, &shard->frame) != 0)

@@ -40,6 +40,9 @@ struct stream;
       "this key belongs to another message; use a new key for each message")                                 \
     X(TOO_MANY_ROOMS, "full", "you have started the maximum of 10,000 direct conversations; use a group")    \
     X(TOO_LARGE, "body_too_large", "a stored message is at most 1 MiB; send a shorter one")                  \
+    X(BAD_FILES, "field_invalid",                                                                            \
+      "files can be attached only to a new message in a room or conversation that keeps history")            \
+    X(TOO_MANY_FILES, "full", "a message can have at most 20 files; send the others in another message")     \
     X(UNAVAILABLE, "storage_unavailable", "nothing was stored; try again later")                             \
     X(UNKNOWN, "outcome_unknown",                                                                            \
       "the request may or may not have been applied; to find out, repeat it with the same key")

@@ -412,7 +412,8 @@ static void fields(struct coder *coder, struct change *change) {
     coder_require(coder, !secret || change->kind == CHANGE_CREATE || change->kind == CHANGE_MODIFY ||
                              change->kind == CHANGE_RENEW);
     coder_require(coder, flags == 0 || !change_is_internal(change->kind));
-    coder_require(coder, !change_is_silent(change->kind) || (flags & FLAG_REQUEST) == 0);
+    coder_require(coder, !change_is_silent(change->kind) || change->kind == CHANGE_FILE_ADD ||
+                             (flags & FLAG_REQUEST) == 0);
     change->moved = flags & FLAG_MOVED;
     coder_require(coder, !change->moved || change->kind == CHANGE_CREATE);
     change->at_ms = (int64_t)code_natural(coder, (uint64_t)change->at_ms, 8);

@@ -195,6 +195,20 @@ static enum err_code take_missed(const struct taking *taking) {
     return ERR_NONE;
 }
 
+static enum err_code take_files(const struct taking *taking) {
+    size_t index, count = yyjson_arr_size(taking->value);
+    yyjson_val *entry;
+    if (!yyjson_is_arr(taking->value)) return ERR_INVALID;
+    struct uuid *ids = arena_alloc(&taking->parser->arena, (count + 1) * sizeof *ids);
+    if (ids == NULL) return ERR_MEMORY;
+    yyjson_arr_foreach(taking->value, index, count, entry) {
+        if (!yyjson_is_str(entry) || !uuid_parse(json_text(entry), &ids[index])) return ERR_INVALID;
+    }
+    taking->message->files = ids;
+    taking->message->file_count = count;
+    return ERR_NONE;
+}
+
 static enum err_code take_flag(const struct taking *taking) {
     if (!yyjson_is_bool(taking->value)) return ERR_INVALID;
     *(bool *)taking->slot = yyjson_is_true(taking->value);
@@ -239,7 +253,8 @@ enum kind {
     FLAG,
     NAME,
     MISSED,
-    STORED
+    STORED,
+    FILES
 };
 
 static const struct {
@@ -261,6 +276,7 @@ static const struct {
     [NAME] = {take_name, ""},
     [MISSED] = {take_missed, "an array"},
     [STORED] = {take_stored, ""},
+    [FILES] = {take_files, "an array of file IDs"},
 };
 
 // --- fields per command ---------------------------------------------------------------------------------
@@ -312,6 +328,7 @@ static const struct field {
                               {"to", AT(to), TEXT, OPTIONAL},
                               {"with", AT(with), TEXT, OPTIONAL},
                               {"key", AT(key), TEXT, OPTIONAL},
+                              {"files", 0, FILES, OPTIONAL},
                               {"activity", AT(activity), OBJECT, REQUIRED}},
     [COMMAND_ROOM_BROADCAST] = {{"to", AT(to), TEXT, OPTIONAL},
                                 {"with", AT(with), TEXT, OPTIONAL},
@@ -502,6 +519,9 @@ static int decode(struct parser *parser, struct str line, struct message *messag
     if (message->command == COMMAND_COUNT) return err_set(err, ERR_INVALID, "unknown command");
     message->has_to =
         message->command == COMMAND_ACTIVITY_MESSAGE && (has_field(root, "to") || has_field(root, "with"));
+    message->has_files =
+        (message->command == COMMAND_ACTIVITY_MESSAGE || message->command == COMMAND_ACTIVITY_EDIT) &&
+        has_field(root, "files");
     return take_fields(parser, root, message, err) || settle(message, err) ? -1 : 0;
 }
 

@@ -103,13 +103,12 @@ struct message {
     struct str line; // as it was given; as long as the giver keeps it
     size_t members;  // of the command object, known or not
     struct str username, secret, since, info, id, hostname, server;
-    uint64_t load;     // SERVER_ANNOUNCE; at most 2^31, and 0 where it came as less
-    uint16_t port;     // 1..65535
-    bool port_is_text; // it came as "4001"
-    void *activity;    // the activity object inside the parser (a yyjson_val), for activity_encode
-    struct str herald_id;
+    uint64_t load;           // SERVER_ANNOUNCE; at most 2^31, and 0 where it came as less
+    uint16_t port;           // 1..65535
+    bool port_is_text;       // it came as "4001"
+    void *activity;          // the activity object inside the parser (a yyjson_val), for activity_encode
     uint32_t herald_version; // 0: did not declare itself Herald
-    struct str origin;
+    struct str herald_id, origin;
     uint64_t sequence; // 0: none
     uint64_t at_ms;    // when its first server took it; 0: not said
     struct str others; // servers with the same accounts: "host:port", with blanks between them
@@ -122,20 +121,21 @@ struct message {
     uint64_t by;                // by which account of this cluster it was said; 0: that is not known
     struct message_runs missed; // `last`: how many; 0: that is not known
     bool missed_rooms;          // it is of rooms, and then empty
-    struct str to;              // a group: its name, or its uuid
-    bool has_to;                // An ACTIVITY_MESSAGE has a `to` or `with` field of any type but null.
-    uint64_t clock;             // a database revision, as in struct live_header (room.h)
-    struct str rooms;          // It marks a HERALD about the rooms of an earlier release, which nodes ignore.
-    struct str roll;           // which one the server has
-    struct str refused, code;  // why: for a person, for a program
-    uint64_t number;           // of what is refused, among all that the connection has said
-    struct str with;           // the other user of a direct message, in place of `to`
-    struct str room_uuid;      // the UUID of the group, or of the other user
-    uint64_t read;             // the ID at which a read marker now stands, or 0
-    struct str changed;        // what has changed for the user: "rooms"
-    bool heartbeat, stores;    // `stores`: the server stores room messages and honours keys
-    struct str subscription;   // the field `rooms` of a LOGIN
-    struct str key;            // the idempotency key of a room message
+    struct str to, with;        // the name or UUID of a group, or of the other user of a direct message
+    bool has_to, has_files;   // `to` or `with`, or `files`, is not null in a command that has no such field.
+    uint64_t clock;           // a database revision, as in struct live_header (room.h)
+    struct str rooms;         // It marks a HERALD about the rooms of an earlier release, which nodes ignore.
+    struct str roll;          // which one the server has
+    struct str refused, code; // why: for a person, for a program
+    uint64_t number;          // of what is refused, among all that the connection has said
+    struct str room_uuid;     // the UUID of the group, or of the other user
+    uint64_t read;            // the ID at which a read marker now stands, or 0
+    struct str changed;       // what has changed for the user: "rooms"
+    bool heartbeat, stores;   // `stores`: the server stores room messages and honours keys
+    struct str subscription;  // the field `rooms` of a LOGIN
+    struct str key;           // the idempotency key of a room message
+    const struct uuid *files; // the IDs of the files that a ROOM_MESSAGE attaches
+    size_t file_count;
     struct str author;         // the UUID of a room message's author
     uint64_t message_id;       // the ID of a stored room message, or 0
     uint64_t stored;           // the ID that acknowledges the message with `key`, or 0

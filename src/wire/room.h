@@ -40,7 +40,7 @@ struct room_event {
     struct uuid author;
     uint64_t at_ms;
     struct str activity;    // a JSON object
-    struct str annotations; // The JSON fields `reactions` and `pinned` without braces. It may be empty.
+    struct str annotations; // The JSON fields `files`, `reactions` and `pinned` without braces, or empty.
     struct str key;
 };
 

@@ -3,6 +3,7 @@
 
 #include "cluster/log/order_batch.h"
 #include "http/call_answer.h"
+#include "store/messages/rooms.h"
 #include "wire/json_writer.h"
 
 // A client's next request may reach another node, so all nodes need the batch level (order_batch.h).
@@ -12,17 +13,29 @@ static const struct {
 } features[] = {{"presence", 7},
                 {"rooms", BATCH_COLLABORATION},
                 {"push", BATCH_COLLABORATION},
-                {"webhooks", BATCH_COLLABORATION}};
+                {"webhooks", BATCH_COLLABORATION},
+                {"files", BATCH_FILES}};
 
-static bool is_turned_off(const struct http_worker *worker, const char *feature) {
+bool features_has_uploads(struct http_worker *worker) {
+    struct room_settings settings;
+    return proposer_level(worker->proposer) >= BATCH_FILES &&
+           store_room_settings(worker_store(worker), &settings, NULL) == 0 && settings.files.size > 0;
+}
+
+static bool is_turned_off(struct http_worker *worker, const char *feature) {
+    if (strcmp(feature, "files") == 0) return !features_has_uploads(worker);
     return strcmp(feature, "push") == 0 && worker->settings.push_origins[0] == '\0';
 }
 
-bool features_require_collaboration(struct call *call) {
+bool features_require_level(struct call *call, uint8_t level) {
     char why[PROPOSER_WHY];
-    if (proposer_supports(call->worker->proposer, BATCH_COLLABORATION, why)) return true;
+    if (proposer_supports(call->worker->proposer, level, why)) return true;
     call_problem(call, PROBLEM_STORAGE, why, NULL);
     return false;
+}
+
+bool features_require_collaboration(struct call *call) {
+    return features_require_level(call, BATCH_COLLABORATION);
 }
 
 enum step_result step_collaboration(struct call *call) {
@@ -53,7 +66,7 @@ static const struct route routes[] = {
      .about = "Lists the optional features that every node of the cluster supports. `presence` stands for "
               "the values `presence` and `members` of the parameter `events`, for `online=here`, and for a "
               "message ID or `start` in `since`. `rooms` stands for user rooms, topics, notification levels, "
-              "blocks, reactions, pins and typing.",
+              "blocks, reactions, pins and typing. `files` is listed while users can upload files.",
      .gives = "200 Features"},
 };
 
@@ -71,7 +84,7 @@ static const char *const schemas[] = {
     "      properties:",
     "        features:",
     "          type: array",
-    "          items: {type: string, x-extensible-enum: [presence, rooms, push, webhooks]}",
+    "          items: {type: string, x-extensible-enum: [presence, rooms, push, webhooks, files]}",
     "    PresenceEvent:",
     "      description: A member has come online or gone offline. Sent only with `events=presence`.",
     "      type: object",

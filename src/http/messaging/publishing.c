@@ -98,6 +98,8 @@ static void respond(const struct publication *publication) {
         [PUBLISH_KEY_REUSED] = {PROBLEM_KEY_REUSED, "Idempotency-Key", NULL},
         [PUBLISH_TOO_MANY_ROOMS] = {PROBLEM_FULL, "with", NULL},
         [PUBLISH_TOO_LARGE] = {PROBLEM_TOO_LARGE, NULL, NULL},
+        [PUBLISH_BAD_FILES] = {PROBLEM_FIELD, "files", NULL},
+        [PUBLISH_TOO_MANY_FILES] = {PROBLEM_FULL, "files", NULL},
         [PUBLISH_UNAVAILABLE] = {PROBLEM_STORAGE, NULL, NULL},
         [PUBLISH_UNKNOWN] = {PROBLEM_UNKNOWN, NULL, NULL},
     };
@@ -237,7 +239,33 @@ static bool take_author(struct publication *publication) {
     return found == 1;
 }
 
+// Reads the parameter `files` into `ids`. Returns false after it has responded.
+static bool take_files(struct call *call, struct uuid ids[MESSAGE_FILES_MAX], struct message *request) {
+    struct str list;
+    bool found;
+    if (!call_parameter(call, "files", &found, &list)) return false;
+    request->files = ids;
+    for (size_t at = 0; list.len > 0 && at <= list.len;) {
+        const char *comma = memchr(list.ptr + at, ',', list.len - at);
+        size_t end = comma != NULL ? (size_t)(comma - list.ptr) : list.len;
+        if (request->file_count == MESSAGE_FILES_MAX) {
+            call_problem(call, PROBLEM_FULL, publish_reason(PUBLISH_TOO_MANY_FILES), "files");
+            return false;
+        }
+        if (!uuid_parse((struct str){list.ptr + at, end - at}, &ids[request->file_count++])) {
+            call_problem(call, PROBLEM_PARAMETER,
+                         "files must be the IDs of uploaded files, separated by commas", "files");
+            return false;
+        }
+        at = end + 1;
+    }
+    if (request->file_count == 0 || request->command == COMMAND_ROOM_MESSAGE) return true;
+    call_problem(call, PROBLEM_FIELD, publish_reason(PUBLISH_BAD_FILES), "files");
+    return false;
+}
+
 void activities_post(struct call *call) {
+    struct uuid files[MESSAGE_FILES_MAX];
     struct publication *publication = publication_of(call);
     struct message request = {.command = COMMAND_ACTIVITY_MESSAGE};
     if (publication == NULL || !take_author(publication) ||
@@ -245,7 +273,7 @@ void activities_post(struct call *call) {
         !edit_key(call, &request.key))
         return;
     if (request.to.ptr != NULL || request.with.ptr != NULL) request.command = COMMAND_ROOM_MESSAGE;
-    submit(publication, &request);
+    if (take_files(call, files, &request)) submit(publication, &request);
 }
 
 // Edits or deletes the message that the path names.

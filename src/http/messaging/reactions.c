@@ -140,7 +140,7 @@ static const char *const schemas[] = {
     "          items: {$ref: '#/components/schemas/Uuid'}",
     "        me: {type: boolean, description: Whether the user has this reaction. Events lack the field.}",
     "    UpdatedEvent:",
-    "      description: A message's reactions or pin have changed. Sent only with `events=updated`.",
+    "      description: A message's files, reactions or pin have changed. Sent only with `events=updated`.",
     "      type: object",
     "      required: [id, reactions, pinned]",
     "      properties:",

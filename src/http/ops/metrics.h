@@ -31,8 +31,8 @@ enum metrics_token {
         METRICS_TOKEN_COUNT
 };
 
-#define METRICS_ROUTES   128
-#define METRICS_STATUSES 32
+#define METRICS_ROUTES   160
+#define METRICS_STATUSES 40
 
 struct metrics {
     struct timing histograms[METRICS_HISTOGRAM_COUNT];

@@ -28,11 +28,12 @@ static struct body_holder *holder_add(const struct address_key *key) {
     return NULL;
 }
 
-bool body_charge_raise(struct body_charge *charge, const struct address *client, size_t size,
+bool body_charge_raise(struct body_charge *charge, const struct address *client, size_t size, bool is_upload,
                        size_t max_message) {
     if (size <= BODY_FREE + charge->bytes) return true;
     size_t more = size - BODY_FREE - charge->bytes;
     size_t budget = max_message > BODY_BUDGET_MIN / 4 ? max_message * 4 : BODY_BUDGET_MIN;
+    if (is_upload) budget /= 2;
     struct address_key key = address_key(client);
     struct body_holder *holder = charge->holder;
     pthread_mutex_lock(&lock);

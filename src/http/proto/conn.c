@@ -223,11 +223,11 @@ void conn_admit(struct conn *conn, size_t body_max) {
 // Counts the body that has arrived so far against the budget. Returns false if it has refused the request.
 static bool charge_body(struct conn *conn) {
     if (body_charge_raise(&conn->charge, &conn->from, http_body_received(&conn->http),
-                          conn->worker->settings.max_message))
+                          conn->route != NULL && conn->route->bulk_body, conn->worker->settings.max_message))
         return true;
     conn_write_problem(conn, true, PROBLEM_BUSY,
                        "too many large requests are in progress; send fewer at a time, or try again later",
-                       NULL, (struct str){0});
+                       NULL, STR("Retry-After: 1\r\n"));
     return false;
 }
 

@@ -24,6 +24,7 @@
     X(NO_SESSION, "session_absent", 404, "Session not found")                                                \
     X(NO_SUBSCRIPTION, "subscription_absent", 404, "Push subscription not found")                            \
     X(NO_ACTIVITY, "activity_absent", 404, "Message not found")                                              \
+    X(NO_FILE, "file_absent", 404, "File not found")                                                         \
     X(NO_APP, "app_absent", 404, "Application not found")                                                    \
     X(NO_WEBHOOK, "webhook_absent", 404, "Webhook not found")                                                \
     X(NO_CLAIM, "claim_absent", 404, "Claim rule not found")                                                 \
@@ -44,6 +45,7 @@
     X(NO_PASSKEYS, "passkeys_unavailable", 409, "Passkeys are not available on this server")                 \
     X(LAST_ADMIN, "last_admin", 409, "Cannot remove the last admin")                                         \
     X(FULL, "full", 409, "Limit reached")                                                                    \
+    X(OFFSET, "offset_mismatch", 409, "The upload has a gap")                                                \
     X(UUID, "uuid_taken", 409, "UUID already in use")                                                        \
     X(MEMBER, "member_needed", 409, "The cluster needs this node")                                           \
     X(MAIL_OFF, "mail_off", 409, "This server does not send e-mail")                                         \
@@ -70,7 +72,8 @@
     X(IN_DOUBT, "outcome_unknown", 500, "The message may have been stored")                                  \
     X(UNKNOWN, "outcome_unknown", 503, "The outcome of the write is unknown")                                \
     X(STOPPING, "stopping", 503, "The server is stopping")                                                   \
-    X(HTTP_VERSION, "http_version", 505, "HTTP version not supported")
+    X(HTTP_VERSION, "http_version", 505, "HTTP version not supported")                                       \
+    X(STORAGE_FULL, "storage_full", 507, "No space for this file")
 
 enum problem {
 #define PROBLEM_ENUM(name, code, status, title) PROBLEM_##name,
@@ -89,3 +92,6 @@ enum problem problem_of_status(unsigned status); // for faults of the HTTP core
 // Appends the object. `detail`: what is wrong and what to do. `field`: the member, parameter or header it is
 // about; NULL: none. -1: memory is out.
 int problem_write(struct buf *out, enum problem problem, const char *detail, const char *field);
+// Like problem_write, with a further field `name`.
+int problem_write_with_number(struct buf *out, enum problem problem, const char *detail, const char *field,
+                              const char *name, uint64_t number);

@@ -125,6 +125,7 @@ enum outcome apply_file_add(struct store *store, const struct change *change, st
     struct stored_file file;
     enum outcome outcome = check_uploader(store, change, err);
     if (outcome != OUTCOME_DONE) return outcome;
+    answer->account.uuid = change->uuid;
     int found = store_file(store, &change->uuid, &file, err);
     if (found < 0) return OUTCOME_FAILED;
     if (found == 1) {

@@ -86,6 +86,24 @@ int store_file_usage(struct store *store, const struct uuid *uploader, struct fi
     return found < 0 ? -1 : 0;
 }
 
+int store_uploaders(struct store *store, const struct file_usage *after, unsigned limit,
+                    bool (*each)(const struct file_usage *usage, void *context), void *context,
+                    struct err *err) {
+    struct row row = row_begin(store, STATEMENT_FILE_UPLOADERS);
+    int count = 0, more;
+    row_put_natural(&row, after->bytes);
+    row_put_bytes(&row, after->uploader.bytes, sizeof after->uploader.bytes);
+    row_put_natural(&row, limit);
+    while ((more = row_next(&row, err)) == 1) {
+        struct file_usage usage = {.count = row_natural(&row, 1), .bytes = row_natural(&row, 2)};
+        if (!row_uuid(&row, 0, &usage.uploader)) more = row_damaged(&row, err);
+        count++;
+        if (more < 0 || !each(&usage, context)) break;
+    }
+    row_end(&row);
+    return more < 0 ? -1 : count;
+}
+
 // Lowers *ms to the elapsed time after which the oldest file of the role reaches the age. A file that has not begun
 // to age needs a tick at once.
 static int lower_to_due(struct store *store, enum file_role role, int64_t age_ms, int64_t now_ms,

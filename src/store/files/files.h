@@ -50,7 +50,7 @@ int store_message_files(struct store *store, uint64_t message, file_callback *ea
 struct uploads_query {
     struct uuid uploader;
     bool restricted; // Leave out confidential files.
-    // The size and ID of the last file of the previous page. For the first page, use FILE_SIZE_MAX + 1.
+    // The size and ID of the last file of the previous page. For the first page, use any size above FILE_SIZE_MAX.
     uint64_t after_size;
     struct uuid after_id;
     unsigned limit;
@@ -68,6 +68,10 @@ struct file_usage {
 // Returns 0 or -1.
 int store_file_usage(struct store *store, const struct uuid *uploader, struct file_usage *usage,
                      struct err *err);
+// Lists the uploaders that follow `after`, largest first. For the first page, set after->bytes to INT64_MAX.
+int store_uploaders(struct store *store, const struct file_usage *after, unsigned limit,
+                    bool (*each)(const struct file_usage *usage, void *context), void *context,
+                    struct err *err);
 
 // Sets *ms to the elapsed time after which a tick has work to do for files, or to UINT64_MAX. Returns 0 or -1.
 int store_files_due(struct store *store, uint64_t *ms, struct err *err);

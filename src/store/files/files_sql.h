@@ -67,6 +67,9 @@
       "WHERE id = ?1 AND uploader = ?2 AND role = 0 AND received = size")                                    \
     X(FILE_DELETE, false, "DELETE FROM files WHERE id = ?1")                                                 \
     X(FILE_USAGE, true, "SELECT count, bytes FROM file_usage WHERE uploader = ?1")                           \
+    X(FILE_UPLOADERS, true,                                                                                  \
+      "SELECT uploader, count, bytes FROM file_usage WHERE (bytes, uploader) < (?1, ?2) "                    \
+      "ORDER BY bytes DESC, uploader DESC LIMIT ?3")                                                         \
     X(FILE_USAGE_CHANGE, false,                                                                              \
       "INSERT INTO file_usage (uploader, count, bytes) VALUES (?1, ?2, ?3) "                                 \
       "ON CONFLICT (uploader) DO UPDATE SET count = count + ?2, bytes = bytes + ?3")                         \

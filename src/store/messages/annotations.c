@@ -92,6 +92,7 @@ int annotations_write(struct store *store, struct json_writer *json, uint64_t me
                       enum annotation_fields fields, const struct uuid *reader, struct err *err) {
     bool pinned;
     if (write_files(store, json, message, fields, err) != 0) return -1;
+    if (fields == ANNOTATIONS_FILES) return 0;
     int found = annotations_find(store, message, &pinned, err);
     if (found < 0 || (found == 0 && fields == ANNOTATIONS_IN_USE)) return found;
     if (write_reactions(store, json, message, fields, reader, err) != 0) return -1;

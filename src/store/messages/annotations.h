@@ -17,6 +17,7 @@
 enum annotation_fields {
     ANNOTATIONS_IN_USE, // A field is left out while it is empty or false.
     ANNOTATIONS_ALL,
+    ANNOTATIONS_FILES, // Only `files`, unless it is empty.
 };
 
 // Writes the fields `files`, `reactions` and `pinned` of the message with this ID. Unless `reader` is NULL, each

@@ -33,9 +33,11 @@ struct delivery *delivery_create(const struct room_event *event, bool annotated,
     struct buf object = {0};
     struct delivery *delivery = NULL;
     bool complete = true;
-    if (annotated && event->kind != ROOM_EVENT_DELETED) {
-        enum annotation_fields fields =
-            event->kind == ROOM_EVENT_UPDATED ? ANNOTATIONS_ALL : ANNOTATIONS_IN_USE;
+    bool has_activity = event->kind == ROOM_EVENT_MESSAGE || event->kind == ROOM_EVENT_EDITED;
+    if (event->kind == ROOM_EVENT_UPDATED || (has_activity && event->id != 0)) {
+        enum annotation_fields fields = !has_activity ? ANNOTATIONS_ALL
+                                        : annotated   ? ANNOTATIONS_IN_USE
+                                                      : ANNOTATIONS_FILES;
         struct json_writer json = json_begin(&object);
         if (annotations_write(store, &json, event->id, fields, NULL, err) != 0) goto out;
         complete = json_end(&json) == 0;

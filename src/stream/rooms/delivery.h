@@ -26,8 +26,8 @@ struct delivery {
 
 // Copies the event into a new delivery with one reference. Returns NULL if out of memory.
 struct delivery *delivery_new(const struct room_event *event);
-// Like delivery_new. With `annotated`, an event about a stored message gets the message's current reactions and pin,
-// which are for subscribers that asked for `updated`. Returns NULL also if the database fails.
+// Like delivery_new. An event about a stored message gets the message's current files. With `annotated`, which is for
+// subscribers that asked for `updated`, it also gets the reactions and the pin. Returns NULL also if the database fails.
 struct delivery *delivery_create(const struct room_event *event, bool annotated, struct store *store,
                                  struct err *err);
 void delivery_unref(struct delivery *delivery); // Accepts NULL.

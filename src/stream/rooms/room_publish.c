@@ -41,6 +41,7 @@ static enum publish_status status_of(const struct change *change, enum outcome o
     case OUTCOME_FORBIDDEN: return PUBLISH_FORBIDDEN;
     case OUTCOME_MUTED: return change->message.room.direct ? PUBLISH_BLOCKED : PUBLISH_NO_SPEAKER;
     case OUTCOME_FULL: return PUBLISH_TOO_MANY_ROOMS;
+    case OUTCOME_TAKEN: return change->message.files.count > 0 ? PUBLISH_BAD_FILES : PUBLISH_UNAVAILABLE;
     case OUTCOME_ABSENT:
         return !posts ? PUBLISH_NO_MESSAGE : change->message.room.direct ? PUBLISH_NO_USER : PUBLISH_NO_GROUP;
     case OUTCOME_UNKNOWN:
@@ -63,9 +64,11 @@ static void report(const struct pending_request *pending) {
         .repeated = outcome == OUTCOME_REPEATED};
     // An edit does not name its room, so only the answer shows that the room is direct.
     if (outcome == OUTCOME_MUTED && !uuid_is_nil(&proposal->answer.whose)) result.status = PUBLISH_BLOCKED;
+    bool is_explained =
+        (outcome == OUTCOME_MUTED || outcome == OUTCOME_TAKEN) && proposal->answer.refusal != NULL;
     result.reason =
-        outcome == OUTCOME_LIVE_ONLY                                   ? NOW_LIVE_ONLY
-        : outcome == OUTCOME_MUTED && proposal->answer.refusal != NULL ? proposal->answer.refusal
+        outcome == OUTCOME_LIVE_ONLY ? NOW_LIVE_ONLY
+        : is_explained               ? proposal->answer.refusal
         : outcome == OUTCOME_FAILED && proposal->err.code != ERR_MEMORY && proposal->err.text[0] != '\0'
             ? proposal->err.text
             : publish_reason(result.status);
@@ -249,6 +252,9 @@ static enum publish_progress post(struct shard *shard, const struct sender *send
         return publish_finish(sender, request, PUBLISH_NO_MEMORY);
     bool stores = target.outcome != OUTCOME_LIVE_ONLY && change->value.len <= STORED_MESSAGE_MAX;
     if (!allowed && !stores) return refuse_post(sender, request, change, &target);
+    if (!stores && request->file_count > 0)
+        return publish_finish(sender, request,
+                              target.outcome == OUTCOME_LIVE_ONLY ? PUBLISH_BAD_FILES : PUBLISH_TOO_LARGE);
     // Nodes of an earlier release would close the link on which a live message arrives. A live-only room proves
     // that all nodes are upgraded, which a node that starts without quorum cannot learn otherwise.
     if (!stores && target.outcome != OUTCOME_LIVE_ONLY && !proposer_may(shard->hub->proposer, CHANGE_MESSAGE))
@@ -349,7 +355,12 @@ enum publish_progress room_publish(struct shard *shard, const struct sender *sen
                               : direct      ? PUBLISH_NO_USER
                                             : PUBLISH_NO_GROUP);
     if (direct && sender->no_direct) return publish_finish(sender, request, PUBLISH_NO_DIRECT);
+    if (request->has_files) return publish_finish(sender, request, PUBLISH_BAD_FILES);
+    if (request->file_count > MESSAGE_FILES_MAX)
+        return publish_finish(sender, request, PUBLISH_TOO_MANY_FILES);
     message_change_init(&change, (int)kind, clock_wall_us());
+    for (size_t i = 0; i < request->file_count; i++) change.message.files.ids[i] = request->files[i];
+    change.message.files.count = (uint8_t)request->file_count;
     change.message.author = sender->account;
     change.credential = sender->credential;
     change.admin = sender->token;

@@ -53,7 +53,7 @@ def test_a_private_server_refuses_unauthenticated_clients_on_every_route(private
         account = add_user(http, admin(private))[0].rsplit("/", 1)[1]
     values = {"uuid": account, "member": account, "session": uuid.uuid4(), "key": "motd",
               "origin": "x", "number": 1, "emoji": "x", "name": "s1", "login": "visitor", "grant": uuid.uuid4(),
-              "credential": uuid.uuid4(), "proxy": "nginx", "secret": "unknown"}
+              "credential": uuid.uuid4(), "proxy": "nginx", "secret": "unknown", "id": uuid.uuid4()}
     statuses = {}
     for path, operations in openapi()["paths"].items():
         for method, operation in operations.items():
