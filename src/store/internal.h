@@ -7,6 +7,7 @@
 #include "store/directory/directory.h"
 #include "store/disk.h"
 #include "store/files/file_bytes.h"
+#include "store/files/file_unlink.h"
 #include "store/messages/messages.h"
 #include "store/rows.h"
 
@@ -33,6 +34,7 @@ struct store {
     bool history_changed, knows_room_settings;
     struct index_writer *index; // the writer's state for message_index.c
     struct file_writer file_writer;
+    struct unlinking unlinking;
     // Whether the table `former_logins` has rows. The writer checks that once in a transaction.
     enum { FORMER_LOGINS_UNKNOWN, FORMER_LOGINS_NONE, FORMER_LOGINS_SOME } former_logins;
     // The writer's state for damage.c.

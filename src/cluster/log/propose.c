@@ -18,6 +18,7 @@
 #include "store/checkpoint.h"
 #include "store/directory/cache.h"
 #include "store/directory/directory.h"
+#include "store/files/file_unlink.h"
 
 #include <assert.h>
 #include <pthread.h>
@@ -320,6 +321,7 @@ static uint64_t take_turn(struct proposer *proposer, const struct turn *turn) {
     if (turn->stale) fail(proposer, turn->stale, ERR_BUSY, replica_trouble(replica));
     if (!turn->closing) tidy(proposer, proposer_clock(proposer) != before);
     if (!turn->closing) again_ms = earlier(again_ms, indexer_run(&proposer->indexer, replica->store));
+    if (!turn->closing) again_ms = earlier(again_ms, file_unlink_step(replica->store));
     checkpoint(proposer);
     again_ms = earlier(again_ms, store_scrub(replica->store, now_us() / 1000));
     return again_ms < proposer->tidy_us / 1000 ? again_ms * 1000 : proposer->tidy_us;

@@ -233,6 +233,7 @@ static int copy_pages(struct store *store, sqlite3 *image, struct err *err) {
     sqlite3_backup *backup = sqlite3_backup_init(store->db, "main", image, "main");
     if (!backup) return store_refused(store, sqlite3_errcode(store->db), err);
     store->scrub.wanted = true;
+    store->unlinking.is_current = false;
     int rc = sqlite3_backup_step(backup, -1); // copies all pages in one transaction
     int end = sqlite3_backup_finish(backup);
     if (rc == SQLITE_DONE) rc = end;

@@ -47,6 +47,7 @@ int file_remove(struct store *store, const struct stored_file *file, struct err 
     if (store_run_with_id(store, STATEMENT_FILE_DELETE, &file->id, err) != 0 ||
         store_run_with_id(store, STATEMENT_DELETED_FILE_ADD, &file->id, err) != 0)
         return -1;
+    store->unlinking.is_current = false;
     return count_file(store, file, -1, err);
 }
 

@@ -11,6 +11,12 @@
 // Reads the first row of a query that has FILE_COLUMNS, and ends it. Returns 1, 0 or -1.
 int file_take(struct row *row, struct stored_file *file, struct err *err);
 
+// --- file_unlink.c -------------------------------------------------------------------------------------------
+
+// Reads up to `limit` IDs of `deleted_files` that follow `after`, and returns their number, or -1.
+int deleted_files_list(struct store *store, const struct uuid *after, struct uuid *ids, unsigned limit,
+                       struct err *err);
+
 // --- apply_file.c --------------------------------------------------------------------------------------------
 
 apply_function apply_file_add, apply_file_write, apply_file_delete;
