@@ -12,14 +12,6 @@ const IN_SETTINGS = ["open", "history", "eviction"];
 /** @param {string | number} time */
 export const moment = (time) => `${day(+new Date(time))}, ${hour(+new Date(time))}`;
 
-// Formats a number of bytes, such as "1.5 GiB".
-/** @param {number} bytes */
-export function byteSize(bytes) {
-  const power = Math.min(4, Math.floor(Math.log2(Math.max(1, bytes)) / 10)),
-    count = (bytes / 1024 ** power).toLocaleString(undefined, { maximumFractionDigits: 1 });
-  return `${count} ${["bytes", "KiB", "MiB", "GiB", "TiB"][power]}`;
-}
-
 // The server's texts are written for the log, without a capital letter or a full stop. A command keeps its spelling.
 /** @param {string} text */
 const sentence = (text) =>

@@ -1,10 +1,10 @@
 // The Settings admin page: access, the site's name, the chat's rooms and retention. Each control edits one
 // `herald.*` setting. settings.js edits all settings as keys and values.
 import { section } from "../account/account_section.js";
+import { byteSize } from "../byte_size.js";
 import { button, fill, form, inRow, loadFailure, make, reopen, toast, when } from "../dom.js";
 import { checkbox } from "../panel.js";
 import { privacySection } from "./privacy.js";
-import { byteSize } from "./problems.js";
 import { ageOf, AGES, confirmDeletion, dropDown, NO_AGE } from "./room_options.js";
 import { perhaps } from "./server_status.js";
 import { readText, writeText } from "./settings.js";
