@@ -5655,6 +5655,84 @@ paths:
           $ref: '#/components/responses/Problem'
         "503":
           $ref: '#/components/responses/Problem'
+    get:
+      operationId: downloadFile
+      tags: [files]
+      summary: Download a file
+      description: >-
+        Returns a file of a message that the user can read, or the user's own unattached file. A PNG, JPEG, GIF or WebP image has its own media type. A download that fails after it has begun ends before its `Content-Length`.
+      security: [{account: []}, {session: []}, {accessToken: []}]
+      parameters:
+        - name: id
+          in: path
+          required: true
+          schema: {$ref: '#/components/schemas/Uuid'}
+          description: "The ID of a file."
+        - name: If-None-Match
+          in: header
+          schema: {type: string}
+          description: "On GET, an ETag: the response is 304 if it still matches. On PUT, `*`: the write succeeds only if the setting does not exist."
+        - name: Range
+          in: header
+          schema: {type: string}
+          description: "One range of bytes, such as `bytes=1000-`. A request for several ranges gets the whole file."
+        - name: If-Range
+          in: header
+          schema: {type: string}
+          description: "An ETag. If the file has another ETag, `Range` does not apply."
+        - name: Herald-Clock
+          in: header
+          schema: {type: string}
+          description: "A database revision (EPOCH.CLOCK) from an earlier response. The server waits until it has reached this revision."
+        - name: Herald-Consistency
+          in: header
+          schema: {enum: [local, causal, linearizable]}
+          description: "The consistency level for reads."
+      responses:
+        "200":
+          description: OK.
+          content:
+            application/octet-stream:
+              schema: {type: string, format: binary}
+            image/png:
+              schema: {type: string, format: binary}
+            image/jpeg:
+              schema: {type: string, format: binary}
+            image/gif:
+              schema: {type: string, format: binary}
+            image/webp:
+              schema: {type: string, format: binary}
+        "206":
+          description: Partial Content.
+          content:
+            application/octet-stream:
+              schema: {type: string, format: binary}
+            image/png:
+              schema: {type: string, format: binary}
+            image/jpeg:
+              schema: {type: string, format: binary}
+            image/gif:
+              schema: {type: string, format: binary}
+            image/webp:
+              schema: {type: string, format: binary}
+        "304":
+          description: Not Modified.
+        "400":
+          $ref: '#/components/responses/Problem'
+        "401":
+          $ref: '#/components/responses/Problem'
+        "403":
+          $ref: '#/components/responses/Problem'
+        "404":
+          $ref: '#/components/responses/Problem'
+        "409":
+          $ref: '#/components/responses/Problem'
+        "416":
+          $ref: '#/components/responses/Problem'
+        "429":
+          $ref: '#/components/responses/Problem'
+        "503":
+          $ref: '#/components/responses/Problem'
   /v1/file-usage:
     get:
       operationId: listFileUsage
@@ -7044,12 +7122,14 @@ components:
             - not_mailable
             - mail_failed
             - push_off
+            - file_incomplete
             - changes_gone
             - length_required
             - version_mismatch
             - body_too_large
             - target_too_long
             - media_type_unsupported
+            - range_invalid
             - expectation_failed
             - field_invalid
             - idempotency_key_reused
@@ -7061,6 +7141,7 @@ components:
             - busy
             - clock_not_reached
             - storage_unavailable
+            - file_missing
             - outcome_unknown
             - stopping
             - http_version

@@ -13,6 +13,7 @@ fuzzers = [
   ['configuration', daemon],
   ['csv', cli],
   ['display', cli],
+  ['download', http],
   ['emoji', base],
   ['etcd', etcd],
   ['foreign', wire],

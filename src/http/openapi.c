@@ -103,7 +103,19 @@ static int put_example(struct buf *out, const char *indent, const struct route *
     return value != NULL ? buf_printf(out, "%s    example: %s\n", indent, value) : 0;
 }
 
+// The media type of a download depends on the file's contents.
+static int put_file_contents(struct buf *out, const char *indent) {
+    static const char *const types[] = {"application/octet-stream", "image/png", "image/jpeg", "image/gif",
+                                        "image/webp"};
+    int rc = buf_printf(out, "%scontent:\n", indent);
+    for (size_t i = 0; i < sizeof types / sizeof *types; i++)
+        rc |= buf_printf(out, "%s  %s:\n%s    schema: {type: string, format: binary}\n", indent, types[i],
+                         indent);
+    return rc;
+}
+
 static int put_content(struct buf *out, const char *indent, const struct route *route, struct str schema) {
+    if (str_equal_text(schema, "FileContents")) return put_file_contents(out, indent);
     const char *media = media_of(schema);
     int rc = buf_printf(out, "%scontent:\n%s  %s:\n%s    schema: ", indent, indent, media, indent);
     if (strcmp(media, "application/json") != 0)

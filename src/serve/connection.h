@@ -119,7 +119,7 @@ void connection_finish(struct connection *connection); // Starts to close once e
 
 // What the protocol expects next.
 struct connection_interest {
-    enum connection_wait wait; // IDLE, REQUEST or NONE; the transport's own waits take precedence
+    enum connection_wait wait; // Any but CLOSE; the transport's own waits take precedence
     uint64_t request_timeout_ms;
     uint64_t idle_timeout_ms; // also the time that a peer may leave its responses unread
     bool read, write;         // whether to report that the socket is readable or writable

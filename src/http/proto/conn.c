@@ -42,13 +42,21 @@ static void conn_put_down(struct conn *conn) {
     if (file != NULL) file->done(file);
 }
 
+static void release_body(struct conn *conn) {
+    struct conn_body *body = conn->body;
+    conn->body = NULL;
+    if (body != NULL) body->release(body);
+}
+
 void conn_close(struct conn *conn) {
-    if (conn->call != NULL) { // somebody is still at work for it: its answer ends it
+    // Another thread may still work for the connection, which then closes when the result arrives.
+    if (conn->call != NULL || (conn->body != NULL && conn->body->busy)) {
         conn->doomed = true;
         return;
     }
     conn->ops->unfollow(conn);
     conn_put_down(conn);
+    release_body(conn);
     body_charge_release(&conn->charge);
     buf_free(&conn->refusal);
     http_fini(&conn->http);
@@ -91,7 +99,7 @@ void conn_reply(struct conn *conn, const struct http_reply *reply) {
     if (!waits) conn->transport.progressed = true;
     conn->ops->answered(conn, reply->status);
     body_charge_release(&conn->charge);
-    if (waits || conn->file != NULL) return;
+    if (waits || conn->file != NULL || conn->body != NULL) return;
     if (conn->follow != NULL)
         http_release(&conn->http);
     else if (last.close || !request->keep_alive)
@@ -120,6 +128,19 @@ void conn_reply_file(struct conn *conn, const char *type, struct str headers, st
     conn->file = file;
     if (conn->http.request.method == METHOD_HEAD) conn_put_down(conn);
     conn_reply(conn, &reply);
+}
+
+void conn_reply_body(struct conn *conn, const struct http_reply *reply, struct conn_body *body) {
+    conn->body = body;
+    conn_reply(conn, reply);
+}
+
+void conn_end_body(struct conn *conn) {
+    release_body(conn);
+    if (conn->worker->draining || !conn->http.request.keep_alive)
+        conn_finish(conn);
+    else
+        http_done(&conn->http);
 }
 
 static void conn_write_problem(struct conn *conn, bool close, enum problem problem, const char *detail,
@@ -312,6 +333,7 @@ static void conn_read(struct conn *conn) {
 
 static void conn_ready(void *context, unsigned events) {
     struct conn *conn = context;
+    if ((events & SOCK_WANT_WRITE) != 0 && conn->body != NULL) conn->body->blocked = false;
     if ((events & SOCK_WANT_READ) != 0) {
         // Most requests are answered before the client has more to say: only now is it worth a system call.
         if (conn_may_read(conn))
@@ -340,6 +362,13 @@ static void conn_carry(struct conn *conn) {
     conn_flush(conn);
 }
 
+static void continue_body(struct conn *conn) {
+    struct conn_body *body = conn->body;
+    if (body == NULL || body->busy || body->blocked || conn->transport.out.len > 0 || conn->doomed) return;
+    body->send_more(body);
+    if (conn->body == NULL) conn_flush(conn); // A connection that closes now still owes the last TLS record.
+}
+
 static int conn_arm(struct conn *conn) {
     const struct http_settings *settings = &conn->worker->settings;
     struct connection_interest interest = {.wait = CONNECTION_WAIT_NONE,
@@ -349,12 +378,17 @@ static int conn_arm(struct conn *conn) {
                                            .write = conn->file != NULL};
     if (conn->http.phase == HTTP_ARRIVING) interest.wait = CONNECTION_WAIT_REQUEST;
     if (conn->http.phase == HTTP_IDLE) interest.wait = CONNECTION_WAIT_IDLE;
+    if (conn->body != NULL && conn->body->blocked) {
+        interest.wait = CONNECTION_WAIT_SEND;
+        interest.write = true;
+    }
     return connection_arm(&conn->transport, &interest);
 }
 
 void conn_settle(struct conn *conn) {
     conn_flush(conn);
     conn_carry(conn);
+    continue_body(conn);
     while (conn->transport.held.len > 0 && conn_is_open(conn) && !conn->doomed &&
            conn->transport.out.len == 0 && !conn_must_wait(conn)) {
         conn_take_held(conn);

@@ -14,6 +14,16 @@
 
 struct body_file;
 
+// The body of a response that its owner sends piece by piece, with connection_send or straight to the socket.
+struct conn_body {
+    // Called when all earlier output is sent. It sets one of the two flags, leaves output in the transport, dooms the
+    // connection or calls conn_end_body.
+    void (*send_more)(struct conn_body *body);
+    void (*release)(struct conn_body *body); // Called at the end of the body or of the connection.
+    bool busy;    // Another thread may use the socket, which stays open. Call conn_settle after clearing it.
+    bool blocked; // The socket is full. The connection clears this flag, or closes after its idle timeout.
+};
+
 struct conn {
     struct connection transport;
     const struct conn_ops *ops; // whom it serves
@@ -32,6 +42,7 @@ struct conn {
     struct str params[ROUTE_PARAMS]; // of its path, still encoded; in the request's memory
     struct follow *follow;           // it is being sent what happens
     struct body_file *file;          // it is being sent a file
+    struct conn_body *body;          // the rest of the current response, or NULL
     struct uuid token;               // the admin token that was used on it last
     bool doomed;                     // conn_settle closes the connection without sending more
     bool talks;       // it speaks another protocol than HTTP since its last answer (conn_ops.talk)
@@ -82,6 +93,9 @@ void conn_reply_stream(struct conn *conn, const char *type, struct str headers);
 void conn_reply_upgrade(struct conn *conn, struct str headers);
 // Answers 200 with a file, whatever its length; file->done is called in any case.
 void conn_reply_file(struct conn *conn, const char *type, struct str headers, struct body_file *file);
+// Sends the head of a response whose reply->length bytes come from `body`. The request must not be a HEAD.
+void conn_reply_body(struct conn *conn, const struct http_reply *reply, struct conn_body *body);
+void conn_end_body(struct conn *conn); // Releases the body after its last byte, and allows the next request.
 // Bytes of an answer without a length; conn_settle sends them. False: memory is out, and it is doomed.
 bool conn_stream(struct conn *conn, struct str piece);
 bool conn_write(struct conn *conn, struct str bytes); // Like conn_stream, for bytes that are already framed.

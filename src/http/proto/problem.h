@@ -52,12 +52,14 @@
     X(NOT_MAILABLE, "not_mailable", 409, "Cannot send this e-mail to the user")                              \
     X(MAIL_FAILED, "mail_failed", 409, "The e-mail was not sent")                                            \
     X(PUSH_OFF, "push_off", 409, "This server does not send push notifications")                             \
+    X(FILE_INCOMPLETE, "file_incomplete", 409, "The upload is not complete")                                 \
     X(GONE, "changes_gone", 410, "The requested changes are no longer available")                            \
     X(LENGTH, "length_required", 411, "Content length required")                                             \
     X(VERSION, "version_mismatch", 412, "Version mismatch")                                                  \
     X(TOO_LARGE, "body_too_large", 413, "Request body too large")                                            \
     X(URI, "target_too_long", 414, "Request URL too long")                                                   \
     X(MEDIA, "media_type_unsupported", 415, "Unsupported media type")                                        \
+    X(RANGE, "range_invalid", 416, "Invalid range")                                                          \
     X(EXPECTATION, "expectation_failed", 417, "Unsupported Expect header")                                   \
     X(FIELD, "field_invalid", 422, "Invalid field in the request body")                                      \
     X(KEY_REUSED, "idempotency_key_reused", 422, "Idempotency key used for another request")                 \
@@ -69,6 +71,7 @@
     X(BUSY, "busy", 503, "Service unavailable")                                                              \
     X(CLOCK, "clock_not_reached", 503, "This server has not reached the requested revision")                 \
     X(STORAGE, "storage_unavailable", 503, "Storage unavailable")                                            \
+    X(FILE_MISSING, "file_missing", 503, "The file is missing or damaged")                                   \
     X(IN_DOUBT, "outcome_unknown", 500, "The message may have been stored")                                  \
     X(UNKNOWN, "outcome_unknown", 503, "The outcome of the write is unknown")                                \
     X(STOPPING, "stopping", 503, "The server is stopping")                                                   \
