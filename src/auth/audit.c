@@ -265,6 +265,16 @@ static void audit_topic(const struct change *change, const struct answer *answer
         audit_group(AUDIT_topic_changed, change, answer, what);
 }
 
+static void audit_avatar(const struct change *change, const struct answer *answer, struct audit what) {
+    bool is_logo = uuid_is_nil(&change->member);
+    if (!is_logo) add_detail(&what, L_STR("changed", "avatar"));
+    if (change->value.len == 0) add_detail(&what, flag_field("removed", true));
+    if (is_logo)
+        audit(AUDIT_logo_changed, &what);
+    else
+        audit_account(AUDIT_account_changed, change, answer, what);
+}
+
 void audit_change(const struct change *change, const struct answer *answer, struct audit what) {
     switch (change->kind) {
     case CHANGE_CREATE: audit_account(AUDIT_account_made, change, answer, what); break;
@@ -304,6 +314,7 @@ void audit_change(const struct change *change, const struct answer *answer, stru
     case CHANGE_ROOM_MEMBER_LEAVE:
     case CHANGE_ROOM_MEMBER_REMOVE: audit_user_room(AUDIT_room_member_removed, change, answer, what); break;
     case CHANGE_TOPIC_PUT: audit_topic(change, answer, what); break;
+    case CHANGE_AVATAR_PUT: audit_avatar(change, answer, what); break;
     // The code that proposes these kinds audits them, because the change does not say why it was made.
     case CHANGE_SESSION_END:
     case CHANGE_GRANT_ADD:

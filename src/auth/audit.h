@@ -51,6 +51,7 @@
     X(room_name_released, "reserved room name released")                                                     \
     X(rooms_viewed, "private user rooms viewed by an admin")                                                 \
     X(topic_changed, "topic changed by an admin")                                                            \
+    X(logo_changed, "logo changed")                                                                          \
     X(setting_changed, "setting changed")                                                                    \
     X(setting_deleted, "setting deleted")                                                                    \
     X(message_deleted, "message deleted by an admin")                                                        \

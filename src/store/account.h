@@ -21,6 +21,9 @@ struct account {
     uint64_t version;            // event clock of its last change (ETag, If-Match)
     uint64_t credential_version; // grows with every new secret, also of one that comes again under its uuid
     uint64_t enabled;            // revision of the last re-enabling; earlier connections stay ended
+    // The version of the avatar (files/avatars.h), or 0 if there is none. A new avatar does not change `version`.
+    uint64_t avatar;
+    bool has_had_avatar; // It stays true after the avatar's removal.
 };
 
 // The state of an account before a change, for its security notice. It is set only if the address was verified.

@@ -81,6 +81,7 @@ static apply_function *function_of(enum change_kind kind) {
     case CHANGE_FILE_ADD: return apply_file_add;
     case CHANGE_FILE_WRITE: return apply_file_write;
     case CHANGE_FILE_DELETE: return apply_file_delete;
+    case CHANGE_AVATAR_PUT: return apply_avatar_put;
     }
     return NULL;
 }

@@ -24,6 +24,7 @@ static const char *const tables[] = {
     USER_ROOMS_DIGEST_QUERIES,
     PREFERENCES_DIGEST_QUERIES,
     FILES_DIGEST_QUERIES,
+    AVATARS_DIGEST_QUERIES,
     "SELECT * FROM webhooks ORDER BY created",
     // `generation_began` belongs to a node's position in the log, which is not replicated.
     "SELECT last_id, row_count, bytes, stored, evicted, markers, upgraded FROM history",

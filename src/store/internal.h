@@ -109,6 +109,11 @@ bool admin_allows(const struct change *change);
 bool person_allows(const struct change *change);
 bool change_is_own(const struct change *change);
 
+// apply_account.c: returns DONE if the credentials of the change would allow it to set the account's full name.
+// Otherwise returns CREDENTIAL or FORBIDDEN.
+enum outcome account_permit_edit(struct store *store, const struct change *change,
+                                 const struct account *account, struct err *err);
+
 // privacy.c: returns FORBIDDEN if herald.private is on, and the change would register an account or turn the setting
 // off without `may_open`. Otherwise returns DONE or FAILED.
 apply_function privacy_permit;

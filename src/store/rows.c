@@ -150,6 +150,8 @@ void row_put_account(struct row *row, const struct account *account) {
 
 bool row_account(struct row *row, struct account *account) {
     account->has_secret = row_number(row, ACCOUNT_HAS_SECRET) != 0;
+    account->has_had_avatar = sqlite3_column_type(row->statement, ACCOUNT_AVATAR) != SQLITE_NULL;
+    account->avatar = account->has_had_avatar ? row_natural(row, ACCOUNT_AVATAR) : 0;
 #define TAKE(type, name) &&TAKE_##type(row, ACCOUNT_##name, account->name)
     return TAKE_TEXT(row, ACCOUNT_ATTRIBUTES, account->attributes) ACCOUNT_FIELDS(TAKE);
 #undef TAKE

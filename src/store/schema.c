@@ -341,6 +341,7 @@ static const struct {
     {13, PUSH_MIGRATION},
     // The tables behind batch level 12.
     {14, FILES_MIGRATION},
+    {14, AVATARS_MIGRATION},
 };
 #define MIGRATION_ROWS (sizeof migrations / sizeof *migrations)
 

@@ -4,6 +4,7 @@
 #include "store/directory/attributes_sql.h"
 #include "store/directory/groups_sql.h"
 #include "store/directory/privacy_sql.h"
+#include "store/files/avatars_sql.h"
 #include "store/files/files_sql.h"
 #include "store/journal_sql.h"
 #include "store/messages/annotations_sql.h"
@@ -38,8 +39,9 @@ enum {
 #define ACCOUNT_COLUMN(type, name) ACCOUNT_##name,
     ACCOUNT_FIELDS(ACCOUNT_COLUMN)
 #undef ACCOUNT_COLUMN
-    // In a query result, these two always follow the columns of the account.
+    // In a query result, these three always follow the columns of the account.
     ACCOUNT_ATTRIBUTES,
+    ACCOUNT_AVATAR,
     ACCOUNT_HAS_SECRET,
     ACCOUNT_END,
     ACCOUNT_SECRET_KEY = ACCOUNT_END, // Only ACCOUNT_ROW has the columns from here on.
@@ -50,13 +52,14 @@ enum {
 #define ACCOUNT_NAME(type, name)  #name ", "
 #define ACCOUNT_VALUE(type, name) "?, "
 #define ACCOUNT_NAMES             ACCOUNT_FIELDS(ACCOUNT_NAME)
-#define ACCOUNT_COLUMNS           ACCOUNT_NAMES ATTRIBUTES_OF_ACCOUNT ", "
+#define ACCOUNT_COLUMNS           ACCOUNT_NAMES ATTRIBUTES_OF_ACCOUNT ", " AVATAR_OF_ACCOUNT ", "
 #define ACCOUNT_VALUES            ACCOUNT_FIELDS(ACCOUNT_VALUE)
 #define ACCOUNT_ROW               ACCOUNT_COLUMNS "secret_hash IS NOT NULL, secret_key, secret_hash, fold FROM accounts "
 
 // A connection prepares each statement at its first use. The second column marks those that a reader may use.
 #define STATEMENTS(X)                                                                                        \
     ATTRIBUTE_STATEMENTS(X)                                                                                  \
+    AVATAR_STATEMENTS(X)                                                                                     \
     FILE_STATEMENTS(X)                                                                                       \
     GROUP_STATEMENTS(X)                                                                                      \
     JOURNAL_STATEMENTS(X)                                                                                    \
@@ -90,7 +93,8 @@ enum {
       "SELECT clock, kind, sets, uuid, login, name, at_ms, member FROM changes WHERE clock > ?1 "            \
       "ORDER BY clock LIMIT ?2")                                                                             \
     X(REQUEST, true,                                                                                         \
-      "SELECT " ACCOUNT_NAMES "attributes, has_secret, kind, clock, at_ms, fingerprint FROM requests "       \
+      "SELECT " ACCOUNT_NAMES "attributes, " AVATAR_OF_REQUEST ", has_secret, kind, clock, at_ms, "          \
+      "fingerprint FROM requests "                                                                           \
       "WHERE scope = ?1 AND key = ?2 AND (number > ?3 OR kept_ms > ?5) AND kept_ms > ?4")                    \
     X(SNAPSHOT, true, "BEGIN")                                                                               \
     X(BEGIN, false, "BEGIN IMMEDIATE")                                                                       \

@@ -8,6 +8,7 @@
 // replicas that hold the same changes hold the same bytes.
 #include "wire/change.h"
 
+#include "wire/avatar_change.h"
 #include "wire/coder.h"
 #include "wire/file_change.h"
 #include "wire/preference_change.h"
@@ -396,6 +397,7 @@ static void code_kind(struct coder *coder, struct change *change, bool secret, b
     case CHANGE_FILE_ADD:
     case CHANGE_FILE_WRITE:
     case CHANGE_FILE_DELETE: file_change_code(coder, change); break;
+    case CHANGE_AVATAR_PUT: avatar_change_code(coder, change); break;
     }
 }
 

@@ -101,7 +101,9 @@
     /* file_change.h describes the next three kinds. */                                                      \
     X(FILE_ADD,          80, "file_add",          FILE,       12, FILES,    NO_EVENT, BULKY)                 \
     X(FILE_WRITE,        81, "file_write",        FILE,       12, FILES,    NO_EVENT, BULKY)                 \
-    X(FILE_DELETE,       82, "file_delete",       FILE,       12, MESSAGES, NO_EVENT, PLAIN)
+    X(FILE_DELETE,       82, "file_delete",       FILE,       12, MESSAGES, NO_EVENT, PLAIN)                 \
+    /* avatar_change.h describes this kind. */                                                               \
+    X(AVATAR_PUT,        83, "avatar_put",        AVATAR,     12, FILES,    NOBODY,   BULKY)
 // clang-format on
 
 enum change_kind {
@@ -126,6 +128,7 @@ enum change_family {
     FAMILY_USER_ROOM,   // a user room, or a name that was reserved for one
     FAMILY_ROOM_MEMBER, // the membership of a user room
     FAMILY_PREFERENCE,  // a room's topic, or a user's notification level or block
+    FAMILY_AVATAR,      // an account's avatar, or the site's logo
     // The families from here on have no events.
     FAMILY_RESERVATION,
     FAMILY_CURSOR, // a position of the sender, on which no permission depends

@@ -192,6 +192,7 @@ const struct uuid *event_ends_connections(const struct logged *logged) {
     case CHANGE_NOTIFY_PUT:
     case CHANGE_BLOCK_ADD:
     case CHANGE_BLOCK_REMOVE:
+    case CHANGE_AVATAR_PUT:
     case CHANGE_MESSAGE:
     case CHANGE_EDIT:
     case CHANGE_ERASE:

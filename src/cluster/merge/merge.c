@@ -1,6 +1,7 @@
 // Merges a node's saved old ("abandoned") database into the cluster's. Rule numbers refer to merge.h.
 #include "cluster/merge/merge.h"
 
+#include "cluster/merge/merge_avatars.h"
 #include "cluster/merge/merge_signin.h"
 #include "cluster/merge/merge_user_rooms.h"
 #include "cluster/merge/merge_webhooks.h"
@@ -462,6 +463,7 @@ int merge_advise(const struct merge *merge, const struct logged *logged, struct 
     case CHANGE_ROOM_MEMBER_LEAVE:
     case CHANGE_ROOM_MEMBER_REMOVE: return merge_advise_user_room(merge, logged, change, value, err);
     case CHANGE_TOPIC_PUT: return advise_topic(merge, logged, change, value, err);
+    case CHANGE_AVATAR_PUT: return merge_advise_avatar(merge, logged, change, value, err);
     case CHANGE_BLOCK_ADD: return advise_block(merge, logged, change, err);
     case CHANGE_BLOCK_REMOVE: // See rule 5.
     case CHANGE_NOTIFY_PUT:   // Levels are not merged.

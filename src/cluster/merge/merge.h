@@ -14,7 +14,7 @@
 //     The rest of the same change is applied.
 //
 // merge_signin.h has the rules for applications, credentials and keys, and merge_user_rooms.h those for user rooms.
-// merge_webhooks.h has those for webhooks.
+// merge_webhooks.h has those for webhooks, and merge_avatars.h those for avatars.
 //
 // Sessions are not in the change log, so the cluster's sessions stay as they are. An e-mail address is merged
 // together with its verified flag.

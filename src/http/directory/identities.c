@@ -74,9 +74,9 @@ static void give(struct call *call, const struct account *account) {
                                        .groups = groups.len > 2 ? buf_str(&groups) : (struct str){0}};
     if (identity_write(&worker->body, account, &more) != 0) call->conn->doomed = true;
     buf_free(&groups);
-    // A cache may have it as others see it, under the same tag.
+    // A cache may have it as others see it, under the same tag. A change of the avatar also keeps the tag.
     bool told_more = more.own && (account->email[0] || account->disabled || account->admin);
-    if (same && !told_more && !with_groups && !has_password)
+    if (same && !told_more && !account->has_had_avatar && !with_groups && !has_password)
         call_reply(call, 304, NULL);
     else
         call_json(call, 200);

@@ -98,6 +98,7 @@ static int write_authors(struct page *page) {
         json_put_text(&page->json, "login", account.login);
         json_put_text(&page->json, "name", account.name);
         if (account.bot) json_put_bool(&page->json, "bot", true);
+        if (account.avatar != 0) json_put_int(&page->json, "avatar", (int64_t)account.avatar);
         json_end_object(&page->json);
     }
     json_end_object(&page->json);
@@ -346,7 +347,11 @@ static const char *const schemas[] = {
     "          additionalProperties:",
     "            type: object",
     "            required: [login, name]",
-    "            properties: {login: {type: string}, name: {type: string}, bot: {const: true}}",
+    "            properties:",
+    "              login: {type: string}",
+    "              name: {type: string}",
+    "              bot: {const: true}",
+    "              avatar: {$ref: '#/components/schemas/ImageVersion'}",
     "        next:",
     "          type: [integer, 'null']",
     "          format: int64",

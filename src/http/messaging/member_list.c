@@ -29,6 +29,7 @@ static bool add_member(const struct account *account, const struct membership *m
     json_put_uuid(json, "uuid", &account->uuid);
     json_put_text(json, "login", account->login);
     json_put_text(json, "name", account->name);
+    if (account->avatar != 0) json_put_int(json, "avatar", (int64_t)account->avatar);
     member_write_flags(json, membership);
     if (members->with_status && account->disabled) json_put_bool(json, "disabled", true);
     json_end_object(json);

@@ -37,6 +37,7 @@ static int write_title(struct room_list *list, const struct room_view *view) {
                         : view->user_room            ? view->name + 1
                                                      : view->name;
     json_put_text(&list->json, "name", found == 1 && peer.name[0] != '\0' ? peer.name : title);
+    if (found == 1 && peer.avatar != 0) json_put_int(&list->json, "avatar", (int64_t)peer.avatar);
     return found < 0 ? -1 : 0;
 }
 
@@ -230,6 +231,7 @@ static const char *const schemas[] = {
     "      properties:",
     ROOM_PROPERTIES,
     "        name: {type: string, description: \"The title to show. It is empty for a deleted user.\"}",
+    "        avatar: {$ref: '#/components/schemas/ImageVersion'}",
     "        read: {type: integer, format: int64, description: \"The user's read marker, or 0.\"}",
     "        last: {type: integer, format: int64, description: \"The ID of the newest message, or 0.\"}",
     "        unread: {type: integer, maximum: 100, description: \"Others' messages after the marker.\"}",

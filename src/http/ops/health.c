@@ -9,6 +9,7 @@
 #include "http/ops/site_name.h"
 #include "http/server_private.h"
 #include "serve/conn_limits.h"
+#include "store/files/avatars.h"
 #include "wire/value.h"
 
 #include <inttypes.h>
@@ -30,12 +31,14 @@ void about_get(struct call *call) {
     const struct http_settings *settings = &worker->settings;
     struct buf *body = &worker->body;
     struct store_meta meta;
+    struct avatar logo;
     struct err err;
     char site_name[SITE_NAME_MAX + 1];
     bool with_options;
     if (!call_switch(call, "options", &with_options)) return;
     int has_admin = store_has_admin(worker_store(worker), &err);
-    if (has_admin < 0 || store_meta(worker_store(worker), &meta, &err) != 0) {
+    int has_logo = store_avatar(worker_store(worker), LOGO_OWNER, &logo, &err);
+    if (has_admin < 0 || has_logo < 0 || store_meta(worker_store(worker), &meta, &err) != 0) {
         call_broken(call, &err);
         return;
     }
@@ -45,6 +48,7 @@ void about_get(struct call *call) {
     rc |= value_write_text(body, str_of(settings->name));
     if (site_name_read(worker_store(worker), site_name))
         rc |= buf_append_text(body, ",\"site_name\":") | value_write_text(body, str_of(site_name));
+    if (has_logo) rc |= buf_printf(body, ",\"logo\":%" PRIu64, logo.version);
     if (settings->is_private) rc |= buf_append_text(body, ",\"private\":true");
     if (mailer_is_enabled(worker->server->mailer)) rc |= buf_append_text(body, ",\"mail\":true");
     if (!proposer_public_stream(worker->proposer)) rc |= buf_append_text(body, ",\"public_stream\":false");

@@ -147,6 +147,12 @@ static enum outcome permit(struct store *store, const struct change *change, con
     return found < 0 ? OUTCOME_FAILED : found == 0 ? OUTCOME_LAST_ADMIN : OUTCOME_DONE;
 }
 
+enum outcome account_permit_edit(struct store *store, const struct change *change,
+                                 const struct account *account, struct err *err) {
+    if (change->credential && change->credential != account->credential_version) return OUTCOME_CREDENTIAL;
+    return permit(store, change, account, account, false, err);
+}
+
 static enum outcome rename_account(struct store *store, const struct change *change, struct holding *holding,
                                    struct answer *answer, struct err *err) {
     uint64_t owner;

@@ -21,10 +21,10 @@ struct kept {
     struct kept *next; // in its bucket
     uint64_t hash;
     int64_t created_ms, modified_ms;
-    uint64_t created, version, credential_version, enabled;
+    uint64_t created, version, credential_version, enabled, avatar;
     struct uuid uuid;
     uint16_t fold, login, name, from, email, attributes; // lengths of the texts, with their terminators
-    bool has_secret : 1, verified : 1, disabled : 1, admin : 1, bot : 1;
+    bool has_secret : 1, verified : 1, disabled : 1, admin : 1, bot : 1, has_had_avatar : 1;
     bool asked; // since the hand last came by
     char texts[];
 };
@@ -78,7 +78,9 @@ static struct kept *kept_new(uint64_t hash, const char *fold, const struct accou
                           .verified = account->verified,
                           .disabled = account->disabled,
                           .admin = account->admin,
-                          .bot = account->bot};
+                          .bot = account->bot,
+                          .avatar = account->avatar,
+                          .has_had_avatar = account->has_had_avatar};
     char *at = put_text(kept->texts, fold, &kept->fold);
     at = put_text(at, account->login, &kept->login);
     at = put_text(at, account->name, &kept->name);
@@ -106,6 +108,8 @@ static void kept_copy(const struct kept *kept, struct account *account) {
     account->disabled = kept->disabled;
     account->admin = kept->admin;
     account->bot = kept->bot;
+    account->avatar = kept->avatar;
+    account->has_had_avatar = kept->has_had_avatar;
 }
 
 // --- a part -----------------------------------------------------------------------------------------------

@@ -52,6 +52,8 @@ int identity_write(struct buf *out, const struct account *account, const struct 
     rc |= put_time(out, "modified_at", time);
     rc |= buf_append_text(out, ",\"created_from\":") |
           value_write_text(out, str_of(more->address ? account->created_from : ""));
+    if (account->avatar != 0)
+        rc |= buf_append_text(out, ",\"avatar\":") | buf_append_u64(out, account->avatar);
     if (account->bot) rc |= buf_append_text(out, ",\"bot\":true");
     if (more->own) rc |= put_own(out, account);
     if (more->groups.len > 0) rc |= buf_append_text(out, ",\"groups\":") | buf_append_str(out, more->groups);
@@ -134,6 +136,7 @@ int change_write_fields(struct buf *out, uint64_t epoch, const struct logged *lo
         break;
     case FAMILY_TOKEN: // The events of these families have no further fields.
     case FAMILY_PREFERENCE:
+    case FAMILY_AVATAR:
     case FAMILY_EPOCH:
     case FAMILY_KEYS:
     case FAMILY_RESERVATION:

@@ -17,6 +17,12 @@ int file_take(struct row *row, struct stored_file *file, struct err *err);
 int deleted_files_list(struct store *store, const struct uuid *after, struct uuid *ids, unsigned limit,
                        struct err *err);
 
+// --- avatars.c -----------------------------------------------------------------------------------------------
+
+apply_function apply_avatar_put;
+// Removes the avatar of an account that is being deleted.
+int avatar_drop_account(struct store *store, const struct account *account, struct err *err);
+
 // --- apply_file.c --------------------------------------------------------------------------------------------
 
 apply_function apply_file_add, apply_file_write, apply_file_delete;

@@ -126,6 +126,7 @@ int history_follow(struct store *store, const struct change *change, const struc
     if (change->kind == CHANGE_GROUP_DELETE) return preferences_drop_room(store, &change->uuid, err);
     if (change->kind == CHANGE_DELETE && preferences_drop_account(store, &change->uuid, err) != 0) return -1;
     if (change->kind == CHANGE_DELETE && files_drop_account(store, &change->uuid, err) != 0) return -1;
+    if (change->kind == CHANGE_DELETE && avatar_drop_account(store, &answer->account, err) != 0) return -1;
     if (change->kind == CHANGE_DELETE && annotations_remove_account(store, change, account, err) != 0)
         return -1;
     if (change->kind == CHANGE_DELETE && user_rooms_drop_account(store, answer->account.created, err) != 0)

@@ -242,6 +242,7 @@ static bool note_change(const struct logged *logged, void *context) {
     case FAMILY_KEYS:
     case FAMILY_CREDENTIAL:
     case FAMILY_LOGIN:
+    case FAMILY_AVATAR:
     case FAMILY_RESERVATION:
     case FAMILY_CURSOR:
     case FAMILY_FILE:

@@ -346,6 +346,11 @@ const struct kind_sample kind_samples[] = {
       .message = {.now_us = 0x41, .restricted = true}},
      "0352000100000000000000002100000000000000000000000000000028000000000000000000000000000000130000000000"
      "0000410000000000000001"},
+    {12, CHANGE_QUEUE_FILES, AUDIENCE_NOBODY,
+     {.kind = CHANGE_AVATAR_PUT, .at_ms = 1, .uuid = {{0x21}}, .member = {{0x28}}, .credential = 0x13,
+      .value = BYTES("a")},
+     "0353000100000000000000002100000000000000000000000000000028000000000000000000000000000000130000000000"
+     "00000100000061"},
     {12, CHANGE_QUEUE_MESSAGES, AUDIENCE_NO_EVENT,
      {.kind = CHANGE_MESSAGE, .at_ms = 1, .value = BYTES("{}"),
       .message = {.now_us = 0x41, .author = {{0x42}}, .room.uuid = {{0x43}}, .files = {2, {{{0x52}}, {{0x53}}}}}},

@@ -1,8 +1,11 @@
-// Topics, notification levels and blocks: their limits, their removal, and their merge after a split.
+// Topics, notification levels and blocks: their limits, their removal, and their merge after a split. Avatars are merged
+// like topics.
 #include "cluster/merge/merge.h"
 
 #include "../store/signin_changes.h"
 #include "sides.h"
+#include "store/files/avatars.h"
+#include "store/files/file_bytes.h"
 #include "store/messages/room_preferences.h"
 
 enum { ANN = 1, BOB, TEAM = 20, CHOIR, MANY = 100 };
@@ -50,16 +53,16 @@ static enum notify_level level_of(struct store *store, unsigned account, unsigne
     return level;
 }
 
-// Both sides have two groups, and Bob has blocked Ann.
+// Both sides have two groups, Ann has an avatar, and Bob has blocked Ann.
 static int set_up(void **state) {
     static struct split split;
     split = (struct split){0};
     begin(&split.sides);
     split.cluster = split.sides.now;
     split.abandoned = store_open_writer(split.sides.before, NULL);
-    const struct change changes[] = {adding_group(TEAM, "team"), adding_group(CHOIR, "choir"),
-                                     by(ANN, CHANGE_MEMBER_ADD, TEAM, STR("")),
-                                     by(BOB, CHANGE_BLOCK_ADD, ANN, STR(""))};
+    const struct change changes[] = {
+        adding_group(TEAM, "team"), adding_group(CHOIR, "choir"), by(ANN, CHANGE_MEMBER_ADD, TEAM, STR("")),
+        by(BOB, CHANGE_BLOCK_ADD, ANN, STR("")), by(ANN, CHANGE_AVATAR_PUT, MANY - 1, STR("old"))};
     for (size_t i = 0; i < sizeof changes / sizeof *changes; i++) {
         apply(split.abandoned, changes[i]);
         apply(split.cluster, changes[i]);
@@ -125,10 +128,48 @@ static void a_topic_is_merged_unless_the_cluster_has_changed_it_and_a_level_is_n
     assert_int_equal(level_of(split->cluster, ANN, TEAM, false), NOTIFY_DEFAULT);
 }
 
+// The image is also written to the cluster's data directory, which both databases of a real node share.
+static void show_avatar(struct split *split, unsigned account, unsigned file, const char *image) {
+    struct file_writer writer = {0};
+    struct uuid id = id_of(file);
+    apply(split->abandoned, by(account, CHANGE_AVATAR_PUT, file, str_of(image)));
+    assert_int_equal(file_writer_put(&writer, split->sides.scratch.directory, &id, 0, str_of(image), NULL),
+                     0);
+    file_writer_discard(&writer);
+}
+
+static uint64_t avatar_size(struct store *store, unsigned account) {
+    struct avatar avatar;
+    struct uuid uuid = id_of(account);
+    assert_true(store_avatar(store, &uuid, &avatar, NULL) >= 0);
+    return avatar.file.size;
+}
+
+static void an_avatar_is_merged_unless_the_cluster_has_changed_it(void **state) {
+    struct split *split = *state;
+    show_avatar(split, ANN, MANY, "first");
+    show_avatar(split, ANN, MANY + 1, "second");
+    show_avatar(split, BOB, MANY + 2, "ours");
+    apply(split->cluster, by(BOB, CHANGE_AVATAR_PUT, MANY + 3, STR("theirs")));
+    apply(split->cluster, by(BOB, CHANGE_AVATAR_PUT, MANY + 4, STR("")));
+    merge(split);
+    assert_int_equal(avatar_size(split->cluster, ANN), strlen("second"));
+    assert_int_equal(avatar_size(split->cluster, BOB), 0);
+}
+
+static void the_removal_of_an_avatar_is_merged_and_a_lost_image_is_not(void **state) {
+    struct split *split = *state;
+    apply(split->abandoned, by(ANN, CHANGE_AVATAR_PUT, MANY + 1, STR("")));
+    apply(split->abandoned, by(BOB, CHANGE_AVATAR_PUT, MANY + 2, STR("lost")));
+    merge(split);
+    assert_int_equal(avatar_size(split->cluster, ANN) + avatar_size(split->cluster, BOB), 0);
+}
+
 // A rejected proposal would count as a conflict, which the list of conflicts does not show.
 static void nothing_is_proposed_for_a_room_or_an_account_that_the_cluster_has_deleted(void **state) {
     struct split *split = *state;
     apply(split->abandoned, setting_topic(TEAM, "topic"));
+    show_avatar(split, BOB, MANY, "image");
     apply(split->abandoned, by(ANN, CHANGE_BLOCK_ADD, BOB, STR("")));
     apply(split->abandoned, by(BOB, CHANGE_BLOCK_REMOVE, ANN, STR("")));
     apply(split->abandoned, by(BOB, CHANGE_BLOCK_ADD, ANN, STR("")));
@@ -182,6 +223,8 @@ int main(void) {
     const struct CMUnitTest tests[] = {
         SPLIT(a_block_on_either_side_survives_the_merge),
         SPLIT(a_topic_is_merged_unless_the_cluster_has_changed_it_and_a_level_is_not),
+        SPLIT(an_avatar_is_merged_unless_the_cluster_has_changed_it),
+        SPLIT(the_removal_of_an_avatar_is_merged_and_a_lost_image_is_not),
         SPLIT(nothing_is_proposed_for_a_room_or_an_account_that_the_cluster_has_deleted),
         SPLIT(deleting_a_group_or_an_account_removes_its_rows),
         SPLIT(blocks_and_levels_stop_at_their_limits),
